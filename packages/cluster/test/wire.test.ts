@@ -65,10 +65,11 @@ const message: fc.Arbitrary<PeerMessage> = fc.oneof(
     index: count,
     hintIndex: count,
     hintTerm: count,
+    commitsItself: fc.boolean(),
   }),
   fc.record({ type: type('Heartbeat'), ...envelope, commit: count, round: count }),
   fc.record({ type: type('HeartbeatResponse'), ...envelope, round: count }),
-  fc.record({ type: type('CommitNotice'), ...envelope, commit: count }),
+  fc.record({ type: type('CommitNotice'), ...envelope, commit: count, flushed: count }),
   fc.record({
     type: type('InstallSnapshot'),
     ...envelope,
@@ -120,6 +121,18 @@ function framesOf(...values: PeerMessage[]): Uint8Array {
 }
 
 describe('messages between peers', () => {
+  it('of a release in which only leaders commit promise nothing more', () => {
+    const route = { from: 1, to: 2, term: 3 };
+    const notice = { type: 'CommitNotice', ...route, commit: 4, flushed: 5 } as const;
+    expect(readMessage(encode(notice).subarray(0, -8), 1, 2)).toEqual({ ...notice, flushed: 0 });
+    const fields = { accepted: true, index: 4, hintIndex: 0, hintTerm: 0, commitsItself: true };
+    const answer = { type: 'AppendEntriesResponse', ...route, ...fields } as const;
+    expect(readMessage(encode(answer).subarray(0, -1), 1, 2)).toEqual({
+      ...answer,
+      commitsItself: false,
+    });
+  });
+
   it('are read as they were written', () => {
     fc.assert(
       fc.property(message, (value) => {

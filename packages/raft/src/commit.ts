@@ -1,6 +1,7 @@
 import { onMembershipCommitted } from './membership-change.ts';
 import type { RaftState } from './raft-state.ts';
-import { startRoundIfAwaited } from './read-index.ts';
+import { answerCommitted, startRoundIfAwaited } from './read-index.ts';
+import { isNoticeDue } from './replication.ts';
 
 /**
  * The leader commits what a quorum holds durably, if it is an entry of its own term: an older one
@@ -11,6 +12,7 @@ export function advanceCommit(state: RaftState): void {
   const index = state.tracker.quorumMatch();
   if (index < state.termStartIndex || !state.log.commitTo(index)) return;
   state.appendsDue = true;
+  answerCommitted(state);
   startRoundIfAwaited(state);
   onMembershipCommitted(state);
 }
@@ -19,4 +21,7 @@ export function advanceCommit(state: RaftState): void {
 export function onOwnLogPersisted(state: RaftState): void {
   const { self } = state.tracker;
   if (self?.accept(state.log.persistedIndex) === true) advanceCommit(state);
+  for (const peer of state.tracker.peers) {
+    if (peer.state === 'replicate' && isNoticeDue(state, peer)) state.appendsDue = true;
+  }
 }

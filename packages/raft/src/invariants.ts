@@ -84,6 +84,7 @@ function checkLeader(state: RaftState): void {
   const opening = { index: state.termStartIndex, term: state.term };
   const isDropped = opening.index < log.firstIndex - 1;
   assert(isDropped || log.has(opening), 'the term is opened by its leader');
+  assert(state.leaderFlushedIndex <= log.persistedIndex, 'what is called flushed is durable');
   assert(state.uncommittedBytes >= 0, 'uncommitted bytes are counted once');
   for (const peer of tracker.peers) checkProgress(state, peer);
   const self = tracker.self;

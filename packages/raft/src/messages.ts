@@ -67,6 +67,8 @@ export interface AppendEntriesResponse extends Envelope {
    */
   readonly hintIndex: LogIndex;
   readonly hintTerm: Term;
+  /** Accepted: the sender goes by `flushed` in a CommitNotice. */
+  readonly commitsItself?: boolean;
 }
 
 export interface Heartbeat extends Envelope {
@@ -83,12 +85,14 @@ export interface HeartbeatResponse extends Envelope {
 }
 
 /**
- * Only `commit` is news. It needs no answer: the next Heartbeat says the same again. A follower
- * goes by it as far as it has this leader's log.
+ * Only `commit` or `flushed` is news. It needs no answer: a Heartbeat makes up for its loss. A
+ * follower goes by it as far as it has this leader's log.
  */
 export interface CommitNotice extends Envelope {
   readonly type: 'CommitNotice';
   readonly commit: LogIndex;
+  /** Durable at the leader, and committed once it is durable at the receiver; 0 when absent. */
+  readonly flushed?: LogIndex;
 }
 
 /**

@@ -1,5 +1,5 @@
-import type { Message } from './messages.ts';
-import type { NodeId, ReadState, Term } from './types.ts';
+import type { AppendEntriesResponse, Message } from './messages.ts';
+import type { NodeId, RaftConfig, ReadState, Term } from './types.ts';
 
 const NONE: readonly never[] = [];
 
@@ -12,6 +12,11 @@ export class Outbox {
   #messages: Message[] = [];
   #afterPersist: Message[] = [];
   #readStates: ReadState[] = [];
+  readonly #commitsItself: boolean;
+
+  constructor(config?: Pick<RaftConfig, 'commitsItself'>) {
+    this.#commitsItself = config?.commitsItself === true;
+  }
 
   get isEmpty(): boolean {
     return (
@@ -44,7 +49,7 @@ export class Outbox {
       previous.term === term &&
       previous.index <= index;
     if (isSuperseded) this.#afterPersist.pop();
-    this.#afterPersist.push({
+    const answer: AppendEntriesResponse & { commitsItself?: boolean } = {
       type: 'AppendEntriesResponse',
       from,
       to,
@@ -53,7 +58,9 @@ export class Outbox {
       index,
       hintIndex: 0,
       hintTerm: 0,
-    });
+    };
+    if (this.#commitsItself) answer.commitsItself = true;
+    this.#afterPersist.push(answer);
   }
 
   answerRead(state: ReadState): void {

@@ -34,8 +34,10 @@ export class Progress {
   snapshotIndex: LogIndex = 0;
   /** In replicate: an AppendEntries is due even if it has nothing new to say. */
   mustSend = false;
-  /** The commit index that it was told last. */
+  /** How far it was told that it may commit. */
   commitSent: LogIndex = 0;
+  /** As its newest acknowledgement said. */
+  commitsItself = false;
   /** Leader's tick at which the member was last heard. */
   heardTick: number;
   /** Newest heartbeat round that it answered. */

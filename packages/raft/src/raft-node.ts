@@ -2,6 +2,7 @@ import { appendOwn } from './append.ts';
 import { assert } from './assert.ts';
 import { onOwnLogPersisted } from './commit.ts';
 import { comesBefore, recordVote } from './election.ts';
+import { commitFlushed } from './follower-commit.ts';
 import { campaign, forgetLeader } from './leader-loss.ts';
 import { checkConfig } from './limits.ts';
 import { proposeChange } from './membership-change.ts';
@@ -276,6 +277,7 @@ export class RaftNode {
       recordVote(state, state.id, 'granted');
     }
     if (state.isLeader) onOwnLogPersisted(state);
+    else commitFlushed(state);
   }
 
   /** The state machine has applied everything up to `index`. */

@@ -35,7 +35,7 @@ export class RaftState {
   readonly random: Random;
   readonly log: RaftLog;
   readonly memberships: MembershipHistory;
-  readonly outbox = new Outbox();
+  readonly outbox: Outbox;
 
   /** Never decreases. */
   term: Term;
@@ -73,6 +73,8 @@ export class RaftState {
   heartbeatElapsed = 0;
   /** Up to here this node's log is known to be that of the current term's leader. <= lastIndex. */
   matchedIndex: LogIndex = 0;
+  /** The highest `flushed` that the current term's leader has sent, as far as this node knows. */
+  leaderFlushedIndex: LogIndex = 0;
   /** Index of the first entry of the leader's own term. */
   termStartIndex: LogIndex = 0;
   /** Data of own-term entries that were not handed out as committed yet. */
@@ -104,6 +106,7 @@ export class RaftState {
     this.id = config.id;
     this.config = config;
     this.random = random;
+    this.outbox = new Outbox(config);
     this.log = new RaftLog(reader);
     this.memberships = recoverMemberships(config, reader);
     const { index, membership } = reader.snapshot();

@@ -10,7 +10,7 @@ export function requestRead(state: RaftState, read: PendingRead): void {
     answer(state, read, state.log.commitIndex);
     return;
   }
-  if (isConfirmedByAsking(state, read)) return answer(state, read, state.log.commitIndex);
+  if (isConfirmedByAsking(state, read)) return answer(state, read, readIndexOf(state));
   state.reads.add(read);
   startRoundIfAwaited(state);
 }
@@ -40,7 +40,7 @@ export function startRound(state: RaftState): void {
   state.heartbeatElapsed = 0;
   const { log, tracker } = state;
   const take = state.hasCommittedInTerm ? 'reads' : 'noReads';
-  const round = state.reads.startRound(state.ticks, log.commitIndex, take);
+  const round = state.reads.startRound(state.ticks, readIndexOf(state), take);
   for (const peer of tracker.peers) {
     state.outbox.send({
       type: 'Heartbeat',
@@ -74,7 +74,20 @@ export function isLeaseValid(state: RaftState): boolean {
   return state.ticks - state.leaseStartTick < leaseTicks(electionTicksMin);
 }
 
+/** A follower may have committed, and its client seen, all that it was told is flushed here. */
+function readIndexOf(state: RaftState): LogIndex {
+  return Math.max(state.log.commitIndex, state.leaderFlushedIndex);
+}
+
+/** The commit index has risen. */
+export function answerCommitted(state: RaftState): void {
+  if (!state.reads.hasHeld) return;
+  for (const { read, index } of state.reads.takeHeld()) answer(state, read, index);
+}
+
+/** An index that is not committed waits: the next leader's log might never reach it. */
 function answer(state: RaftState, read: PendingRead, index: LogIndex): void {
+  if (index > state.log.commitIndex) return state.reads.hold({ read, index });
   const { requestId, from } = read;
   if (from === state.id) {
     state.outbox.answerRead({ requestId, index });

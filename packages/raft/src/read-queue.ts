@@ -13,9 +13,15 @@ export interface Round {
   readonly number: number;
   /** Leader's tick when it was sent: where the lease that it wins begins. */
   readonly tick: number;
-  /** The commit index when it was sent. */
+  /** The most that any node could have committed when it was sent. */
   readonly readIndex: LogIndex;
   readonly reads: readonly PendingRead[];
+}
+
+/** A read that is confirmed, and waits until its index is committed. */
+interface HeldRead {
+  readonly read: PendingRead;
+  readonly index: LogIndex;
 }
 
 /**
@@ -26,6 +32,7 @@ export interface Round {
 export class ReadQueue {
   #waiting: PendingRead[] = [];
   #rounds: Round[] = [];
+  #held: HeldRead[] = [];
   #lastRound = 0;
   #readsInRounds = 0;
 
@@ -66,10 +73,24 @@ export class ReadQueue {
     return confirmed;
   }
 
+  get hasHeld(): boolean {
+    return this.#held.length > 0;
+  }
+
+  /** Dropped when too many are held already. */
+  hold(held: HeldRead): void {
+    if (this.#held.length < READS_PENDING_MAX) this.#held.push(held);
+  }
+
+  takeHeld(): readonly HeldRead[] {
+    return this.#held.splice(0);
+  }
+
   /** Whoever asked asks again, at the next leader. */
   clear(): void {
     this.#waiting = [];
     this.#rounds = [];
+    this.#held = [];
     this.#readsInRounds = 0;
   }
 }

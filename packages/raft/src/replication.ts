@@ -1,4 +1,5 @@
 import { assert } from './assert.ts';
+import { flushedFor } from './follower-commit.ts';
 import type { Progress } from './progress.ts';
 import { bytesOf } from './raft-log.ts';
 import type { RaftState } from './raft-state.ts';
@@ -24,7 +25,7 @@ export function sendAppends(state: RaftState): void {
 export function isSendable(state: RaftState, peer: Progress): boolean {
   if (peer.state === 'snapshot') return false;
   if (peer.state === 'probe') return !peer.probeSent;
-  if (peer.mustSend || peer.commitSent < state.log.commitIndex) return true;
+  if (peer.mustSend || isNoticeDue(state, peer)) return true;
   return peer.next <= state.log.lastIndex && !peer.inflights.isFull;
 }
 
@@ -37,29 +38,36 @@ function sendProbe(state: RaftState, peer: Progress, batch: BatchCache): void {
 }
 
 function sendAhead(state: RaftState, peer: Progress, batch: BatchCache): void {
-  let isTold = false;
   while (peer.next <= state.log.lastIndex && !peer.inflights.isFull) {
     if (isCompacted(state, peer)) return sendSnapshot(state, peer);
     const { entries, bytes } = batch.from(peer.next);
     sendAppend(state, peer, entries);
     peer.next += entries.length;
     peer.inflights.add(peer.next - 1, bytes);
-    isTold = true;
   }
-  if (isTold) return;
   if (peer.mustSend) {
     if (isCompacted(state, peer)) return sendSnapshot(state, peer);
     sendAppend(state, peer, NO_ENTRIES);
-  } else if (peer.commitSent < state.log.commitIndex) {
-    sendCommitNotice(state, peer);
   }
+  if (isNoticeDue(state, peer)) sendCommitNotice(state, peer);
+}
+
+/** Whether `peer` may commit more than it was told. */
+export function isNoticeDue(state: RaftState, peer: Progress): boolean {
+  const { commitSent } = peer;
+  if (commitSent < state.log.commitIndex) return true;
+  return commitSent < state.log.persistedIndex && commitSent < flushedFor(state, peer);
 }
 
 function sendCommitNotice(state: RaftState, peer: Progress): void {
   const { commitIndex: commit } = state.log;
   const { id: from, term } = state;
-  state.outbox.send({ type: 'CommitNotice', from, to: peer.nodeId, term, commit });
-  peer.commitSent = commit;
+  const to = peer.nodeId;
+  const flushed = flushedFor(state, peer);
+  peer.commitSent = Math.max(commit, flushed);
+  if (flushed <= commit) return state.outbox.send({ type: 'CommitNotice', from, to, term, commit });
+  state.leaderFlushedIndex = flushed;
+  state.outbox.send({ type: 'CommitNotice', from, to, term, commit, flushed });
 }
 
 function sendAppend(state: RaftState, peer: Progress, entries: readonly Entry[]): void {
@@ -75,7 +83,7 @@ function sendAppend(state: RaftState, peer: Progress, entries: readonly Entry[])
     entries,
     commit: log.commitIndex,
   });
-  peer.commitSent = log.commitIndex;
+  peer.commitSent = Math.max(peer.commitSent, log.commitIndex);
   peer.mustSend = false;
 }
 

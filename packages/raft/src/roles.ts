@@ -106,6 +106,7 @@ function enterTerm(state: RaftState, term: Term): void {
   state.term = term;
   state.vote = NO_NODE;
   state.matchedIndex = 0;
+  state.leaderFlushedIndex = 0;
 }
 
 /** Forgets what belonged to the role and draws a new time-out. */

@@ -148,6 +148,11 @@ export interface RaftConfig {
    */
   readonly leaseReads: boolean;
   /**
+   * As a follower, commits what it and the leader have flushed, where the two are a majority and
+   * there are no leases. Nodes may differ in it; false when absent.
+   */
+  readonly commitsItself?: boolean;
+  /**
    * Election priority per node, 1 when absent. Higher campaigns earlier, by waiting less (see
    * electionTicksSpread) and by going first when two ask at once; 0 never campaigns, not even when
    * leadership is transferred to it.

@@ -54,6 +54,16 @@ describe('whatever the network, the disks and the operators do', () => {
     expect(seen.elections).toBeGreaterThan(SEEDS);
   });
 
+  it.each(['no', 'yes'] as const)(
+    'followers commit by themselves; members change: %s',
+    (membershipChanges) => {
+      const config = { commitsItself: true };
+      const seen = runSeeds({ voters: 3, config, clocks: 'independent', membershipChanges });
+      expect(seen.elections).toBeGreaterThan(SEEDS);
+      expect(seen.reads).toBeGreaterThan(SEEDS);
+    },
+  );
+
   it('lease reads are as good as any, while clocks run alike', () => {
     const config = { leaseReads: true };
     const seen = runSeeds({ voters: 3, config, clocks: 'alike', membershipChanges: 'no' });

@@ -92,5 +92,7 @@ export function drawConfig(
     leaseReads: settings.leaseReads,
     priorities: new Map<NodeId, number>(),
   };
-  return (id) => ({ ...shared, id });
+  // As during an upgrade, one node may wait for the leader's count.
+  const waiting = random.fork('commits').pick([0, 0, 0, 1, 2]);
+  return (id) => ({ ...shared, id, commitsItself: id !== waiting });
 }

@@ -20,6 +20,7 @@ export function raftConfig(
     uncommittedBytesMax: LIMITS.uncommittedBytesMax,
     committedBytesMax: LIMITS.committedBytesMax,
     leaseReads: options.leaseReads === true,
+    commitsItself: true,
     priorities: new Map(members.map(({ id, priority }) => [id, priority ?? 1])),
   };
 }

@@ -18,14 +18,11 @@ import {
 } from './fields.ts';
 import type { PeerMessage } from './peer-message.ts';
 
-/** What a message holds besides its type, its sender and its receiver. */
-type FieldsOf<Sent> = Omit<Sent, 'type' | 'from' | 'to'>;
-
 /** How the fields of one type of message travel. */
-interface FieldsCodec<Sent> {
+interface FieldsCodec<Sent extends PeerMessage> {
   write(writer: ByteWriter, message: Sent): void;
-  /** In the order in which they were written. */
-  read(reader: ByteReader): FieldsOf<Sent>;
+  /** In the order in which they were written, into one literal: a spread would call V8's runtime. */
+  read(reader: ByteReader, type: Sent['type'], from: NodeId, to: NodeId): Sent;
 }
 
 type Codecs = {
@@ -39,7 +36,10 @@ const CODECS: Codecs = {
       writer.f64(message.lastIndex);
       writer.f64(message.lastTerm);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       lastIndex: reader.count(),
       lastTerm: reader.count(),
@@ -50,7 +50,10 @@ const CODECS: Codecs = {
       writer.f64(message.term);
       writer.u8(message.granted ? 1 : 0);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       granted: reader.u8() === 1,
     }),
@@ -62,7 +65,10 @@ const CODECS: Codecs = {
       writer.f64(message.lastTerm);
       writer.u8(message.isTransfer ? 1 : 0);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       lastIndex: reader.count(),
       lastTerm: reader.count(),
@@ -74,7 +80,10 @@ const CODECS: Codecs = {
       writer.f64(message.term);
       writer.u8(message.granted ? 1 : 0);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       granted: reader.u8() === 1,
     }),
@@ -87,12 +96,13 @@ const CODECS: Codecs = {
       writer.f64(message.commit);
       writeEntries(writer, message.entries);
     },
-    read(reader) {
+    read(reader, type, from, to) {
       const term = reader.count();
       const prevIndex = reader.count();
       const prevTerm = reader.count();
       const commit = reader.count();
-      return { term, prevIndex, prevTerm, commit, entries: readEntries(reader, prevIndex) };
+      const entries = readEntries(reader, prevIndex);
+      return { type, from, to, term, prevIndex, prevTerm, entries, commit };
     },
   },
   AppendEntriesResponse: {
@@ -102,13 +112,18 @@ const CODECS: Codecs = {
       writer.f64(message.index);
       writer.f64(message.hintIndex);
       writer.f64(message.hintTerm);
+      writer.u8(message.commitsItself === true ? 1 : 0);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       accepted: reader.u8() === 1,
       index: reader.count(),
       hintIndex: reader.count(),
       hintTerm: reader.count(),
+      commitsItself: reader.remaining > 0 && reader.u8() === 1,
     }),
   },
   Heartbeat: {
@@ -117,7 +132,10 @@ const CODECS: Codecs = {
       writer.f64(message.commit);
       writer.f64(message.round);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       commit: reader.count(),
       round: reader.count(),
@@ -128,7 +146,10 @@ const CODECS: Codecs = {
       writer.f64(message.term);
       writer.f64(message.round);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       round: reader.count(),
     }),
@@ -137,10 +158,15 @@ const CODECS: Codecs = {
     write(writer, message) {
       writer.f64(message.term);
       writer.f64(message.commit);
+      writer.f64(message.flushed ?? 0);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       commit: reader.count(),
+      flushed: reader.remaining > 0 ? reader.count() : 0,
     }),
   },
   InstallSnapshot: {
@@ -148,7 +174,10 @@ const CODECS: Codecs = {
       writer.f64(message.term);
       writeSnapshotMetadata(writer, message.snapshot);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       snapshot: readSnapshotMetadata(reader),
     }),
@@ -160,7 +189,10 @@ const CODECS: Codecs = {
       writer.f64(message.lastIndex);
       writer.f64(message.lastTerm);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       successor: reader.u32(),
       lastIndex: reader.count(),
@@ -173,7 +205,10 @@ const CODECS: Codecs = {
       writer.f64(message.requestId);
       writer.u8(readBasisCode(message.basis));
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       requestId: reader.count(),
       basis: readBasisOf(reader.u8()),
@@ -185,7 +220,10 @@ const CODECS: Codecs = {
       writer.f64(message.requestId);
       writer.f64(message.index);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       requestId: reader.count(),
       index: reader.count(),
@@ -197,7 +235,10 @@ const CODECS: Codecs = {
       writer.f64(message.seenIndex);
       writer.bytes(message.batch);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       term: reader.count(),
       seenIndex: reader.count(),
       batch: reader.bytes(),
@@ -207,24 +248,23 @@ const CODECS: Codecs = {
     write(writer, message) {
       writer.bytes(message.bytes);
     },
-    read: (reader) => ({
-      bytes: reader.bytes(),
-    }),
+    read: (reader, type, from, to) => ({ type, from, to, bytes: reader.bytes() }),
   },
   MembersMessage: {
     write(writer, message) {
       writer.bytes(message.bytes);
     },
-    read: (reader) => ({
-      bytes: reader.bytes(),
-    }),
+    read: (reader, type, from, to) => ({ type, from, to, bytes: reader.bytes() }),
   },
   Vitals: {
     write(writer, message) {
       writeVitals(writer, message.vitals);
       writer.f64(message.timeMs ?? 0);
     },
-    read: (reader) => ({
+    read: (reader, type, from, to) => ({
+      type,
+      from,
+      to,
       vitals: readVitals(reader),
       // Builds before this field end here.
       timeMs: reader.remaining === 0 ? undefined : reader.count() || undefined,
@@ -232,11 +272,11 @@ const CODECS: Codecs = {
   },
   Zone: {
     write: (writer, message) => writer.text(message.zone),
-    read: (reader) => ({ zone: reader.text() }),
+    read: (reader, type, from, to) => ({ type, from, to, zone: reader.text() }),
   },
   Groups: {
     write: (writer, message) => writer.bytes(message.bytes),
-    read: (reader) => ({ bytes: reader.bytes() }),
+    read: (reader, type, from, to) => ({ type, from, to, bytes: reader.bytes() }),
   },
 };
 
@@ -280,5 +320,5 @@ export function readMessage(body: Uint8Array, from: NodeId, to: NodeId): PeerMes
   const reader = new ByteReader(body);
   const type = TYPES[reader.u8()];
   if (type === undefined) return undefined;
-  return { type, from, to, ...CODECS[type].read(reader) } as PeerMessage;
+  return (CODECS[type] as FieldsCodec<PeerMessage>).read(reader, type, from, to);
 }

@@ -22,6 +22,7 @@ export function handleAppendEntriesResponse(
 function onAccepted(state: RaftState, peer: Progress, message: AppendEntriesResponse): void {
   // Nobody holds more of this term than its leader; such a claim is not acted upon.
   if (message.index > state.log.lastIndex) return;
+  peer.commitsItself = message.commitsItself === true;
   const isNews = peer.accept(message.index);
   if (peer.state === 'replicate') peer.inflights.freeTo(message.index);
   else if (peer.state === 'snapshot') leaveSnapshot(state, peer);

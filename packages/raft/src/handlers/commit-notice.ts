@@ -1,3 +1,4 @@
+import { commitFlushed } from '../follower-commit.ts';
 import type { CommitNotice } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
 import { acceptLeader } from './leader-contact.ts';
@@ -9,4 +10,6 @@ import { acceptLeader } from './leader-contact.ts';
 export function handleCommitNotice(state: RaftState, message: CommitNotice): void {
   if (!acceptLeader(state, message.from)) return;
   state.log.commitTo(Math.min(message.commit, state.matchedIndex));
+  state.leaderFlushedIndex = Math.max(state.leaderFlushedIndex, message.flushed ?? 0);
+  commitFlushed(state);
 }

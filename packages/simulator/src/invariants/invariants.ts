@@ -133,6 +133,7 @@ export class Invariants implements Observer {
     const { log } = watched;
     assert(core.state.log.persistedIndex <= log.persistedIndex, 'the core trusts only its disk');
     this.#promises.onLog(nodeId, core.term, log.lastIndex());
+    this.#checkOwnCommit(watched, core);
     this.#compareCommitted(watched, core.commitIndex);
     this.#compareSnapshot(watched);
     if (core.role === 'leader') {
@@ -238,6 +239,15 @@ export class Invariants implements Observer {
       if (entry.membership !== undefined) this.#snapshots.onMembership(index, entry.membership);
     }
     watched.comparedIndex = Math.max(watched.comparedIndex, commitIndex);
+  }
+
+  /** A follower that is the first to commit an entry is held to the disks, as a leader is. */
+  #checkOwnCommit({ process: { nodeId }, log }: Watched, core: RaftNode): void {
+    const { commitIndex: index, term } = core;
+    if (core.role === 'leader' || index > core.state.leaderFlushedIndex) return;
+    if (index < log.firstIndex() || this.committed.term(index) !== undefined) return;
+    if (log.term(index) !== term) return;
+    this.#quorums.onCommitted({ nodeId, term, memberships: [core.membershipAt(index)] }, index);
   }
 
   #compareSnapshot(watched: Watched): void {

@@ -1,3 +1,4 @@
+import { FOLLOWER_COMMIT_MUTANTS } from './follower-commit-mutants.ts';
 import { GROUP_MUTANTS } from './group-mutants.ts';
 import { CAUTIOUS_LEADER, type Mutant, patch } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
@@ -8,6 +9,7 @@ import { STORAGE_MUTANTS } from './storage-mutants.ts';
 /** Every bug that the simulator must find. */
 export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
+  ...FOLLOWER_COMMIT_MUTANTS,
   ...RUNTIME_MUTANTS,
   ...STORAGE_MUTANTS,
   ...SESSION_MUTANTS,

@@ -1,0 +1,28 @@
+/*
+ * Of up to three voters, the leader and any follower are a majority. So a follower that hears how
+ * far the leader has flushed knows what is committed when its own flush ends, a round trip before
+ * the leader could tell it. docs/internals/consensus.md has the argument.
+ */
+import type { Progress } from './progress.ts';
+import type { RaftState } from './raft-state.ts';
+import type { LogIndex } from './types.ts';
+
+const VOTERS_MAX = 3;
+
+/** How far `peer` may commit what is durable there; 0 where it has to wait for the leader's count. */
+export function flushedFor(state: RaftState, peer: Progress): LogIndex {
+  // A lease read would have to wait for the followers.
+  if (!peer.commitsItself || state.config.leaseReads) return 0;
+  // Entries of earlier terms are not committed by counting (Raft section 5.4.2).
+  if (!state.hasCommittedInTerm) return 0;
+  const { log, memberships } = state;
+  const { voters, votersOutgoing } = memberships.current;
+  if (memberships.currentIndex > log.commitIndex || votersOutgoing.length > 0) return 0;
+  if (voters.length > VOTERS_MAX) return 0;
+  return voters.includes(state.id) && voters.includes(peer.nodeId) ? log.persistedIndex : 0;
+}
+
+/** A follower commits what it has of its leader's log, as far as that is on both disks. */
+export function commitFlushed({ log, leaderFlushedIndex, matchedIndex }: RaftState): void {
+  log.commitTo(Math.min(leaderFlushedIndex, matchedIndex, log.persistedIndex));
+}
