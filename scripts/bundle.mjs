@@ -1,49 +1,79 @@
-// Makes one file of the command, for those who install it: to find and read the 500 modules of a
-// server takes Node.js 0.6 s of processor time, and 0.2 s when they are one piece. A checkout runs
-// the modules (bin/launch.cjs decides). Plain JavaScript, as prepare.mjs.
-import { existsSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+// Makes a few files of the command, for those who install it: to find and read the 500 modules of a
+// server takes Node.js 0.6 s of processor time. A checkout runs the modules (bin/launch.cjs
+// decides). Plain JavaScript, as prepare.mjs.
+import { existsSync, rmSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 
 /** `new URL('./x.js', import.meta.url)`: a program that is started, or a file that is read. */
 const FILE_BESIDE = /new URL\('([^']+)', import\.meta\.url\)/g;
 
+/** What every node loads before it starts its consensus, and after: one file each, with their imports. */
+const PARTS_OF_NODE = [
+  { name: 'ahead', test: /[\\/]consensus-child\.js$/, priority: 1 },
+  { name: 'server', test: /cli[\\/]serve(-program)?\.js$/ },
+];
+
+/** One character beyond Latin-1 has V8 keep the whole file in two bytes for each. */
+const ONE_BYTE_TEXT = {
+  name: 'one-byte text',
+  generateBundle(_options, chunks) {
+    const escaped = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    for (const chunk of Object.values(chunks))
+      chunk.code = chunk.code.replace(/[\u0080-\uffff]/g, escaped);
+  },
+};
+
 /**
+ * Each program is bundled by itself: what they share would be cut into a hundred small files, and
+ * V8 inlines less across files.
+ *
  * @param packages the directory of all packages
  */
 export async function bundleCommand(packages) {
   const home = join(packages, 'bellwether');
   const channel = join(packages, 'cluster', 'dist', 'channel');
-  const input = {
-    cli: join(home, 'dist', 'cli.js'),
-    'consensus-process': join(channel, 'consensus-process.js'),
-    'consensus-thread': join(channel, 'consensus-thread.js'),
-  };
+  const node = join(home, 'dist', 'cli', 'start-node.js');
+  const programs = [
+    node,
+    join(channel, 'consensus-process.js'),
+    join(channel, 'consensus-thread.js'),
+    join(home, 'dist', 'cli.js'),
+  ];
   const directory = join(home, 'bundle');
+  const plugins = [filesBeside(programs, home, directory), ONE_BYTE_TEXT];
+  rmSync(directory, { recursive: true, force: true });
+  for (const input of programs) {
+    const bundle = await rolldown({ input, platform: 'node', plugins, logLevel: 'warn' });
+    // V8 keeps the text in memory, comments too.
+    await bundle.write({
+      comments: { legal: true, jsdoc: false, annotation: false },
+      dir: directory,
+      codeSplitting: { groups: input === node ? PARTS_OF_NODE : [] },
+      chunkFileNames: `${basename(input, '.js')}.[name].js`,
+    });
+  }
+}
 
-  /** Where a file is, seen from the bundle. */
+/** A plugin that leads to other programs and to files from where the bundle is. */
+function filesBeside(programs, home, directory) {
   function placeOf(file) {
-    const [program] = Object.entries(input).find(([, path]) => path === file) ?? [];
-    if (program !== undefined) return `./${program}.js`;
+    if (programs.includes(file)) return `./${basename(file)}`;
     if (!relative(home, file).startsWith('..') && existsSync(file))
       return relative(directory, file);
     throw new Error(`the bundle needs ${file}: name it in scripts/bundle.mjs`);
   }
 
-  const files = {
+  return {
     name: 'files beside modules',
+    resolveDynamicImport(path, module) {
+      const file = resolve(dirname(module), path);
+      return programs.includes(file) ? { id: placeOf(file), external: true } : null;
+    },
     transform: (code, module) =>
       code.replace(FILE_BESIDE, (_, path) => {
         const place = placeOf(resolve(dirname(module), path));
         return `new URL('${place}', import.meta.url)`;
       }),
   };
-  const bundle = await rolldown({ input, platform: 'node', plugins: [files], logLevel: 'warn' });
-  // V8 keeps the text in memory, comments too.
-  await bundle.write({
-    comments: { legal: true, jsdoc: false, annotation: false },
-    dir: directory,
-    chunkFileNames: '[name].js',
-    cleanDir: true,
-  });
 }

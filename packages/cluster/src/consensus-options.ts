@@ -29,6 +29,8 @@ export interface ConsensusOptions {
   /** Whether the cluster has leases; false when absent. */
   readonly leaseReads?: boolean | undefined;
   readonly retention?: LogRetention | undefined;
+  /** Also takes snapshots before `retention` asks for them: see QuietSnapshots. */
+  readonly snapshotsWhenQuiet?: boolean;
   /** After this long a dead voter is removed, if all others live and they are three at least; never when absent. */
   readonly removeDeadAfterMs?: number | undefined;
   /** After so long a dead voter changes roles with a learner of its zone; never when absent. */

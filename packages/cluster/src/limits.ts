@@ -63,6 +63,12 @@ export const LIMITS = {
   snapshotRestBytesMax: 128 * KIB,
   /** Log bytes since the last snapshot after which the next is taken. */
   snapshotAfterBytes: 64 * MIB,
+  /** A server is quiet when less than so many bytes were committed in so long a time. */
+  quietBytesMax: 64 * KIB,
+  quietMs: 1_000,
+  /** It takes a snapshot then if the log behind the last one has this size, and this share of that one's. */
+  quietSnapshotBytesMin: 4 * MIB,
+  quietSnapshotShareMin: 1 / 16,
   /** Entries kept behind a snapshot, so that a node that was away briefly needs no snapshot. */
   entriesKeptBehindSnapshot: 20_000,
   /**
@@ -152,6 +158,8 @@ export const LIMITS = {
   lockFreeMsMax: 5_000,
   /** Changes of leadership that a node plays out in memory when it starts: see rehearsal.ts. */
   rehearsedChanges: 20,
+  /** By then a node with a small state serves. */
+  rehearsalAfterMs: 100,
   /** Changes of leadership that a node remembers. */
   failoversKept: 100,
   /** The leader looks this often who keeps up; an unanswered wish for members is said again. */

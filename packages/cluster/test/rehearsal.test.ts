@@ -2,6 +2,6 @@ import { expect, it } from 'vitest';
 import { rehearse } from '../src/rehearsal/rehearsal.ts';
 
 it('rehearses hand-overs and losses of the leader, each of which brings another one', () => {
-  expect(rehearse(1)).toBe(1);
-  expect(rehearse(12)).toBe(12);
+  expect([...rehearse(1)]).toEqual([true]);
+  expect([...rehearse(12)]).toEqual(Array(12).fill(true));
 });

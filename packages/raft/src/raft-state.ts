@@ -170,7 +170,7 @@ function recoverMemberships(config: RaftConfig, reader: LogReader): MembershipHi
   const isFounded = snapshot.membership.voters.length > 0;
   const initial = isFounded ? snapshot.membership : config.initialMembership;
   const history = new MembershipHistory(snapshot.index, canonicalMembership(initial));
-  const last = reader.lastIndex();
+  const last = Math.min(reader.lastIndex(), reader.membershipIndexMax?.() ?? Infinity);
   let next = Math.max(reader.firstIndex(), snapshot.index + 1);
   while (next <= last) {
     const entries = reader.entries(next, last, SCAN_BYTES_MAX);

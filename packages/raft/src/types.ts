@@ -109,6 +109,8 @@ export interface LogReader {
   snapshot(): SnapshotMetadata;
   /** What was durable when the log was opened. */
   hardState(): HardState;
+  /** No entry behind the index that it returns is a membership. Without it a start reads them all. */
+  readonly membershipIndexMax?: () => LogIndex;
 }
 
 /** Uniform in [0, 1); the core's only source of randomness. */

@@ -13,6 +13,8 @@ const UNKNOWN_TERM: Term = -1;
  * segment.
  */
 export class LogMap {
+  /** No entry behind it is a membership; kept by those who add entries. */
+  membershipIndexMax: LogIndex = 0;
   #baseIndex: LogIndex = 0;
   #baseTerm: Term = 0;
   #lastIndex: LogIndex = 0;

@@ -54,6 +54,7 @@ export interface RecoveryReport {
  */
 export class LogStore implements LogReader {
   readonly recovery: RecoveryReport;
+  readonly membershipIndexMax?: () => LogIndex = () => this.#map.membershipIndexMax;
   readonly #limits: StorageLimits;
   readonly #map: LogMap;
   readonly #cache: TailCache;

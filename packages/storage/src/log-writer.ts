@@ -107,6 +107,7 @@ export class LogWriter {
       assert(entry.index <= this.#map.lastIndex + 1, 'append(): entries are consecutive');
       const offset = this.#filling.putEntry(entry);
       this.#map.add(entry.index, entry.term, this.#segment, offset);
+      if (entry.kind === 'membership') this.#map.membershipIndexMax = entry.index;
     }
   }
 

@@ -48,7 +48,8 @@ export class Replay {
     if (!isKnownRecord(type, length)) {
       throw newerFormatError(segment.path, at, `a record of type ${type}, length ${length},`);
     }
-    const [first, second] = [getU64(view, at + 12), length >= 28 ? getU64(view, at + 20) : 0];
+    const first = getU64(view, at + 12);
+    const second = length >= 28 ? getU64(view, at + 20) : 0;
     switch (type) {
       case RECORD.hardState:
         this.hardState = readHardState(view, at);
@@ -61,6 +62,7 @@ export class Replay {
         this.firstSegment = first;
         return;
       default:
+        if (type === RECORD.membership) this.map.membershipIndexMax = first;
         return this.#applyEntry(segment, first, second, at);
     }
   }

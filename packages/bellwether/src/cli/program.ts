@@ -1,8 +1,7 @@
-import { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { DEV_NODES_MAX, DEV_SUPER_USER } from '../dev/dev-limits.ts';
 import type { DevOptions } from '../dev/dev.ts';
-import { LOG_FORMATS, LOG_LEVELS } from '../logger.ts';
-import { choiceOption, portArgument, wholeArgument, timeoutArgument } from './arguments.ts';
+import { portArgument, wholeArgument, timeoutArgument } from './arguments.ts';
 import { addBackup } from './backup/backup-command.ts';
 import { addCertificates } from './certificates-command.ts';
 import { addGroups } from './groups-command.ts';
@@ -16,7 +15,8 @@ import { addMeasure } from './measure-command.ts';
 import { addMembers } from './members-command.ts';
 import { addPlan } from './plan-command.ts';
 import { addPrepareStop } from './prepare-stop-command.ts';
-import type { ServeOptions } from './serve.ts';
+import { bareProgram } from './run-program.ts';
+import { addServe } from './serve-command.ts';
 import type { FailoversOptions } from './failovers.ts';
 import { addTls, serverOption } from './server-option.ts';
 import { simulate } from './simulate.ts';
@@ -42,12 +42,6 @@ Servers are named by --server, or once for all commands by BELLWETHER_SERVER=hos
 Exit codes: 0 done, 1 it could not be done, 2 wrong arguments or configuration,
 70 a node ended by itself, because going on would not be safe. "bellwether health" has its own.`;
 
-const SERVE_HELP = `
-CONFIG is Bellwether's own YAML (docs/configuration.md) or a ZooKeeper zoo.cfg, told apart by their
-names (.yaml, .yml; .cfg, .conf, .properties) or else by their contents. All mistakes in it are
-reported at once. The log goes to standard error (docs/logs.md). SIGINT, SIGTERM and the end of the
-terminal stop the node cleanly; with nohup it stays when the terminal goes.`;
-
 const DEV_HELP = `
 Every node is a process of its own. With --port 2181 and three nodes, clients connect to 2181, 2182
 and 2183, and the nodes to each other at 2184, 2185 and 2186. DIR/pids has a line "<node> <pid>" for
@@ -71,12 +65,7 @@ Every node tells what it has seen itself since it was started, the newest 100. T
  * @param onExitCode is told the command's exit code when it ran to its end
  */
 export function buildProgram(onExitCode: (code: number) => void): Command {
-  const program = new Command('bellwether')
-    .description("A highly available single-leader cluster that speaks ZooKeeper's protocol.")
-    .option('--debug', 'show the stack of an error')
-    .version(packageVersion(), '-V, --version', 'print the version')
-    .addHelpText('after', PROGRAM_HELP)
-    .exitOverride();
+  const program = bareProgram().addHelpText('after', PROGRAM_HELP);
   addDev(program, onExitCode);
   addServe(program, onExitCode);
   addKeys(program);
@@ -122,34 +111,6 @@ function addDev(program: Command, onExitCode: (code: number) => void): void {
     .action(async (options: DevOptions) => {
       const { dev } = await import('../dev/dev.ts');
       onExitCode(await dev(options));
-    });
-}
-
-function addServe(program: Command, onExitCode: (code: number) => void): void {
-  program
-    .command('serve <CONFIG>')
-    .description('run one node')
-    .option('--check', 'only check the configuration', false)
-    .option('--json', 'with --check: for programs', false)
-    .addOption(
-      choiceOption(
-        '--log-level <level>',
-        'the least that is logged; instead of log.level',
-        LOG_LEVELS,
-      ).env('BELLWETHER_LOG_LEVEL'),
-    )
-    .addOption(
-      choiceOption(
-        '--log-format <format>',
-        'a line or a JSON object for each message; instead of log.format',
-        LOG_FORMATS,
-      ).env('BELLWETHER_LOG_FORMAT'),
-    )
-    .addOption(new Option('--supervised', 'report to the parent process').hideHelp().default(false))
-    .addHelpText('after', SERVE_HELP)
-    .action(async (file: string, options: ServeOptions) => {
-      const { serve } = await import('./serve.ts');
-      onExitCode(await serve(file, options));
     });
 }
 

@@ -1,7 +1,7 @@
 import { withDefaults } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { formatFinding } from '../config/findings.ts';
-import { loadConfig, type LoadedConfig } from '../config/load-config.ts';
+import { ConfigFile, type LoadedConfig } from '../config/config-file.ts';
 import { Systemd } from '../condition/systemd.ts';
 import { reportToParent } from '../dev/parent.ts';
 import { fileTrouble } from '../file-trouble.ts';
@@ -11,7 +11,6 @@ import type { NodeConfig } from '../node-config.ts';
 import { type RunningServer, startServer } from '../server/server.ts';
 import { serverIdOf, withServerIds } from '../server-id.ts';
 import { onStopSignals, outliveReaders } from '../stop-signals.ts';
-import { checkConfig } from './check-config.ts';
 import { LeadershipLog } from './leadership-log.ts';
 import { UserError } from './user-error.ts';
 
@@ -38,8 +37,11 @@ const LEADERSHIP_TOLD_MS = 25;
  * @throws ConfigError; UserError when the node cannot start
  */
 export async function serve(file: string, options: ServeOptions): Promise<number> {
-  if (options.check) return checkConfig(file, options.json ? 'json' : 'text');
-  const loaded = loadConfig(file);
+  if (options.check) {
+    const { checkConfig } = await import('./check-config.ts');
+    return checkConfig(file, options.json ? 'json' : 'text');
+  }
+  const loaded = await load(new ConfigFile(file));
   const { logLevel: level, logFormat: format } = options;
   const config = { ...loaded.config, log: withDefaults(loaded.config.log, { level, format }) };
   logFindings(loaded, createLogger(config.log, 'serve'));
@@ -47,7 +49,13 @@ export async function serve(file: string, options: ServeOptions): Promise<number
   return await runNode(config, options);
 }
 
-/** The same with settings that have been read. */
+/** As `loadConfig`, without the time and memory that the reader of the other format takes. */
+async function load(file: ConfigFile): Promise<LoadedConfig> {
+  if (file.isYaml) return file.readWith((await import('../config/yaml-config.ts')).readYamlConfig);
+  return file.readWith((await import('../config/zoo-cfg.ts')).readZooConfig);
+}
+
+/** As `serve`, with settings that have been read. */
 export async function runNode(
   config: NodeConfig,
   options: Pick<ServeOptions, 'supervised'> & {

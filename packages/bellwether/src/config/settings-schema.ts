@@ -7,20 +7,23 @@ import { FOUR_LETTER_WORDS } from '../server/reports/four-letter-words.ts';
 import { nodeIdOf } from '../server-id.ts';
 import { SERVER_LIMITS } from '../server/limits.ts';
 import { isHost, PORT_MAX } from './addresses.ts';
+import {
+  AUTH_SCHEMES,
+  CONTAINER_CHECK_MS_MIN,
+  isAdminPath,
+  METRICS_PREFIX,
+  NODE_ID_MAX,
+  PREFIX_ERROR,
+  REMOVE_DEAD_MS_MIN,
+  REPLACE_DEAD_MS_MIN,
+  SPREAD_MODES,
+} from './value-rules.ts';
 
 /** Every schema's message says what the value must be, to be read after "it must be". */
 const DAY_MS = 86_400_000;
 /** The protocol has no room for more: 24.8 days. */
 const SESSION_MS_MAX = 2 ** 31 - 1;
-export const NODE_ID_MAX = 0xffff_ffff;
 const PRIORITY_MAX = 1_000;
-/** Less would take a restart for a death. */
-export const REMOVE_DEAD_MS_MIN = 60_000;
-/** A voter that is replaced too soon stays a member, so this may be short. */
-export const REPLACE_DEAD_MS_MIN = 1_000;
-/** The leader looks at what goes by itself in each tick of 100 ms at most. */
-export const CONTAINER_CHECK_MS_MIN = 100;
-
 function whole(min: number, max: number, unit = '') {
   const error = `a whole number from ${min} to ${max}${unit}`;
   return z.int({ error }).min(min, { error }).max(max, { error });
@@ -46,11 +49,6 @@ function group<Shape extends z.ZodRawShape>(shape: Shape) {
 
 function oneOf<const Values extends readonly [string, ...string[]]>(values: Values) {
   return z.enum(values, { error: `one of ${values.join(', ')}` });
-}
-
-/** Whether the admin server may have its commands below this path. */
-export function isAdminPath(text: string): boolean {
-  return /^(\/[A-Za-z0-9._~-]+)+$/.test(text);
 }
 
 const HOST_ERROR = 'a host name or an IP address, without a port';
@@ -98,11 +96,7 @@ const discoverySchema = group({
   emptyVoter: oneOf(['waits', 'starts']).optional(),
 });
 
-/** By which clients can prove who they are. */
-export const AUTH_SCHEMES = ['digest', 'sasl', 'x509', 'ip'] as const;
 const SCHEMES_ERROR = `a list of ${AUTH_SCHEMES.join(', ')}`;
-
-export const SPREAD_MODES = ['willing', 'idle', 'off'] as const;
 
 export const clientSchema = group({
   address: host.optional(),
@@ -138,8 +132,6 @@ const healthSchema = group({
   port: whole(0, PORT_MAX),
 });
 
-export const METRICS_PREFIX = /^([A-Za-z_]\w*)?$/;
-export const PREFIX_ERROR = 'letters, digits and underscores, such as zk_';
 const metricsSchema = group({
   address: host.optional(),
   port: whole(0, PORT_MAX).optional(),

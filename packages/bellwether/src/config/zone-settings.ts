@@ -2,7 +2,7 @@ import { isZone, ZONE_RULE } from '@bellwether/cluster/internal';
 import type { NodeConfig } from '../node-config.ts';
 import type { Placed } from './checks.ts';
 import type { Findings } from './findings.ts';
-import { REMOVE_DEAD_MS_MIN, REPLACE_DEAD_MS_MIN } from './settings-schema.ts';
+import { REMOVE_DEAD_MS_MIN, REPLACE_DEAD_MS_MIN } from './value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 const VARIABLE = 'BELLWETHER_ZONE';

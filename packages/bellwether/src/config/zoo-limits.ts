@@ -3,7 +3,7 @@ import { SERVER_LIMITS } from '../server/limits.ts';
 import { ADMIN_PATH_DEFAULT, ADMIN_PORT_DEFAULT, isHost, PORT_MAX } from './addresses.ts';
 import { ADMIN_ADDRESS_DEFAULT, LIMITS_DEFAULT } from './defaults.ts';
 import type { Findings } from './findings.ts';
-import { CONTAINER_CHECK_MS_MIN, isAdminPath } from './settings-schema.ts';
+import { CONTAINER_CHECK_MS_MIN, isAdminPath } from './value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 const INT_MAX = 2 ** 31 - 1;

@@ -3,7 +3,7 @@ import type { ListenConfig, MemberConfig } from '../node-config.ts';
 import { nodeIdOf } from '../server-id.ts';
 import type { Findings, Place } from './findings.ts';
 import type { Property } from './properties.ts';
-import { NODE_ID_MAX } from './settings-schema.ts';
+import { NODE_ID_MAX } from './value-rules.ts';
 import { readZooServer, type ZooServer } from './zoo-server-line.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 

@@ -3,7 +3,7 @@ import { isHost, PORT_MAX } from './addresses.ts';
 import { METRICS_DEFAULT } from './defaults.ts';
 import type { Findings } from './findings.ts';
 import type { Property } from './properties.ts';
-import { METRICS_PREFIX, PREFIX_ERROR } from './settings-schema.ts';
+import { METRICS_PREFIX, PREFIX_ERROR } from './value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 const PROVIDER = /\.PrometheusMetricsProvider$/;

@@ -4,7 +4,7 @@ import { nodeIdOf, serverIdOf } from '../server-id.ts';
 import type { Placed } from './checks.ts';
 import type { Findings, Place } from './findings.ts';
 import { readSettingsFile } from './settings-file.ts';
-import { NODE_ID_MAX } from './settings-schema.ts';
+import { NODE_ID_MAX } from './value-rules.ts';
 import type { ZooMember } from './zoo-members.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 

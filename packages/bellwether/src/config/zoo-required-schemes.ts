@@ -1,5 +1,5 @@
 import type { Findings } from './findings.ts';
-import { AUTH_SCHEMES } from './settings-schema.ts';
+import { AUTH_SCHEMES } from './value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 /**

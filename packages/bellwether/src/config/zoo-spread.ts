@@ -1,6 +1,6 @@
 import type { NodeConfig } from '../node-config.ts';
 import type { Findings } from './findings.ts';
-import { SPREAD_MODES } from './settings-schema.ts';
+import { SPREAD_MODES } from './value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 /** ZooKeeper moves no clients by itself, so the key is our own. */

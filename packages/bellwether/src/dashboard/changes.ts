@@ -9,7 +9,6 @@ import {
   membersLeave,
   whyMembersStay,
 } from '../cli/member-change.ts';
-import { UserError } from '../cli/user-error.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { edit, readEdit } from './edits.ts';
 import { type AcceptClient, asClientOf } from './inner-client.ts';
@@ -90,11 +89,9 @@ function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
   throw new Refusal(400, `${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`.trim());
 }
 
-/** What went wrong, as a person can use it. */
-export function refusalFrom(error: unknown): Refusal {
-  if (error instanceof Refusal) return error;
-  if (error instanceof UserError) return new Refusal(409, error.message);
-  if (!(error instanceof Error)) return new Refusal(500, String(error));
+/** A Refusal for what the cluster has refused; any other error stays as it is. */
+export function refusalOfChange(error: unknown): unknown {
+  if (!(error instanceof Error)) return error;
   const why = whyMembersStay(error);
   if (why !== undefined) return new Refusal(409, why);
   if (isClientError(error, 'noAuth')) {
@@ -108,5 +105,5 @@ export function refusalFrom(error: unknown): Refusal {
     return new Refusal(409, `${error.path} has children: delete them first`);
   }
   if (isClientError(error, 'noNode')) return new Refusal(404, `there is no znode ${error.path}`);
-  return new Refusal(isClientError(error) ? 409 : 500, error.message);
+  return isClientError(error) ? new Refusal(409, error.message) : error;
 }

@@ -4,7 +4,6 @@ import { send, sendJson, TEXT } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { AuditLog } from '../security/audit/audit-log.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
-import { CHANGES, refusalFrom } from './changes.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { answerPreflight, Doorman } from './doorman.ts';
 import type { AcceptClient } from './inner-client.ts';
@@ -15,12 +14,15 @@ import { LoadHistory } from './load-history.ts';
 import { Outlook } from './outlook.ts';
 import { Pages } from './pages.ts';
 import { QUESTIONS } from './questions.ts';
-import { Refusal } from './refusal.ts';
+import { Refusal, refusalFrom } from './refusal.ts';
 import { Visit } from './visit.ts';
 import { dataOf } from './znodes.ts';
 
 /** Below which the pages ask. */
 const API = '/api/';
+
+/** A node does without their schemas and the client until somebody opens its pages. */
+const loadChanges = () => import('./changes.ts');
 
 export interface DashboardParts {
   readonly inspection: Inspection;
@@ -97,6 +99,7 @@ export class Dashboard {
     if (method === 'OPTIONS') return answerPreflight(response);
     const { inspection } = this.#parts;
     const visit = new Visit(request, query, inspection.settings);
+    const { CHANGES } = await loadChanges();
     if (Object.hasOwn(CHANGES, name)) return await this.#change(name, visit, response);
     if (method !== 'GET') return refuseMethod(response, 'GET');
     if (name === 'live') return this.#live.add(response);
@@ -119,6 +122,7 @@ export class Dashboard {
     const bytesMax = settings.limits.frameBytesMax * (4 / 3) + DASHBOARD_LIMITS.bodyBytesMore;
     const body = await jsonBody(request, Math.ceil(bytesMax));
     const { audit, log } = this.#parts;
+    const { CHANGES, refusalOfChange } = await loadChanges();
     try {
       const answer = await CHANGES[name]!(this.#parts, visit, body);
       audit?.onAdminCommand(address, name, 'success');
@@ -126,7 +130,7 @@ export class Dashboard {
       sendJson(response, 200, answer);
     } catch (error) {
       audit?.onAdminCommand(address, name, 'failure');
-      throw error;
+      throw refusalOfChange(error);
     }
   }
 }

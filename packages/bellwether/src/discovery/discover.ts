@@ -7,7 +7,6 @@ import type { Logger } from '../logger.ts';
 import type { DiscoveryConfig, NodeConfig } from '../node-config.ts';
 import { serverIdOf } from '../server-id.ts';
 import { ownPlace } from '../server/own-place.ts';
-import { readBeginning, writeBeginning } from './beginning-file.ts';
 import { type Beginning, firstStart } from './first-start.ts';
 import { namedNodes } from './named-nodes.ts';
 
@@ -21,6 +20,7 @@ const ANSWER_MS_MAX = 3_000;
 export async function withDiscovered(config: NodeConfig, log: Logger): Promise<NodeConfig> {
   const { discovery, dataDir } = config;
   if (discovery === undefined) return config;
+  const { readBeginning, writeBeginning } = await import('./beginning-file.ts');
   const kept = readBeginning(dataDir);
   if (kept !== undefined) return { ...config, ...kept };
   const beginning = await discover(config, discovery, log);

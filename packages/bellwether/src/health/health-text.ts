@@ -1,5 +1,6 @@
 import { textTable } from '../report/text-table.ts';
-import { digits, formatDuration } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
+import { formatDuration } from '../report/duration.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import { linksText } from './links-in-clear.ts';
 import { type NodeHealth, stateText } from './node-health.ts';

@@ -1,5 +1,5 @@
 import type { Stall } from '@bellwether/cluster/internal';
-import { digits } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
 import type { FoundNode } from './found-nodes.ts';
 import type { NodeHealth } from './node-health.ts';
 import type { Quorum } from './quorum.ts';

@@ -1,4 +1,4 @@
-import { digits } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import type { NodeHealth } from './node-health.ts';
 import { nodeName, waitingGroups } from './problems.ts';

@@ -6,7 +6,8 @@ import {
   type Phase,
   type Scenario,
 } from '@bellwether/availability';
-import { digits, formatAvailability, formatDuration } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
+import { formatAvailability, formatDuration } from '../report/duration.ts';
 import { textTable } from '../report/text-table.ts';
 import {
   latenciesMs,

@@ -1,5 +1,6 @@
 import { UserError } from '../cli/user-error.ts';
-import { digits, DURATION_HELP, formatDuration, parseDuration } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
+import { DURATION_HELP, formatDuration, parseDuration } from '../report/duration.ts';
 import type { Knob } from './knobs.ts';
 
 const BYTES_PER = new Map([

@@ -9,7 +9,8 @@ import {
   type Scenario,
   SECOND_MS,
 } from '@bellwether/availability';
-import { digits, formatDuration } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
+import { formatDuration } from '../report/duration.ts';
 import {
   type Axis,
   lineChart,

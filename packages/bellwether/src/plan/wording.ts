@@ -8,7 +8,8 @@ import {
   type Phase,
   type Prediction,
 } from '@bellwether/availability';
-import { digits, formatAvailability, formatDuration, formatPercent } from '../report/duration.ts';
+import { digits } from '../report/digits.ts';
+import { formatAvailability, formatDuration, formatPercent } from '../report/duration.ts';
 import { formatKnob } from './knob-values.ts';
 import { KNOBS } from './knobs.ts';
 import { downtimeParts } from './plan-report.ts';

@@ -1,4 +1,5 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, YEAR_MS } from '@bellwether/availability';
+import { digits } from './digits.ts';
 
 const UNITS_MS: ReadonlyMap<string, number> = new Map([
   ['us', 1e-3],
@@ -44,16 +45,6 @@ export function formatDuration(ms: number): string {
   if (ms < 2 * DAY_MS) return `${digits(ms / HOUR_MS)} h`;
   if (ms < 2 * YEAR_MS) return `${digits(ms / DAY_MS)} days`;
   return `${digits(ms / YEAR_MS)} years`;
-}
-
-/** Three significant digits; large numbers with thousands separated, huge ones as powers of ten. */
-export function digits(value: number): string {
-  if (value === Infinity) return 'infinitely many';
-  if (value !== 0 && (Math.abs(value) >= 1e7 || Math.abs(value) < 1e-3)) {
-    return value.toExponential(1).replace('e+', 'e');
-  }
-  const text = Number(value.toPrecision(3));
-  return text.toLocaleString('en-US', { maximumFractionDigits: 6 });
 }
 
 const PERCENT_DECIMALS_MAX = 12;

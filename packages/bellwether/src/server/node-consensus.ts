@@ -44,6 +44,7 @@ export function consensusOf(
     incarnation: newIncarnation(),
     timing,
     tls,
+    snapshotsWhenQuiet: true,
   };
   const channel =
     consensusAs === 'thread' ? new WorkerChannel(options) : new ProcessChannel(options);

@@ -71,6 +71,7 @@ class ConsensusProcess {
     for (const message of this.#early) consensus.onMessage(message);
     this.#early = [];
     await consensus.start();
+    await rehearseInPauses();
   }
 
   /**
@@ -115,6 +116,13 @@ class ConsensusProcess {
   }
 }
 
+/** One change at a time, so that neither the start nor a peer waits for all of them. */
+async function rehearseInPauses(): Promise<void> {
+  const changes = rehearse(LIMITS.rehearsedChanges);
+  await sleep(LIMITS.rehearsalAfterMs);
+  while (changes.next().done !== true) await sleep(LIMITS.tickMs);
+}
+
 /** The log is the service's; there is nobody any more who writes it. */
 function sayWhy(): void {
   try {
@@ -128,5 +136,3 @@ function sayWhy(): void {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 exitWithoutTerminal();
 ConsensusProcess.run();
-// Meanwhile the service loads its code and reads its settings.
-rehearse(LIMITS.rehearsedChanges);

@@ -19,6 +19,7 @@ import type { ConsensusOptions } from '../consensus-options.ts';
 import { fatalMessage, type ToConsensus, type ToService } from '../messages.ts';
 import { News } from './news.ts';
 import { hasSharedLog, openSharedLog } from './open-log.ts';
+import { QuietSnapshots } from './quiet-snapshots.ts';
 import { raftConfig } from './raft-config.ts';
 import { Ticker } from './ticker.ts';
 import { YoungCollector } from './young-collector.ts';
@@ -86,6 +87,10 @@ export class RunningConsensus {
     };
     const report = (): void => this.#report();
     this.#timers.push(setInterval(onTimer, tickMs), setInterval(report, LIMITS.statusIntervalMs));
+    if (this.#options.snapshotsWhenQuiet === true) {
+      const snapshots = new QuietSnapshots(this.#driver.snapshots, this.#log);
+      this.#timers.push(setInterval(() => snapshots.look(), LIMITS.quietMs));
+    }
     try {
       // It blocks, so it is read before any peer counts on this node.
       if (hasSharedLog(this.#options)) this.#groups.host.useLog();

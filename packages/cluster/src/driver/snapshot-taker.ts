@@ -44,7 +44,6 @@ export class SnapshotTaker {
   readonly #onFailed: (error: Error) => void;
   #isAsked = false;
   #writer: SnapshotWriter | undefined;
-  /** Bytes of entries delivered since the last snapshot was begun. */
   #bytes = 0;
 
   constructor(
@@ -63,6 +62,11 @@ export class SnapshotTaker {
 
   get isUnderWay(): boolean {
     return this.#isAsked;
+  }
+
+  /** Of the entries that were delivered since the last snapshot was begun. */
+  get bytesBehind(): number {
+    return this.#bytes;
   }
 
   onDelivered(bytes: number): void {

@@ -13,17 +13,14 @@ const TICKS_MAX = 4 * LIMITS.electionTicksMin;
  * counts, and V8 would interpret each function of it slowly, not knowing yet what it is used with.
  *
  * @param changes by turns a leader that hands over and one that is lost
- * @returns how many of them brought another leader
+ * @yields after each, whether it brought another leader
  */
-export function rehearse(changes: number): number {
+export function* rehearse(changes: number): Generator<boolean, void> {
   const rehearsal = new Rehearsal();
-  let done = 0;
   for (let change = 0; change < changes; change += 1) {
-    const hasChanged = change % 2 === 0 ? rehearsal.handOver() : rehearsal.lose();
-    if (hasChanged) done += 1;
+    yield change % 2 === 0 ? rehearsal.handOver() : rehearsal.lose();
   }
   rehearsal.end();
-  return done;
 }
 
 class Rehearsal {

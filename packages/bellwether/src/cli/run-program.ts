@@ -1,0 +1,66 @@
+import { Command, CommanderError } from 'commander';
+import { ConfigError } from '../config/findings.ts';
+import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../exit-codes.ts';
+import { packageVersion } from '../release.ts';
+import { UserError } from './user-error.ts';
+
+/** What commander says of any wrong argument, unless a command has a code of its own. */
+const COMMANDER_FAILED = 1;
+
+/** The program without its commands. */
+export function bareProgram(): Command {
+  return new Command('bellwether')
+    .description("A highly available single-leader cluster that speaks ZooKeeper's protocol.")
+    .option('--debug', 'show the stack of an error')
+    .version(packageVersion(), '-V, --version', 'print the version')
+    .exitOverride();
+}
+
+/**
+ * Runs one command line.
+ *
+ * @param args without the names of node and of the script
+ * @returns the exit code, one of exit-codes.ts
+ */
+export async function runProgram(
+  buildProgram: (onExitCode: (code: number) => void) => Command,
+  args: readonly string[],
+): Promise<number> {
+  let exitCode = EXIT_DONE;
+  const program = buildProgram((code) => {
+    exitCode = code;
+  });
+  try {
+    await program.parseAsync(withoutVainHelp(program, args), { from: 'user' });
+    return exitCode;
+  } catch (error) {
+    // commander has said already what was wrong; its code 0 stands for help and version.
+    if (error instanceof CommanderError) {
+      return error.exitCode === COMMANDER_FAILED ? EXIT_USAGE : error.exitCode;
+    }
+    process.stderr.write(`bellwether: ${describe(error, args.includes('--debug'))}\n`);
+    return exitCodeOf(error);
+  }
+}
+
+/**
+ * There is no help for a command that does not exist: commander would show that of the program, and
+ * succeed.
+ */
+function withoutVainHelp({ commands }: Command, args: readonly string[]): string[] {
+  const [name = '-'] = args;
+  const isKnown =
+    name.startsWith('-') || ['help', ...commands.map((one) => one.name())].includes(name);
+  return args.filter((arg) => isKnown || !['-h', '--help'].includes(arg));
+}
+
+function exitCodeOf(error: unknown): number {
+  if (error instanceof ConfigError) return EXIT_USAGE;
+  return error instanceof UserError ? error.exitCode : EXIT_FAILED;
+}
+
+function describe(error: unknown, withStack: boolean): string {
+  if (!(error instanceof Error)) return String(error);
+  if (withStack && error.stack !== undefined) return error.stack;
+  return error.message;
+}

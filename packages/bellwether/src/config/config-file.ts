@@ -1,0 +1,59 @@
+import { extname, resolve } from 'node:path';
+import { fileTrouble } from '../file-trouble.ts';
+import type { NodeConfig } from '../node-config.ts';
+import { ConfigError, type Finding, Findings } from './findings.ts';
+import { readSettingsFile } from './settings-file.ts';
+import { readZoneVariable } from './zone-settings.ts';
+
+export interface LoadedConfig {
+  readonly config: NodeConfig;
+  readonly warnings: readonly Finding[];
+  readonly notes: readonly Finding[];
+}
+
+type Reader = (text: string, file: string, findings: Findings) => NodeConfig | undefined;
+
+/** The settings of one node, in a file whose format is known and whose reader is yet to be chosen. */
+export class ConfigFile {
+  readonly isYaml: boolean;
+  readonly #file: string;
+  readonly #text: string;
+  readonly #findings = new Findings();
+
+  constructor(path: string) {
+    this.#file = resolve(path);
+    this.#text = readOrReport(this.#file, this.#findings);
+    this.isYaml = isYaml(this.#file, this.#text);
+  }
+
+  /** @throws ConfigError with every mistake at once */
+  readWith(read: Reader): LoadedConfig {
+    const findings = this.#findings;
+    const written = findings.hasErrors ? undefined : read(this.#text, this.#file, findings);
+    const zone = readZoneVariable(this.#file, findings);
+    if (written === undefined || findings.hasErrors) throw new ConfigError(findings.of('error'));
+    const config = zone === undefined ? written : { ...written, zone };
+    return { config, warnings: findings.of('warning'), notes: findings.of('note') };
+  }
+}
+
+function readOrReport(file: string, findings: Findings): string {
+  try {
+    return readSettingsFile(file);
+  } catch (error) {
+    findings.error({ file, line: 1, column: 1 }, 'it cannot be read', fileTrouble(error));
+    return '';
+  }
+}
+
+const PROPERTIES_EXTENSIONS = ['.cfg', '.conf', '.properties'];
+const YAML_EXTENSIONS = ['.yaml', '.yml'];
+
+/** By its name, or else by whether its first setting looks like `key=value`. */
+function isYaml(file: string, text: string): boolean {
+  const extension = extname(file).toLowerCase();
+  if (YAML_EXTENSIONS.includes(extension)) return true;
+  if (PROPERTIES_EXTENSIONS.includes(extension)) return false;
+  const first = text.split('\n').find((line) => /^\s*[^\s#!]/.test(line)) ?? '';
+  return !/^\s*[\w.]+\s*=/.test(first);
+}
