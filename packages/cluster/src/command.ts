@@ -26,15 +26,12 @@ const SEQUENCE_AT = 8;
 const TIME_AT = 16;
 
 const scratch = new DataView(new ArrayBuffer(8));
-const scratchBytes = new Uint8Array(scratch.buffer);
 
-export function readUint32(bytes: Uint8Array, at: number): number {
-  return (
-    ((bytes[at] ?? 0) * 0x1000000 +
-      (((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0))) >>>
-    0
-  );
+function readInt32(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
 }
+
+export const readUint32 = (bytes: Uint8Array, at: number): number => readInt32(bytes, at) >>> 0;
 
 export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
@@ -44,13 +41,21 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
 }
 
 export function readFloat64(bytes: Uint8Array, at: number): number {
-  for (let i = 0; i < 8; i++) scratchBytes[i] = bytes[at + i] ?? 0;
+  scratch.setInt32(0, readInt32(bytes, at));
+  scratch.setInt32(4, readInt32(bytes, at + 4));
   return scratch.getFloat64(0);
 }
 
+/**
+ * The same number in the form that V8 keeps unboxed, where it fits. A term or an index that came
+ * as a float would cost an allocation in every object that it is put into.
+ */
+export const unboxed = (value: number): number => ((value | 0) === value ? value | 0 : value);
+
 export function writeFloat64(bytes: Uint8Array, at: number, value: number): void {
   scratch.setFloat64(0, value);
-  for (let i = 0; i < 8; i++) bytes[at + i] = scratchBytes[i] ?? 0;
+  writeUint32(bytes, at, scratch.getInt32(0));
+  writeUint32(bytes, at + 4, scratch.getInt32(4));
 }
 
 /** The fields of the header of a command that begins at `at`, read in place. */
@@ -58,7 +63,7 @@ export const commandOrigin = (data: Uint8Array, at = 0): NodeId => readUint32(da
 export const commandIncarnation = (data: Uint8Array, at = 0): number =>
   readUint32(data, at + INCARNATION_AT);
 export const commandSequence = (data: Uint8Array, at = 0): number =>
-  readFloat64(data, at + SEQUENCE_AT);
+  unboxed(readFloat64(data, at + SEQUENCE_AT));
 export const commandTimeMs = (data: Uint8Array, at = 0): number => readFloat64(data, at + TIME_AT);
 
 /** Stamps the leader's time, before the entry is made. */

@@ -158,8 +158,8 @@ export const LIMITS = {
   lockFreeMsMax: 5_000,
   /** Changes of leadership that a node plays out in memory when it starts: see rehearsal.ts. */
   rehearsedChanges: 20,
-  /** By then a node with a small state serves. */
-  rehearsalAfterMs: 100,
+  /** Between two of them after a restart. */
+  rehearsalPauseMs: 40,
   /** Changes of leadership that a node remembers. */
   failoversKept: 100,
   /** The leader looks this often who keeps up; an unanswered wish for members is said again. */

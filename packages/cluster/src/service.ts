@@ -90,6 +90,7 @@ export interface Service {
    * yielded.
    */
   onRestoreBegin(): void;
+  /** Behind a ProcessChannel the chunk is overwritten when this returns. */
   onRestoreChunk(chunk: Uint8Array): void;
   /** The state is that of `appliedIndex`; entries follow from there. */
   onRestoreEnd(appliedIndex: LogIndex): void;

@@ -1,21 +1,23 @@
 import type { Session } from './session.ts';
 import { NO_DATA, type DataPlace, type DataStore } from './store/data-store.ts';
-import { ROW_BYTES, RowNumber } from './store/layout.ts';
-import { offsetOf, type Page } from './store/slab.ts';
+import { ROW_BYTES, RowNumber, RowWord } from './store/layout.ts';
+import { NO_SLOT, offsetOf, type Page } from './store/slab.ts';
+import { PERSISTENT } from './znode-kind.ts';
 
 /** What is hashed of a znode, and where its row is. */
 interface Znode extends DataPlace {
-  readonly store: { readonly data: DataStore };
+  readonly store: {
+    readonly data: DataStore;
+    readonly acls: { at(id: number): { readonly hash: number } };
+  };
   readonly page: Page;
   readonly path: string;
   readonly data: Uint8Array | null;
-  readonly acl: { readonly hash: number };
   readonly offset: number;
   readonly bytesOfPath: number;
   readonly pzxid: number;
   readonly kind: number;
   readonly childrenCreated: number;
-  readonly version: number;
   readonly aversion: number;
 }
 
@@ -26,6 +28,7 @@ const SEED_A = 0x243f6a88;
 const SEED_B = 0x13198a2e;
 /** Whole numbers of up to 53 bits on their way into a hash: as arguments each would be an object. */
 const NUMBERS = new Float64Array(7);
+const NO_WORDS = new Int32Array(0);
 
 /** Rises when equal states get other digests than before: those of two versions are not compared. */
 export const DIGEST_VERSION = 1;
@@ -130,6 +133,9 @@ class Hash {
   #znode: Znode | undefined;
   #pathA = 0;
   #pathB = 0;
+  /** The data outside the pages that was hashed last. */
+  #bytes: Uint8Array | undefined;
+  #words: Int32Array = NO_WORDS;
 
   ofText(text: string): this {
     this.#begin(text);
@@ -138,19 +144,22 @@ class Hash {
 
   ofStat(znode: Znode): this {
     this.#beginWithPath(znode);
-    const { numbers } = znode.page;
+    const { numbers, words } = znode.page;
     const row = znode.offset >> 3;
+    const hasAnnex = words[2 * row + RowWord.annex] !== NO_SLOT;
     NUMBERS[0] = numbers[row + RowNumber.czxid]!;
     NUMBERS[1] = numbers[row + RowNumber.mzxid]!;
-    NUMBERS[2] = znode.pzxid;
+    NUMBERS[2] = hasAnnex ? znode.pzxid : NUMBERS[0];
     NUMBERS[3] = numbers[row + RowNumber.ctime]!;
     NUMBERS[4] = numbers[row + RowNumber.mtime]!;
-    NUMBERS[5] = znode.kind;
-    NUMBERS[6] = znode.childrenCreated;
+    NUMBERS[5] = hasAnnex ? znode.kind : PERSISTENT;
+    NUMBERS[6] = hasAnnex ? znode.childrenCreated : 0;
     this.#numbers(NUMBERS.length);
-    this.#word(znode.version);
-    this.#word(znode.aversion);
-    this.#word(znode.acl.hash);
+    const version = words[2 * row + RowWord.version]!;
+    const aversion = hasAnnex ? znode.aversion : 0;
+    const { hash } = znode.store.acls.at(words[2 * row + RowWord.acl]!);
+    this.a = stepA(stepA(stepA(this.a, version), aversion), hash);
+    this.b = stepB(stepB(stepB(this.b, version), aversion), hash);
     return this.#end();
   }
 
@@ -164,7 +173,7 @@ class Hash {
       this.#word(-1);
     } else {
       const data = znode.data!;
-      this.#data(data, new Int32Array(data.buffer, 0, data.length >> 2), 0, data.length);
+      this.#data(data, this.#wordsOf(data), 0, data.length);
     }
     return this.#end();
   }
@@ -181,6 +190,13 @@ class Hash {
       this.#word(Number(clientId & 0xffff_ffffn) | 0);
     }
     return this.#end();
+  }
+
+  /** Data that is overwritten in its place is hashed twice in a row. */
+  #wordsOf(bytes: Uint8Array): Int32Array {
+    if (bytes !== this.#bytes) this.#words = new Int32Array(bytes.buffer, 0, bytes.length >> 2);
+    this.#bytes = bytes;
+    return this.#words;
   }
 
   /** A change hashes the same path several times in a row. */

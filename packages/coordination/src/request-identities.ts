@@ -16,7 +16,7 @@ export class RequestIdentities {
     if (this.count === 0) return;
     const length = reader.readVectorLength(1);
     const offset = reader.offset;
-    reader.readRaw(Math.max(length, 0));
+    reader.reset(bytes, offset + Math.max(length, 0), offset + reader.remaining);
     this.reader.reset(bytes, offset, reader.offset);
     this.parsed = undefined;
   }

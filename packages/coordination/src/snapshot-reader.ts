@@ -21,8 +21,8 @@ export class SnapshotReader {
   private readonly reader = new JuteReader();
   private readonly acls = new Map<number, { readonly acls: readonly Acl[]; list?: AclList }>();
   private readonly orphans: ZnodeId[] = [];
-  /** Of the znode before: siblings mostly follow each other. */
-  private parent: Znode | undefined = undefined;
+  /** The znode before, last, and its ancestors as far as they are known: mostly one of them is the next parent. */
+  private readonly line: Znode[] = [];
   /** Hash and id of each znode that isn't in the index yet. Empty between chunks. */
   private unlisted: number[] = [];
   private pieces: Uint8Array[] = [];
@@ -134,13 +134,23 @@ export class SnapshotReader {
   private link(znode: Znode): void {
     const { key, paths, links } = this.tree.znodes;
     this.unlisted.push(key.hash, znode.id);
-    const { parent } = this;
-    if (parent !== undefined && paths.isChild(znode.id, parent.id))
-      return links.add(parent, znode.id);
+    const { line } = this;
+    const parentBytes = key.parentLength;
+    while (line.length > 0 && line[line.length - 1]!.bytesOfPath > parentBytes) line.pop();
+    const parent = line.at(-1);
+    if (parent !== undefined && paths.isStartOf(parent.id, key, parentBytes))
+      links.add(parent, znode.id);
+    else this.linkByPath(znode);
+    line.push(znode);
+  }
+
+  private linkByPath(znode: Znode): void {
+    this.line.length = 0;
     this.list();
     if (znode.path === '/') return;
-    this.parent = this.tree.adopt(znode);
-    if (this.parent === undefined) this.orphans.push(znode.id);
+    const parent = this.tree.adopt(znode);
+    if (parent === undefined) this.orphans.push(znode.id);
+    else this.line.push(parent);
   }
 
   private list(): void {

@@ -8,7 +8,7 @@ import type { SnapshotChunks } from './snapshot-chunks.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { RecordType, writeZnodeRecord } from './snapshot-records.ts';
 import { NO_DATA } from './store/data-store.ts';
-import { ROW_BYTES, RowNumber } from './store/layout.ts';
+import { ROW_BYTES, RowNumber, RowWord } from './store/layout.ts';
 import { copyBytes, offsetOf } from './store/slab.ts';
 import type { Tree } from './tree.ts';
 import { kindOfOwner, ownerWordsOf, PERSISTENT } from './znode-kind.ts';
@@ -132,9 +132,22 @@ export function readZnode(
 }
 
 function readChanges(view: DataView, at: number, znode: Znode): void {
-  znode.mzxid = getLong(view, at + At.mzxid);
-  znode.mtime = getLong(view, at + At.mtime);
-  znode.version = view.getInt32(at + At.version);
+  const { page, offset } = znode;
+  page.numbers[(offset >> 3) + RowNumber.mzxid] = getLong(view, at + At.mzxid);
+  page.numbers[(offset >> 3) + RowNumber.mtime] = getLong(view, at + At.mtime);
+  page.words[(offset >> 2) + RowWord.version] = view.getInt32(at + At.version);
+  if (needsAnnex(view, at)) readAnnex(view, at, znode);
+}
+
+function needsAnnex(view: DataView, at: number): boolean {
+  const high = view.getInt32(at + At.pzxid) ^ view.getInt32(at + At.czxid);
+  const low = view.getInt32(at + At.pzxid + 4) ^ view.getInt32(at + At.czxid + 4);
+  const created =
+    view.getInt32(at + At.childrenCreated) | view.getInt32(at + At.childrenCreated + 4);
+  return (high | low | created | view.getInt32(at + At.aversion)) !== 0;
+}
+
+function readAnnex(view: DataView, at: number, znode: Znode): void {
   znode.pzxid = getLong(view, at + At.pzxid);
   znode.aversion = view.getInt32(at + At.aversion);
   znode.childrenCreated = getLong(view, at + At.childrenCreated);

@@ -41,8 +41,7 @@ export class Outbox {
    * acknowledgement to the same leader says everything.
    */
   acknowledge(from: NodeId, to: NodeId, term: Term, index: number): void {
-    const last = this.#afterPersist.length - 1;
-    const previous = this.#afterPersist[last];
+    const previous = this.#afterPersist.at(-1);
     const isSuperseded =
       previous?.type === 'AppendEntriesResponse' &&
       previous.to === to &&

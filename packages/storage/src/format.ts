@@ -172,7 +172,10 @@ export function setU64(view: DataView, at: number, value: number): void {
 }
 
 export function getU64(view: DataView, at: number): number {
-  return view.getUint32(at + 4, true) * TWO_TO_32 + view.getUint32(at, true);
+  const high = view.getUint32(at + 4, true);
+  const low = view.getUint32(at, true);
+  // V8 would box the sum, however small.
+  return high === 0 ? low : high * TWO_TO_32 + low;
 }
 
 export function viewOf(bytes: Uint8Array): DataView {

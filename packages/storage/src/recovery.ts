@@ -3,6 +3,7 @@ import { assert } from './assert.ts';
 import { corruptSegmentError, missingEntriesError, missingSegmentError } from './errors.ts';
 import type { FileSystem } from './file-system.ts';
 import { SEGMENT_HEADER_BYTES, segmentName, sequenceOfName } from './format.ts';
+import { STORAGE_LIMITS } from './limits.ts';
 import type { LogMap } from './log-map.ts';
 import { Replay } from './replay.ts';
 import { Segment } from './segment.ts';
@@ -66,6 +67,15 @@ function consecutiveTail(sequences: readonly number[]): readonly number[] {
   return sequences.slice(start);
 }
 
+/** Whether there are only zeros behind the header. Piece by piece: to touch new memory takes longer than to read. */
+function isEmpty(segment: Segment, size: number): boolean {
+  const piece = new Uint8Array(Math.min(size, STORAGE_LIMITS.readBytes));
+  for (let at = SEGMENT_HEADER_BYTES; at < size; at += piece.length) {
+    if (firstNonZero(piece.subarray(0, segment.read(piece, at)), 0) !== undefined) return false;
+  }
+  return true;
+}
+
 class RecoveryWalk {
   readonly #options: RecoveryOptions;
   readonly #run: readonly number[];
@@ -111,11 +121,15 @@ class RecoveryWalk {
     const { fileSystem, directory, owner } = this.#options;
     const path = `${directory}/${segmentName(sequence)}`;
     const segment = new Segment(fileSystem, path, sequence, SEGMENT_HEADER_BYTES);
-    const bytes = this.#roomFor(segment.file.size());
+    const size = segment.file.size();
+    const isVirgin = isEmpty(segment, size);
+    const bytes = isVirgin
+      ? new Uint8Array(Math.min(size, SEGMENT_HEADER_BYTES))
+      : this.#roomFor(size);
     const length = segment.read(bytes, 0);
     assert(length === bytes.length, 'a file is read to its end');
     checkSegmentHeader(bytes, path, owner, sequence, this.#lostFrom);
-    return { segment, bytes, isVirgin: firstNonZero(bytes, SEGMENT_HEADER_BYTES) === undefined };
+    return { segment, bytes, isVirgin };
   }
 
   /** The halves of one buffer take turns, since only the last written segment is looked at again. */

@@ -25,6 +25,8 @@ export interface Begin {
   readonly options: ConsensusOptions;
 }
 
+type Typed = { readonly type: string };
+
 const OTHER = 0;
 const COMMANDS = 1;
 const APPLIED = 2;
@@ -33,6 +35,10 @@ const LEADERSHIP = 4;
 const READ_INDEX = 5;
 const CHUNK = 6;
 const GROUPS = 32;
+/** Messages without fields, from this kind on. */
+const BARE = 64;
+const BARE_TO_CONSENSUS = [{ type: 'answer' }, { type: 'chunkRestored' }] as const;
+const BARE_TO_SERVICE = [{ type: 'askForAnswer' }, { type: 'nextSnapshotChunk' }] as const;
 
 export function writeToConsensus(writer: ByteWriter, message: ToConsensus | Begin): void {
   switch (message.type) {
@@ -52,7 +58,7 @@ export function writeToConsensus(writer: ByteWriter, message: ToConsensus | Begi
       if (message.chunk === undefined) return writeOther(writer, message);
       return writeChunk(writer, message.chunk);
     default:
-      return writeOther(writer, message);
+      return writeOther(writer, message, BARE_TO_CONSENSUS);
   }
 }
 
@@ -63,6 +69,7 @@ export function readToConsensus(frame: Uint8Array): ToConsensus | Begin {
   if (kind === COMMANDS) return { type: 'commands', batch: copyOf(reader) };
   if (kind === CHUNK) return { type: 'snapshotChunk', chunk: reader.raw(reader.remaining) };
   if (kind === GROUPS) return { type: 'groups', bytes: copyOf(reader) };
+  if (kind >= BARE) return BARE_TO_CONSENSUS[kind - BARE]!;
   if (kind === APPLIED) return { type: 'applied', index: reader.f64(), buffers: [] };
   if (kind === READ_INDEX) {
     const requestId = reader.f64();
@@ -77,7 +84,7 @@ export function writeToService(writer: ByteWriter, message: ToService): void {
   if (message.type === 'leadership') return writeLeadership(writer, message.leadership);
   if (message.type === 'groups') return writeGroups(writer, message.bytes);
   if (message.type === 'restoreChunk') return writeChunk(writer, message.chunk);
-  if (message.type !== 'readIndex') return writeOther(writer, message);
+  if (message.type !== 'readIndex') return writeOther(writer, message, BARE_TO_SERVICE);
   writer.u8(READ_INDEX);
   writer.f64(message.requestId);
   writer.f64(message.index);
@@ -108,15 +115,16 @@ export function writeCommitted(writer: ByteWriter, entries: readonly Entry[]): v
   writeEntries(writer, entries);
 }
 
-/** Reads a message to the service. Only committed entries still lie in the frame afterwards. */
+/** Reads a message to the service. Only committed entries and chunks still lie in the frame afterwards. */
 export function readToService(frame: Uint8Array): ToService {
   const reader = new ByteReader(frame);
   const kind = reader.u8();
   if (kind === COMMITTED) {
     return { type: 'committed', firstIndex: reader.f64(), bytes: reader.raw(reader.remaining) };
   }
-  if (kind === CHUNK) return { type: 'restoreChunk', chunk: copyOf(reader) };
+  if (kind === CHUNK) return { type: 'restoreChunk', chunk: reader.raw(reader.remaining) };
   if (kind === GROUPS) return { type: 'groups', bytes: copyOf(reader) };
+  if (kind >= BARE) return BARE_TO_SERVICE[kind - BARE]!;
   if (kind === LEADERSHIP) return { type: 'leadership', leadership: readLeadership(reader) };
   if (kind === READ_INDEX) {
     return { type: 'readIndex', requestId: reader.f64(), index: reader.f64() };
@@ -137,7 +145,9 @@ function copyOf(reader: ByteReader): Uint8Array {
   return new Uint8Array(reader.raw(reader.remaining));
 }
 
-function writeOther(writer: ByteWriter, message: unknown): void {
+function writeOther(writer: ByteWriter, message: Typed, bare: readonly Typed[] = []): void {
+  const at = bare.findIndex(({ type }) => type === message.type);
+  if (at >= 0) return writer.u8(BARE + at);
   writer.u8(OTHER);
   writer.raw(serialize(message));
 }

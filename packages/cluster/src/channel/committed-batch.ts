@@ -14,6 +14,7 @@ import {
   commandTimeMs,
   readFloat64,
   readUint32,
+  unboxed,
   writeFloat64,
   writeUint32,
 } from '../command.ts';
@@ -99,7 +100,7 @@ export class PackedBatch implements CommittedBatch {
     const end = start + readUint32(bytes, this.#at);
     this.index += 1;
     this.kind = entryKindOf(bytes[this.#at + 4] ?? 0);
-    this.term = readFloat64(bytes, this.#at + 5);
+    this.term = unboxed(readFloat64(bytes, this.#at + 5));
     this.#at = end;
     if (this.kind === 'command') this.#readCommand(start, end);
     else this.#clear(bytes.subarray(start, end));

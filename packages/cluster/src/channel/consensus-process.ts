@@ -62,6 +62,9 @@ class ConsensusProcess {
     if (log === undefined) return;
     // The segments that were read would stay in memory until the node has much to do.
     if (log.lastIndex() > 0) collectAll();
+    const changes = rehearse(LIMITS.rehearsedChanges);
+    // Nobody misses a node that has never run, and its first clients then have the processor.
+    if (log.lastIndex() === 0) Array.from(changes);
     const consensus = new RunningConsensus(options, log, {
       post: (message) => this.#link.post(message),
       deliver: (entries) => this.#link.deliver(entries),
@@ -71,7 +74,7 @@ class ConsensusProcess {
     for (const message of this.#early) consensus.onMessage(message);
     this.#early = [];
     await consensus.start();
-    await rehearseInPauses();
+    await rehearseInPauses(changes, consensus);
   }
 
   /**
@@ -116,11 +119,13 @@ class ConsensusProcess {
   }
 }
 
-/** One change at a time, so that neither the start nor a peer waits for all of them. */
-async function rehearseInPauses(): Promise<void> {
-  const changes = rehearse(LIMITS.rehearsedChanges);
-  await sleep(LIMITS.rehearsalAfterMs);
-  while (changes.next().done !== true) await sleep(LIMITS.tickMs);
+/** One change at a time, so that neither a restart nor a peer waits for all of them. */
+async function rehearseInPauses(
+  changes: Iterator<boolean>,
+  consensus: RunningConsensus,
+): Promise<void> {
+  do await sleep(LIMITS.rehearsalPauseMs);
+  while (consensus.isCatchingUp || changes.next().done !== true);
 }
 
 /** The log is the service's; there is nobody any more who writes it. */

@@ -77,7 +77,6 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     else if (type === 'stopped') this.#hasStopped = true;
     else if (type === 'restoreBegin') expectGrowth('steep');
     else if (type === 'restoreEnd') expectGrowth('usual');
-    else if (type === 'restoreChunk') this.#collectAfter(message.chunk.length);
     handlers.onMessage(message);
   }
 

@@ -40,6 +40,7 @@ export class RunningConsensus {
   readonly #end: ServiceEnd;
   readonly #news: News;
   readonly #log: LogStore;
+  readonly #recoveredIndex: number;
   readonly #driver: ConsensusDriver;
   #transport: TcpTransport | undefined;
   /** Made with the transport, while the driver is. */
@@ -60,6 +61,7 @@ export class RunningConsensus {
       () => this.#status(),
     );
     this.#log = log;
+    this.#recoveredIndex = log.hardState().commit;
     this.#delay = new LoopDelay(options.timing.tickMs);
     this.#reportRecovery();
     this.#driver = this.#makeDriver({
@@ -101,6 +103,12 @@ export class RunningConsensus {
     } catch (error) {
       this.#end.post(fatalMessage(error));
     }
+  }
+
+  /** The service is yet to apply what the log had committed at the start. */
+  get isCatchingUp(): boolean {
+    const { core, restorer } = this.#driver;
+    return restorer.isRestoring || core.appliedIndex < this.#recoveredIndex;
   }
 
   /** What the service wants. */

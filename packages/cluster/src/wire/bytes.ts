@@ -1,4 +1,4 @@
-import { readFloat64, readUint32, writeFloat64, writeUint32 } from '../command.ts';
+import { readFloat64, readUint32, unboxed } from '../command.ts';
 import { ClusterError } from '../errors.ts';
 
 const INITIAL_BYTES = 64 * 1024;
@@ -8,6 +8,7 @@ const encoder = new TextEncoder();
 /** Appends big-endian values to a buffer that grows and is used again. */
 export class ByteWriter {
   #bytes = new Uint8Array(INITIAL_BYTES);
+  #view = new DataView(this.#bytes.buffer);
   #length = 0;
 
   get length(): number {
@@ -35,13 +36,13 @@ export class ByteWriter {
 
   u32(value: number): void {
     this.#reserve(4);
-    writeUint32(this.#bytes, this.#length, value);
+    this.#view.setUint32(this.#length, value);
     this.#length += 4;
   }
 
   f64(value: number): void {
     this.#reserve(8);
-    writeFloat64(this.#bytes, this.#length, value);
+    this.#view.setFloat64(this.#length, value);
     this.#length += 8;
   }
 
@@ -68,15 +69,19 @@ export class ByteWriter {
   }
 
   setU32(at: number, value: number): void {
-    writeUint32(this.#bytes, at, value);
+    this.#view.setUint32(at, value);
   }
 
   #reserve(count: number): void {
     const needed = this.#length + count;
-    if (needed <= this.#bytes.length) return;
+    if (needed > this.#bytes.length) this.#grow(needed);
+  }
+
+  #grow(needed: number): void {
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
+    this.#view = new DataView(grown.buffer);
   }
 }
 
@@ -112,7 +117,7 @@ export class ByteReader {
   }
 
   f64(): number {
-    return readFloat64(this.#bytes, this.#take(8));
+    return unboxed(readFloat64(this.#bytes, this.#take(8)));
   }
 
   /** A view into the frame. */

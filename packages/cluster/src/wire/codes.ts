@@ -15,7 +15,8 @@ const ROLES = [
 ] as const satisfies readonly Role[];
 
 /** Number on the wire of an entry's kind. */
-export const entryKindCode = (kind: EntryKind): number => ENTRY_KINDS.indexOf(kind);
+export const entryKindCode = (kind: EntryKind): number =>
+  kind === ENTRY_KINDS[0] ? 0 : ENTRY_KINDS.indexOf(kind);
 
 /** The kind behind a number on the wire; throws PEER_PROTOCOL for an unknown one. */
 export function entryKindOf(code: number): EntryKind {

@@ -76,7 +76,7 @@ export class FrameSplitter {
     while (chunk.length - at >= FRAME_HEADER_BYTES) {
       const size = this.#sizeAt(chunk, at);
       if (size > chunk.length - at) return this.#begin(chunk, at, size);
-      this.#take(chunk.subarray(at, at + size));
+      this.#take(chunk, at, size);
       at += size;
     }
     if (at < chunk.length) this.#begin(chunk, at, FRAME_HEADER_BYTES);
@@ -97,7 +97,7 @@ export class FrameSplitter {
     if (this.#partialBytes < partial.length) return end;
     const size = this.#sizeAt(partial, 0);
     this.#partial = undefined;
-    if (size === partial.length) this.#take(partial);
+    if (size === partial.length) this.#take(partial, 0, size);
     else this.#begin(partial, 0, size);
     return end;
   }
@@ -108,9 +108,11 @@ export class FrameSplitter {
     throw new ClusterError('PEER_PROTOCOL', `a frame of ${length} bytes is too long`);
   }
 
-  #take(frame: Uint8Array): void {
-    const body = frame.subarray(FRAME_HEADER_BYTES);
-    if (this.isChecked && crc32(body) !== readUint32(frame, 4)) {
+  #take(bytes: Uint8Array, at: number, size: number): void {
+    // Not a Buffer, whose views are slower to make.
+    const start = bytes.byteOffset + at + FRAME_HEADER_BYTES;
+    const body = new Uint8Array(bytes.buffer, start, size - FRAME_HEADER_BYTES);
+    if (this.isChecked && crc32(body) !== readUint32(bytes, at + 4)) {
       throw new ClusterError('PEER_PROTOCOL', 'the checksum of a frame is wrong');
     }
     this.#onBody(body);

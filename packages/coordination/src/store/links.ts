@@ -13,13 +13,9 @@ export class Links {
   }
 
   add(parent: Row, child: ZnodeId): void {
-    const first = parent.firstChild;
-    parent.numChildren++;
+    const first = parent.countChild(child);
     this.set(child, NEXT, -parent.id);
-    if (first === NO_SLOT) {
-      parent.firstChild = child;
-      return this.set(child, PREVIOUS, child);
-    }
+    if (first === child) return this.set(child, PREVIOUS, child);
     const last = this.get(first, PREVIOUS);
     this.set(last, NEXT, child);
     this.set(child, PREVIOUS, last);

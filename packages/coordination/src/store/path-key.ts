@@ -3,6 +3,7 @@ import { ROW_BYTES } from './layout.ts';
 import { copyBytes } from './slab.ts';
 
 const LENGTH_MAX = SLAB_DATA_BYTES_MAX - ROW_BYTES;
+const SLASH = 0x2f;
 const ASCII_MAX = 0x7f;
 const BEYOND_ASCII = 0x80808080 | 0;
 const GOLDEN_RATIO = 0x9e3779b1 | 0;
@@ -23,7 +24,7 @@ export function seedPathHashes(seed: number): void {
 export class PathKey {
   /** The last word of the path is filled up with zeros. */
   readonly words = new Int32Array(LENGTH_MAX / 4 + 1);
-  private readonly bytes = new Uint8Array(this.words.buffer);
+  readonly bytes = new Uint8Array(this.words.buffer);
   private readonly view = new DataView(this.words.buffer);
   private readonly seed = seedOfNew;
   /** 0 for a path that is too long for a row or isn't ASCII: `text` has it. */
@@ -57,6 +58,14 @@ export class PathKey {
     let bits = 0;
     for (let i = 0; i << 2 < length; i++) bits |= words[i]!;
     return length > 0 && (bits & BEYOND_ASCII) === 0 ? this.ofWords(length) : undefined;
+  }
+
+  /** How much of the path is that of its parent; 0 for the root, and where `text` has the path. */
+  get parentLength(): number {
+    if (this.length < 2) return 0;
+    let slash = this.length - 1;
+    while (slash > 0 && this.bytes[slash] !== SLASH) slash--;
+    return Math.max(slash, 1);
   }
 
   private ofWords(length: number): this {

@@ -2,8 +2,6 @@ import { PATH_LENGTH_MASK, ROW_BYTES, RowWord, type ZnodeId } from './layout.ts'
 import type { PathKey } from './path-key.ts';
 import { copyBytes, offsetOf, type Page, type Slab } from './slab.ts';
 
-const SLASH = 0x2f;
-
 /** One array for each length, since `fromCharCode` is fastest when it is applied to a plain array. */
 const codesByLength: (number[] | undefined)[] = [];
 
@@ -79,18 +77,15 @@ export class Paths {
     return true;
   }
 
-  /** Whether the rows alone show that one is a child of the other; they never do for a child of the root. */
-  isChild(id: ZnodeId, parentId: ZnodeId): boolean {
+  /** Whether the path in a row is the first `length` characters of `key`. */
+  isStartOf(id: ZnodeId, key: PathKey, length: number): boolean {
     const page = this.rows.pageOf(id);
-    const parentPage = this.rows.pageOf(parentId);
-    const { bytes } = page;
+    if (length === 0 || length !== lengthIn(page, id)) return false;
     const start = offsetOf(id) + ROW_BYTES;
-    let slash = lengthIn(page, id) - 1;
-    while (slash > 0 && bytes[start + slash] !== SLASH) slash--;
-    if (slash <= 0 || slash !== lengthIn(parentPage, parentId)) return false;
-    const parentStart = offsetOf(parentId) + ROW_BYTES;
-    for (let i = 0; i < slash; i++)
-      if (bytes[start + i] !== parentPage.bytes[parentStart + i]) return false;
+    let i = 0;
+    for (; i + 4 <= length; i += 4)
+      if (page.words[(start + i) >> 2] !== key.words[i >> 2]) return false;
+    for (; i < length; i++) if (page.bytes[start + i] !== key.bytes[i]) return false;
     return true;
   }
 }

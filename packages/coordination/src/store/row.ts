@@ -50,10 +50,11 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     const word = this.offset >> 2;
     numbers[number + RowNumber.czxid] = numbers[number + RowNumber.mzxid] = zxid;
     numbers[number + RowNumber.ctime] = numbers[number + RowNumber.mtime] = timeMs;
-    for (let field: number = RowWord.version; field < RowWord.lengths; field++)
-      words[word + field] = 0;
-    this.acl = acl;
-    this.dataCode = NO_DATA;
+    words[word + RowWord.version] = words[word + RowWord.snapshotNumber] = 0;
+    words[word + RowWord.next] = words[word + RowWord.previous] = NO_SLOT;
+    words[word + RowWord.annex] = words[word + RowWord.dataSlot] = NO_SLOT;
+    words[word + RowWord.acl] = acl.id;
+    words[word + RowWord.lengths]! |= NO_DATA << 16;
   }
 
   /** Leaves a row that has only its path. */
@@ -185,6 +186,15 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
 
   set numChildren(value: number) {
     this.setAnnexWord(AnnexWord.numChildren, value);
+  }
+
+  /** It has one more. Returns its first child, which this one is if there was none. */
+  countChild(child: ZnodeId): ZnodeId {
+    const annex = this.annex || this.addAnnex();
+    const { words } = this.store.annexes.pageOf(annex);
+    const at = offsetOf(annex) >> 2;
+    words[at + AnnexWord.numChildren]!++;
+    return (words[at + AnnexWord.firstChild] ||= child);
   }
 
   private word(field: number): number {

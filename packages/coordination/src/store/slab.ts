@@ -60,11 +60,25 @@ export function copyBytes(
   target: DataView,
   to: number,
 ): number {
-  let at = 0;
-  for (; at + 4 <= length; at += 4)
-    target.setInt32(to + at, source.getInt32(from + at, true), true);
-  for (; at < length; at++) target.setUint8(to + at, source.getUint8(from + at));
+  const last = length - 8;
+  if (last < 0) {
+    for (let at = 0; at < length; at++) target.setUint8(to + at, source.getUint8(from + at));
+    return to + length;
+  }
+  for (let next = 0; next < length; next += 8) {
+    // The last eight may overlap those before.
+    const at = next < last ? next : last;
+    const eight = source.getFloat64(from + at, true);
+    if (Number.isNaN(eight)) copyExactly(source, from + at, target, to + at);
+    else target.setFloat64(to + at, eight, true);
+  }
   return to + length;
+}
+
+/** Eight bytes. As a number they would keep their bits unless they are a NaN. */
+function copyExactly(source: DataView, from: number, target: DataView, to: number): void {
+  target.setInt32(to, source.getInt32(from));
+  target.setInt32(to + 4, source.getInt32(from + 4));
 }
 
 /**

@@ -37,6 +37,7 @@ export class OutputBuffers {
   /** One write per connection that has something to say. */
   flushAll(): void {
     const dirty = this.#dirty;
+    if (dirty.length === 0) return;
     // A flush may add to the list (a connection that reads on), so its length is read anew.
     for (let i = 0; i < dirty.length; i++) dirty[i]?.flush();
     dirty.length = 0;

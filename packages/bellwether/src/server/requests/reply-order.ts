@@ -202,7 +202,8 @@ export class ReplyOrder {
     this.#relieved = this.#relievedBefore;
     this.#relievedBefore = [];
     for (const connection of relieved) connection.release(READ_ON);
-    relieved.length = 0;
+    // Setting a length is a call into V8's runtime.
+    if (relieved.length > 0) relieved.length = 0;
     this.#relievedBefore = relieved;
   }
 
