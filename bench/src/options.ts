@@ -22,6 +22,10 @@ export interface Options {
   readonly processes: number;
   readonly loads: readonly Load[];
   readonly systems: readonly SystemName[];
+  /** Another checkout. All systems are measured by turns then. */
+  readonly against: string | undefined;
+  /** Between the servers, each way. */
+  readonly distanceMs: number;
   /** A running ensemble to measure instead of starting any. */
   readonly hosts: readonly string[];
   readonly pids: readonly number[];
@@ -48,6 +52,8 @@ usage: npm run bench -- [options]
   --dashboards N    have N dashboards open at each node of Bellwether (default 0)
   --only LOAD,...   of: ${LOADS.map((load) => load.name).join(', ')}; "set" means all that begin so
   --system NAME,... of: ${SYSTEMS.join(', ')} (default: both)
+  --against DIR     measure another checkout too, and all systems by turns
+  --distance MS     delay what the servers say to each other, each way (default 0)
   --hosts H:P,...   measure this running ensemble and start none
   --pids N,...      with --hosts: process ids of its servers here, for their CPU time
   --data DIR        where the servers' temporary directories are made (default ${tmpdir()})
@@ -69,6 +75,8 @@ const DEFINITIONS = {
   processes: { type: 'string', default: '2' },
   only: { type: 'string' },
   system: { type: 'string' },
+  against: { type: 'string' },
+  distance: { type: 'string', default: '0' },
   hosts: { type: 'string' },
   pids: { type: 'string' },
   data: { type: 'string' },
@@ -88,6 +96,14 @@ export function parseOptions(args: readonly string[]): Options | 'help' {
       '--system starts ensembles, --hosts measures one that runs: give one of them',
     );
   }
+  if (hosts.length > 0 && (values.against !== undefined || values.distance !== '0')) {
+    throw new UsageError('--against and --distance start ensembles: leave out --hosts');
+  }
+  if (values.against !== undefined && (values.metrics || values.dashboards !== '0')) {
+    throw new UsageError(
+      '--against freezes nodes between turns: leave out --metrics and --dashboards',
+    );
+  }
   return {
     seconds: parseNumber('--seconds', values.seconds, 1, 3600),
     rounds: parseNumber('--rounds', values.rounds, 1, 100),
@@ -99,6 +115,8 @@ export function parseOptions(args: readonly string[]): Options | 'help' {
     processes: parseNumber('--processes', values.processes, 1, 64),
     loads: selectLoads(values.only),
     systems: selectSystems(values.system),
+    against: values.against,
+    distanceMs: parseNumber('--distance', values.distance, 0, 50),
     hosts,
     pids: splitList(values.pids).map((pid) => parseNumber('--pids', pid, 1, 2 ** 31)),
     jsonFile: values.json === undefined ? undefined : checkJsonFile(values.json),

@@ -1,50 +1,52 @@
 import { writeFileSync } from 'node:fs';
-import { ClientProcesses, type LoadResult, type Target } from './client-processes.ts';
+import { atDistance } from './distance.ts';
 import { Ensemble, LOOPBACK, type System } from './ensemble.ts';
 import { NODES } from './limits.ts';
-import type { Load } from './loads.ts';
 import { openDashboards } from './dashboards.ts';
 import { parseOptions, USAGE, type Options } from './options.ts';
 import { checkPart, commandOf, writePart } from './page.ts';
 import { runProgram, say } from './program.ts';
 import { describeMachine, formatRatios, formatResults, type SystemResult } from './report.ts';
 import { scrape } from './scraping.ts';
-import { findBellwether, findSystems } from './systems.ts';
+import { findBellwether, findSystems, inCheckout } from './systems.ts';
+import { type Contestant, measureByTurns } from './turns.ts';
 
-function showProgress(name: string, round: string, load: Load, result: LoadResult): void {
-  const operations = Math.round(result.operationsPerSecond).toLocaleString('en');
-  const errors = result.errors === 0 ? '' : `, ${result.errors} errors`;
-  const p50 = `p50 ${result.p50Ms.toFixed(2)} ms`;
-  say(`${name}, ${round}, ${load.name}: ${operations} ops/s, ${p50}${errors}`);
-}
-
-/** All loads on one ensemble, round after round. `check` throws when a server is gone. */
-async function measure(
-  name: string,
-  version: string,
-  target: Target,
-  options: Options,
-  check: () => void,
-): Promise<SystemResult> {
-  const clients = new ClientProcesses(options.processes);
-  const results = options.loads.map((load) => ({ load, rounds: [] as LoadResult[] }));
-  for (let round = options.warmUp ? 0 : 1; round <= options.rounds; round += 1) {
-    for (const { load, rounds } of results) {
-      const result = await clients.run(load, target, options.seconds);
-      check();
-      showProgress(name, round === 0 ? 'warm-up' : `round ${round}`, load, result);
-      if (round > 0) rounds.push(result);
-    }
-  }
-  await clients.stop();
-  return { name, version, loads: results };
-}
-
-async function measureSystem(system: System, options: Options): Promise<SystemResult> {
+async function start(system: System, options: Options): Promise<Ensemble> {
   say(`starting ${system.name} ${system.version}`);
-  const speech = options.tls ? 'tls' : 'plain';
-  const { dataDirectory } = options;
-  const ensemble = await Ensemble.start(system, dataDirectory, LOOPBACK, NODES, speech);
+  const { dataDirectory, distanceMs, tls } = options;
+  const placed = distanceMs === 0 ? system : await atDistance(system, distanceMs);
+  return await Ensemble.start(placed, dataDirectory, LOOPBACK, NODES, tls ? 'tls' : 'plain');
+}
+
+function contestantOf(
+  { name, version }: System,
+  ensemble: Ensemble,
+  between: 'runs' | 'frozen',
+): Contestant {
+  const signalAll = (signal: 'SIGSTOP' | 'SIGCONT'): void => {
+    if (between === 'frozen') for (const at of ensemble.hosts.keys()) ensemble.signal(at, signal);
+  };
+  // A frozen consensus would not see its service end.
+  process.prependListener('exit', () => signalAll('SIGCONT'));
+  signalAll('SIGSTOP');
+  return {
+    name,
+    version,
+    beginTurn: async () => {
+      signalAll('SIGCONT');
+      await ensemble.waitUntilReady();
+      // The lone client takes the first host: it must not depend on who happens to lead.
+      return { hosts: await ensemble.followersFirst(), pids: ensemble.pids, tls: ensemble.tls };
+    },
+    endTurn: () => {
+      ensemble.assertRunning();
+      signalAll('SIGSTOP');
+    },
+  };
+}
+
+async function measureAlone(system: System, options: Options): Promise<SystemResult[]> {
+  const ensemble = await start(system, options);
   const isAsked = options.metrics && system.name === 'Bellwether';
   const stopScraping = isAsked
     ? scrape(ensemble.metricsHosts, ({ message }) => say(`no metrics any more: ${message}`))
@@ -56,18 +58,7 @@ async function measureSystem(system: System, options: Options): Promise<SystemRe
         })
       : undefined;
   try {
-    // The lone client takes the first host: it must not depend on who happens to lead.
-    const target = {
-      hosts: await ensemble.followersFirst(),
-      pids: ensemble.pids,
-      tls: options.tls,
-    };
-    return await measure(system.name, system.version, target, options, () => {
-      ensemble.assertRunning();
-    });
-  } catch (error) {
-    ensemble.assertRunning();
-    throw error;
+    return await measureByTurns([contestantOf(system, ensemble, 'runs')], options);
   } finally {
     stopScraping?.();
     closeDashboards?.();
@@ -75,17 +66,35 @@ async function measureSystem(system: System, options: Options): Promise<SystemRe
   }
 }
 
+/** The ensembles end with this process. An idle ZooKeeper does next to nothing, and a frozen one loses its leader. */
+async function measureTogether(
+  systems: readonly System[],
+  options: Options,
+): Promise<SystemResult[]> {
+  const contestants: Contestant[] = [];
+  for (const system of systems) {
+    const between = system.name === 'ZooKeeper' ? 'runs' : 'frozen';
+    contestants.push(contestantOf(system, await start(system, options), between));
+  }
+  return await measureByTurns(contestants, options);
+}
+
 async function measureAll(options: Options): Promise<SystemResult[]> {
   if (options.hosts.length > 0) {
-    const name = options.hosts.join(',');
-    return [await measure(name, '', options, options, () => {})];
+    const turns = { beginTurn: () => Promise.resolve(options), endTurn: () => undefined };
+    return await measureByTurns(
+      [{ name: options.hosts.join(','), version: '', ...turns }],
+      options,
+    );
   }
-  const results: SystemResult[] = [];
   const lines = options.linearizable ? ['bellwether.reads=linearizable'] : [];
   const ours = (): System => findBellwether(options.metrics ? 'told' : 'leftOut', lines);
-  for (const system of findSystems(options.systems, ours)) {
-    results.push(await measureSystem(system, options));
+  const systems = findSystems(options.systems, ours);
+  if (options.against !== undefined) {
+    return await measureTogether([...systems, inCheckout(ours(), options.against)], options);
   }
+  const results: SystemResult[] = [];
+  for (const system of systems) results.push(...(await measureAlone(system, options)));
   return results;
 }
 
@@ -97,9 +106,12 @@ function describeRun(options: Options): string {
 }
 
 function report(results: readonly SystemResult[], options: Options): void {
-  const tables = results.map(formatResults);
-  const [ours, theirs] = results;
-  if (ours !== undefined && theirs !== undefined) tables.push(formatRatios(ours, theirs));
+  // Another checkout is shown by its ratios alone.
+  const tables = results
+    .slice(0, options.against === undefined ? undefined : -1)
+    .map(formatResults);
+  const [ours, ...others] = results;
+  tables.push(...others.map((theirs) => formatRatios(ours!, theirs)));
   if (process.platform !== 'linux') tables.push("The servers' CPU time is known on Linux only.");
   const machine = `${describeMachine()}; ${describeRun(options)}`;
   process.stdout.write(`${[machine, ...tables].join('\n\n')}\n`);

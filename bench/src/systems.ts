@@ -1,8 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { askMode } from '@bellwether/testbed';
+import { askMode, BUILT_COMMAND } from '@bellwether/testbed';
 import type { System } from './ensemble.ts';
 import { UsageError, type SystemName } from './options.ts';
 import { say } from './program.ts';
@@ -27,7 +27,7 @@ export function findBellwether(
   metrics: 'told' | 'leftOut' = 'leftOut',
   lines: readonly string[] = [],
 ): System {
-  const cli = join(PACKAGE, 'dist', 'cli.js');
+  const cli = BUILT_COMMAND;
   if (!existsSync(cli)) throw new Error(`${cli} is not there: run "npm run build" first`);
   const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
@@ -42,6 +42,17 @@ export function findBellwether(
     },
     roleOf: askMode,
   };
+}
+
+/** The same system from another checkout, in one piece as people install it, and named after its directory. */
+export function inCheckout<Ours extends System>(system: Ours, checkout: string): Ours {
+  const cli = resolve(checkout, 'packages/bellwether/bundle/cli.js');
+  if (!existsSync(cli)) {
+    const advice = `run "node scripts/prepare.mjs --one-piece" in ${checkout}`;
+    throw new UsageError(`${cli} is not there: ${advice}`);
+  }
+  const command: System['command'] = (configFile) => [process.execPath, cli, 'serve', configFile];
+  return { ...system, name: basename(resolve(checkout)), version: '', command };
 }
 
 /** A reason in words when Apache ZooKeeper can't be run here. */

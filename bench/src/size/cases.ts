@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FAULTS, type Stage } from '../failover/faults.ts';
-import { runRound } from '../failover/round.ts';
+import { FAULTS, type FaultName, type Stage } from '../failover/faults.ts';
+import { type RoundResult, runRound } from '../failover/round.ts';
 import { SETTLE_MS } from '../limits.ts';
 import { memoryMb, restartMs, writesBesideSnapshots } from './measure.ts';
 
@@ -19,7 +19,16 @@ export interface Case {
   readonly measure: (round: Round) => Promise<readonly number[]>;
 }
 
-const KILL = FAULTS.find(({ name }) => name === 'kill')!;
+/** For the snapshots and removals that follow a load, which would fall into the next turn. */
+const AFTER_WRITES_MS = 6_000;
+
+async function strike(round: Round, name: FaultName): Promise<RoundResult> {
+  const fault = FAULTS.find((each) => each.name === name)!;
+  const result = await runRound(round, fault, round.number, undefined);
+  const { lost, doubled } = result;
+  if (lost + doubled > 0) throw new Error(`${lost} writes were lost, ${doubled} applied twice`);
+  return result;
+}
 
 /** In the order in which they run, unless --only gives another. */
 export const CASES: readonly Case[] = [
@@ -40,10 +49,14 @@ export const CASES: readonly Case[] = [
   {
     name: 'kill',
     columns: ['killed leader, ms'],
+    measure: async (round) => [(await strike(round, 'kill')).gapMs],
+  },
+  {
+    name: 'transfer',
+    columns: ['hand-over, us', 'writes waited, us'],
     measure: async (round) => {
-      const { gapMs, lost, doubled } = await runRound(round, KILL, round.number, undefined);
-      if (lost + doubled > 0) throw new Error(`${lost} writes were lost, ${doubled} applied twice`);
-      return [gapMs];
+      const { timeline, changeGapMs } = await strike(round, 'transfer');
+      return [timeline?.totalMs, changeGapMs].map((ms = Number.NaN) => ms * 1_000);
     },
   },
   {
@@ -51,6 +64,7 @@ export const CASES: readonly Case[] = [
     columns: ['lone write, p99 ms', 'longest, ms'],
     measure: async ({ ensemble, leader, seconds }) => {
       const writes = await writesBesideSnapshots(ensemble.hosts[leader]!, seconds);
+      await sleep(AFTER_WRITES_MS);
       return [writes.percentileUs(0.99) / 1_000, writes.maxUs / 1_000];
     },
   },

@@ -1,23 +1,19 @@
 // `npm run bench:size`: what a large tree costs: memory, the time of a restart, pauses of writes.
-import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Ensemble, LOOPBACK } from '../ensemble.ts';
 import type { Stage } from '../failover/faults.ts';
 import { fillTree } from '../failover/fill-tree.ts';
 import { FINDERS, type FailoverSystem } from '../failover/systems.ts';
-import { SETTLE_MS } from '../limits.ts';
 import { parseNumber, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
 import { median } from '../report.ts';
+import { inCheckout } from '../systems.ts';
 import { formatTable, whole } from '../table.ts';
 import { CASES, type Case } from './cases.ts';
 
-const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 const CASE_NAMES = CASES.map(({ name }) => name).join(',');
 const USAGE = `Measures three nodes of Bellwether with trees of znodes of 100 bytes. Needs Linux.
 
@@ -26,6 +22,7 @@ usage: npm run bench:size -- [options]
   --only CASE,...   some of ${CASE_NAMES}, in the order given
   --rounds N        how often each is measured; the table has medians (default 3)
   --seconds N       how long one client writes while snapshots are taken (default 20)
+  --rest N          seconds between the last create and the first case (default 2)
   --against DIR     another checkout, measured by turns with this one
   --write PART      write the table into that part of docs/performance.md
   --help            this text`;
@@ -35,18 +32,7 @@ interface Plan {
   readonly cases: readonly Case[];
   readonly rounds: number;
   readonly seconds: number;
-}
-
-/** The command of a checkout in one piece, as people install it. */
-function systemIn(checkout: string, name: string): FailoverSystem {
-  const cli = resolve(checkout, 'packages/bellwether/bundle/cli.js');
-  if (!existsSync(cli)) {
-    throw new UsageError(
-      `${cli} is not there: run "node scripts/prepare.mjs --one-piece" in ${checkout}`,
-    );
-  }
-  const system = FINDERS.bellwether() as FailoverSystem;
-  return { ...system, name, command: (configFile) => [process.execPath, cli, 'serve', configFile] };
+  readonly restSeconds: number;
 }
 
 function caseNamed(name: string): Case {
@@ -80,13 +66,14 @@ async function byTurns(
 async function measure(znodes: number, plan: Plan): Promise<string[][]> {
   const stages: Stage[] = [];
   try {
-    for (const system of plan.systems) {
+    // This checkout last, so that it has no longer a rest than it was given.
+    for (const system of plan.systems.toReversed()) {
       const ensemble = await Ensemble.start(system, tmpdir());
-      stages.push({ system, ensemble, site: { ...LOOPBACK, name: 'loopback' } });
+      stages.unshift({ system, ensemble, site: { ...LOOPBACK, name: 'loopback' } });
       const leader = (await ensemble.findLeader()) ?? 0;
       if (znodes > 0) await fillTree(ensemble.hosts[leader]!, znodes, say);
     }
-    await sleep(SETTLE_MS);
+    await sleep(plan.restSeconds * 1_000);
     const rows = plan.systems.map(({ name }) => [
       whole(znodes) + (stages.length > 1 ? `, ${name}` : ''),
     ]);
@@ -107,6 +94,7 @@ await runProgram(async () => {
       only: { type: 'string', default: CASE_NAMES },
       rounds: { type: 'string', default: '3' },
       seconds: { type: 'string', default: '20' },
+      rest: { type: 'string', default: '2' },
       against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
@@ -114,12 +102,14 @@ await runProgram(async () => {
   });
   if (values.help) return console.log(USAGE);
   const sizes = splitList(values.znodes).map((text) => parseNumber('--znodes', text, 0, 1e7));
-  const others = values.against === undefined ? [] : [systemIn(values.against, 'the other')];
+  const ours = FINDERS.bellwether() as FailoverSystem;
+  const others = values.against === undefined ? [] : [inCheckout(ours, values.against)];
   const plan: Plan = {
-    systems: [systemIn(CHECKOUT, 'this checkout'), ...others],
+    systems: [ours, ...others],
     cases: splitList(values.only).map(caseNamed),
     rounds: parseNumber('--rounds', values.rounds, 1, 1000),
     seconds: parseNumber('--seconds', values.seconds, 1, 3600),
+    restSeconds: parseNumber('--rest', values.rest, 0, 3600),
   };
   if (values.write !== undefined) checkPart(values.write);
   const rows = [['znodes', ...plan.cases.flatMap(({ columns }) => columns)]];

@@ -10,7 +10,7 @@ import { parseNumber, selectSystems } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
 import { median } from '../report.ts';
-import { findBellwether, findSystems } from '../systems.ts';
+import { findBellwether, findSystems, inCheckout } from '../systems.ts';
 import { formatTable, whole } from '../table.ts';
 import { encodeCreate } from '../wire.ts';
 
@@ -23,6 +23,7 @@ const USAGE = `Starts three servers, and counts one client's writes from the mom
 usage: npm run bench:warm-up -- [options]
   --rounds N        new clusters of each system, by turns; the table has medians (default 3)
   --system NAME,... of: bellwether, zookeeper (default: both)
+  --against DIR     another checkout too
   --write PART      write the table into that part of docs/performance.md
   --help            this text`;
 
@@ -60,6 +61,7 @@ await runProgram(async () => {
     options: {
       rounds: { type: 'string', default: '3' },
       system: { type: 'string' },
+      against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
     },
@@ -68,6 +70,7 @@ await runProgram(async () => {
   const rounds = parseNumber('--rounds', values.rounds, 1, 100);
   if (values.write !== undefined) checkPart(values.write);
   const systems = findSystems(selectSystems(values.system), findBellwether);
+  if (values.against !== undefined) systems.push(inCheckout(findBellwether(), values.against));
   const results = systems.map((system) => ({ system, runs: [] as number[][] }));
   for (let round = 1; round <= rounds; round += 1) {
     for (const { system, runs } of results) {
