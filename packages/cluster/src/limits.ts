@@ -34,9 +34,12 @@ export const LIMITS = {
    * Dead and living memory outside the consensus thread's heap that is let grow before it is looked
    * through.
    */
-  youngBytesMax: 16 * MIB,
+  youngBytesMax: 4 * MIB,
   /** Commands of a server's clients after which its service collects its young generation. */
   youngCommandBytesMax: 4 * MIB,
+  /** A server's young generation that is larger than this is collected at least this often. */
+  idleYoungBytesMax: 2 * MIB,
+  shrinkIntervalMs: 3_000,
   /**
    * What the consensus thread's heap, with what belongs to it, grows to before all of it is
    * collected.

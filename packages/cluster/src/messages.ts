@@ -62,6 +62,8 @@ export type ToConsensus =
   | ServiceRequest
   /** For new connections to the peers. */
   | { readonly type: 'renewCertificates'; readonly material: Given<KeyMaterial> }
+  /** The service reads the snapshot at `index` by itself: see EarlyRestore. */
+  | { readonly type: 'earlyRestore'; readonly index: LogIndex; readonly state: EarlyState }
   | { readonly type: 'stop' };
 
 /** From the consensus to the service. */
@@ -106,3 +108,6 @@ export function fatalMessage(cause: unknown): ToService {
   const error = cause instanceof Error ? cause : new Error(String(cause));
   return { type: 'fatal', error, traits: traitsOf(error) };
 }
+
+export type EarlyOutcome = 'whole' | 'failed';
+export type EarlyState = 'begun' | EarlyOutcome;

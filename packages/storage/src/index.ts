@@ -25,3 +25,4 @@ export type { GroupId } from './shared/records.ts';
 export { SharedLog, type SharedLogOptions } from './shared/shared-log.ts';
 export type { SnapshotReader } from './snapshot-reader.ts';
 export type { SnapshotWriter } from './snapshot-writer.ts';
+export { openNewestSnapshot } from './snapshot-reader.ts';

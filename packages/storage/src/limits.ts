@@ -42,6 +42,13 @@ export const SEGMENT_BYTES_MAX = 2 ** 31 - 1 - STORAGE_LIMITS.batchBytesMax;
 /** A snapshot is flushed whenever this much more of it is written. */
 export const UNFLUSHED_BYTES = 2 * 1024 * 1024;
 
+/** A removed file shrinks by so much, then there is a pause; unless more than so many files wait. */
+export const FREED_BYTES = 2 * 1024 * 1024;
+export const FREEING_PAUSE_MS = 8;
+export const FREEING_FILES_MAX = 12;
+/** It stays whole for so long, for another process that reads it. */
+export const FREEING_AFTER_MS = 1_000;
+
 /** Entry data after which a record of the groups' journal ends. */
 export const GROUP_RECORD_BYTES = 256 * 1024;
 

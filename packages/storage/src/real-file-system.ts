@@ -21,6 +21,8 @@ import { dirname } from 'node:path';
 import { assert } from './assert.ts';
 import { lockDirectory } from './directory-lock.ts';
 import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
+import { FREED_BYTES } from './limits.ts';
+import { RemovedFiles } from './removed-files.ts';
 
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', create: 'w+' };
 
@@ -29,6 +31,10 @@ const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', 
  * as a rule, knows nothing of the kind.
  */
 const UNFLUSHABLE: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EBADF']);
+
+const removedFiles = new RemovedFiles();
+/** The inode of each descriptor of a RealFile: these go on reading a file that is removed. */
+const inodesInUse = new Map<number, number>();
 
 /** The system's own file system. Paths use `/`, which node:fs takes everywhere. */
 export class RealFileSystem implements FileSystem {
@@ -64,14 +70,14 @@ export class RealFileSystem implements FileSystem {
 
   /**
    * The name is gone at once. Pages and blocks are freed by whoever closes the file last, which takes long for a
-   * large one: that is left to the thread pool.
+   * large one: that is left to the thread pool. Another process that has it open may see it shrink.
    */
   remove(path: string): void {
     const descriptor = keepOpen(path);
     try {
       rmSync(path);
     } finally {
-      if (descriptor !== undefined) close(descriptor, () => undefined);
+      if (descriptor !== undefined) free(descriptor, dirname(path));
     }
   }
 
@@ -105,6 +111,7 @@ class RealFile implements File {
   constructor(path: string, mode: OpenMode) {
     this.#path = path;
     this.#descriptor = openSync(path, FLAGS[mode]);
+    inodesInUse.set(this.#descriptor, fstatSync(this.#descriptor).ino);
   }
 
   size(): number {
@@ -174,6 +181,7 @@ class RealFile implements File {
   }
 
   #closeDescriptors(): void {
+    inodesInUse.delete(this.#descriptor);
     closeSync(this.#descriptor);
     if (this.#throughDescriptor !== undefined) close(this.#throughDescriptor);
   }
@@ -183,10 +191,17 @@ class RealFile implements File {
 function keepOpen(path: string): number | undefined {
   if (process.platform === 'win32') return undefined;
   try {
-    return openSync(path, 'r');
+    return openSync(path, 'r+');
   } catch {
     return undefined;
   }
+}
+
+function free(descriptor: number, directory: string): void {
+  const { size, ino } = fstatSync(descriptor);
+  const mayShrink = size > FREED_BYTES && ![...inodesInUse.values()].includes(ino);
+  if (mayShrink) void removedFiles.free(descriptor, directory);
+  else close(descriptor, () => undefined);
 }
 
 function flushDirectory(path: string): void {

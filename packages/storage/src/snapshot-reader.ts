@@ -1,7 +1,7 @@
 import type { SnapshotMetadata } from '@bellwether/raft';
 import { corruptSnapshotError, readError } from './errors.ts';
 import type { File, FileSystem } from './file-system.ts';
-import { viewOf } from './format.ts';
+import { indexOfSnapshotName, viewOf } from './format.ts';
 import {
   CHUNK_HEADER_BYTES,
   chunkCrc,
@@ -15,8 +15,8 @@ import {
 } from './snapshot-format.ts';
 
 /**
- * Reads one snapshot file; goes on to work when the file is replaced or removed meanwhile. Every
- * method throws `corruptSnapshot` with file and offset when something is damaged.
+ * Reads one snapshot file; goes on to work when the file is replaced or removed by this
+ * thread meanwhile. Every method throws `corruptSnapshot` with file and offset when something is damaged.
  */
 export class SnapshotReader {
   readonly metadata: SnapshotMetadata;
@@ -52,8 +52,8 @@ export class SnapshotReader {
     }
   }
 
-  /** The next chunk, the caller's own; undefined after the last. */
-  readChunk(): Uint8Array | undefined {
+  /** The next chunk, in `room` if it fits there, else the caller's own; undefined after the last. */
+  readChunk(room?: Uint8Array): Uint8Array | undefined {
     if (this.#chunk === this.#chunks) return this.#checkEnd();
     const at = this.#position;
     const header = this.#readAt(at, CHUNK_HEADER_BYTES);
@@ -61,7 +61,7 @@ export class SnapshotReader {
     const length = view.getUint32(4, true);
     if (at + CHUNK_HEADER_BYTES + length > this.#end)
       throw this.#damaged(at, 'a chunk is too long');
-    const data = this.#readAt(at + CHUNK_HEADER_BYTES, length);
+    const data = this.#readAt(at + CHUNK_HEADER_BYTES, length, room);
     if (
       view.getUint32(8, true) !== this.#chunk ||
       view.getUint32(0, true) !== chunkCrc(header, data)
@@ -103,8 +103,9 @@ export class SnapshotReader {
     return footer;
   }
 
-  #readAt(position: number, length: number): Uint8Array {
-    const bytes = new Uint8Array(length);
+  #readAt(position: number, length: number, room?: Uint8Array): Uint8Array {
+    const fits = room !== undefined && room.length >= length;
+    const bytes = fits ? room.subarray(0, length) : new Uint8Array(length);
     if (this.#read(bytes, position) === length) return bytes;
     throw this.#damaged(position, 'the file ends too early');
   }
@@ -120,4 +121,17 @@ export class SnapshotReader {
   #damaged(offset: number, what: string): Error {
     return corruptSnapshotError(this.#path, offset, what);
   }
+}
+
+/** Without the directory's lock, so a newer one may come; undefined when there is none. Throws as `open`. */
+export function openNewestSnapshot(
+  fileSystem: FileSystem,
+  directory: string,
+  clusterId: string,
+): SnapshotReader | undefined {
+  const name = fileSystem
+    .list(directory)
+    .findLast((each) => indexOfSnapshotName(each) !== undefined);
+  if (name === undefined) return undefined;
+  return SnapshotReader.open(fileSystem, `${directory}/${name}`, clusterId);
 }

@@ -23,7 +23,7 @@ import { exitWithoutTerminal } from './lost-terminal.ts';
 import { openLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
 import { ServiceLink } from './service-link.ts';
-import { collectAll } from './young-collector.ts';
+import { collectAll, shrinkWhenIdle } from './young-collector.ts';
 
 const LOCK_POLL_MS = 20;
 
@@ -140,4 +140,5 @@ function sayWhy(): void {
 /** The service hears of signals to the whole group, and decides what follows. */
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 exitWithoutTerminal();
+shrinkWhenIdle();
 ConsensusProcess.run();

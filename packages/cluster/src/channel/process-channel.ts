@@ -4,12 +4,13 @@ import { readToService, writeToConsensus } from './channel-frames.ts';
 import type { Begin } from './channel-frames.ts';
 import { ChannelSocket } from './channel-socket.ts';
 import { takeConsensusChild } from './consensus-child.ts';
+import { EarlyRestore } from './early-restore.ts';
 import { EventLoop } from './event-loop.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
-import type { ToConsensus, ToService } from '../messages.ts';
+import type { EarlyState, ToConsensus, ToService } from '../messages.ts';
 import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
 import { SnapshotPace } from './snapshot-pace.ts';
-import { expectGrowth, YoungCollector } from './young-collector.ts';
+import { expectGrowth, shrinkWhenIdle, YoungCollector } from './young-collector.ts';
 
 /** To the consensus of one node as a process of its own (see consensus-process.ts). */
 export class ProcessChannel extends EventLoop implements ConsensusChannel {
@@ -19,6 +20,7 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   readonly #pace = new SnapshotPace();
   #socket: ChannelSocket | undefined;
   #collector: YoungCollector | undefined;
+  #early: EarlyRestore | undefined;
   #uncollectedBytes = 0;
   #hasStopped = false;
   #isTerminated = false;
@@ -31,16 +33,37 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   open(handlers: ChannelHandlers): void {
     const child = takeConsensusChild();
     const onLost = (): void => this.#onLost(handlers, child.ending);
-    const onClose = (): void => void setTimeout(onLost, LIMITS.consensusLostMs);
-    const onBody = (body: Uint8Array): void => this.#onMessage(handlers, readToService(body));
+    const stopShrinking = shrinkWhenIdle();
+    const onClose = (): void => {
+      stopShrinking();
+      this.#early?.stop();
+      setTimeout(onLost, LIMITS.consensusLostMs);
+    };
+    const onBody = (body: Uint8Array): void => {
+      const message = readToService(body);
+      if (message.type === 'restoreBegin') this.#early?.stop();
+      this.#onMessage(handlers, message);
+    };
     const { stream } = child;
     if (stream === undefined) onClose();
     else this.#socket = new ChannelSocket({ stream }, { onBody, onClose });
+    this.#restoreEarly(handlers);
     this.#write({ type: 'begin', options: this.#options });
+  }
+
+  #restoreEarly(handlers: ChannelHandlers): void {
+    this.#early = EarlyRestore.open(this.#options);
+    if (this.#early === undefined) return;
+    const { index } = this.#early;
+    const tell = (state: EarlyState): void => this.#write({ type: 'earlyRestore', index, state });
+    tell('begun');
+    this.#early.run((message) => this.#onMessage(handlers, message), tell);
   }
 
   /** Buffers are copied, and stay where they are. */
   post(message: ToConsensus): void {
+    // The consensus has not sent that chunk.
+    if (message.type === 'chunkRestored' && this.#early?.isUnderWay === true) return;
     this.#write(message);
     if (message.type === 'commands') this.#collectAfter(message.batch.length);
     else if (message.type === 'snapshotChunk') this.#collectAfter(message.chunk?.length ?? 0);

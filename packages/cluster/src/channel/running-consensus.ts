@@ -113,10 +113,12 @@ export class RunningConsensus {
 
   /** What the service wants. */
   onMessage(message: ToConsensus): void {
-    if (message.type === 'groups' && this.#isStopping) return;
+    if (this.#isStopping && (message.type === 'groups' || message.type === 'earlyRestore')) return;
     if (message.type === 'readIndex') this.#makeUpLeaseTime();
     if (message.type === 'stop') this.#stop();
     else if (message.type === 'groups') this.#groups.take(message.bytes);
+    else if (message.type === 'earlyRestore')
+      this.#driver.restorer.onEarly(message.index, message.state);
     else if (message.type === 'renewCertificates')
       this.#transport?.renewCertificates(message.material);
     else this.#driver.onRequest(message);

@@ -1,4 +1,4 @@
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { LIMITS } from '../limits.ts';
 
@@ -10,7 +10,7 @@ type Collect = (options?: { readonly type: 'minor' }) => void;
  * used again soon is still in the processor's caches. It takes less than a millisecond.
  */
 export class YoungCollector {
-  readonly #collect: Collect | undefined = exposeCollect();
+  readonly #collect = collector();
   #bytesAfterLast = 0;
 
   /** To be called now and then, when there is a moment. */
@@ -32,7 +32,20 @@ export class YoungCollector {
 
 /** Collects the whole heap, which takes some milliseconds: for a moment in which no peer waits. */
 export function collectAll(): void {
-  exposeCollect()?.();
+  collector()?.();
+}
+
+/**
+ * V8 shrinks a young generation that a load has grown, up to 32 MiB, only when it collects it, and
+ * an idle process takes minutes to fill it. For a process of our own; returns what stops it.
+ */
+export function shrinkWhenIdle(): () => void {
+  const look = (): void => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+    if ((young?.space_size ?? 0) > LIMITS.idleYoungBytesMax) collector()?.({ type: 'minor' });
+  };
+  const timer = setInterval(look, LIMITS.shrinkIntervalMs).unref();
+  return () => clearInterval(timer);
 }
 
 /**
@@ -42,6 +55,9 @@ export function collectAll(): void {
 export function expectGrowth(growth: 'steep' | 'usual'): void {
   setFlagsFromString(`--heap-growing-percent=${growth === 'steep' ? 1000 : 0}`);
 }
+
+let exposed: Collect | undefined;
+const collector = (): Collect | undefined => (exposed ??= exposeCollect());
 
 /** V8 shows it to contexts that are made while the flag is set. */
 function exposeCollect(): Collect | undefined {

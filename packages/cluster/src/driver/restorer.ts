@@ -1,6 +1,7 @@
 import type { LogIndex } from '@bellwether/raft';
 import type { Log, SnapshotReader } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
+import type { EarlyState } from '../messages.ts';
 import { decodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
 
@@ -13,6 +14,9 @@ export class Restorer {
   #timeMs = 0;
   /** Chunks given to the service and not yet restored, also those of a run that was cut short. */
   #inFlight = 0;
+  /** What the service reads by itself at a start. It can stand in for the first restore only. */
+  #early: { readonly index: LogIndex; readonly state: EarlyState } | undefined;
+  #hasBegun = false;
 
   /**
    * `onDone` gets the snapshot's index, and a time that is not before any command's up to there.
@@ -36,6 +40,24 @@ export class Restorer {
     this.#reader?.close();
     this.#reader = this.#log.openSnapshot();
     this.#timeMs = decodePreamble(this.#reader?.readChunk()).timeMs;
+    if (this.#hasBegun) this.#early = undefined;
+    this.#hasBegun = true;
+    this.#goOn();
+  }
+
+  /** The service has begun to read the snapshot at `index` by itself, or has come to an end. */
+  onEarly(index: LogIndex, state: EarlyState): void {
+    if (this.#hasBegun && this.#early === undefined) return;
+    this.#early = { index, state };
+    if (this.isRestoring) this.#goOn();
+  }
+
+  #goOn(): void {
+    const reader = this.#reader;
+    const state = this.#early?.index === reader?.metadata.index ? this.#early?.state : undefined;
+    if (state === 'begun') return;
+    this.#early = undefined;
+    if (reader !== undefined && state === 'whole') return this.#end(reader);
     this.#service.post({ type: 'restoreBegin' });
     this.#feed();
   }

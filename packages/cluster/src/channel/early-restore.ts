@@ -1,0 +1,67 @@
+import type { LogIndex } from '@bellwether/raft';
+import { openNewestSnapshot, RealFileSystem, type SnapshotReader } from '@bellwether/storage';
+import type { ConsensusOptions } from '../consensus-options.ts';
+import { LIMITS } from '../limits.ts';
+import type { EarlyOutcome, ToService } from '../messages.ts';
+
+/**
+ * Feeds the newest snapshot to a service straight from its file, while the consensus process still
+ * loads its code and checks the log. Only the consensus holds the directory's lock, so it decides
+ * whether that counts (see Restorer). It also reports a damaged file: here that only ends the attempt.
+ */
+export class EarlyRestore {
+  readonly index: LogIndex;
+  readonly #buffer = new Uint8Array(LIMITS.snapshotChunkBytesMax);
+  #reader: SnapshotReader | undefined;
+
+  /** undefined where there is no snapshot that can be opened. */
+  static open({
+    dataDirectory,
+    clusterId,
+  }: Pick<ConsensusOptions, 'dataDirectory' | 'clusterId'>): EarlyRestore | undefined {
+    try {
+      const reader = openNewestSnapshot(new RealFileSystem(), dataDirectory, clusterId);
+      return reader && new EarlyRestore(reader);
+    } catch {
+      return undefined;
+    }
+  }
+
+  private constructor(reader: SnapshotReader) {
+    this.#reader = reader;
+    this.index = reader.metadata.index;
+  }
+
+  get isUnderWay(): boolean {
+    return this.#reader !== undefined;
+  }
+
+  /** One chunk in each turn of the event loop, from the next one on. `onEnd` is not called after `stop`. */
+  run(tell: (message: ToService) => void, onEnd: (outcome: EarlyOutcome) => void): void {
+    let chunks = 0;
+    const step = (reader: SnapshotReader): EarlyOutcome | undefined => {
+      try {
+        const chunk = reader.readChunk(this.#buffer);
+        if (chunk === undefined) return chunks > 0 ? 'whole' : 'failed';
+        // The first chunk is the runtime's own.
+        tell(chunks++ === 0 ? { type: 'restoreBegin' } : { type: 'restoreChunk', chunk });
+        return undefined;
+      } catch {
+        return 'failed';
+      }
+    };
+    const turn = (): void => {
+      if (this.#reader === undefined) return;
+      const outcome = step(this.#reader);
+      if (outcome === undefined) return void setImmediate(turn);
+      this.stop();
+      onEnd(outcome);
+    };
+    setImmediate(turn);
+  }
+
+  stop(): void {
+    this.#reader?.close();
+    this.#reader = undefined;
+  }
+}
