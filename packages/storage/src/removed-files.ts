@@ -23,15 +23,16 @@ export class RemovedFiles {
   free(descriptor: number, directory: string): Promise<void> {
     if (this.#isCrowded) return closed(descriptor);
     this.#count += 1;
-    const due = sleep(FREEING_AFTER_MS, undefined, { ref: false });
-    this.#last = this.#last.then(async () => {
-      await due;
-      // What is left after a failure goes with the descriptor.
-      await this.#shrink(descriptor, directory).catch(() => undefined);
-      await closed(descriptor);
-      this.#count -= 1;
-    });
+    this.#last = this.#freeInTurn(descriptor, directory);
     return this.#last;
+  }
+
+  async #freeInTurn(descriptor: number, directory: string): Promise<void> {
+    await Promise.all([this.#last, sleep(FREEING_AFTER_MS, undefined, { ref: false })]);
+    // What is left after a failure goes with the descriptor.
+    await this.#shrink(descriptor, directory).catch(() => undefined);
+    await closed(descriptor);
+    this.#count -= 1;
   }
 
   async #shrink(descriptor: number, directory: string): Promise<void> {
@@ -40,7 +41,11 @@ export class RemovedFiles {
     if (nlink > 0 || this.#isCrowded) return;
     // A power cut must not bring back the name with a part of the file.
     const folder = await open(directory, 'r');
-    await folder.sync().finally(() => folder.close());
+    try {
+      await folder.sync();
+    } finally {
+      await folder.close();
+    }
     for (let left = size; left > 0 && !this.#isCrowded;) {
       left = Math.max(0, left - FREED_BYTES);
       await promisify(ftruncate)(descriptor, left);

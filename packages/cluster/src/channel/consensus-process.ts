@@ -54,7 +54,7 @@ class ConsensusProcess {
   #onMessage(message: ToConsensus | Begin): void {
     if (message.type === 'begin') void this.#begin(message.options);
     else if (this.#consensus === undefined) this.#early.push(message);
-    else this.#consensus.onMessage(message);
+    else tell(this.#consensus, message);
   }
 
   async #begin(options: ConsensusOptions): Promise<void> {
@@ -116,6 +116,16 @@ class ConsensusProcess {
     this.#consensus.onServiceGone();
     // A disk that does not answer must not keep the process from ending.
     setTimeout(() => process.exit(0), LIMITS.consensusEndMsMax);
+  }
+}
+
+/** Files are read as the service asks for more, so that is when damage deep in one shows. */
+function tell(consensus: RunningConsensus, message: ToConsensus): void {
+  try {
+    consensus.onMessage(message);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    consensus.refuse(error);
   }
 }
 

@@ -1,4 +1,3 @@
-import type { ClusterError } from '../errors.ts';
 import { foreignLeader } from '../driver/foreign-leader.ts';
 import { getHeapStatistics } from 'node:v8';
 import { LoopDelay } from '@bellwether/basics';
@@ -253,7 +252,7 @@ export class RunningConsensus {
   }
 
   /** To go on would not be safe: whoever runs the node has to decide. */
-  #refuse(error: ClusterError): void {
+  refuse(error: Error): void {
     if (this.#driver.isStopped) return;
     this.#driver.stop();
     this.#post(fatalMessage(error));
@@ -268,7 +267,7 @@ export class RunningConsensus {
         if (message.type === 'ReadIndexRequest') this.#makeUpLeaseTime();
         const foreign = foreignLeader(message, this.#log.snapshot());
         if (foreign === undefined) handler.onMessage(message);
-        else this.#refuse(foreign);
+        else this.refuse(foreign);
       },
       onPart: (peer) => this.#driver.health.onPart(peer),
       mayBeMember: (peer) => handler.mayBeMember(peer),

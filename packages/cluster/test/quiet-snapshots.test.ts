@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { QuietSnapshots } from '../src/channel/quiet-snapshots.ts';
+
+const MIB = 2 ** 20;
+
+it.each([
+  ['in the first quiet second after a load', 20, [10, 10, 0, 0, 0], [2]],
+  ['beside a trickle of writes', 20, [10, 0.01, 0.01], [1]],
+  ['not while the load goes on', 20, [10, 1, 1, 1], []],
+  ['not for a short log', 0, [3, 0, 0], []],
+  ['not for a log that is short beside the snapshot', 200, [10, 0, 3, 0], [3]],
+])('a snapshot is taken %s', (_, snapshotMib, mibEachSecond, expected) => {
+  const taken: number[] = [];
+  let second = 0;
+  const begin = (): void => {
+    taken.push(second);
+    taker.bytesBehind = 0;
+  };
+  const taker = { bytesBehind: 0, isUnderWay: false, begin };
+  const snapshots = new QuietSnapshots(taker, {
+    snapshot: () => ({ index: 1 }),
+    openSnapshot: () => ({ bytes: snapshotMib * MIB, close: () => undefined }),
+  });
+  for (const mib of mibEachSecond) {
+    taker.bytesBehind += mib * MIB;
+    snapshots.look();
+    second += 1;
+  }
+  expect(taken).toEqual(expected);
+});

@@ -1,0 +1,41 @@
+import {
+  closeSync,
+  fstatSync,
+  linkSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { FREED_BYTES } from '../src/limits.ts';
+import { RealFileSystem } from '../src/real-file-system.ts';
+
+const BYTES = 2 * FREED_BYTES + 1;
+
+it('shrinks a removed file, unless it has another name or is being read', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'bellwether-removed-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = (name: string): string => join(directory, name);
+  for (const name of ['backup', 'read', 'alone']) writeFileSync(path(name), Buffer.alloc(BYTES, 1));
+  linkSync(path('backup'), path('hard'));
+  symlinkSync(path('backup'), path('soft'));
+  const files = new RealFileSystem();
+  const read = files.open(path('read'), 'read');
+  const watched = openSync(path('alone'), 'r');
+
+  // They are freed in this order.
+  for (const name of ['hard', 'soft', 'read', 'alone']) files.remove(path(name));
+  expect(readdirSync(directory)).toEqual(['backup']);
+  await expect.poll(() => fstatSync(watched).size).toBe(0);
+
+  expect(statSync(path('backup')).size).toBe(BYTES);
+  expect(read.read(new Uint8Array(BYTES), 0)).toBe(BYTES);
+  read.close();
+  closeSync(watched);
+});
