@@ -138,11 +138,10 @@ function sessionIn(command: Uint8Array): number {
 
 /** The body of a client's request within its command, as the client sent it. */
 export function bodyOfRequest(command: Uint8Array): JuteReader {
-  const reader = new JuteReader(command);
-  // type, sessionId, owner, opCode
-  reader.readRaw(1 + 8 + 4 + 4);
-  if (reader.readByte() > 0) reader.readRaw(reader.readVectorLength(1));
-  return reader;
+  // Behind type, sessionId, owner and opCode. One that is too short fails at the next read.
+  const reader = new JuteReader(command, Math.min(1 + 8 + 4 + 4, command.length));
+  const identityBytes = reader.readByte() > 0 ? Math.max(0, reader.readVectorLength(1)) : 0;
+  return reader.reset(command, reader.offset + identityBytes);
 }
 
 /**

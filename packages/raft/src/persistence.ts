@@ -65,7 +65,8 @@ export class Persistence {
       ownVoteTerm = Math.max(ownVoteTerm, batch.ownVoteTerm);
       done += 1;
     }
-    this.#batches.splice(0, done);
+    if (done === 1) this.#batches.shift();
+    else if (done > 1) this.#batches.splice(0, done);
     return ownVoteTerm;
   }
 }

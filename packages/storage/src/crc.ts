@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 const TABLE = makeTable();
 /** Below this many bytes the table is faster than a call into native code. */
-const NATIVE_FROM_BYTES = 64;
+const NATIVE_FROM_BYTES = 192;
 /** The same where that call needs a view of its own. */
 const VIEW_FROM_BYTES = 256;
 

@@ -5,6 +5,7 @@
  * @internal
  */
 
+export { crcOfRange } from './crc.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';
 export type * from './file-system.ts';
@@ -23,6 +24,5 @@ export { RealFileSystem } from './real-file-system.ts';
 export type { RepairedTail } from './recovery.ts';
 export type { GroupId } from './shared/records.ts';
 export { SharedLog, type SharedLogOptions } from './shared/shared-log.ts';
-export type { SnapshotReader } from './snapshot-reader.ts';
+export { openNewestSnapshot, type SnapshotReader } from './snapshot-reader.ts';
 export type { SnapshotWriter } from './snapshot-writer.ts';
-export { openNewestSnapshot } from './snapshot-reader.ts';

@@ -32,12 +32,21 @@ const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', 
  */
 const UNFLUSHABLE: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EBADF']);
 
+type CallBack = (onDone: OnDone, error: Error | undefined) => void;
+
 const removedFiles = new RemovedFiles();
 /** The inode of each descriptor of a RealFile: these go on reading a file that is removed. */
 const inodesInUse = new Map<number, number>();
 
 /** The system's own file system. Paths use `/`, which node:fs takes everywhere. */
 export class RealFileSystem implements FileSystem {
+  readonly #callBack: CallBack;
+
+  /** @param callBack tells of the end of each write and flush that did not block */
+  constructor(callBack: CallBack = (onDone, error) => onDone(error)) {
+    this.#callBack = callBack;
+  }
+
   /** Not by mkdir's own `recursive`: it tries for ever where a file system takes no new directory (/proc). */
   makeDirectory(path: string): void {
     try {
@@ -61,7 +70,7 @@ export class RealFileSystem implements FileSystem {
   }
 
   open(path: string, mode: OpenMode): File {
-    return new RealFile(path, mode);
+    return new RealFile(path, mode, this.#callBack);
   }
 
   rename(from: string, to: string): void {
@@ -104,11 +113,13 @@ export class RealFileSystem implements FileSystem {
 class RealFile implements File {
   readonly #path: string;
   readonly #descriptor: number;
+  readonly #callBack: CallBack;
   #throughDescriptor: number | undefined;
   #jobs = 0;
   #isClosed = false;
 
-  constructor(path: string, mode: OpenMode) {
+  constructor(path: string, mode: OpenMode, callBack: CallBack) {
+    this.#callBack = callBack;
     this.#path = path;
     this.#descriptor = openSync(path, FLAGS[mode]);
     inodesInUse.set(this.#descriptor, fstatSync(this.#descriptor).ino);
@@ -177,7 +188,7 @@ class RealFile implements File {
   #endJob(error: Error | null, onDone: OnDone): void {
     this.#jobs -= 1;
     if (this.#isClosed && this.#jobs === 0) this.#closeDescriptors();
-    onDone(error ?? undefined);
+    this.#callBack(onDone, error ?? undefined);
   }
 
   #closeDescriptors(): void {

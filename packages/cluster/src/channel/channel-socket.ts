@@ -1,5 +1,6 @@
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import { FrameSocket } from '../transport/frame-socket.ts';
+import { asInput } from '../transport/input.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 import { ReusedInput } from './reused-input.ts';
 
@@ -21,7 +22,11 @@ export class ChannelSocket {
 
   constructor(source: ChannelSource, handlers: ChannelSocketHandlers) {
     const input = new ReusedInput((body) => handlers.onBody(body));
-    const onread = { buffer: () => input.room(), callback: (bytes: number) => input.onRead(bytes) };
+    const take = (bytes: number): void => input.onRead(bytes);
+    const onread = {
+      buffer: () => input.room(),
+      callback: (bytes: number) => asInput(take, bytes),
+    };
     // Node.js has `onread` here as in connect(); its types don't.
     const options = { ...('fd' in source ? source : takeHandle(source.stream)), onread };
     this.#socket = new FrameSocket(new Socket(options as SocketConstructorOpts), {

@@ -4,6 +4,7 @@ import type { LogStoreOptions, SharedLogOptions } from '@bellwether/storage';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { ClusterError } from '../errors.ts';
+import { asInput } from '../transport/input.ts';
 
 const GROUPS_FOLDER = '/groups';
 
@@ -38,7 +39,7 @@ function openIn<Opened>(
   const { dataDirectory, logDirectory = dataDirectory, retention = DEFAULT_RETENTION } = options;
   try {
     return open({
-      fileSystem: new RealFileSystem(),
+      fileSystem: new RealFileSystem(asInput),
       directory: dataDirectory + folder,
       logDirectory: isSame(dataDirectory, logDirectory) ? undefined : logDirectory + folder,
       clusterId: options.clusterId,

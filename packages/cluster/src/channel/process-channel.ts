@@ -1,5 +1,6 @@
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
+import { afterInput } from '../transport/input.ts';
 import { readToService, writeToConsensus } from './channel-frames.ts';
 import type { Begin } from './channel-frames.ts';
 import { ChannelSocket } from './channel-socket.ts';
@@ -15,7 +16,7 @@ import { expectGrowth, shrinkWhenIdle, YoungCollector } from './young-collector.
 /** To the consensus of one node as a process of its own (see consensus-process.ts). */
 export class ProcessChannel extends EventLoop implements ConsensusChannel {
   readonly isCopying?: boolean = true;
-  readonly afterInput?: (action: () => void) => void = (action) => queueMicrotask(action);
+  readonly afterInput?: (action: () => void) => void = afterInput;
   readonly #options: ConsensusOptions;
   readonly #pace = new SnapshotPace();
   #socket: ChannelSocket | undefined;

@@ -12,6 +12,7 @@ import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { FirstElection } from '../membership/first-election.ts';
 import { rehearseGroups } from '../rehearsal/group-rehearsal.ts';
+import { afterInput, asInput } from '../transport/input.ts';
 import { TcpTransport } from '../transport/tcp-transport.ts';
 import type { TransportHandler } from '../transport/transport.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
@@ -87,7 +88,10 @@ export class RunningConsensus {
       this.#rehearse();
     };
     const report = (): void => this.#report();
-    this.#timers.push(setInterval(onTimer, tickMs), setInterval(report, LIMITS.statusIntervalMs));
+    this.#timers.push(
+      setInterval(asInput, tickMs, onTimer, undefined),
+      setInterval(report, LIMITS.statusIntervalMs),
+    );
     if (this.#options.snapshotsWhenQuiet === true) {
       const snapshots = new QuietSnapshots(this.#driver.snapshots, this.#log);
       this.#timers.push(setInterval(() => snapshots.look(), LIMITS.quietMs));
@@ -215,7 +219,7 @@ export class RunningConsensus {
   #planWork(work: () => void): void {
     const { lastIndex, commitIndex } = this.#driver.core;
     if (lastIndex - commitIndex > 1) systemClock.soon(work);
-    else queueMicrotask(work);
+    else afterInput(work);
   }
 
   #report(): void {

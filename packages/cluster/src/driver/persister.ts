@@ -18,7 +18,6 @@ interface Owner {
 
 interface Waiting {
   readonly number: ReadyNumber;
-  readonly mustFlush: boolean;
   readonly messages: readonly Message[];
   readonly entries: number;
 }
@@ -37,7 +36,7 @@ export class Persister {
   readonly #owner: Owner;
   readonly #clock: Clock;
   readonly #on: PersisterEvents;
-  readonly #waiting: Waiting[] = [];
+  #waiting: Waiting[] = [];
   #isFlushing = false;
   #ticksIdle = 0;
   /** Since when something waits for the next flush; undefined: nothing does. */
@@ -58,7 +57,7 @@ export class Persister {
   add(ready: Ready): void {
     const { number, mustFlush, messagesAfterPersist: messages, entries } = ready;
     if (mustFlush) this.#queuedSinceMs ??= this.#clock.nowMs();
-    this.#waiting.push({ number, mustFlush, messages, entries: entries.length });
+    this.#waiting.push({ number, messages, entries: entries.length });
   }
 
   /** After a while without a write, what was written last is confirmed on the disk. */
@@ -70,14 +69,13 @@ export class Persister {
   /** Starts the next flush unless one is under way; batches with nothing to flush pass at once. */
   flush(): void {
     if (this.#isFlushing) return;
-    const needed = this.#waiting.findLastIndex((item) => item.mustFlush);
-    if (needed < 0) return this.#passAtOnce();
+    if (this.#queuedSinceMs === undefined) return this.#passAtOnce();
     const count = this.#waiting.length;
     this.#isFlushing = true;
     this.#owner.health.disk.onAsked();
     this.#ticksIdle = 0;
     const startedMs = this.#clock.nowMs();
-    const queuedMs = startedMs - (this.#queuedSinceMs ?? startedMs);
+    const queuedMs = startedMs - this.#queuedSinceMs;
     this.#queuedSinceMs = undefined;
     this.#owner.log.flush((error) => {
       this.#isFlushing = false;
@@ -112,11 +110,11 @@ export class Persister {
 
   #release(count: number): void {
     if (count === 0) return;
-    const released = this.#waiting.splice(0, count);
+    const released = this.#waiting;
+    this.#waiting = count === released.length ? [] : released.splice(count);
     for (const { messages } of released) {
       for (const message of messages) this.#owner.send(message);
     }
-    const last = released.at(-1);
-    if (last !== undefined) this.#owner.core.onPersisted(last.number);
+    this.#owner.core.onPersisted(released[count - 1]!.number);
   }
 }

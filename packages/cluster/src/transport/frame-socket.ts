@@ -3,6 +3,7 @@ import { LIMITS } from '../limits.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 import { ByteWriter as Writer } from '../wire/bytes.ts';
 import { FrameSplitter, writeFrame } from '../wire/frame.ts';
+import { asInput } from './input.ts';
 import { DirectOutput, readDirectly } from './shortcuts.ts';
 
 /**
@@ -45,10 +46,8 @@ export class FrameSocket {
     this.#splitter = splitter;
     socket.setNoDelay(true);
     readDirectly(socket);
-    socket.on('data', (chunk) => {
-      this.#guard(() => splitter.push(chunk));
-      if (splitter.hasPart) this.#handler.onPart?.();
-    });
+    const take = (chunk: Uint8Array): void => this.#take(chunk);
+    socket.on('data', (chunk) => asInput(take, chunk));
     // The other side is gone or going: nothing that is still to be sent would be heard.
     socket.on('end', () => {
       socket.destroy();
@@ -90,7 +89,7 @@ export class FrameSocket {
     const writer = idle.pop() ?? new Writer();
     writer.reset();
     writeFrames(writer);
-    const taken = this.#direct.write(writer.view());
+    const taken = this.#direct.write(writer.memory, writer.length);
     if (taken < writer.length) return this.#socket.write(writer.view(taken), () => release(writer));
     release(writer);
     return true;
@@ -131,11 +130,12 @@ export class FrameSocket {
     if (!this.#socket.destroyed) this.#handler.onFrame(body);
   }
 
-  #guard(action: () => void): void {
+  #take(chunk: Uint8Array): void {
     try {
-      action();
+      this.#splitter.push(chunk);
     } catch (error) {
       this.destroy(error instanceof Error ? error : new Error(String(error)));
     }
+    if (this.#splitter.hasPart) this.#handler.onPart?.();
   }
 }

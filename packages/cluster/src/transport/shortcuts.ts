@@ -28,7 +28,7 @@ export class DirectOutput {
   }
 
   /** @returns how many bytes the kernel has taken; the caller gives the rest to the stream */
-  write(bytes: Uint8Array): number {
+  write(bytes: Uint8Array, length = bytes.length): number {
     const socket = this.#socket;
     // The number of a closed descriptor may be another file's by now.
     if (socket === undefined || !socket.writable) return 0;
@@ -36,7 +36,7 @@ export class DirectOutput {
     this.#descriptor ??= (socket as Inside)._handle?.fd ?? NO_DESCRIPTOR;
     if (this.#descriptor < 0) return 0;
     try {
-      return writeSync(this.#descriptor, bytes, 0, bytes.length);
+      return writeSync(this.#descriptor, bytes, 0, length);
     } catch {
       // The stream waits for a full socket, and reports a broken one.
       return 0;

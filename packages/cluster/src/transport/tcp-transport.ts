@@ -55,6 +55,7 @@ export class TcpTransport implements Transport {
   readonly #port: PeerPort;
   readonly #dialler: Dialler;
   #linkChecker: NodeJS.Timeout | undefined;
+  #hasQueued = false;
   #isListening = false;
   #isClosed = false;
 
@@ -127,9 +128,12 @@ export class TcpTransport implements Transport {
 
   send(message: PeerMessage): void {
     this.#links.get(message.to)?.send(message);
+    this.#hasQueued = true;
   }
 
   flush(): void {
+    if (!this.#hasQueued) return;
+    this.#hasQueued = false;
     for (const link of this.#links.values()) link.flush();
     this.#frames.endTurn();
   }

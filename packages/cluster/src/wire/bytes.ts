@@ -20,6 +20,11 @@ export class ByteWriter {
     return this.#bytes.length;
   }
 
+  /** Its first `length` bytes are what was written; saves a view. */
+  get memory(): Uint8Array {
+    return this.#bytes;
+  }
+
   reset(): void {
     this.#length = 0;
   }

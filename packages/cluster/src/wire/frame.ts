@@ -4,7 +4,7 @@
  * The length is that of the body; the checksum is over the body. A frame whose checksum is wrong
  * ends the connection: TCP's own checksum is too weak to be the only guard of a replicated log.
  */
-import { crc32 } from 'node:zlib';
+import { crcOfRange } from '@bellwether/storage';
 import { readUint32 } from '../command.ts';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
@@ -38,7 +38,7 @@ export function beginFrame(writer: ByteWriter): number {
 export function endFrame(writer: ByteWriter, lengthAt: number, isChecked = true): void {
   const bodyAt = lengthAt + FRAME_HEADER_BYTES;
   writer.setU32(lengthAt, writer.length - bodyAt);
-  if (isChecked) writer.setU32(lengthAt + 4, crc32(writer.view(bodyAt)));
+  if (isChecked) writer.setU32(lengthAt + 4, crcOfRange(writer.memory, bodyAt, writer.length));
 }
 
 /**
@@ -112,7 +112,7 @@ export class FrameSplitter {
     // Not a Buffer, whose views are slower to make.
     const start = bytes.byteOffset + at + FRAME_HEADER_BYTES;
     const body = new Uint8Array(bytes.buffer, start, size - FRAME_HEADER_BYTES);
-    if (this.isChecked && crc32(body) !== readUint32(bytes, at + 4)) {
+    if (this.isChecked && crcOfRange(body, 0, body.length) !== readUint32(bytes, at + 4)) {
       throw new ClusterError('PEER_PROTOCOL', 'the checksum of a frame is wrong');
     }
     this.#onBody(body);

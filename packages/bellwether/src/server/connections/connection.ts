@@ -1,4 +1,4 @@
-import { readDirectly } from '@bellwether/cluster/internal';
+import { asInput, readDirectly } from '@bellwether/cluster/internal';
 import type { Watcher } from '@bellwether/coordination';
 import {
   ErrorCode,
@@ -105,7 +105,8 @@ export class Connection implements FrameSink, Watcher {
     const { greetingFrameBytesMax } = SERVER_LIMITS;
     this.#reader = new FrameReader(Math.min(greetingFrameBytesMax, options.frameBytesMax), this);
     readDirectly(socket);
-    socket.on('data', (chunk) => this.#onData(chunk));
+    const onData = (chunk: Buffer): void => this.#onData(chunk);
+    socket.on('data', (chunk) => asInput(onData, chunk));
     socket.on('drain', () => this.#outbox.onDrain());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => this.#onClose());
