@@ -63,7 +63,12 @@ export type ToConsensus =
   /** For new connections to the peers. */
   | { readonly type: 'renewCertificates'; readonly material: Given<KeyMaterial> }
   /** The service reads the snapshot at `index` by itself: see EarlyRestore. */
-  | { readonly type: 'earlyRestore'; readonly index: LogIndex; readonly state: EarlyState }
+  | {
+      readonly type: 'earlyRestore';
+      readonly index: LogIndex;
+      readonly state: EarlyState;
+      readonly tookMs: number;
+    }
   | { readonly type: 'stop' };
 
 /** From the consensus to the service. */

@@ -87,10 +87,11 @@ describe('its consensus', () => {
     const { restorer, told, onDone } = await node();
     for (const [index, state] of steps.split(' ').map((step) => step.split(':'))) {
       if (state === undefined) restorer.begin();
-      else restorer.onEarly(Number(index), state as 'begun');
+      else restorer.onEarly({ index: Number(index), state: state as 'begun', tookMs: 30 });
     }
     expect(told).toEqual(expected);
-    expect(onDone.mock.calls).toEqual(expected.length === 0 ? [] : [[7, 5]]);
+    const tookMs = expected === WHOLE_RESTORE ? undefined : 30;
+    expect(onDone.mock.calls).toEqual(expected.length === 0 ? [] : [[7, 5, tookMs]]);
     expect(restorer.isRestoring).toBe(expected.length === 0);
     restorer.abandon();
   });

@@ -41,7 +41,7 @@ describe('the command line', () => {
     expect(code).toBe(2);
     expect(err.split('\n')).toHaveLength(5);
     expect(err).toMatch(/^bellwether: 3 mistakes in the configuration\n/);
-    expect((await outcomeOf('--debug', 'serve', file)).err).toMatch(/\n +at .*load-config/);
+    expect((await outcomeOf('--debug', 'serve', file)).err).toMatch(/\n +at .*config-file/);
   });
 
   test('a good configuration can be checked without a start', async () => {

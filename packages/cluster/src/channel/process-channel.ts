@@ -56,7 +56,9 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     this.#early = EarlyRestore.open(this.#options);
     if (this.#early === undefined) return;
     const { index } = this.#early;
-    const tell = (state: EarlyState): void => this.#write({ type: 'earlyRestore', index, state });
+    const beganMs = performance.now();
+    const tell = (state: EarlyState): void =>
+      this.#write({ type: 'earlyRestore', index, state, tookMs: performance.now() - beganMs });
     tell('begun');
     this.#early.run((message) => this.#onMessage(handlers, message), tell);
   }

@@ -120,8 +120,7 @@ export class RunningConsensus {
     if (message.type === 'readIndex') this.#makeUpLeaseTime();
     if (message.type === 'stop') this.#stop();
     else if (message.type === 'groups') this.#groups.take(message.bytes);
-    else if (message.type === 'earlyRestore')
-      this.#driver.restorer.onEarly(message.index, message.state);
+    else if (message.type === 'earlyRestore') this.#driver.restorer.onEarly(message);
     else if (message.type === 'renewCertificates')
       this.#transport?.renewCertificates(message.material);
     else this.#driver.onRequest(message);

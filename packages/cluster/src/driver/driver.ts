@@ -101,8 +101,8 @@ export class ConsensusDriver implements TransportHandler {
     this.snapshots = new SnapshotTaker(this, retention, this.#service, (error) => {
       options.onEvent?.(`no snapshot: ${error.message}`, { event: 'snapshotFailed' });
     });
-    this.restorer = new Restorer(this.log, this.#service, (index, timeMs) => {
-      this.work.onRestoreEnd();
+    this.restorer = new Restorer(this.log, this.#service, (index, timeMs, tookMs) => {
+      this.work.onRestoreEnd(tookMs);
       this.#admission.onCommittedTime(timeMs);
       this.#delivery.resume(index);
       this.#schedule();

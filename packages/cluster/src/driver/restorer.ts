@@ -1,31 +1,32 @@
 import type { LogIndex } from '@bellwether/raft';
 import type { Log, SnapshotReader } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
-import type { EarlyState } from '../messages.ts';
+import type { ToConsensus } from '../messages.ts';
 import { decodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
+
+type Early = Omit<Extract<ToConsensus, { type: 'earlyRestore' }>, 'type'>;
+
+/** `tookMs` is given where the service has read the snapshot by itself. */
+type OnDone = (appliedIndex: LogIndex, timeMs: number, tookMs?: number) => void;
 
 /** Feeds the newest snapshot to the service, a few chunks ahead of it. */
 export class Restorer {
   readonly #log: Log;
   readonly #service: ServicePort;
-  readonly #onDone: (appliedIndex: LogIndex, timeMs: number) => void;
+  readonly #onDone: OnDone;
   #reader: SnapshotReader | undefined;
   #timeMs = 0;
   /** Chunks given to the service and not yet restored, also those of a run that was cut short. */
   #inFlight = 0;
   /** What the service reads by itself at a start. It can stand in for the first restore only. */
-  #early: { readonly index: LogIndex; readonly state: EarlyState } | undefined;
+  #early: Early | undefined;
   #hasBegun = false;
 
   /**
    * `onDone` gets the snapshot's index, and a time that is not before any command's up to there.
    */
-  constructor(
-    log: Log,
-    service: ServicePort,
-    onDone: (appliedIndex: LogIndex, timeMs: number) => void,
-  ) {
+  constructor(log: Log, service: ServicePort, onDone: OnDone) {
     this.#log = log;
     this.#service = service;
     this.#onDone = onDone;
@@ -45,19 +46,19 @@ export class Restorer {
     this.#goOn();
   }
 
-  /** The service has begun to read the snapshot at `index` by itself, or has come to an end. */
-  onEarly(index: LogIndex, state: EarlyState): void {
+  /** The service has begun to read a snapshot by itself, or has come to an end. */
+  onEarly(early: Early): void {
     if (this.#hasBegun && this.#early === undefined) return;
-    this.#early = { index, state };
+    this.#early = early;
     if (this.isRestoring) this.#goOn();
   }
 
   #goOn(): void {
     const reader = this.#reader;
-    const state = this.#early?.index === reader?.metadata.index ? this.#early?.state : undefined;
-    if (state === 'begun') return;
+    const early = this.#early?.index === reader?.metadata.index ? this.#early : undefined;
+    if (early?.state === 'begun') return;
     this.#early = undefined;
-    if (reader !== undefined && state === 'whole') return this.#end(reader);
+    if (reader !== undefined && early?.state === 'whole') return this.#end(reader, early.tookMs);
     this.#service.post({ type: 'restoreBegin' });
     this.#feed();
   }
@@ -82,11 +83,11 @@ export class Restorer {
     }
   }
 
-  #end(reader: SnapshotReader): void {
+  #end(reader: SnapshotReader, tookMs?: number): void {
     reader.close();
     this.#reader = undefined;
     const { index: appliedIndex } = reader.metadata;
     this.#service.post({ type: 'restoreEnd', appliedIndex });
-    this.#onDone(appliedIndex, this.#timeMs);
+    this.#onDone(appliedIndex, this.#timeMs, tookMs);
   }
 }

@@ -127,8 +127,8 @@ export class WorkCounts {
     this.#restoreSinceMs = this.#nowMs();
   }
 
-  onRestoreEnd(): void {
-    this.#restoreMs.add(this.#nowMs() - this.#restoreSinceMs);
+  onRestoreEnd(tookMs = this.#nowMs() - this.#restoreSinceMs): void {
+    this.#restoreMs.add(tookMs);
   }
 
   /** All of it, now; looks at how far the followers are. */

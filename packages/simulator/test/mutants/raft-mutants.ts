@@ -181,8 +181,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/outbox.ts',
-        "    this.#afterPersist.push({\n      type: 'AppendEntriesResponse',",
-        "    this.#messages.push({\n      type: 'AppendEntriesResponse',",
+        'this.#afterPersist.push(answer);',
+        'this.#messages.push(answer);',
       ),
     ],
     seedsMax: 20,
