@@ -3,13 +3,14 @@ import { QuietSnapshots } from '../src/channel/quiet-snapshots.ts';
 
 const MIB = 2 ** 20;
 
-it.each([
+it.each<[string, number, number[], number[], number?]>([
   ['in the first quiet second after a load', 20, [10, 10, 0, 0, 0], [2]],
   ['beside a trickle of writes', 20, [10, 0.01, 0.01], [1]],
   ['not while the load goes on', 20, [10, 1, 1, 1], []],
+  ['not while a peer is away', 20, [10, 0, 0, 0, 0], [3], 3],
   ['not for a short log', 0, [3, 0, 0], []],
   ['not for a log that is short beside the snapshot', 200, [10, 0, 3, 0], [3]],
-])('a snapshot is taken %s', (_, snapshotMib, mibEachSecond, expected) => {
+])('a snapshot is taken %s', (_, snapshotMib, mibEachSecond, expected, awaySeconds = 0) => {
   const taken: number[] = [];
   let second = 0;
   const begin = (): void => {
@@ -23,7 +24,7 @@ it.each([
   });
   for (const mib of mibEachSecond) {
     taker.bytesBehind += mib * MIB;
-    snapshots.look();
+    snapshots.look(second < awaySeconds ? 1 : 0);
     second += 1;
   }
   expect(taken).toEqual(expected);

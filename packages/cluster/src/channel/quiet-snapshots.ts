@@ -24,12 +24,12 @@ export class QuietSnapshots {
     this.#log = log;
   }
 
-  /** To be called every `quietMs`. */
-  look(): void {
+  /** To be called every `quietMs`. A peer that is away may need the log that a snapshot lets go of. */
+  look(peersAway: number): void {
     const { bytesBehind: bytes, isUnderWay } = this.#taker;
     const grownBytes = bytes - this.#bytesAtLook;
     this.#bytesAtLook = bytes;
-    const isQuiet = grownBytes >= 0 && grownBytes < LIMITS.quietBytesMax;
+    const isQuiet = grownBytes >= 0 && grownBytes < LIMITS.quietBytesMax && peersAway === 0;
     if (!isQuiet || isUnderWay || bytes < LIMITS.quietSnapshotBytesMin) return;
     if (bytes >= this.#newestBytes() * LIMITS.quietSnapshotShareMin) this.#taker.begin();
   }

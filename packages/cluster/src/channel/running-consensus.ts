@@ -94,7 +94,7 @@ export class RunningConsensus {
     );
     if (this.#options.snapshotsWhenQuiet === true) {
       const snapshots = new QuietSnapshots(this.#driver.snapshots, this.#log);
-      this.#timers.push(setInterval(() => snapshots.look(), LIMITS.quietMs));
+      this.#timers.push(setInterval(() => snapshots.look(this.#peersAway), LIMITS.quietMs));
     }
     try {
       // It blocks, so it is read before any peer counts on this node.
@@ -151,6 +151,11 @@ export class RunningConsensus {
     if (message.type === 'fatal') this.#news.tell();
     this.#end.post(message);
     if (message.type === 'leadership') this.#news.addStatus();
+  }
+
+  get #peersAway(): number {
+    const { membership, transport } = this.#driver;
+    return membership.peers.filter(({ id }) => !transport.isConnected(id)).length;
   }
 
   get #hasLeases(): boolean {
