@@ -6,6 +6,7 @@ import { isOfCatalogue } from '../groups/catalogue-format.ts';
 import { configurationOf } from '../server/members/known-members.ts';
 import { withoutStaleExpiry } from '../server/sessions/expiry-command.ts';
 import { MovingError } from './moving-error.ts';
+import { openSteadily } from './open-steadily.ts';
 import type { Progress } from './progress.ts';
 import { ReadOnlyFiles } from './read-only-files.ts';
 import type { BellwetherSource } from './sources.ts';
@@ -52,7 +53,7 @@ export function loadBellwether(
   watcher?: CommandWatcher,
   entries: 'committed' | 'logged' = 'committed',
 ): BellwetherState {
-  const { log, clusterId, nodeId } = openLog(source);
+  const { log, clusterId, nodeId } = openSteadily(() => openLog(source));
   try {
     const coordinator = new Coordinator();
     const snapshot = log.snapshot();

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { openSteadily } from '../../src/moving/open-steadily.ts';
+
+const failingAt = (segments: number[]) => (): string => {
+  if (segments.length === 0) return 'opened';
+  throw new Error(`segment ${segments.shift()} is missing`);
+};
+
+it('tries again while the trouble moves', () => {
+  expect(openSteadily(failingAt([3, 5, 6]))).toBe('opened');
+});
+
+it('reports trouble that stays where it is', () => {
+  expect(() => openSteadily(failingAt([3, 5, 5]))).toThrow('segment 5 is missing');
+});
+
+it('does not try for ever', () => {
+  const segments = Array.from({ length: 100 }, (_, at) => at + 1);
+  expect(() => openSteadily(failingAt(segments))).toThrow('segment 20 is missing');
+});
