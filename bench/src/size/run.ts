@@ -66,7 +66,7 @@ async function byTurns(
 async function measure(znodes: number, plan: Plan): Promise<string[][]> {
   const stages: Stage[] = [];
   try {
-    // This checkout last, so that it has no longer a rest than it was given.
+    // This checkout is filled last, so that it rests for exactly `--rest` seconds.
     for (const system of plan.systems.toReversed()) {
       const ensemble = await Ensemble.start(system, tmpdir());
       stages.unshift({ system, ensemble, site: { ...LOOPBACK, name: 'loopback' } });

@@ -18,6 +18,7 @@ export function flushedFor(state: RaftState, peer: Progress): LogIndex {
   const { log, memberships } = state;
   const { voters, votersOutgoing } = memberships.current;
   if (memberships.currentIndex > log.commitIndex || votersOutgoing.length > 0) return 0;
+  // As isQuorumOfTwo, without the map that it would make for every write.
   if (voters.length > VOTERS_MAX) return 0;
   return voters.includes(state.id) && voters.includes(peer.nodeId) ? log.persistedIndex : 0;
 }

@@ -65,6 +65,7 @@ export class Persistence {
       ownVoteTerm = Math.max(ownVoteTerm, batch.ownVoteTerm);
       done += 1;
     }
+    // splice() makes an array, and mostly one batch is done, or none.
     if (done === 1) this.#batches.shift();
     else if (done > 1) this.#batches.splice(0, done);
     return ownVoteTerm;

@@ -1,26 +1,12 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Client } from '@bellwether/client';
-import { BUILT_COMMAND, findFreePorts, ServerProcess } from '@bellwether/testbed';
-import { expect, onTestFinished, test } from 'vitest';
-import { scratchDirectory } from '../support/scratch.ts';
+import { expect, test } from 'vitest';
+import { singleNode } from './single-node.ts';
 
 const DATA = Buffer.alloc(100_000, 'x');
 
 test('a quiet node takes a snapshot, starts from it, and refuses it when it is damaged', async () => {
-  const [port] = await findFreePorts(1);
-  const directory = scratchDirectory({
-    'node.yaml': `nodeId: 1\ndataDir: data\nclient: { address: 127.0.0.1, port: ${port} }\n`,
-  });
-  const start = (): ServerProcess => {
-    const node = new ServerProcess([
-      process.execPath,
-      BUILT_COMMAND,
-      'serve',
-      `${directory}/node.yaml`,
-    ]);
-    onTestFinished(() => node.end('SIGKILL'));
-    return node;
-  };
+  const { port, directory, start } = await singleNode();
   const run = async (work: (client: Client) => Promise<void>): Promise<void> => {
     const node = start();
     await node.waitForOutput(/serving=true/);
