@@ -1,12 +1,13 @@
 import type { Session } from './session.ts';
 import { NO_DATA, type DataPlace, type DataStore } from './store/data-store.ts';
-import { ROW_BYTES, RowNumber, RowWord } from './store/layout.ts';
-import { NO_SLOT, offsetOf, type Page } from './store/slab.ts';
-import { PERSISTENT } from './znode-kind.ts';
+import { ROW_BYTES, RowWord } from './store/layout.ts';
+import { offsetOf, type Page, type Slab } from './store/slab.ts';
+import { Stamp, stampsOf } from './store/stamps.ts';
 
 /** What is hashed of a znode, and where its row is. */
 interface Znode extends DataPlace {
   readonly store: {
+    readonly annexes: Slab;
     readonly data: DataStore;
     readonly acls: { at(id: number): { readonly hash: number } };
   };
@@ -15,10 +16,6 @@ interface Znode extends DataPlace {
   readonly data: Uint8Array | null;
   readonly offset: number;
   readonly bytesOfPath: number;
-  readonly pzxid: number;
-  readonly kind: number;
-  readonly childrenCreated: number;
-  readonly aversion: number;
 }
 
 const TWO_TO_32 = 0x1_0000_0000;
@@ -26,8 +23,6 @@ const PRIME_A = 0x9e3779b1 | 0;
 const PRIME_B = 0x85ebca77 | 0;
 const SEED_A = 0x243f6a88;
 const SEED_B = 0x13198a2e;
-/** Whole numbers of up to 53 bits on their way into a hash: as arguments each would be an object. */
-const NUMBERS = new Float64Array(7);
 const NO_WORDS = new Int32Array(0);
 
 /** Rises when equal states get other digests than before: those of two versions are not compared. */
@@ -144,20 +139,11 @@ class Hash {
 
   ofStat(znode: Znode): this {
     this.#beginWithPath(znode);
-    const { numbers, words } = znode.page;
-    const row = znode.offset >> 3;
-    const hasAnnex = words[2 * row + RowWord.annex] !== NO_SLOT;
-    NUMBERS[0] = numbers[row + RowNumber.czxid]!;
-    NUMBERS[1] = numbers[row + RowNumber.mzxid]!;
-    NUMBERS[2] = hasAnnex ? znode.pzxid : NUMBERS[0];
-    NUMBERS[3] = numbers[row + RowNumber.ctime]!;
-    NUMBERS[4] = numbers[row + RowNumber.mtime]!;
-    NUMBERS[5] = hasAnnex ? znode.kind : PERSISTENT;
-    NUMBERS[6] = hasAnnex ? znode.childrenCreated : 0;
-    this.#numbers(NUMBERS.length);
-    const version = words[2 * row + RowWord.version]!;
-    const aversion = hasAnnex ? znode.aversion : 0;
-    const { hash } = znode.store.acls.at(words[2 * row + RowWord.acl]!);
+    const stamps = stampsOf(znode);
+    this.#numbers(stamps, Stamp.childrenCreated + 1);
+    const version = stamps[Stamp.version]! | 0;
+    const aversion = stamps[Stamp.aversion]! | 0;
+    const { hash } = znode.store.acls.at(znode.page.words[(znode.offset >> 2) + RowWord.acl]!);
     this.a = stepA(stepA(stepA(this.a, version), aversion), hash);
     this.b = stepB(stepB(stepB(this.b, version), aversion), hash);
     return this.#end();
@@ -180,8 +166,7 @@ class Hash {
 
   ofSession({ id, timeoutMs, owner, passwd, clientId }: Session): this {
     this.#begin('');
-    NUMBERS[0] = id;
-    this.#numbers(1);
+    this.#numbers(Float64Array.of(id), 1);
     this.#word(timeoutMs);
     this.#word(owner);
     for (const byte of passwd) this.#word(byte);
@@ -237,12 +222,12 @@ class Hash {
     this.b = stepB(this.b, word);
   }
 
-  /** The first of NUMBERS. */
-  #numbers(count: number): void {
+  /** Whole numbers of up to 53 bits. */
+  #numbers(numbers: Float64Array, count: number): void {
     let { a, b } = this;
     for (let at = 0; at < count; at++) {
-      const low = NUMBERS[at]! | 0;
-      const high = Math.floor(NUMBERS[at]! / TWO_TO_32) | 0;
+      const low = numbers[at]! | 0;
+      const high = Math.floor(numbers[at]! / TWO_TO_32) | 0;
       a = stepA(stepA(a, low), high);
       b = stepB(stepB(b, low), high);
     }

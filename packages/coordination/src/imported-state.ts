@@ -60,10 +60,8 @@ export class ImportedState {
       this.znodes.acls.release(there.acl);
       there.acl = this.aclOf(stored.acls);
     }
-    znode.mzxid = stored.mzxid;
+    znode.setModified(stored.version, stored.mzxid, stored.mtime);
     znode.pzxid = stored.pzxid;
-    znode.mtime = stored.mtime;
-    znode.version = stored.version;
     znode.childrenCreated = stored.cversion;
     znode.aversion = stored.aversion;
     if (!isSameMemory(znode.data, stored.data)) this.znodes.data.replace(znode, stored.data);

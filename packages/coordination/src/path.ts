@@ -46,7 +46,9 @@ function isForbidden(code: number): boolean {
 
 /** What comes before the last slash: '' for a child of the root, undefined without a slash. */
 export function parentPath(path: string): string | undefined {
-  const slash = path.lastIndexOf('/');
+  // lastIndexOf is a call into V8's runtime.
+  let slash = path.length - 1;
+  while (slash >= 0 && path.charCodeAt(slash) !== SLASH) slash--;
   return slash === -1 ? undefined : path.slice(0, slash);
 }
 

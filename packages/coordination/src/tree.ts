@@ -111,14 +111,13 @@ export class Tree {
   ): Znode {
     this.beforeChange(parent);
     this.digest.subtractStat(parent);
+    parent.onChildCreated(zxid);
+    this.digest.addStat(parent);
     const znode = this.newZnode(path, acl, zxid, timeMs, kind);
     this.znodes.data.put(znode, data);
     this.undos?.push({ kind: 'created', znode });
     this.insert(znode);
     this.link(parent, znode);
-    parent.childrenCreated++;
-    parent.pzxid = zxid;
-    this.digest.addStat(parent);
     this.quotas.onCreated(znode);
     return znode;
   }
@@ -168,9 +167,7 @@ export class Tree {
     const grownBytes = (data === null ? 0 : data.length) - znode.dataLength;
     this.replaceData(znode, data);
     this.digest.subtractStat(znode);
-    znode.version = version;
-    znode.mzxid = zxid;
-    znode.mtime = timeMs;
+    znode.setModified(version, zxid, timeMs);
     this.digest.addStat(znode);
     if (!this.quotas.isEmpty) this.quotas.onChanged(znode.path, grownBytes, 0);
   }

@@ -32,10 +32,8 @@ export function saveZnode(znode: Znode): Saved {
 
 /** Puts back everything but data, which has an entry of its own, and ACL, whose uses are counted. */
 export function putBack(znode: Znode, saved: Saved): void {
-  znode.mzxid = saved.mzxid;
+  znode.setModified(saved.version, saved.mzxid, saved.mtime);
   znode.pzxid = saved.pzxid;
-  znode.mtime = saved.mtime;
-  znode.version = saved.version;
   znode.aversion = saved.aversion;
   znode.childrenCreated = saved.childrenCreated;
 }

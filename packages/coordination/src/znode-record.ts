@@ -8,8 +8,9 @@ import type { SnapshotChunks } from './snapshot-chunks.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { RecordType, writeZnodeRecord } from './snapshot-records.ts';
 import { NO_DATA } from './store/data-store.ts';
-import { ROW_BYTES, RowNumber, RowWord } from './store/layout.ts';
+import { ROW_BYTES } from './store/layout.ts';
 import { copyBytes, offsetOf } from './store/slab.ts';
+import { Stamp, stampsOf } from './store/stamps.ts';
 import type { Tree } from './tree.ts';
 import { kindOfOwner, ownerWordsOf, PERSISTENT } from './znode-kind.ts';
 import type { Znode } from './znode.ts';
@@ -50,12 +51,7 @@ export function writeZnode(chunks: SnapshotChunks, znode: Znode): void {
   view.setUint8(start, RecordType.znode);
   view.setInt32(start + 1, bytesOfPath);
   const at = copyBytes(page.view, offset + ROW_BYTES, bytesOfPath, view, start + 1 + LENGTH_BYTES);
-  writeStamps(view, at, znode);
-  const owner = ownerWordsOf(znode.kind);
-  view.setInt32(at + At.version, znode.version);
-  view.setInt32(at + At.aversion, znode.aversion);
-  view.setInt32(at + At.ownerHigh, owner.ephemeralOwnerHigh);
-  view.setInt32(at + At.ownerLow, owner.ephemeralOwnerLow);
+  writeStamps(view, at, stampsOf(znode));
   view.setInt32(at + At.aclId, znode.acl.id);
   view.setInt32(at + At.dataLength, dataCode);
   if (dataCode <= 0) return;
@@ -69,15 +65,18 @@ export function writeZnode(chunks: SnapshotChunks, znode: Znode): void {
   );
 }
 
-function writeStamps(view: DataView, at: number, znode: Znode): void {
-  const { numbers } = znode.page;
-  const row = znode.offset >> 3;
-  setLong(view, at + At.czxid, numbers[row + RowNumber.czxid]!);
-  setLong(view, at + At.mzxid, numbers[row + RowNumber.mzxid]!);
-  setLong(view, at + At.ctime, numbers[row + RowNumber.ctime]!);
-  setLong(view, at + At.mtime, numbers[row + RowNumber.mtime]!);
-  setLong(view, at + At.pzxid, znode.pzxid);
-  setLong(view, at + At.childrenCreated, znode.childrenCreated);
+function writeStamps(view: DataView, at: number, stamps: Float64Array): void {
+  setLong(view, at + At.czxid, stamps[Stamp.czxid]!);
+  setLong(view, at + At.mzxid, stamps[Stamp.mzxid]!);
+  setLong(view, at + At.ctime, stamps[Stamp.ctime]!);
+  setLong(view, at + At.mtime, stamps[Stamp.mtime]!);
+  setLong(view, at + At.pzxid, stamps[Stamp.pzxid]!);
+  setLong(view, at + At.childrenCreated, stamps[Stamp.childrenCreated]!);
+  view.setInt32(at + At.version, stamps[Stamp.version]!);
+  view.setInt32(at + At.aversion, stamps[Stamp.aversion]!);
+  const owner = ownerWordsOf(stamps[Stamp.kind]!);
+  view.setInt32(at + At.ownerHigh, owner.ephemeralOwnerHigh);
+  view.setInt32(at + At.ownerLow, owner.ephemeralOwnerLow);
 }
 
 /** One chunk, seen in three ways. */
@@ -132,19 +131,28 @@ export function readZnode(
 }
 
 function readChanges(view: DataView, at: number, znode: Znode): void {
-  const { page, offset } = znode;
-  page.numbers[(offset >> 3) + RowNumber.mzxid] = getLong(view, at + At.mzxid);
-  page.numbers[(offset >> 3) + RowNumber.mtime] = getLong(view, at + At.mtime);
-  page.words[(offset >> 2) + RowWord.version] = view.getInt32(at + At.version);
-  if (needsAnnex(view, at)) readAnnex(view, at, znode);
-}
-
-function needsAnnex(view: DataView, at: number): boolean {
-  const high = view.getInt32(at + At.pzxid) ^ view.getInt32(at + At.czxid);
-  const low = view.getInt32(at + At.pzxid + 4) ^ view.getInt32(at + At.czxid + 4);
   const created =
     view.getInt32(at + At.childrenCreated) | view.getInt32(at + At.childrenCreated + 4);
-  return (high | low | created | view.getInt32(at + At.aversion)) !== 0;
+  const aversion = view.getInt32(at + At.aversion);
+  if ((created | aversion) !== 0 || differ(view, at + At.pzxid, at + At.czxid)) {
+    readAnnex(view, at, znode);
+  }
+  const version = view.getInt32(at + At.version);
+  if (
+    version !== 0 ||
+    differ(view, at + At.mzxid, at + At.czxid) ||
+    differ(view, at + At.mtime, at + At.ctime)
+  ) {
+    znode.setModified(version, getLong(view, at + At.mzxid), getLong(view, at + At.mtime));
+  }
+}
+
+/** Of two longs. */
+function differ(view: DataView, one: number, other: number): boolean {
+  return (
+    view.getInt32(one + 4) !== view.getInt32(other + 4) ||
+    view.getInt32(one) !== view.getInt32(other)
+  );
 }
 
 function readAnnex(view: DataView, at: number, znode: Znode): void {

@@ -5,6 +5,7 @@ import type { DataStore } from './store/data-store.ts';
 import type { ZnodeId } from './store/layout.ts';
 import type { Links } from './store/links.ts';
 import { Row, type RowStore } from './store/row.ts';
+import { Stamp, stampsOf } from './store/stamps.ts';
 
 const TWO_TO_32 = 0x1_0000_0000;
 const NAMES = new Uint8Array(NAMES_BYTES_MAX);
@@ -33,14 +34,16 @@ interface Store extends RowStore {
   readonly adoptedOwners: ReadonlyMap<ZnodeId, OwnerWords>;
 }
 
+/**
+ * Changes of the children. ZooKeeper counts creations alone and derives the deletions: all that
+ * were created and are not there any more (DataNode.copyStat), in 32 bits.
+ */
+const cversionOf = (created: number, left: number): number => (created * 2 - left) | 0;
+
 /** One znode. It is its own Stat, with what ZooKeeper derives derived here. */
 export class Znode extends Row<Store> implements ZnodeView {
-  /**
-   * Changes of the children. ZooKeeper counts creations alone and derives the deletions: all that
-   * were created and are not there any more (DataNode.copyStat), in 32 bits.
-   */
   get cversion(): number {
-    return (this.childrenCreated * 2 - this.numChildren) | 0;
+    return cversionOf(this.childrenCreated, this.numChildren);
   }
 
   /**
@@ -100,20 +103,23 @@ export class Znode extends Row<Store> implements ZnodeView {
 
   /** The Stat as it is now, in an object of its own. */
   copyStat(): Stat {
+    const stamps = stampsOf(this);
+    const isEphemeral = stamps[Stamp.kind]! > 0;
+    const numChildren = stamps[Stamp.numChildren]! | 0;
     return {
-      czxid: this.czxid,
-      mzxid: this.mzxid,
-      ctime: this.ctime,
-      mtime: this.mtime,
-      version: this.version,
-      cversion: this.cversion,
-      aversion: this.aversion,
-      ephemeralOwner: this.ephemeralOwner,
-      ephemeralOwnerHigh: this.ephemeralOwnerHigh,
-      ephemeralOwnerLow: this.ephemeralOwnerLow,
+      czxid: stamps[Stamp.czxid]!,
+      mzxid: stamps[Stamp.mzxid]!,
+      ctime: stamps[Stamp.ctime]!,
+      mtime: stamps[Stamp.mtime]!,
+      version: stamps[Stamp.version]! | 0,
+      cversion: cversionOf(stamps[Stamp.childrenCreated]!, numChildren),
+      aversion: stamps[Stamp.aversion]! | 0,
+      ephemeralOwner: isEphemeral ? this.ephemeralOwner : 0,
+      ephemeralOwnerHigh: isEphemeral ? this.ephemeralOwnerHigh : 0,
+      ephemeralOwnerLow: isEphemeral ? this.ephemeralOwnerLow : 0,
       dataLength: this.dataLength,
-      numChildren: this.numChildren,
-      pzxid: this.pzxid,
+      numChildren,
+      pzxid: stamps[Stamp.pzxid]!,
     };
   }
 }

@@ -5,7 +5,7 @@ import type { ChildList } from '../src/store/child-lists.ts';
 import type { ZnodeView } from '../src/znode.ts';
 import { op, World } from './world.ts';
 
-const ODD_NAMES = ['zz', 'größe', 'a', 'x'.repeat(445), 'y'.repeat(446), 'm'];
+const ODD_NAMES = ['zz', 'größe', 'a', 'x'.repeat(465), 'y'.repeat(466), 'm'];
 const namesOf = (list: ChildList): string[] =>
   Array.from({ length: list.length }, (_, at) => list.nameAt(at));
 

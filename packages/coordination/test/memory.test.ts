@@ -1,11 +1,12 @@
 import fc from 'fast-check';
+import { OPEN_ACL } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import { DATA_PAGE_BYTES } from '../src/limits.ts';
 import { DataStore, NO_DATA, type DataPlace } from '../src/store/data-store.ts';
 import { NO_SLOT, Slab } from '../src/store/slab.ts';
 import { ZnodeStore } from '../src/store/znode-store.ts';
 import type { Znode } from '../src/znode.ts';
-import { op, World } from './world.ts';
+import { op, restored, takeSnapshot, World } from './world.ts';
 
 const nowhere = (): DataPlace => ({ dataCode: NO_DATA, dataSlot: NO_SLOT });
 const hex = (bytes: Uint8Array | null): string | null =>
@@ -65,8 +66,8 @@ describe('the index of paths', () => {
   it('finds what a Map finds while it grows and shrinks', () => {
     const store = new ZnodeStore();
     const model = new Map<string, number>();
-    // U+0161 has the low byte of "a"; the longest path in a row has 448 characters.
-    const stems = ['/a', '/š', '/'.padEnd(446, 'x')];
+    // U+0161 has the low byte of "a"; the longest path in a row has 468 characters.
+    const stems = ['/a', '/š', '/'.padEnd(466, 'x')];
     const paths = Array.from({ length: 1_500 }, (_, at) => `${stems[at % 3]}${Math.floor(at / 3)}`);
     for (const keptOfHundred of [100, 50, 2, 80, 0]) {
       for (const [at, path] of paths.entries()) {
@@ -85,6 +86,49 @@ describe('the index of paths', () => {
       expect(paths.filter((path) => store.get(path)?.id !== model.get(path))).toEqual([]);
       expect([...store.values()].map(({ path }) => path).sort()).toEqual([...model.keys()].sort());
     }
+  });
+});
+
+describe('the annex of a znode', () => {
+  const steps = {
+    data: (world: World) => world.setData('/a', 'new'),
+    child: (world: World) => world.create('/a/n', '', 2),
+    acl: (world: World) => world.setAcl('/a', OPEN_ACL),
+    undone: (world: World) =>
+      world.multi(op.setData('/a', 'x'), op.create('/a/b'), op.check('/none', 0)),
+  };
+
+  it('keeps the Stat while it grows, in whatever order (property)', () => {
+    const step = fc.constantFrom('data', 'child', 'acl', 'undone');
+    const property = fc.property(fc.array(step, { maxLength: 5 }), (names) => {
+      const world = new World();
+      world.create('/a');
+      const stat = { mzxid: world.index, pzxid: world.index, version: 0, cversion: 0, aversion: 0 };
+      for (const name of names) {
+        steps[name](world);
+        if (name === 'data') [stat.mzxid, stat.version] = [world.index, stat.version + 1];
+        if (name === 'child') [stat.pzxid, stat.cversion] = [world.index, stat.cversion + 1];
+        if (name === 'acl') stat.aversion += 1;
+      }
+      const copy = restored(takeSnapshot(world.coordinator.snapshot()), world.index);
+      const expected = { ...stat, mtime: World.timeOf(stat.mzxid), numChildren: stat.cversion };
+      for (const znode of [world.at('/a'), copy.exists('/a', [], undefined)] as Znode[]) {
+        expect(znode).toMatchObject(expected);
+        expect(znode.copyStat()).toMatchObject(expected);
+      }
+    });
+    fc.assert(property, { numRuns: 100, seed: 1 });
+  });
+
+  it('is given back when it grows and when its znode goes', () => {
+    const world = new World();
+    for (let i = 0; i < 600; i++) {
+      world.create('/a');
+      steps.data(world);
+      if (i % 2 === 0) steps.acl(world);
+      world.delete('/a');
+    }
+    expect(bytesOf(world)).toBeLessThan(4096);
   });
 });
 

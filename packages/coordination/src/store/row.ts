@@ -9,6 +9,7 @@ import {
   PATH_LENGTH_MASK,
   RowNumber,
   RowWord,
+  SHORT_ANNEX_BYTES,
   type ZnodeId,
 } from './layout.ts';
 import type { Paths } from './paths.ts';
@@ -48,9 +49,9 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     const { numbers, words } = this.page;
     const number = this.offset >> 3;
     const word = this.offset >> 2;
-    numbers[number + RowNumber.czxid] = numbers[number + RowNumber.mzxid] = zxid;
-    numbers[number + RowNumber.ctime] = numbers[number + RowNumber.mtime] = timeMs;
-    words[word + RowWord.version] = words[word + RowWord.snapshotNumber] = 0;
+    numbers[number + RowNumber.czxid] = zxid;
+    numbers[number + RowNumber.ctime] = timeMs;
+    words[word + RowWord.snapshotNumber] = 0;
     words[word + RowWord.next] = words[word + RowWord.previous] = NO_SLOT;
     words[word + RowWord.annex] = words[word + RowWord.dataSlot] = NO_SLOT;
     words[word + RowWord.acl] = acl.id;
@@ -59,8 +60,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
 
   /** Leaves a row that has only its path. */
   end(): void {
-    if (this.annex !== NO_SLOT) this.store.annexes.free(this.annex);
-    this.setWord(RowWord.annex, NO_SLOT);
+    this.replaceAnnex(NO_SLOT);
     this.setWord(RowWord.acl, FREE_ROW);
     this.dataCode = NO_DATA;
   }
@@ -83,27 +83,31 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
   }
 
   get mzxid(): number {
-    return this.page.numbers[(this.offset >> 3) + RowNumber.mzxid]!;
-  }
-
-  set mzxid(value: number) {
-    this.page.numbers[(this.offset >> 3) + RowNumber.mzxid] = value;
+    return this.annex === NO_SLOT ? this.czxid : this.annexNumber(AnnexNumber.mzxid);
   }
 
   get mtime(): number {
-    return this.page.numbers[(this.offset >> 3) + RowNumber.mtime]!;
-  }
-
-  set mtime(value: number) {
-    this.page.numbers[(this.offset >> 3) + RowNumber.mtime] = value;
+    return this.annex === NO_SLOT ? this.ctime : this.annexNumber(AnnexNumber.mtime);
   }
 
   get version(): number {
-    return this.word(RowWord.version);
+    const annex = Math.abs(this.annex);
+    if (annex === NO_SLOT) return 0;
+    return this.store.annexes.pageOf(annex).words[(offsetOf(annex) >> 2) + AnnexWord.version]!;
   }
 
-  set version(value: number) {
-    this.setWord(RowWord.version, value);
+  /** Records the newest change of its data. */
+  setModified(version: number, mzxid: number, mtime: number): void {
+    if (this.annex === NO_SLOT) {
+      if (version === 0 && mzxid === this.czxid && mtime === this.ctime) return;
+      this.setWord(RowWord.annex, -this.store.annexes.take(SHORT_ANNEX_BYTES));
+    }
+    const annex = Math.abs(this.annex);
+    const { numbers, words } = this.store.annexes.pageOf(annex);
+    const at = offsetOf(annex) >> 3;
+    numbers[at + AnnexNumber.mzxid] = mzxid;
+    numbers[at + AnnexNumber.mtime] = mtime;
+    words[2 * at + AnnexWord.version] = version;
   }
 
   get acl(): AclList {
@@ -140,7 +144,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
   }
 
   get kind(): ZnodeKind {
-    return this.annex === NO_SLOT ? PERSISTENT : this.annexNumber(AnnexNumber.kind);
+    return this.annex <= NO_SLOT ? PERSISTENT : this.annexNumber(AnnexNumber.kind);
   }
 
   set kind(value: ZnodeKind) {
@@ -148,7 +152,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
   }
 
   get pzxid(): number {
-    return this.annex === NO_SLOT ? this.czxid : this.annexNumber(AnnexNumber.pzxid);
+    return this.annex <= NO_SLOT ? this.czxid : this.annexNumber(AnnexNumber.pzxid);
   }
 
   set pzxid(value: number) {
@@ -157,7 +161,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
 
   /** Children ever created: ZooKeeper's inner cversion, by which it numbers sequential children. */
   get childrenCreated(): number {
-    return this.annex === NO_SLOT ? 0 : this.annexNumber(AnnexNumber.childrenCreated);
+    return this.annex <= NO_SLOT ? 0 : this.annexNumber(AnnexNumber.childrenCreated);
   }
 
   set childrenCreated(value: number) {
@@ -188,9 +192,17 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     this.setAnnexWord(AnnexWord.numChildren, value);
   }
 
+  /** Stamps the creation of a child. */
+  onChildCreated(zxid: number): void {
+    const annex = this.wholeAnnex();
+    const { numbers } = this.store.annexes.pageOf(annex);
+    numbers[(offsetOf(annex) >> 3) + AnnexNumber.childrenCreated]!++;
+    numbers[(offsetOf(annex) >> 3) + AnnexNumber.pzxid] = zxid;
+  }
+
   /** It has one more. Returns its first child, which this one is if there was none. */
   countChild(child: ZnodeId): ZnodeId {
-    const annex = this.annex || this.addAnnex();
+    const annex = this.wholeAnnex();
     const { words } = this.store.annexes.pageOf(annex);
     const at = offsetOf(annex) >> 2;
     words[at + AnnexWord.numChildren]!++;
@@ -210,32 +222,44 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
   }
 
   private annexNumber(field: number): number {
-    const { annex } = this;
+    const annex = Math.abs(this.annex);
     return this.store.annexes.pageOf(annex).numbers[(offsetOf(annex) >> 3) + field]!;
   }
 
   private setAnnexNumber(field: number, value: number): void {
-    const annex = this.annex || this.addAnnex();
+    const annex = this.wholeAnnex();
     this.store.annexes.pageOf(annex).numbers[(offsetOf(annex) >> 3) + field] = value;
   }
 
   private annexWord(field: number): number {
     const { annex } = this;
-    if (annex === NO_SLOT) return 0;
+    if (annex <= NO_SLOT) return 0;
     return this.store.annexes.pageOf(annex).words[(offsetOf(annex) >> 2) + field]!;
   }
 
   private setAnnexWord(field: number, value: number): void {
-    if (value === 0 && this.annex === NO_SLOT) return;
-    const annex = this.annex || this.addAnnex();
+    if (value === 0 && this.annex <= NO_SLOT) return;
+    const annex = this.wholeAnnex();
     this.store.annexes.pageOf(annex).words[(offsetOf(annex) >> 2) + field] = value;
   }
 
-  private addAnnex(): Slot {
+  private wholeAnnex(): Slot {
+    const { annex } = this;
+    return annex > NO_SLOT ? annex : this.addWholeAnnex();
+  }
+
+  private replaceAnnex(annex: Slot): void {
+    if (this.annex !== NO_SLOT) this.store.annexes.free(Math.abs(this.annex));
+    this.setWord(RowWord.annex, annex);
+  }
+
+  private addWholeAnnex(): Slot {
+    const { version, mzxid, mtime } = this;
     const annex = this.store.annexes.take(ANNEX_BYTES);
     const { words } = this.store.annexes.pageOf(annex);
     for (let at = 0; at < ANNEX_BYTES; at += 4) words[(offsetOf(annex) + at) >> 2] = 0;
-    this.setWord(RowWord.annex, annex);
+    this.replaceAnnex(annex);
+    this.setModified(version, mzxid, mtime);
     this.setAnnexNumber(AnnexNumber.pzxid, this.czxid);
     return annex;
   }
