@@ -11,6 +11,7 @@ const TWO_TO_32 = 0x1_0000_0000;
  */
 export class JuteWriter {
   #bytes: Uint8Array;
+  #words: DataView;
   #position = 0;
 
   readonly #bytesMax: number;
@@ -20,6 +21,7 @@ export class JuteWriter {
     assert(bytesInitial <= bytesMax && bytesMax <= WRITER_BYTES_MAX, 'a writer has a limit');
     this.#bytesMax = bytesMax;
     this.#bytes = new Uint8Array(bytesInitial);
+    this.#words = new DataView(this.#bytes.buffer);
   }
 
   /** Bytes written since the last reset; the position of the next one. */
@@ -65,7 +67,7 @@ export class JuteWriter {
   /** Signed or unsigned, 4 bytes. */
   writeInt(value: number): void {
     this.#reserve(4);
-    this.#putInt(this.#position, value);
+    this.#words.setInt32(this.#position, value);
     this.#position += 4;
   }
 
@@ -74,8 +76,8 @@ export class JuteWriter {
     this.#reserve(8);
     // Floor division keeps the low word non-negative, which is two's complement for negatives too.
     const high = Math.floor(value / TWO_TO_32);
-    this.#putInt(this.#position, high);
-    this.#putInt(this.#position + 4, value - high * TWO_TO_32);
+    this.#words.setInt32(this.#position, high);
+    this.#words.setInt32(this.#position + 4, value - high * TWO_TO_32);
     this.#position += 8;
   }
 
@@ -98,7 +100,7 @@ export class JuteWriter {
     this.#reserve(4 + value.length * 3);
     const start = this.#position + 4;
     const end = encodeUtf8(value, this.#bytes, start);
-    this.#putInt(this.#position, end - start);
+    this.#words.setInt32(this.#position, end - start);
     this.#position = end;
   }
 
@@ -125,22 +127,14 @@ export class JuteWriter {
   endFrame(start: number): number {
     const length = this.#position - start - 4;
     assert(length >= 0, 'a frame ends behind its beginning');
-    this.#putInt(start, length);
+    this.#words.setInt32(start, length);
     return length;
   }
 
   /** Overwrites 4 bytes that were written before: a count that is known only afterwards. */
   setInt(position: number, value: number): void {
     assert(position >= 0 && position + 4 <= this.#position, 'setInt stays in what was written');
-    this.#putInt(position, value);
-  }
-
-  #putInt(at: number, value: number): void {
-    const bytes = this.#bytes;
-    bytes[at] = value >>> 24;
-    bytes[at + 1] = value >>> 16;
-    bytes[at + 2] = value >>> 8;
-    bytes[at + 3] = value;
+    this.#words.setInt32(position, value);
   }
 
   #reserve(length: number): void {
@@ -158,5 +152,6 @@ export class JuteWriter {
     );
     grown.set(this.#bytes.subarray(0, this.#position));
     this.#bytes = grown;
+    this.#words = new DataView(grown.buffer);
   }
 }
