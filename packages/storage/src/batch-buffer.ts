@@ -1,6 +1,6 @@
 import type { Entry, EntryKind, HardState, LogIndex, Term } from '@bellwether/raft';
 import { assert } from './assert.ts';
-import { crcOf, crcOfShort } from './crc.ts';
+import { crcOfViewed } from './crc.ts';
 import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
@@ -100,8 +100,7 @@ export class BatchBuffer {
     setU64(this.#view, at + 12, entry.index);
     setU64(this.#view, at + 20, entry.term);
     this.#bytes.set(data, at + ENTRY_HEADER_BYTES);
-    const headerCrc = crcOfShort(this.#bytes, at + 4, at + ENTRY_HEADER_BYTES, 0);
-    this.#view.setUint32(at, crcOf(data, headerCrc), true);
+    this.#finish(at, length);
     return this.#position + at;
   }
 
@@ -135,7 +134,7 @@ export class BatchBuffer {
     view.setUint32(20, this.#position, true);
     view.setUint32(24, this.#segment >>> 0, true);
     view.setUint32(28, segmentEndsHere === 'sealed' ? BATCH_SEALED : 0, true);
-    view.setUint32(0, crcOfShort(this.#bytes, 4, BATCH_HEADER_BYTES, 0), true);
+    view.setUint32(0, crcOfViewed(this.#bytes, view, 4, BATCH_HEADER_BYTES), true);
     return this.#bytes.subarray(0, this.#length);
   }
 
@@ -166,7 +165,7 @@ export class BatchBuffer {
 
   #finish(at: number, length: number): void {
     assert(length >= RECORD_HEADER_BYTES, 'a record has a header');
-    this.#view.setUint32(at, crcOfShort(this.#bytes, at + 4, at + length, 0), true);
+    this.#view.setUint32(at, crcOfViewed(this.#bytes, this.#view, at + 4, at + length), true);
   }
 
   #grow(lengthMin: number): void {

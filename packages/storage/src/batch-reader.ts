@@ -1,5 +1,5 @@
 import type { EntryKind } from '@bellwether/raft';
-import { crcOfRange, crcOfShort } from './crc.ts';
+import { crcOfViewed } from './crc.ts';
 import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
@@ -47,7 +47,7 @@ export function readBatchHeader(
 ): BatchHeader | undefined {
   if (at < 0 || at + BATCH_HEADER_BYTES > bytes.length) return undefined;
   if (view.getUint32(at + 4, true) !== BATCH_MAGIC) return undefined;
-  if (view.getUint32(at, true) !== crcOfShort(bytes, at + 4, at + BATCH_HEADER_BYTES, 0)) {
+  if (view.getUint32(at, true) !== crcOfViewed(bytes, view, at + 4, at + BATCH_HEADER_BYTES)) {
     return undefined;
   }
   if (view.getUint32(at + 20, true) !== at) return undefined;
@@ -79,7 +79,7 @@ export function recordLength({ bytes, view }: SegmentBytes, at: number, end: num
   if (at + RECORD_HEADER_BYTES > end) return 0;
   const length = view.getUint32(at + 4, true);
   if (length < RECORD_HEADER_BYTES || at + length > end) return 0;
-  return view.getUint32(at, true) === crcOfRange(bytes, at + 4, at + length) ? length : 0;
+  return view.getUint32(at, true) === crcOfViewed(bytes, view, at + 4, at + length) ? length : 0;
 }
 
 /** Kind of entry that a record of `type` holds; undefined when it holds none. */

@@ -5,10 +5,12 @@ const TABLE = makeTable();
 const NATIVE_FROM_BYTES = 192;
 /** The same where that call needs a view of its own. */
 const VIEW_FROM_BYTES = 256;
+/** The same where the table is fed by words. */
+const WORDS_BYTES_MAX = 600;
 
-/** Eight tables: the one at `256 * n` is for a byte with n more behind it (slicing by 8). */
+/** Sixteen tables: the one at `256 * n` is for a byte with n more behind it (slicing by 8, or 16). */
 function makeTable(): Int32Array {
-  const table = new Int32Array(8 * 256);
+  const table = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte += 1) {
     let value = byte;
     for (let bit = 0; bit < 8; bit += 1) {
@@ -54,4 +56,31 @@ export function crcOf(bytes: Uint8Array, seed: number): number {
 export function crcOfRange(bytes: Uint8Array, from: number, to: number): number {
   if (to - from < VIEW_FROM_BYTES) return crcOfShort(bytes, from, to, 0);
   return crc32(bytes.subarray(from, to));
+}
+
+/** The same for who has a `view` of `bytes`: twice as fast for the short records of a log. */
+export function crcOfViewed(bytes: Uint8Array, view: DataView, from: number, to: number): number {
+  if (to - from > WORDS_BYTES_MAX) return crc32(bytes.subarray(from, to));
+  let crc = ~0;
+  let at = from;
+  for (; at + 16 <= to; at += 16) {
+    crc =
+      ofWord(view.getInt32(at + 12, true), 0) ^
+      ofWord(view.getInt32(at + 8, true), 0x400) ^
+      ofWord(view.getInt32(at + 4, true), 0x800) ^
+      ofWord(view.getInt32(at, true) ^ crc, 0xc00);
+  }
+  for (; at + 4 <= to; at += 4) crc = ofWord(view.getInt32(at, true) ^ crc, 0);
+  for (; at < to; at += 1) crc = (crc >>> 8) ^ TABLE[(crc ^ bytes[at]!) & 0xff]!;
+  return ~crc >>> 0;
+}
+
+/** @param table where the one for the word's last byte begins */
+function ofWord(word: number, table: number): number {
+  return (
+    TABLE[table + 0x300 + (word & 0xff)]! ^
+    TABLE[table + 0x200 + ((word >>> 8) & 0xff)]! ^
+    TABLE[table + 0x100 + ((word >>> 16) & 0xff)]! ^
+    TABLE[table + (word >>> 24)]!
+  );
 }

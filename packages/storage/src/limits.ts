@@ -39,6 +39,9 @@ export const STORAGE_LIMITS: StorageLimits = {
 export const SEGMENT_BYTES_MIN = 2 * SEGMENT_HEADER_BYTES;
 export const SEGMENT_BYTES_MAX = 2 ** 31 - 1 - STORAGE_LIMITS.batchBytesMax;
 
+/** Blocks of 4 KiB with the places of entries that are kept for later segments. */
+export const OFFSET_BLOCKS_KEPT = 512;
+
 /** A snapshot is flushed whenever this much more of it is written. */
 export const UNFLUSHED_BYTES = 2 * 1024 * 1024;
 

@@ -97,6 +97,7 @@ export class LogMap {
     const base = Math.max(this.#baseIndex, (live?.firstIndex ?? this.#lastIndex + 1) - 1);
     this.raiseBase(base, this.term(base));
     this.#segments.splice(0, kept);
+    for (const segment of taken) segment.clear();
     return taken;
   }
 

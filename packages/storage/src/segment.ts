@@ -2,8 +2,13 @@ import type { LogIndex } from '@bellwether/raft';
 import { assert } from './assert.ts';
 import { readError } from './errors.ts';
 import type { File, FileSystem } from './file-system.ts';
+import { OFFSET_BLOCKS_KEPT } from './limits.ts';
 
-const OFFSETS_INITIAL = 256;
+const BLOCK_BITS = 10;
+const BLOCK_MASK = (1 << BLOCK_BITS) - 1;
+
+/** Blocks of removed segments. They have grown old, so only a collection of the whole heap would free them. */
+const spareBlocks: Uint32Array[] = [];
 
 /**
  * One segment in memory: its file, and where its live entries are. Those are consecutive, since
@@ -18,7 +23,8 @@ export class Segment {
   /** Bytes of header and batches, without the preallocated rest. */
   usedBytes: number;
   readonly #fileSystem: FileSystem;
-  #offsets: Uint32Array | undefined;
+  /** Where each entry begins in the file, in blocks. */
+  readonly #offsets: Uint32Array[] = [];
   #file: File | undefined;
 
   constructor(fileSystem: FileSystem, path: string, sequence: number, usedBytes: number) {
@@ -63,14 +69,16 @@ export class Segment {
   add(index: LogIndex, offset: number): void {
     if (this.count === 0) this.firstIndex = index;
     assert(index === this.firstIndex + this.count, 'the entries of a segment are consecutive');
-    this.#offsets ??= new Uint32Array(OFFSETS_INITIAL);
-    if (this.count === this.#offsets.length) {
-      const grown = new Uint32Array(2 * this.count);
-      grown.set(this.#offsets);
-      this.#offsets = grown;
-    }
-    this.#offsets[this.count] = offset;
+    const block = (this.#offsets[this.count >> BLOCK_BITS] ??=
+      spareBlocks.pop() ?? new Uint32Array(BLOCK_MASK + 1));
+    block[this.count & BLOCK_MASK] = offset;
     this.count += 1;
+  }
+
+  /** Removes all entries, and leaves their memory to later segments. */
+  clear(): void {
+    this.count = 0;
+    spareBlocks.push(...this.#offsets.splice(0).slice(0, OFFSET_BLOCKS_KEPT - spareBlocks.length));
   }
 
   /** Removes the entries from `index` on. */
@@ -81,6 +89,7 @@ export class Segment {
   offsetOf(index: LogIndex): number {
     assert(index >= this.firstIndex, 'the entry is in this segment');
     assert(index <= this.lastIndex, 'the entry is in this segment');
-    return this.#offsets?.[index - this.firstIndex] as number;
+    const place = index - this.firstIndex;
+    return this.#offsets[place >> BLOCK_BITS]![place & BLOCK_MASK]!;
   }
 }

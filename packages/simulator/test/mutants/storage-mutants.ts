@@ -52,8 +52,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'storage/src/batch-reader.ts',
-        'return view.getUint32(at, true) === crcOfRange(bytes, at + 4, at + length) ? length : 0;',
-        'return view.getUint32(at, true) === crcOfRange(bytes, at + 4, at + 4) ? 0 : length;',
+        'return view.getUint32(at, true) === crcOfViewed(bytes, view, at + 4, at + length) ? length : 0;',
+        'return view.getUint32(at, true) === crcOfViewed(bytes, view, at + 4, at + 4) ? 0 : length;',
       ),
     ],
     seedsMax: 800,
