@@ -18,9 +18,14 @@ export interface Clock {
   soon(action: () => void): void;
 }
 
+/** Real and rehearsed clocks are read by this one function, so that code compiled for either suits both. */
+export function readerOf(source: { now(): number }): () => number {
+  return () => source.now();
+}
+
 /** The machine's clocks and Node.js' timers, which never keep a process alive by themselves. */
 export const systemClock: Clock = {
-  nowMs: () => performance.now(),
+  nowMs: readerOf(performance),
   wallMs: () => Date.now(),
   upMs: () => uptime() * 1000,
   after: (delayMs, action) => void setTimeout(action, delayMs).unref(),

@@ -64,7 +64,7 @@ class RehearsedHost {
       this.#groups = new RunningGroups({
         id,
         timing: TIMING,
-        clock: stage.clock,
+        clock: stage.newClock(),
         random: () => 0.5,
         unnamed,
         handler: unnamed,

@@ -6,6 +6,8 @@ import { Stage } from './stage.ts';
 const MEMBERS = [1, 2, 3].map((id) => ({ id, host: 'rehearsal', port: id }));
 /** After which somebody is elected for certain. */
 const TICKS_MAX = 4 * LIMITS.electionTicksMin;
+/** Into the midst of a change. */
+const STEPS_BEFORE_TICK = 3;
 
 /**
  * Plays out changes of leadership among three nodes that exist in memory only, and throws them
@@ -38,7 +40,7 @@ class Rehearsal {
     this.#writeEverywhere();
     leader.driver.handOverTo(successor.driver.id);
     this.#writeEverywhere();
-    this.#stage.run();
+    this.#runWithTick();
     return this.#untilLed() !== leader;
   }
 
@@ -47,7 +49,7 @@ class Rehearsal {
     this.#writeEverywhere();
     this.#withOthers(leader, (other) => other.disconnect(leader));
     this.#writeEverywhere();
-    this.#stage.run();
+    this.#runWithTick();
     this.#withOthers(leader, (other) => leader.disconnect(other));
     const successor = this.#untilLed(MEMBERS.length - 1);
     this.#withOthers(leader, (other) => {
@@ -59,6 +61,13 @@ class Rehearsal {
 
   end(): void {
     for (const node of this.#nodes) node.end();
+  }
+
+  /** A real change may meet a tick, too. */
+  #runWithTick(): void {
+    for (let step = 0; step < STEPS_BEFORE_TICK; step += 1) this.#stage.step();
+    for (const node of this.#nodes) node.driver.tick();
+    this.#stage.run();
   }
 
   /** Lets time pass until so many nodes serve under one leader. */

@@ -64,7 +64,7 @@ export class RehearsedNode {
         },
         post: (message) => this.#tell(message),
       },
-      clock: stage.clock,
+      clock: stage.newClock(),
       // So that every rehearsal is the same.
       random: () => 0.5,
       incarnation: id,
