@@ -37,6 +37,8 @@ export const LIMITS = {
   youngBytesMax: 4 * MIB,
   /** Commands of a server's clients after which its service collects its young generation. */
   youngCommandBytesMax: 4 * MIB,
+  /** The same for chunks of a snapshot, whose holes between the pages of a growing tree stay. */
+  youngChunkBytesMax: 1 * MIB,
   /** A server's young generation that is larger than this is collected at least this often. */
   idleYoungBytesMax: 2 * MIB,
   shrinkIntervalMs: 3_000,
@@ -54,6 +56,8 @@ export const LIMITS = {
    * Bytes waiting to be sent to one peer; beyond it, messages are dropped and the peer is probed.
    */
   peerQueueBytesMax: 64 * MIB,
+  /** What one read from a peer takes at most, unless it is by TLS. */
+  peerReadBytes: 256 * KIB,
   /** Write buffers kept for reuse, and the largest one that is. */
   writeBuffersKept: 16,
   writeBufferKeptBytesMax: 2 * MIB,
@@ -69,6 +73,8 @@ export const LIMITS = {
   /** A server is quiet when less than so many bytes were committed in so long a time. */
   quietBytesMax: 64 * KIB,
   quietMs: 1_000,
+  /** A peer that was away is left so long to catch up before such a snapshot is taken. */
+  quietAfterReturnMs: 10_000,
   /** It takes a snapshot then if the log behind the last one has this size, and this share of that one's. */
   quietSnapshotBytesMin: 4 * MIB,
   quietSnapshotShareMin: 1 / 16,

@@ -7,7 +7,7 @@ it.each<[string, number, number[], number[], number?]>([
   ['in the first quiet second after a load', 20, [10, 10, 0, 0, 0], [2]],
   ['beside a trickle of writes', 20, [10, 0.01, 0.01], [1]],
   ['not while the load goes on', 20, [10, 1, 1, 1], []],
-  ['not while a peer is away', 20, [10, 0, 0, 0, 0], [3], 3],
+  ['not until ten seconds after a peer was away', 20, [10, ...Array<number>(14).fill(0)], [12], 3],
   ['not for a short log', 0, [3, 0, 0], []],
   ['not for a log that is short beside the snapshot', 200, [10, 0, 3, 0], [3]],
 ])('a snapshot is taken %s', (_, snapshotMib, mibEachSecond, expected, awaySeconds = 0) => {

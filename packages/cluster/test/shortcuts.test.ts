@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FrameSocket } from '../src/transport/frame-socket.ts';
-import { DirectOutput, readDirectly } from '../src/transport/shortcuts.ts';
+import { DirectOutput, readDirectly, readIntoLent } from '../src/transport/shortcuts.ts';
 
 async function socketPair(): Promise<readonly [Socket, Socket]> {
   const server = createServer().listen(0, '127.0.0.1');
@@ -80,5 +80,45 @@ describe('reading past the stream', () => {
     near.end('three');
     await once(far, 'end');
     expect(text).toBe('onetwothree');
+  });
+});
+
+describe('reading into a lent buffer', () => {
+  it('works with this version of Node.js', async () => {
+    const [near, far] = await socketPair();
+    let text = '';
+    expect(readIntoLent(far, (chunk) => (text += Buffer.from(chunk).toString()))).toBe(true);
+    near.end(WORD);
+    await once(far.resume(), 'end');
+    expect(text).toBe('word');
+  });
+
+  it('leaves alone TLS, and a stream in which something waits', async () => {
+    const [near, far] = await socketPair();
+    far.unshift(WORD);
+    expect(readIntoLent(far, () => undefined)).toBe(false);
+    expect(readIntoLent(Object.assign(near, { encrypted: true }), () => undefined)).toBe(false);
+  });
+
+  it('hands out frames that stay as they are, while two sockets share it', async () => {
+    const lengths = [1, 70, 300_000, 5, 60_000, 700_000, 2];
+    const carry = async (mark: number): Promise<boolean[]> => {
+      const [near, far] = await socketPair();
+      const sent = lengths.map((length, at) => Buffer.alloc(length, mark + at));
+      const sender = new FrameSocket(near, { onFrame: () => undefined, onClose: () => undefined });
+      for (const body of sent) sender.write((writer) => writer.raw(body));
+      sender.end();
+      const kept: Uint8Array[] = [];
+      await new Promise((resolve) => {
+        // As after a handshake: in the midst of a chunk.
+        const onFrame = (body: Uint8Array): void => {
+          if (kept.push(body) === 1) receiver.onIntroduced();
+        };
+        const receiver: FrameSocket = new FrameSocket(far, { onFrame, onClose: resolve });
+      });
+      return kept.map((body, at) => sent[at]!.equals(body));
+    };
+    const whole = lengths.map(() => true);
+    expect(await Promise.all([carry(10), carry(20)])).toEqual([whole, whole]);
   });
 });

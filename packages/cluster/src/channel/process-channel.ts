@@ -68,8 +68,10 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     // The consensus has not sent that chunk.
     if (message.type === 'chunkRestored' && this.#early?.isUnderWay === true) return;
     this.#write(message);
-    if (message.type === 'commands') this.#collectAfter(message.batch.length);
-    else if (message.type === 'snapshotChunk') this.#collectAfter(message.chunk?.length ?? 0);
+    if (message.type === 'commands')
+      this.#collectAfter(message.batch.length, LIMITS.youngCommandBytesMax);
+    else if (message.type === 'snapshotChunk')
+      this.#collectAfter(message.chunk?.length ?? 0, LIMITS.youngChunkBytesMax);
   }
 
   /** It ends when nobody is at the other end. */
@@ -82,9 +84,9 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
    * Commands and the chunks of snapshots leave dead buffers of their size behind. If those
    * pile up, V8 collects the whole heap for their sake.
    */
-  #collectAfter(bytes: number): void {
+  #collectAfter(bytes: number, bytesMax: number): void {
     this.#uncollectedBytes += bytes;
-    if (this.#uncollectedBytes < LIMITS.youngCommandBytesMax) return;
+    if (this.#uncollectedBytes < bytesMax) return;
     this.#uncollectedBytes = 0;
     (this.#collector ??= new YoungCollector()).collect();
   }

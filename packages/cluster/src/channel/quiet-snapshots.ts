@@ -17,6 +17,8 @@ export class QuietSnapshots {
   readonly #taker: Taker;
   readonly #log: Snapshots;
   #bytesAtLook = 0;
+  /** Until peers that were away have had their time. */
+  #waitMs = 0;
   #newest = { index: 0, bytes: 0 };
 
   constructor(taker: Taker, log: Snapshots) {
@@ -24,12 +26,16 @@ export class QuietSnapshots {
     this.#log = log;
   }
 
-  /** To be called every `quietMs`. A peer that is away may need the log that a snapshot lets go of. */
+  /**
+   * To be called every `quietMs`. A peer that is away, or just back, may need the log that a
+   * snapshot lets go of, and this node's time.
+   */
   look(peersAway: number): void {
+    this.#waitMs = peersAway > 0 ? LIMITS.quietAfterReturnMs : this.#waitMs - LIMITS.quietMs;
     const { bytesBehind: bytes, isUnderWay } = this.#taker;
     const grownBytes = bytes - this.#bytesAtLook;
     this.#bytesAtLook = bytes;
-    const isQuiet = grownBytes >= 0 && grownBytes < LIMITS.quietBytesMax && peersAway === 0;
+    const isQuiet = grownBytes >= 0 && grownBytes < LIMITS.quietBytesMax && this.#waitMs <= 0;
     if (!isQuiet || isUnderWay || bytes < LIMITS.quietSnapshotBytesMin) return;
     if (bytes >= this.#newestBytes() * LIMITS.quietSnapshotShareMin) this.#taker.begin();
   }

@@ -4,7 +4,7 @@ import type { ByteWriter } from '../wire/bytes.ts';
 import { ByteWriter as Writer } from '../wire/bytes.ts';
 import { FrameSplitter, writeFrame } from '../wire/frame.ts';
 import { asInput } from './input.ts';
-import { DirectOutput, readDirectly } from './shortcuts.ts';
+import { DirectOutput, readDirectly, readIntoLent } from './shortcuts.ts';
 
 /**
  * Buffers that were written out and may be written again, shared by all sockets of the thread. A
@@ -34,6 +34,7 @@ export class FrameSocket {
   #error: Error | undefined;
   #handler: FrameSocketHandler;
   readonly #splitter: FrameSplitter;
+  readonly #onChunk: (chunk: Uint8Array) => void;
   #isChecked = true;
   #isClosed = false;
 
@@ -47,7 +48,8 @@ export class FrameSocket {
     socket.setNoDelay(true);
     readDirectly(socket);
     const take = (chunk: Uint8Array): void => this.#take(chunk);
-    socket.on('data', (chunk) => asInput(take, chunk));
+    this.#onChunk = (chunk) => asInput(take, chunk);
+    socket.on('data', this.#onChunk);
     // The other side is gone or going: nothing that is still to be sent would be heard.
     socket.on('end', () => {
       socket.destroy();
@@ -65,6 +67,7 @@ export class FrameSocket {
   /** The other side is known: its frames may be long from now on. */
   onIntroduced(): void {
     this.#splitter.bytesMax = LIMITS.peerFrameBytesMax;
+    this.#splitter.areChunksLent ||= readIntoLent(this.#socket, this.#onChunk);
   }
 
   /**

@@ -5,10 +5,11 @@
  */
 import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
+import { LIMITS } from '../limits.ts';
 
 /** What Node.js has in a socket and does not document. Without it the stream does all the work. */
 interface Inside {
-  readonly _handle?: { readonly fd?: number } | null;
+  readonly _handle?: { readonly fd?: number; useUserBuffer?(buffer: Uint8Array): void } | null;
 }
 
 const NO_DESCRIPTOR = -1;
@@ -54,5 +55,30 @@ function pushOrEmit(this: Socket, chunk: unknown, encoding?: BufferEncoding): bo
     return Socket.prototype.push.call(this, chunk, encoding);
   }
   this.emit('data', chunk);
+  return true;
+}
+
+/** All sockets of the thread read into it, one after the other. */
+let lent: Uint8Array | undefined;
+
+/**
+ * Gives a socket the option `onread`, which Node.js offers only to who dials. Without it each read
+ * takes 64 KiB at most, into new memory.
+ *
+ * @param onChunk takes the place of 'data'; the chunk is there only until it returns
+ * @returns false where that can't be done: the socket goes on as it did
+ */
+export function readIntoLent(socket: object, onChunk: (chunk: Uint8Array) => void): boolean {
+  if (!isPlain(socket) || socket.readableLength > 0) return false;
+  const handle = (socket as Inside)._handle;
+  const [bufferKey, callbackKey] = ['kBuffer', 'kBufferCb'].map((name) =>
+    Object.getOwnPropertySymbols(socket).find(({ description }) => description === name),
+  );
+  if (bufferKey === undefined || callbackKey === undefined) return false;
+  if (handle?.useUserBuffer === undefined || Reflect.get(socket, bufferKey) !== null) return false;
+  const buffer = (lent ??= new Uint8Array(LIMITS.peerReadBytes));
+  Reflect.set(socket, bufferKey, buffer);
+  Reflect.set(socket, callbackKey, (bytes: number) => void onChunk(buffer.subarray(0, bytes)));
+  handle.useUserBuffer(buffer);
   return true;
 }

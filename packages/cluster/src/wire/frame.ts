@@ -54,6 +54,8 @@ export class FrameSplitter {
   bytesMax: number = LIMITS.peerFrameBytesMax;
   /** Frames have checksums. */
   isChecked = true;
+  /** A chunk is overwritten after `push`, so every frame gets a buffer of its own. */
+  areChunksLent = false;
 
   constructor(onBody: (body: Uint8Array) => void) {
     this.#onBody = onBody;
@@ -76,7 +78,8 @@ export class FrameSplitter {
     while (chunk.length - at >= FRAME_HEADER_BYTES) {
       const size = this.#sizeAt(chunk, at);
       if (size > chunk.length - at) return this.#begin(chunk, at, size);
-      this.#take(chunk, at, size);
+      const body = this.#bodyAt(chunk, at, size);
+      this.#onBody(this.areChunksLent ? new Uint8Array(body) : body);
       at += size;
     }
     if (at < chunk.length) this.#begin(chunk, at, FRAME_HEADER_BYTES);
@@ -97,7 +100,7 @@ export class FrameSplitter {
     if (this.#partialBytes < partial.length) return end;
     const size = this.#sizeAt(partial, 0);
     this.#partial = undefined;
-    if (size === partial.length) this.#take(partial, 0, size);
+    if (size === partial.length) this.#onBody(this.#bodyAt(partial, 0, size));
     else this.#begin(partial, 0, size);
     return end;
   }
@@ -108,13 +111,13 @@ export class FrameSplitter {
     throw new ClusterError('PEER_PROTOCOL', `a frame of ${length} bytes is too long`);
   }
 
-  #take(bytes: Uint8Array, at: number, size: number): void {
+  #bodyAt(bytes: Uint8Array, at: number, size: number): Uint8Array {
     // Not a Buffer, whose views are slower to make.
     const start = bytes.byteOffset + at + FRAME_HEADER_BYTES;
     const body = new Uint8Array(bytes.buffer, start, size - FRAME_HEADER_BYTES);
     if (this.isChecked && crcOfRange(body, 0, body.length) !== readUint32(bytes, at + 4)) {
       throw new ClusterError('PEER_PROTOCOL', 'the checksum of a frame is wrong');
     }
-    this.#onBody(body);
+    return body;
   }
 }
