@@ -24,6 +24,8 @@ export interface Options {
   readonly systems: readonly SystemName[];
   /** Another checkout. All systems are measured by turns then. */
   readonly against: string | undefined;
+  /** Measure the wake-ups of a lone write too, by turns. */
+  readonly floor: boolean;
   /** Between the servers, each way. */
   readonly distanceMs: number;
   /** A running ensemble to measure instead of starting any. */
@@ -53,6 +55,7 @@ usage: npm run bench -- [options]
   --only LOAD,...   of: ${LOADS.map((load) => load.name).join(', ')}; "set" means all that begin so
   --system NAME,... of: ${SYSTEMS.join(', ')} (default: both)
   --against DIR     measure another checkout too, and all systems by turns
+  --floor           with --only set-1x1: measure its wake-ups alone too, by turns
   --distance MS     delay what the servers say to each other, each way (default 0)
   --hosts H:P,...   measure this running ensemble and start none
   --pids N,...      with --hosts: process ids of its servers here, for their CPU time
@@ -76,6 +79,7 @@ const DEFINITIONS = {
   only: { type: 'string' },
   system: { type: 'string' },
   against: { type: 'string' },
+  floor: { type: 'boolean', default: false },
   distance: { type: 'string', default: '0' },
   hosts: { type: 'string' },
   pids: { type: 'string' },
@@ -99,9 +103,15 @@ export function parseOptions(args: readonly string[]): Options | 'help' {
   if (hosts.length > 0 && (values.against !== undefined || values.distance !== '0')) {
     throw new UsageError('--against and --distance start ensembles: leave out --hosts');
   }
-  if (values.against !== undefined && (values.metrics || values.dashboards !== '0')) {
+  if (values.floor && (values.only !== 'set-1x1' || values.tls || hosts.length > 0)) {
+    throw new UsageError('--floor needs --only set-1x1, and goes without --tls and --hosts');
+  }
+  if (
+    (values.against !== undefined || values.floor) &&
+    (values.metrics || values.dashboards !== '0')
+  ) {
     throw new UsageError(
-      '--against freezes nodes between turns: leave out --metrics and --dashboards',
+      '--against and --floor freeze nodes between turns: leave out --metrics and --dashboards',
     );
   }
   return {
@@ -116,6 +126,7 @@ export function parseOptions(args: readonly string[]): Options | 'help' {
     loads: selectLoads(values.only),
     systems: selectSystems(values.system),
     against: values.against,
+    floor: values.floor,
     distanceMs: parseNumber('--distance', values.distance, 0, 50),
     hosts,
     pids: splitList(values.pids).map((pid) => parseNumber('--pids', pid, 1, 2 ** 31)),

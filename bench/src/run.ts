@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { atDistance } from './distance.ts';
 import { Ensemble, LOOPBACK, type System } from './ensemble.ts';
+import { FLOOR } from './floor/system.ts';
 import { NODES } from './limits.ts';
 import { openDashboards } from './dashboards.ts';
 import { parseOptions, USAGE, type Options } from './options.ts';
@@ -90,9 +91,10 @@ async function measureAll(options: Options): Promise<SystemResult[]> {
   const lines = options.linearizable ? ['bellwether.reads=linearizable'] : [];
   const ours = (): System => findBellwether(options.metrics ? 'told' : 'leftOut', lines);
   const systems = findSystems(options.systems, ours);
-  if (options.against !== undefined) {
-    return await measureTogether([...systems, inCheckout(ours(), options.against)], options);
-  }
+  if (options.floor) systems.push(FLOOR);
+  if (options.against !== undefined) systems.push(inCheckout(ours(), options.against));
+  if (options.floor || options.against !== undefined)
+    return await measureTogether(systems, options);
   const results: SystemResult[] = [];
   for (const system of systems) results.push(...(await measureAlone(system, options)));
   return results;

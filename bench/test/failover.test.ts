@@ -108,6 +108,13 @@ describe('the options of the failover benchmark', () => {
     });
   });
 
+  it('takes several clusters for every case but the load', () => {
+    expect(parseFailoverOptions(['--clusters', '3', '--only', 'kill'])).toMatchObject({
+      clusters: 3,
+    });
+    expect(() => parseFailoverOptions(['--clusters', '3'])).toThrow('"load" has one cluster');
+  });
+
   it('takes a case by its name, and several by what they begin with', () => {
     const casesOf = (only: string): readonly string[] => {
       const options = parseFailoverOptions(['--only', only]);

@@ -35,6 +35,7 @@ describe('the options of the benchmark', () => {
     [['--only', ''], '--only doesn\'t know ""'],
     [['--system', 'etcd'], '--system doesn\'t know "etcd"'],
     [['--hosts', 'a'], '--hosts must be host:port,host:port,..., not "a"'],
+    [['--floor'], '--floor needs --only set-1x1'],
     [['--pids', '7'], '--pids needs --hosts'],
     [['--hosts', 'a:1', '--system', 'zookeeper'], 'give one of them'],
     [['--json', '/no/such/directory/x'], '/no/such/directory is not a directory'],

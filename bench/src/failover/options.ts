@@ -7,6 +7,10 @@ import type { FailoverSystemName } from './systems.ts';
 
 export interface FailoverOptions {
   readonly rounds: number;
+  /** Of each system, by turns; each has all rounds. */
+  readonly clusters: number;
+  /** Another checkout. */
+  readonly against: string | undefined;
   readonly cases: readonly CaseName[];
   readonly systems: readonly FailoverSystemName[];
   /** Znodes of 100 bytes in the tree. */
@@ -40,6 +44,8 @@ followers in trouble count how often the leader changes, which it should not; so
 
 usage: npm run bench:failover -- [options]
   --rounds N        of each case (default 5)
+  --clusters N      do all of it with N new clusters of each system, by turns (default 1)
+  --against DIR     measure another checkout too
   --only CASE,...   of: ${CASES.slice(0, FAULTS.length).join(', ')},
                     ${LINK_CASES.slice(0, 4)
                       .map(({ name }) => name)
@@ -69,6 +75,8 @@ have one process each.`;
 
 const DEFINITIONS = {
   rounds: { type: 'string', default: '5' },
+  clusters: { type: 'string', default: '1' },
+  against: { type: 'string' },
   only: { type: 'string' },
   system: { type: 'string' },
   znodes: { type: 'string', default: '0' },
@@ -85,9 +93,16 @@ const DEFINITIONS = {
 export function parseFailoverOptions(args: readonly string[]): FailoverOptions | 'help' {
   const values = parse(args);
   if (values.help) return 'help';
+  const clusters = parseNumber('--clusters', values.clusters, 1, 1_000);
+  const cases = selectCases(values.only);
+  if (clusters > 1 && cases.includes('load')) {
+    throw new UsageError('the case "load" has one cluster: with --clusters, name others by --only');
+  }
   return {
     rounds: parseNumber('--rounds', values.rounds, 1, 10_000),
-    cases: selectCases(values.only),
+    clusters,
+    against: values.against,
+    cases,
     systems: select('--system', SYSTEMS, values.system),
     znodes: parseNumber('--znodes', values.znodes, 0, 10_000_000),
     load: parseNumber('--load', values.load, 0, 10_000),

@@ -21,6 +21,16 @@ interface LinkRounds {
   readonly rounds: readonly LinkResult[];
 }
 
+/** The rounds of two clusters of one system, which had the same cases. */
+export function joined(one: FailoverResult, other: FailoverResult): FailoverResult {
+  const join = <Case extends { readonly rounds: readonly unknown[] }>(
+    these: readonly Case[],
+    those: readonly Case[],
+  ): Case[] =>
+    these.map((each, at) => ({ ...each, rounds: [...each.rounds, ...those[at]!.rounds] }));
+  return { ...one, cases: join(one.cases, other.cases), links: join(one.links, other.links) };
+}
+
 const HEADINGS = [
   'leader',
   'rounds',

@@ -3,6 +3,7 @@ import { UsageError } from '../options.ts';
 import { checkPart, commandOf, writePart } from '../page.ts';
 import { runProgram, say } from '../program.ts';
 import { describeMachine } from '../report.ts';
+import { inCheckout } from '../systems.ts';
 import { measureSystem } from './measure.ts';
 import { FAILOVER_USAGE, parseFailoverOptions, type FailoverOptions } from './options.ts';
 import {
@@ -10,6 +11,7 @@ import {
   formatLinks,
   formatLoad,
   formatPhases,
+  joined,
   type FailoverResult,
 } from './report.ts';
 import { FINDERS, type FailoverSystem } from './systems.ts';
@@ -20,6 +22,9 @@ function findSystems(options: FailoverOptions): FailoverSystem[] {
     const found = FINDERS[name]();
     if (!('missing' in found)) systems.push(found);
     else say(`${name} is left out: ${found.missing}`);
+  }
+  if (options.against !== undefined) {
+    systems.push(inCheckout(FINDERS.bellwether() as FailoverSystem, options.against));
   }
   if (systems.length === 0) throw new UsageError('there is nothing to measure');
   return systems;
@@ -50,17 +55,20 @@ async function main(): Promise<boolean> {
     return true;
   }
   if (options.part !== undefined) checkPart(options.part);
-  const results: FailoverResult[] = [];
+  const systems = findSystems(options);
+  const found = new Map<FailoverSystem, FailoverResult>();
   let isComplete = true;
-  for (const system of findSystems(options)) {
+  for (const system of Array.from({ length: options.clusters }, () => systems).flat()) {
     try {
-      results.push(await measureSystem(system, options, say));
+      const [earlier, result] = [found.get(system), await measureSystem(system, options, say)];
+      found.set(system, earlier === undefined ? result : joined(earlier, result));
     } catch (error) {
       // What the others have shown is not thrown away for it.
       say(`${system.name} is left out: ${(error as Error).message}`);
       isComplete = false;
     }
   }
+  const results = [...found.values()];
   report(results, options);
   return isComplete && results.every(isSound);
 }

@@ -23,6 +23,7 @@ usage: npm run bench:size -- [options]
   --rounds N        how often each is measured; the table has medians (default 3)
   --seconds N       how long one client writes while snapshots are taken (default 20)
   --rest N          seconds between the last create and the first case (default 2)
+  --anew            fill a new cluster for each round, one at a time
   --against DIR     another checkout, measured by turns with this one
   --write PART      write the table into that part of docs/performance.md
   --help            this text`;
@@ -41,6 +42,9 @@ function caseNamed(name: string): Case {
   return found;
 }
 
+const mediansOf = (rows: readonly (readonly number[])[]): number[] =>
+  rows[0]!.map((_, column) => median(rows.map((row) => row[column]!)));
+
 /** For each stage, the median of each column. */
 async function byTurns(
   stages: readonly Stage[],
@@ -57,13 +61,11 @@ async function byTurns(
       results[at]!.push(figures);
     }
   }
-  return results.map((all) =>
-    what.columns.map((_, column) => median(all.map((each) => each[column]!))),
-  );
+  return results.map(mediansOf);
 }
 
 /** A row for each system. */
-async function measure(znodes: number, plan: Plan): Promise<string[][]> {
+async function measure(znodes: number, plan: Plan): Promise<number[][]> {
   const stages: Stage[] = [];
   try {
     // This checkout is filled last, so that it rests for exactly `--rest` seconds.
@@ -74,17 +76,26 @@ async function measure(znodes: number, plan: Plan): Promise<string[][]> {
       if (znodes > 0) await fillTree(ensemble.hosts[leader]!, znodes, say);
     }
     await sleep(plan.restSeconds * 1_000);
-    const rows = plan.systems.map(({ name }) => [
-      whole(znodes) + (stages.length > 1 ? `, ${name}` : ''),
-    ]);
+    const rows = stages.map((): number[] => []);
     for (const what of plan.cases) {
       const medians = await byTurns(stages, what, plan);
-      for (const [at, row] of rows.entries()) row.push(...medians[at]!.map(whole));
+      for (const [at, row] of rows.entries()) row.push(...medians[at]!);
     }
     return rows;
   } finally {
     await Promise.all(stages.map(({ ensemble }) => ensemble.stop()));
   }
+}
+
+/** The same, with a new cluster for each round and system, which has the machine to itself. */
+async function measureAnew(znodes: number, plan: Plan): Promise<number[][]> {
+  const results = plan.systems.map((): number[][] => []);
+  for (let round = 0; round < plan.rounds; round++) {
+    for (const [at, system] of plan.systems.entries()) {
+      results[at]!.push(...(await measure(znodes, { ...plan, systems: [system], rounds: 1 })));
+    }
+  }
+  return results.map(mediansOf);
 }
 
 await runProgram(async () => {
@@ -95,6 +106,7 @@ await runProgram(async () => {
       rounds: { type: 'string', default: '3' },
       seconds: { type: 'string', default: '20' },
       rest: { type: 'string', default: '2' },
+      anew: { type: 'boolean', default: false },
       against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
@@ -113,6 +125,14 @@ await runProgram(async () => {
   };
   if (values.write !== undefined) checkPart(values.write);
   const rows = [['znodes', ...plan.cases.flatMap(({ columns }) => columns)]];
-  for (const znodes of sizes) rows.push(...(await measure(znodes, plan)));
+  for (const znodes of sizes) {
+    const figures = await (values.anew ? measureAnew : measure)(znodes, plan);
+    for (const [at, { name }] of plan.systems.entries()) {
+      rows.push([
+        whole(znodes) + (others.length > 0 ? `, ${name}` : ''),
+        ...figures[at]!.map(whole),
+      ]);
+    }
+  }
   publish('bench:size', [formatTable(rows)], values.write);
 });

@@ -62,7 +62,7 @@ export { exitWithoutTerminal } from './channel/lost-terminal.ts';
 export type { KeyMaterial } from '@bellwether/basics';
 export type { PeerTls } from './transport/peer-tls.ts';
 export { asInput } from './transport/input.ts';
-export { DirectOutput, readDirectly } from './transport/shortcuts.ts';
+export { DirectOutput, readDirectly, readIntoLent } from './transport/shortcuts.ts';
 export type { ListenAddress } from './transport/transport.ts';
 export type * from './transport/transport.ts';
 export type { ConsensusWork, MeasuredPeer } from './work/consensus-work.ts';

@@ -78,7 +78,9 @@ export function readIntoLent(socket: object, onChunk: (chunk: Uint8Array) => voi
   if (handle?.useUserBuffer === undefined || Reflect.get(socket, bufferKey) !== null) return false;
   const buffer = (lent ??= new Uint8Array(LIMITS.peerReadBytes));
   Reflect.set(socket, bufferKey, buffer);
-  Reflect.set(socket, callbackKey, (bytes: number) => void onChunk(buffer.subarray(0, bytes)));
+  Reflect.set(socket, callbackKey, (bytes: number) => {
+    onChunk(buffer.subarray(0, bytes));
+  });
   handle.useUserBuffer(buffer);
   return true;
 }
