@@ -134,24 +134,21 @@ export class JuteReader {
   /** Advances by `length`, a constant >= 0, and returns where it started. */
   #take(length: number): number {
     const at = this.position;
-    if (at + length > this.#end) throw truncated(length, this);
+    if (at + length > this.#end) {
+      throw new ProtocolError('truncated', `${length} bytes wanted, ${this.#end - at} left`);
+    }
     this.position = at + length;
     return at;
   }
 
   /** The same for a length that came over the wire. */
   #takeCounted(length: number): number {
-    if (length < 0 || length > this.#end - this.position) throw badLength(length, this);
+    if (length < 0 || length > this.#end - this.position) {
+      throw new ProtocolError('badLength', `length ${length} with ${this.remaining} bytes left`);
+    }
     return this.#take(length);
   }
 }
-
-// Apart from the reads, which stay short enough to be inlined.
-const truncated = (length: number, reader: JuteReader): ProtocolError =>
-  new ProtocolError('truncated', `${length} bytes wanted, ${reader.remaining} left`);
-
-const badLength = (length: number, reader: JuteReader): ProtocolError =>
-  new ProtocolError('badLength', `length ${length} with ${reader.remaining} bytes left`);
 
 /** Whether exactly these bytes come next. */
 export function isNext(reader: JuteReader, expected: Uint8Array): boolean {

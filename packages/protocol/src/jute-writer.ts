@@ -11,7 +11,7 @@ const TWO_TO_32 = 0x1_0000_0000;
  */
 export class JuteWriter {
   #bytes: Uint8Array;
-  #words: DataView;
+  #ints: DataView;
   #position = 0;
 
   readonly #bytesMax: number;
@@ -21,7 +21,7 @@ export class JuteWriter {
     assert(bytesInitial <= bytesMax && bytesMax <= WRITER_BYTES_MAX, 'a writer has a limit');
     this.#bytesMax = bytesMax;
     this.#bytes = new Uint8Array(bytesInitial);
-    this.#words = new DataView(this.#bytes.buffer);
+    this.#ints = new DataView(this.#bytes.buffer);
   }
 
   /** Bytes written since the last reset; the position of the next one. */
@@ -67,7 +67,7 @@ export class JuteWriter {
   /** Signed or unsigned, 4 bytes. */
   writeInt(value: number): void {
     this.#reserve(4);
-    this.#words.setInt32(this.#position, value);
+    this.#ints.setInt32(this.#position, value);
     this.#position += 4;
   }
 
@@ -75,9 +75,8 @@ export class JuteWriter {
   writeLong(value: number): void {
     this.#reserve(8);
     // Floor division keeps the low word non-negative, which is two's complement for negatives too.
-    const high = Math.floor(value / TWO_TO_32);
-    this.#words.setInt32(this.#position, high);
-    this.#words.setInt32(this.#position + 4, value - high * TWO_TO_32);
+    this.#ints.setInt32(this.#position, Math.floor(value / TWO_TO_32));
+    this.#ints.setInt32(this.#position + 4, value);
     this.#position += 8;
   }
 
@@ -100,7 +99,7 @@ export class JuteWriter {
     this.#reserve(4 + value.length * 3);
     const start = this.#position + 4;
     const end = encodeUtf8(value, this.#bytes, start);
-    this.#words.setInt32(this.#position, end - start);
+    this.#ints.setInt32(this.#position, end - start);
     this.#position = end;
   }
 
@@ -127,14 +126,14 @@ export class JuteWriter {
   endFrame(start: number): number {
     const length = this.#position - start - 4;
     assert(length >= 0, 'a frame ends behind its beginning');
-    this.#words.setInt32(start, length);
+    this.#ints.setInt32(start, length);
     return length;
   }
 
   /** Overwrites 4 bytes that were written before: a count that is known only afterwards. */
   setInt(position: number, value: number): void {
     assert(position >= 0 && position + 4 <= this.#position, 'setInt stays in what was written');
-    this.#words.setInt32(position, value);
+    this.#ints.setInt32(position, value);
   }
 
   #reserve(length: number): void {
@@ -150,8 +149,8 @@ export class JuteWriter {
     const grown = new Uint8Array(
       Math.min(Math.max(needed, this.#bytes.length * 2), this.#bytesMax),
     );
-    grown.set(this.#bytes.subarray(0, this.#position));
+    grown.set(this.view());
     this.#bytes = grown;
-    this.#words = new DataView(grown.buffer);
+    this.#ints = new DataView(grown.buffer);
   }
 }
