@@ -52,7 +52,7 @@ export class JuteWriter {
 
   /** What was written, in memory of its own. */
   copy(): Uint8Array {
-    return this.#bytes.slice(0, this.#position);
+    return this.view().slice();
   }
 
   writeByte(value: number): void {
@@ -82,20 +82,14 @@ export class JuteWriter {
 
   /** null is length -1. */
   writeBuffer(value: Uint8Array | null): void {
-    if (value === null) {
-      this.writeInt(-1);
-      return;
-    }
+    if (value === null) return this.writeInt(-1);
     this.writeInt(value.length);
     this.writeRaw(value);
   }
 
   /** null is length -1. */
   writeString(value: string | null): void {
-    if (value === null) {
-      this.writeInt(-1);
-      return;
-    }
+    if (value === null) return this.writeInt(-1);
     this.#reserve(4 + value.length * 3);
     const start = this.#position + 4;
     const end = encodeUtf8(value, this.#bytes, start);
