@@ -72,6 +72,8 @@ async function measureTogether(
   systems: readonly System[],
   options: Options,
 ): Promise<SystemResult[]> {
+  // Each ensemble and each client process cleans up at the exit.
+  process.setMaxListeners(0);
   const contestants: Contestant[] = [];
   for (const system of systems) {
     const between = system.name === 'ZooKeeper' ? 'runs' : 'frozen';
