@@ -52,7 +52,7 @@ export class JuteWriter {
 
   /** What was written, in memory of its own. */
   copy(): Uint8Array {
-    return this.view().slice();
+    return this.#bytes.slice(0, this.#position);
   }
 
   writeByte(value: number): void {
@@ -67,7 +67,7 @@ export class JuteWriter {
   /** Signed or unsigned, 4 bytes. */
   writeInt(value: number): void {
     this.#reserve(4);
-    this.#ints.setInt32(this.#position, value);
+    this.#putInt(this.#position, value);
     this.#position += 4;
   }
 
@@ -75,25 +75,31 @@ export class JuteWriter {
   writeLong(value: number): void {
     this.#reserve(8);
     // Floor division keeps the low word non-negative, which is two's complement for negatives too.
-    this.#ints.setInt32(this.#position, Math.floor(value / TWO_TO_32));
-    this.#ints.setInt32(this.#position + 4, value);
+    this.#putInt(this.#position, Math.floor(value / TWO_TO_32));
+    this.#putInt(this.#position + 4, value);
     this.#position += 8;
   }
 
   /** null is length -1. */
   writeBuffer(value: Uint8Array | null): void {
-    if (value === null) return this.writeInt(-1);
+    if (value === null) {
+      this.writeInt(-1);
+      return;
+    }
     this.writeInt(value.length);
     this.writeRaw(value);
   }
 
   /** null is length -1. */
   writeString(value: string | null): void {
-    if (value === null) return this.writeInt(-1);
+    if (value === null) {
+      this.writeInt(-1);
+      return;
+    }
     this.#reserve(4 + value.length * 3);
     const start = this.#position + 4;
     const end = encodeUtf8(value, this.#bytes, start);
-    this.#ints.setInt32(this.#position, end - start);
+    this.#putInt(this.#position, end - start);
     this.#position = end;
   }
 
@@ -120,14 +126,18 @@ export class JuteWriter {
   endFrame(start: number): number {
     const length = this.#position - start - 4;
     assert(length >= 0, 'a frame ends behind its beginning');
-    this.#ints.setInt32(start, length);
+    this.#putInt(start, length);
     return length;
   }
 
   /** Overwrites 4 bytes that were written before: a count that is known only afterwards. */
   setInt(position: number, value: number): void {
     assert(position >= 0 && position + 4 <= this.#position, 'setInt stays in what was written');
-    this.#ints.setInt32(position, value);
+    this.#putInt(position, value);
+  }
+
+  #putInt(at: number, value: number): void {
+    this.#ints.setInt32(at, value);
   }
 
   #reserve(length: number): void {
