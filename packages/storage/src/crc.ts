@@ -58,7 +58,7 @@ export function crcOfRange(bytes: Uint8Array, from: number, to: number): number 
   return crc32(bytes.subarray(from, to));
 }
 
-/** The same for who has a `view` of `bytes`: twice as fast for the short records of a log. */
+/** The same for a caller with a `view` of `bytes`: twice as fast for the short records of a log. */
 export function crcOfViewed(bytes: Uint8Array, view: DataView, from: number, to: number): number {
   if (to - from > WORDS_BYTES_MAX) return crc32(bytes.subarray(from, to));
   let crc = ~0;

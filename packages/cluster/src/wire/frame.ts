@@ -42,8 +42,8 @@ export function endFrame(writer: ByteWriter, lengthAt: number, isChecked = true)
 }
 
 /**
- * Cuts a byte stream into frames. A frame that lies within one chunk is not copied; one that is
- * spread over several is put together once, in a buffer of its own.
+ * Cuts a byte stream into frames. A frame that lies within one chunk is copied only if the chunk
+ * is lent; one that is spread over several is put together once, in a buffer of its own.
  */
 export class FrameSplitter {
   readonly #onBody: (body: Uint8Array) => void;
