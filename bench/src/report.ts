@@ -92,3 +92,8 @@ function ratio(ours: number | undefined, theirs: number | undefined): string {
   if (ours === undefined || theirs === undefined || theirs === 0) return 'n/a';
   return `${(ours / theirs).toFixed(2)} x`;
 }
+
+/** The median of each column. */
+export function mediansOf(rows: readonly (readonly number[])[]): number[] {
+  return rows[0]!.map((_, column) => median(rows.map((row) => row[column]!)));
+}

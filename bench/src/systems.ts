@@ -1,8 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, delimiter, join, resolve } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { askMode, BUILT_COMMAND } from '@bellwether/testbed';
+import { builtFile, checkoutIn } from './checkout.ts';
 import type { System } from './ensemble.ts';
 import { UsageError, type SystemName } from './options.ts';
 import { say } from './program.ts';
@@ -45,14 +46,11 @@ export function findBellwether(
 }
 
 /** The same system from another checkout, in one piece as people install it, and named after its directory. */
-export function inCheckout<Ours extends System>(system: Ours, checkout: string): Ours {
-  const cli = resolve(checkout, 'packages/bellwether/bundle/cli.js');
-  if (!existsSync(cli)) {
-    const advice = `run "node scripts/prepare.mjs --one-piece" in ${checkout}`;
-    throw new UsageError(`${cli} is not there: ${advice}`);
-  }
+export function inCheckout<Ours extends System>(system: Ours, directory: string): Ours {
+  const checkout = checkoutIn(directory);
+  const cli = builtFile(checkout, 'packages/bellwether/bundle/cli.js');
   const command: System['command'] = (configFile) => [process.execPath, cli, 'serve', configFile];
-  return { ...system, name: basename(resolve(checkout)), version: '', command };
+  return { ...system, name: checkout.name, version: '', command };
 }
 
 /** A reason in words when Apache ZooKeeper can't be run here. */

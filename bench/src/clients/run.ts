@@ -4,15 +4,16 @@ import { execFileSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { buildsOf, type Build } from '../checkout.ts';
 import { Ensemble } from '../ensemble.ts';
 import { parseNumber } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
-import { median } from '../report.ts';
+import { mediansOf } from '../report.ts';
 import { findBellwether, findZooKeeper } from '../systems.ts';
 import { formatTable, whole } from '../table.ts';
 import type { Measured, Measurement } from './measure.ts';
-import { SUBJECTS } from './subjects.ts';
+import { SUBJECTS, type SubjectName } from './subjects.ts';
 
 const WINDOWS = [1, 100, 1_000];
 const OPERATIONS = ['get', 'set'] as const;
@@ -26,55 +27,80 @@ usage: npm run bench:clients -- [options]
   --host H:P      measure against this server; otherwise some are started
   --nodes N       so many (default 3)
   --zookeeper     start Apache ZooKeeper, where it is installed, instead of Bellwether
+  --against DIR   the client of another checkout too
   --write PART    write the table into that part of docs/performance.md
   --help          this text`;
 
-function resultOf(program: string, nodeArgs: readonly string[], argument: string): unknown {
-  const args = [...nodeArgs, fileURLToPath(new URL(program, import.meta.url)), argument];
+/** A library, and the program that measures it. */
+interface Library extends Build {
+  readonly subject: SubjectName;
+}
+
+/** Ours first, then node-zookeeper-client, then ours of another checkout. */
+function findLibraries(against: string | undefined): Library[] {
+  const [ours, ...others] = buildsOf('clients/measure.js', against);
+  return [
+    ...SUBJECTS.map((subject) => ({ ...ours!, name: subject, subject })),
+    ...others.map((build) => ({ ...build, subject: SUBJECTS[0]! })),
+  ];
+}
+
+function resultOf(...args: readonly string[]): unknown {
   return JSON.parse(
     execFileSync(process.execPath, args, { encoding: 'utf8', timeout: PROCESS_MS_MAX }),
   );
 }
 
-/** The subjects by turns. @returns their medians, ours first */
-function measure(what: Omit<Measurement, 'subject'>, rounds: number) {
+/** The libraries by turns. @returns their medians */
+function measure(
+  libraries: readonly Library[],
+  what: Omit<Measurement, 'subject'>,
+  rounds: number,
+) {
   say(`${what.operation}, ${what.window} in flight`);
   const all = Array.from({ length: rounds }, () =>
-    SUBJECTS.map(
-      (subject) => resultOf('measure.js', [], JSON.stringify({ ...what, subject })) as Measured,
+    libraries.map(
+      ({ script, subject }) => resultOf(script, JSON.stringify({ ...what, subject })) as Measured,
     ),
   );
   const medians = (figure: (measured: Measured) => number): number[] =>
-    SUBJECTS.map((_, at) => median(all.map((round) => figure(round[at]!))));
+    mediansOf(all.map((round) => round.map(figure)));
   return {
     rates: medians(({ operations, elapsedMs }) => (operations * 1_000) / elapsedMs),
     costs: medians(({ cpuUsPerOperation }) => cpuUsPerOperation),
   };
 }
 
-function rateCells([ours = 0, theirs = 0]: readonly number[]): string[] {
-  return [whole(ours), whole(theirs), `${(ours / theirs).toFixed(2)} x`];
+function rateCells([ours = 0, ...others]: readonly number[]): string[] {
+  return [whole(ours), ...others.flatMap((rate) => [whole(rate), `${(ours / rate).toFixed(2)} x`])];
 }
 
-function compare(host: string, seconds: number, rounds: number): string {
-  const other = SUBJECTS[1]!;
-  const rows = [['operation, in flight', 'ops/s', other, 'ratio', 'CPU us/op', other]];
+function compare(
+  libraries: readonly Library[],
+  host: string,
+  seconds: number,
+  rounds: number,
+): string {
+  const others = libraries.slice(1).map(({ name }) => name);
+  const ratios = others.flatMap((name) => [name, 'ratio']);
+  const rows = [['operation, in flight', 'ops/s', ...ratios, 'CPU us/op', ...others]];
   for (const operation of OPERATIONS) {
-    let best = [0, 0];
+    let best = libraries.map(() => 0);
     for (const window of WINDOWS) {
-      const { rates, costs } = measure({ host, operation, window, seconds }, rounds);
+      const { rates, costs } = measure(libraries, { host, operation, window, seconds }, rounds);
       best = best.map((rate, at) => Math.max(rate, rates[at]!));
       const costCells = costs.map((cost) => cost.toFixed(1));
       rows.push([`${operation}, ${whole(window)}`, ...rateCells(rates), ...costCells]);
     }
-    rows.push([`${operation}, the best of each`, ...rateCells(best), '', '']);
+    rows.push([`${operation}, the best of each`, ...rateCells(best), ...libraries.map(() => '')]);
   }
   return formatTable(rows);
 }
 
 function compareMemory(): string {
+  const script = fileURLToPath(new URL('memory.js', import.meta.url));
   const sizes = SUBJECTS.map((subject) => {
-    const { bytes } = resultOf('memory.js', ['--expose-gc'], subject) as { bytes: number };
+    const { bytes } = resultOf('--expose-gc', script, subject) as { bytes: number };
     return `${whole(bytes)} bytes with ${subject}`;
   });
   return `An operation in flight takes ${sizes.join(', ')}.`;
@@ -88,6 +114,7 @@ await runProgram(async () => {
       host: { type: 'string' },
       nodes: { type: 'string', default: '3' },
       zookeeper: { type: 'boolean', default: false },
+      against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
@@ -96,8 +123,9 @@ await runProgram(async () => {
   const rounds = parseNumber('--rounds', values.rounds, 1, 100);
   const nodes = parseNumber('--nodes', values.nodes, 1, 100);
   if (values.write !== undefined) checkPart(values.write);
+  const libraries = findLibraries(values.against);
   const run = (host: string): void => {
-    const table = compare(host, Number(values.seconds), rounds);
+    const table = compare(libraries, host, Number(values.seconds), rounds);
     publish('bench:clients', [table, compareMemory()], values.write);
   };
   if (values.host !== undefined) return run(values.host);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConsensusMember } from '@bellwether/cluster';
 import { findFreePorts } from '@bellwether/testbed';
+import type { Build } from '../checkout.ts';
 import type { Tasks } from './host-process.ts';
 
 export const IDS = [1, 2, 3];
@@ -18,15 +19,21 @@ export class Hosts {
   readonly #children = new Map<number, ChildProcess>();
   readonly #peers: readonly ConsensusMember[];
   readonly #count: number;
+  readonly #script: string;
 
-  private constructor(ports: readonly number[], count: number) {
+  private constructor(script: string, ports: readonly number[], count: number) {
     this.#peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
     this.#count = count;
+    this.#script = script;
   }
 
   /** Runs `use` once all groups serve and their leaders are spread; nothing is left afterwards. */
-  static async with<T>(count: number, use: (hosts: Hosts) => Promise<T>): Promise<T> {
-    const hosts = new Hosts(await findFreePorts(IDS.length), count);
+  static async with<T>(
+    { script }: Build,
+    count: number,
+    use: (hosts: Hosts) => Promise<T>,
+  ): Promise<T> {
+    const hosts = new Hosts(script, await findFreePorts(IDS.length), count);
     try {
       await Promise.all(IDS.map((id) => hosts.start(id)));
       await hosts.untilSpread();
@@ -42,8 +49,7 @@ export class Hosts {
   }
 
   async start(id: number): Promise<void> {
-    const script = new URL('./host-process.js', import.meta.url);
-    const child = fork(script, { serialization: 'advanced' });
+    const child = fork(this.#script, { serialization: 'advanced' });
     child.on('exit', () => child.killed || child.emit('error', new Error(`node ${id} has ended`)));
     this.#children.set(id, child);
     const options = { id, peers: this.#peers, dataDir: join(this.#directory, String(id)) };

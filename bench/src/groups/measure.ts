@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Build } from '../checkout.ts';
 import { readCpuUs } from '../cpu.ts';
 import { say } from '../program.ts';
-import { median } from '../report.ts';
+import { median, mediansOf } from '../report.ts';
 import { residentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
 import { Hosts, IDS } from './hosts.ts';
@@ -15,49 +16,77 @@ const REST_MS = 1_500;
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
+/** Each build with each number of groups. */
+function setupsOf(builds: readonly Build[], counts: readonly number[]) {
+  return counts.flatMap((count) =>
+    builds.map((build, at) => ({ build, count, name: whole(count) + suffixOf(build, at) })),
+  );
+}
+
+/** Only another checkout is named. */
+const suffixOf = ({ name }: Build, at: number): string => (at === 0 ? '' : `, ${name}`);
+
 /** One group and many side by side, so that both meet the same machine. Means of the nodes. */
-export async function idleTable(count: number): Promise<string> {
-  say(`1 and ${count} idle groups, for ${(SETTLE_MS + IDLE_MS) / 1000} s`);
-  const rowOf = (groups: number): Promise<string[]> =>
-    Hosts.with(groups, async ({ pids }) => {
+export async function idleTable(builds: readonly Build[], many: number): Promise<string> {
+  say(`1 and ${many} idle groups, for ${(SETTLE_MS + IDLE_MS) / 1000} s`);
+  const rows = setupsOf(builds, [1, many]).map(({ build, count, name }) =>
+    Hosts.with(build, count, async ({ pids }) => {
       const memory = (): string => whole(sum(pids.map((pid) => residentMb(pid))) / pids.length);
       await sleep(SETTLE_MS);
       const [firstMb, beforeUs] = [memory(), readCpuUs(pids) ?? NaN];
       await sleep(IDLE_MS);
       const percent = ((readCpuUs(pids) ?? NaN) - beforeUs) / (IDLE_MS * 10 * pids.length);
-      return [whole(groups), percent.toFixed(1), firstMb, memory()];
-    });
+      return [name, percent.toFixed(1), firstMb, memory()];
+    }),
+  );
   const after = [SETTLE_MS, SETTLE_MS + IDLE_MS].map((ms) => `MB after ${ms / 1000} s`);
-  const rows = await Promise.all([1, count].map(rowOf));
-  return formatTable([['idle groups', '% of a processor, each node', ...after], ...rows]);
+  return formatTable([
+    ['idle groups', '% of a processor, each node', ...after],
+    ...(await Promise.all(rows)),
+  ]);
 }
 
 /** A node is killed, and in the same moment every group is written to through one of the others. */
-export function failoverTable(count: number, kills: number): Promise<string> {
-  return Hosts.with(count, async (hosts) => {
-    const allMs: number[] = [];
-    const ledMs: number[] = [];
-    const spreadMs: number[] = [];
-    for (let kill = 0; kill < kills; kill += 1) {
-      const victim = IDS[kill % IDS.length]!;
-      await sleep(REST_MS);
-      const leaders = await hosts.untilSpread();
-      const tookMs = await killAndWrite(hosts, victim, count);
-      say(`node ${victim} killed: all groups have written after ${whole(Math.max(...tookMs))} ms`);
-      allMs.push(...tookMs);
-      ledMs.push(...tookMs.filter((_, at) => leaders[at] === victim));
-      const startedMs = performance.now();
-      await hosts.start(victim);
-      await hosts.untilSpread();
-      spreadMs.push(performance.now() - startedMs);
-    }
-    return formatTable([
-      [`${count} groups, ${kills} kills`, 'median, ms', 'p99, ms'],
-      ['first write of a group', ...percentiles(allMs)],
-      ['... of one that the killed node led', ...percentiles(ledMs)],
-      ['from its start until it leads a third again', whole(median(spreadMs)), ''],
-    ]);
-  });
+export async function failoverTable(
+  builds: readonly Build[],
+  count: number,
+  kills: number,
+): Promise<string> {
+  const rows = [
+    [`${count} groups, ${kills} kills`],
+    ['first write of a group'],
+    ['... of one that the killed node led'],
+    ['from its start until it leads a third again'],
+  ];
+  for (const [at, build] of builds.entries()) {
+    const { allMs, ledMs, spreadMs } = await Hosts.with(build, count, (hosts) =>
+      killInTurn(hosts, count, kills),
+    );
+    const headings = ['median, ms', 'p99, ms'].map((heading) => heading + suffixOf(build, at));
+    const cells = [headings, percentiles(allMs), percentiles(ledMs), [whole(median(spreadMs)), '']];
+    rows.forEach((row, i) => row.push(...cells[i]!));
+  }
+  return formatTable(rows);
+}
+
+async function killInTurn(hosts: Hosts, count: number, kills: number) {
+  const allMs: number[] = [];
+  const ledMs: number[] = [];
+  const spreadMs: number[] = [];
+  for (let kill = 0; kill < kills; kill += 1) {
+    const victim = IDS[kill % IDS.length]!;
+    await sleep(REST_MS);
+    const leaders = await hosts.untilSpread();
+    const tookMs = await killAndWrite(hosts, victim, count);
+    say(`node ${victim} killed: all groups have written after ${whole(Math.max(...tookMs))} ms`);
+    allMs.push(...tookMs);
+    ledMs.push(...tookMs.filter((_, at) => leaders[at] === victim));
+    const startedMs = performance.now();
+    await hosts.start(victim);
+    await hosts.untilSpread();
+    spreadMs.push(performance.now() - startedMs);
+  }
+  return { allMs, ledMs, spreadMs };
 }
 
 async function killAndWrite(hosts: Hosts, victim: number, count: number): Promise<number[]> {
@@ -86,28 +115,30 @@ export interface WriteLoad {
   readonly rounds: number;
 }
 
-/** The numbers of groups take turns; each cell is the median of the rounds. */
-export async function writesTable({
-  counts,
-  writers,
-  seconds,
-  rounds,
-}: WriteLoad): Promise<string> {
-  const rates = writers.map(() => counts.map((): number[] => []));
-  for (let turn = 0; turn < rounds * counts.length; turn += 1) {
-    const column = turn % counts.length;
-    say(`writes to ${counts[column]}`);
-    await Hosts.with(counts[column]!, async (hosts) => {
-      const write = async (load: { writers: number; ms: number }): Promise<number> =>
-        sum(await Promise.all(IDS.map((id) => hosts.ask(id, 'write', load))));
-      await write({ writers: Math.min(...writers), ms: WARM_UP_MS });
-      for (const [row, each] of writers.entries()) {
-        rates[row]![column]!.push((await write({ writers: each, ms: seconds * 1000 })) / seconds);
-      }
-    });
+/** The columns take turns; each cell is the median of the rounds. */
+export async function writesTable(builds: readonly Build[], load: WriteLoad): Promise<string> {
+  const setups = setupsOf(builds, load.counts);
+  const rates = setups.map((): number[][] => []);
+  for (let round = 0; round < load.rounds; round += 1) {
+    for (const [column, { build, count, name }] of setups.entries()) {
+      say(`writes to ${name}`);
+      rates[column]!.push(await Hosts.with(build, count, (hosts) => writeRates(hosts, load)));
+    }
   }
+  const columns = rates.map(mediansOf);
   return formatTable([
-    ['writers on each node', ...counts.map((count) => `writes/s, groups: ${count}`)],
-    ...writers.map((each, row) => [whole(each), ...rates[row]!.map((all) => whole(median(all)))]),
+    ['writers on each node', ...setups.map(({ name }) => `writes/s, groups: ${name}`)],
+    ...load.writers.map((each, row) => [each, ...columns.map((all) => all[row]!)].map(whole)),
   ]);
+}
+
+/** Writes a second, for each number of writers. */
+async function writeRates(hosts: Hosts, { writers, seconds }: WriteLoad): Promise<number[]> {
+  const write = async (load: { writers: number; ms: number }): Promise<number> =>
+    sum(await Promise.all(IDS.map((id) => hosts.ask(id, 'write', load))));
+  await write({ writers: Math.min(...writers), ms: WARM_UP_MS });
+  const rates: number[] = [];
+  for (const each of writers)
+    rates.push((await write({ writers: each, ms: seconds * 1000 })) / seconds);
+  return rates;
 }

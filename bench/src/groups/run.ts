@@ -1,5 +1,6 @@
 // `npm run bench:groups`: what many groups on three nodes cost, how they fail over, what they write.
 import { parseArgs } from 'node:util';
+import { buildsOf } from '../checkout.ts';
 import { parseNumber, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram } from '../program.ts';
@@ -16,6 +17,7 @@ usage: npm run bench:groups -- [options]
   --writers N,...   on each node, dealt out to the groups (default 64,1024,8192)
   --seconds N       of each load (default 3)
   --rounds N        of the writes (default 3)
+  --against DIR     another checkout too
   --write PART      write the tables into that part of docs/performance.md
   --help            this text`;
 
@@ -30,6 +32,7 @@ await runProgram(async () => {
       writers: { type: 'string', default: '64,1024,8192' },
       seconds: { type: 'string', default: '3' },
       rounds: { type: 'string', default: '3' },
+      against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
     },
@@ -46,10 +49,11 @@ await runProgram(async () => {
     one('seconds'),
   ];
   const load = { counts: several('groups'), writers: several('writers'), rounds: one('rounds') };
+  const builds = buildsOf('groups/host-process.js', values.against);
   const parts = new Map([
-    ['idle', () => idleTable(idle)],
-    ['failover', () => failoverTable(failover, kills)],
-    ['writes', () => writesTable({ ...load, seconds })],
+    ['idle', () => idleTable(builds, idle)],
+    ['failover', () => failoverTable(builds, failover, kills)],
+    ['writes', () => writesTable(builds, { ...load, seconds })],
   ]);
   const wanted = splitList(values.only).map((name) => {
     const part = parts.get(name);

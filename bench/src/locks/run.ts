@@ -1,25 +1,21 @@
 // `npm run bench:locks`: what Node.js programs use for locks, elections and registries, side by side.
-import { tmpdir } from 'node:os';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Ensemble, LOOPBACK } from '../ensemble.ts';
+import { builtFile, checkoutIn } from '../checkout.ts';
 import { findEtcd } from '../failover/systems.ts';
 import { NODES } from '../limits.ts';
 import { parseNumber, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
-import { median } from '../report.ts';
-import { findBellwether, findZooKeeper } from '../systems.ts';
-import { formatTable, whole } from '../table.ts';
+import { findBellwether, findZooKeeper, inCheckout } from '../systems.ts';
 import { connectBellwether } from './bellwether.ts';
-import { measureContest } from './contest.ts';
 import type { Rival } from './coordination.ts';
 import { connectEtcd } from './etcd.ts';
 import { connectRedis, findRedis } from './redis.ts';
-import { measureTask, TASKS } from './tasks.ts';
+import { contestTable, speedTable } from './report.ts';
+import { measureRound, type Round } from './round.ts';
 import { connectZooKeeper } from './zookeeper.ts';
 
-const CLIENTS = 10;
-const WIDTHS = [1, 100];
 const RIVALS = new Map([
   [
     'bellwether',
@@ -47,6 +43,8 @@ const USAGE = `Measures locks, elections, registrations and watches from Node.js
 usage: npm run bench:locks -- [options]
   --seconds N       length of each measurement (default 3)
   --system NAME,... of: ${NAMES.join(', ')} (default: all)
+  --rounds N        new clusters of each system, by turns; the tables have medians (default 1)
+  --against DIR     the servers and the client of another checkout too
   --write PART      write the tables into that part of docs/performance.md
   --help            this text`;
 
@@ -61,32 +59,14 @@ function findRival(name: string): Rival[] {
   return [];
 }
 
-/** @returns its column in each of the two tables */
-async function measure(rival: Rival, seconds: number): Promise<readonly [string[], string[]]> {
-  const { name, version } = rival.system;
-  say(`starting ${name} ${version}`);
-  const ensemble = await Ensemble.start(rival.system, tmpdir(), LOOPBACK, rival.servers);
-  const clients = await Promise.all(
-    Array.from({ length: CLIENTS }, () => rival.connect(ensemble.hosts)),
-  );
-  try {
-    for (const task of TASKS) await measureTask(clients, task, CLIENTS, seconds);
-    const speeds = [`${name} ${version}`, rival.client];
-    for (const [task, width] of TASKS.flatMap((each) => WIDTHS.map((n) => [each, n] as const))) {
-      const { perSecond, latencies } = await measureTask(clients, task, width, seconds);
-      const ms = [0.5, 0.99].map((share) => (latencies.percentileUs(share) / 1_000).toFixed(1));
-      speeds.push(`${whole(perSecond)} (${ms.join(' / ')})`);
-      say(`${name}, ${task}, ${width} at a time: ${speeds.at(-1)}`);
-    }
-    const leader = await ensemble.findLeader();
-    if (leader === undefined) throw new Error(`${name} has no leader`);
-    say(`${name} loses its leader`);
-    const { pausesMs, heldByTwo } = await measureContest(clients, () => ensemble.crash(leader));
-    return [speeds, [name, ...[median(pausesMs), Math.max(...pausesMs), heldByTwo].map(whole)]];
-  } finally {
-    for (const client of clients) await client.close();
-    await ensemble.stop();
-  }
+/** The servers and the client of another checkout. */
+async function rivalIn(directory: string): Promise<Rival> {
+  const file = builtFile(checkoutIn(directory), 'bench/dist/locks/bellwether.js');
+  const theirs = (await import(pathToFileURL(file).href)) as {
+    connectBellwether: Rival['connect'];
+  };
+  const system = inCheckout(findBellwether(), directory);
+  return { system, servers: NODES, client: 'its own', connect: theirs.connectBellwether };
 }
 
 await runProgram(async () => {
@@ -94,32 +74,23 @@ await runProgram(async () => {
     options: {
       seconds: { type: 'string', default: '3' },
       system: { type: 'string', default: NAMES.join(',') },
+      rounds: { type: 'string', default: '1' },
+      against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
     },
   });
   if (values.help) return console.log(USAGE);
   const seconds = parseNumber('--seconds', values.seconds, 1, 3600);
+  const rounds = parseNumber('--rounds', values.rounds, 1, 100);
   if (values.write !== undefined) checkPart(values.write);
   // Other people's clients leave promises of their own behind when a server dies.
   process.on('unhandledRejection', (error) => say(`within a client: ${String(error)}`));
-  const results: (readonly string[][])[] = [];
-  for (const rival of splitList(values.system).flatMap(findRival)) {
-    results.push(await measure(rival, seconds));
+  const rivals = splitList(values.system).flatMap(findRival);
+  if (values.against !== undefined) rivals.push(await rivalIn(values.against));
+  const results = rivals.map((rival) => ({ rival, rounds: [] as Round[] }));
+  for (let round = 0; round < rounds; round++) {
+    for (const result of results) result.rounds.push(await measureRound(result.rival, seconds));
   }
-  const tasks = TASKS.flatMap((task) => WIDTHS.map((width) => `${task}, ${width} at a time`));
-  const tables = [
-    ['operations a second (p50 / p99 ms)', 'client', ...tasks],
-    [
-      'the leader is killed',
-      'longest pause, median of the locks, ms',
-      'of the worst lock, ms',
-      'locks held by two at once',
-    ],
-  ].map((headings, table) =>
-    formatTable(
-      headings.map((heading, row) => [heading, ...results.map((each) => each[table]![row]!)]),
-    ),
-  );
-  publish('bench:locks', tables, values.write);
+  publish('bench:locks', [speedTable(results), contestTable(results)], values.write);
 });

@@ -9,7 +9,7 @@ import { FINDERS, type FailoverSystem } from '../failover/systems.ts';
 import { parseNumber, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
-import { median } from '../report.ts';
+import { mediansOf } from '../report.ts';
 import { inCheckout } from '../systems.ts';
 import { formatTable, whole } from '../table.ts';
 import { CASES, type Case } from './cases.ts';
@@ -41,9 +41,6 @@ function caseNamed(name: string): Case {
   if (found === undefined) throw new UsageError(`--only: "${name}" is none of ${CASE_NAMES}`);
   return found;
 }
-
-const mediansOf = (rows: readonly (readonly number[])[]): number[] =>
-  rows[0]!.map((_, column) => median(rows.map((row) => row[column]!)));
 
 /** For each stage, the median of each column. */
 async function byTurns(
