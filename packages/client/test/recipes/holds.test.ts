@@ -49,6 +49,27 @@ describe('a holder', () => {
     expect(tree.has(hold.path)).toBe(false);
   });
 
+  it('who asks for its signal late finds it aborted, for the first reason', async () => {
+    const hold = await new Lock(client, '/lock').acquire();
+    tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
+    await world.advance(client.sessionSafeUntilMs - world.nowMs() + 1);
+    expect(hold.loss?.message).toBe(`${hold.path}: the session may have expired`);
+    const { signal } = hold;
+    const message = `${hold.path}: the session may expire soon`;
+    expect(signal.aborted).toBe(true);
+    expect(signal.reason).toMatchObject({ code: 'lost', message });
+    expect(hold.signal).toBe(signal);
+  });
+
+  it('who listens to its signal hears of the release within that call', async () => {
+    const hold = await new Lock(client, '/lock').acquire();
+    const heard: boolean[] = [];
+    hold.signal.addEventListener('abort', () => heard.push(hold.isHeld));
+    const released = hold.release();
+    expect(heard).toEqual([false]);
+    await released;
+  });
+
   it('stays one as long as a quorum answers, however little else is asked', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     await world.advance(100_000);

@@ -1,14 +1,13 @@
 import { addAbortListener, removeAbortListener } from '../../abort-listeners.ts';
 import type { WatchOptions } from '../../watching-client.ts';
+import { LazySignal } from './lazy-signal.ts';
 
 /**
  * Something that happens, for one who waits: events between two waits are not forgotten. Whoever
  * makes one closes it, which takes its watches back.
  */
 export class Alarm {
-  /** For a read: what it leaves rings the alarm. */
-  readonly watch: WatchOptions;
-  readonly #controller = new AbortController();
+  readonly #closing = new LazySignal();
   readonly #alsoRings: (() => void) | undefined;
   #isRung = false;
   #wake: (() => void) | undefined;
@@ -16,7 +15,16 @@ export class Alarm {
   /** @param alsoRings is called whenever it is rung */
   constructor(alsoRings?: () => void) {
     this.#alsoRings = alsoRings;
-    this.watch = { onWatch: this.ring, watchSignal: this.#controller.signal };
+  }
+
+  /** For a read: what it leaves rings the alarm. */
+  get watch(): WatchOptions {
+    return { onWatch: this.ring, watchSignal: this.closed };
+  }
+
+  /** Aborts with `close`. */
+  get closed(): AbortSignal {
+    return this.#closing.signal;
   }
 
   readonly ring = (): void => {
@@ -43,6 +51,6 @@ export class Alarm {
 
   /** Takes back the watches that were left with it. */
   close(): void {
-    this.#controller.abort();
+    this.#closing.abort(() => 'closed');
   }
 }

@@ -4,6 +4,7 @@ import { ClientError } from '../../errors.ts';
 import { NOTICE_SHARE } from '../../limits.ts';
 import type { ConnectionState } from '../../session/session.ts';
 import type { Alarm } from './alarm.ts';
+import { LazySignal } from './lazy-signal.ts';
 import { waitFor, type WaitOptions } from './patience.ts';
 import { deleteSurely, pause, type Deletion } from './persist.ts';
 
@@ -43,9 +44,9 @@ export class Hold {
   readonly #token: Token;
   readonly #guard: Alarm;
   readonly #whenSuspended: WhenSuspended;
-  readonly #stopping = new AbortController();
-  readonly #over = new AbortController();
+  readonly #stopping = new LazySignal();
   readonly #onState = (state: ConnectionState): void => this.#onChange(state);
+  #isOver = false;
   #timer: unknown;
   #endVigil: (() => void) | undefined;
   /** When it ended; somebody else's may be there when ours was gone. */
@@ -64,10 +65,15 @@ export class Hold {
     client.on('state', this.#onState);
     if (client.sessionNumber === token.sessionNumber) this.#onChange(client.state);
     else this.lose('the session was lost');
-    if (this.signal.aborted) return;
+    if (this.#isOver) return;
     this.#endVigil = client.keepSessionConfirmed();
     this.#watchClock();
     void this.#watchZnode();
+  }
+
+  /** Whether its signal has aborted, without making one. */
+  static isStopped(hold: Hold): boolean {
+    return hold.#stopping.isAborted;
   }
 
   /**
@@ -80,14 +86,14 @@ export class Hold {
 
   /** Whether nobody else can have it, as far as can be known here and now: by the clock, too. */
   get isHeld(): boolean {
-    return !this.#over.signal.aborted && this.#safeMs > 0;
+    return !this.#isOver && this.#safeMs > 0;
   }
 
   /**
    * `lost`, when that has happened; undefined while it is held, and when it was released before.
    */
   get loss(): ClientError | undefined {
-    const isReleased = this.#over.signal.aborted && this.#whyLost === undefined;
+    const isReleased = this.#isOver && this.#whyLost === undefined;
     if (isReleased || this.isHeld) return undefined;
     return this.#lostError(this.#whyLost ?? 'the session may have expired');
   }
@@ -98,7 +104,9 @@ export class Hold {
    */
   release(options: WaitOptions = NO_OPTIONS): Promise<void> {
     const released = this.#end('it was released', 'there');
-    return waitFor(this.#client, options, async () => void (await released), { path: this.path });
+    const wait = async (): Promise<void> => void (await released);
+    if (options === NO_OPTIONS) return wait();
+    return waitFor(this.#client, options, wait, { path: this.path });
   }
 
   /** A holder that may have lost it gives it up, and learns what became of the znode. */
@@ -111,7 +119,7 @@ export class Hold {
    * It may be lost: whoever works with it stops, and the znode is taken away when that is possible.
    */
   lose(why: string, znode: 'there' | 'gone' = 'there'): void {
-    if (!this.#over.signal.aborted) this.#whyLost = why;
+    if (!this.#isOver) this.#whyLost = why;
     // There is nobody to tell; what remains ends with the session.
     this.#end(why, znode).catch(() => undefined);
   }
@@ -128,20 +136,20 @@ export class Hold {
 
   /** Once, also when a listener of the signal releases it in the middle of this. */
   #end(why: string, znode: 'there' | 'gone'): Promise<Deletion> {
-    if (!this.#over.signal.aborted) {
+    if (!this.#isOver) {
       this.#znode = znode;
       this.#client.off('state', this.#onState);
       if (this.#timer !== undefined) this.#client.runtime.clearTimer(this.#timer);
       this.#guard.close();
       this.#endVigil?.();
-      this.#over.abort();
+      this.#isOver = true;
       this.#tellToStop(why);
     }
     return (this.#released ??= this.#giveBack());
   }
 
   #tellToStop(why: string): void {
-    this.#stopping.abort(this.#lostError(why));
+    this.#stopping.abort(() => this.#lostError(why));
   }
 
   #lostError(why: string): ClientError {
@@ -195,7 +203,7 @@ export class Hold {
 
   /** Somebody deletes the znode: then it is lost. */
   async #watchZnode(): Promise<void> {
-    const { signal } = this.#over;
+    const signal = this.#guard.closed;
     for (;;) {
       await this.#guard.wait(signal);
       if (signal.aborted) return;

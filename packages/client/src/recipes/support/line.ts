@@ -247,7 +247,7 @@ class Place {
     const cleanUp = this.#isDoubtful ? () => this.#deleteOthers(undefined) : undefined;
     const whole: Token = cleanUp === undefined ? token : { ...token, cleanUp };
     const hold = new Hold(this.#client, whole, this.#guard, this.#options.whenSuspended);
-    return hold.signal.aborted ? undefined : hold;
+    return Hold.isStopped(hold) ? undefined : hold;
   }
 
   async #deleteOthers(kept: string | undefined): Promise<void> {

@@ -106,7 +106,7 @@ export class QueueEntries {
       const guard = new Alarm();
       guard.ring();
       const hold = new Hold(this.#client, token, guard, this.#whenSuspended);
-      return hold.signal.aborted ? undefined : new QueueItem(this.#client, entryPath, data, hold);
+      return Hold.isStopped(hold) ? undefined : new QueueItem(this.#client, entryPath, data, hold);
     } catch (error) {
       await deleteSurely(this.#client, token);
       if (isClientError(error, 'noNode')) return undefined;
