@@ -87,7 +87,6 @@ export class WatchTable {
     return this.data.countOf(watcher) + this.child.countOf(watcher);
   }
 
-  /** Pass the znode's own path string where there is one: it is kept. */
   add(kind: WatchKind, path: string, watcher: Watcher): void {
     this[kind].add(path, watcher, standard);
   }
@@ -170,7 +169,7 @@ export class WatchTable {
       const znode = tree.get(path);
       if (znode !== undefined && mayHear(watcher, znode.acl)) {
         this.missed(WatchEventType.nodeCreated, path, watcher);
-      } else this.add('data', znode === undefined ? path : path, watcher);
+      } else this.add('data', path, watcher);
     }
     for (const path of request.childWatches) {
       const znode = tree.get(path);

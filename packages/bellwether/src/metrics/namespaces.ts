@@ -11,7 +11,8 @@ const LENGTH_BYTES = 4;
 export class Namespaces {
   readonly #sizes = new Map<string, Summary>();
   /** The newest one: as a rule it is the next one too, and no text has to be made. */
-  #name: Uint8Array = new Uint8Array(0);
+  readonly #name = Buffer.alloc(NAME_BYTES_MAX);
+  #nameBytes = 0;
   #size: Summary | undefined;
 
   /** In the order in which they came up. */
@@ -32,16 +33,17 @@ export class Namespaces {
 
   #sizeOf(bytes: Uint8Array, from: number, end: number): Summary {
     if (this.#size !== undefined && this.#isSame(bytes, from, end)) return this.#size;
-    this.#name = Uint8Array.from(bytes.subarray(from, end));
-    const name = Buffer.from(this.#name.buffer).toString();
+    this.#nameBytes = end - from;
+    for (let at = from; at < end; at += 1) this.#name[at - from] = bytes[at]!;
+    const name = this.#name.toString('utf8', 0, this.#nameBytes);
     this.#size = this.#sizes.get(name) ?? this.#open(name);
     return this.#size;
   }
 
   #isSame(bytes: Uint8Array, from: number, end: number): boolean {
     const name = this.#name;
-    if (end - from !== name.length) return false;
-    for (let at = 0; at < name.length; at += 1) if (bytes[from + at] !== name[at]) return false;
+    if (end - from !== this.#nameBytes) return false;
+    for (let at = 0; at < end - from; at += 1) if (bytes[from + at] !== name[at]) return false;
     return true;
   }
 
