@@ -6,18 +6,8 @@ import { LIMITS } from '../limits.ts';
 /** Where that process finds its end of the channel. */
 export const SERVICE_FD = 3;
 
-/**
- * V8's settings for it. What runs only when a leader is lost would be compiled in that very moment, and
- * again the next time, because V8 throws away code that has not run for long: so it compiles all code at once, and
- * keeps it. Its heap is let grow for a while before it is collected as a whole (see WorkerChannel). What is young
- * is collected by one thread: little of it survives, and to have others help takes longer than to do it.
- */
-const SETTINGS: readonly string[] = [
-  '--no-lazy',
-  '--no-flush-bytecode',
-  '--no-parallel-scavenge',
-  `--initial-old-space-size=${LIMITS.consensusHeapMibMin}`,
-];
+/** Its heap is let grow for a while before it is collected as a whole (see WorkerChannel). */
+const HEAP_SETTING = `--initial-old-space-size=${LIMITS.consensusHeapMibMin}`;
 
 let spare: ConsensusChild | undefined;
 
@@ -39,7 +29,7 @@ export function takeConsensusChild(): ConsensusChild {
   return child === undefined || child.ending !== undefined ? new ConsensusChild() : child;
 }
 
-/** The process that has a node's consensus (see consensus-process.ts), as its service sees it. */
+/** The process that has a node's consensus (see consensus-main.ts), as its service sees it. */
 export class ConsensusChild {
   readonly #child: ChildProcess;
   #ending: string | undefined;
@@ -47,7 +37,7 @@ export class ConsensusChild {
   /** Starts it. It ends by itself when this process does, and takes no notice of signals that ask to end. */
   constructor() {
     const script = fileURLToPath(new URL('./consensus-process.js', import.meta.url));
-    this.#child = spawn(process.execPath, [...SETTINGS, script], {
+    this.#child = spawn(process.execPath, [HEAP_SETTING, script], {
       stdio: ['ignore', 'inherit', 'inherit', 'pipe'],
     });
     this.#child.on('error', (error) => (this.#ending ??= `could not be started: ${error.message}`));

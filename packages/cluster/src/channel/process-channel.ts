@@ -13,7 +13,7 @@ import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
 import { SnapshotPace } from './snapshot-pace.ts';
 import { expectGrowth, shrinkWhenIdle, YoungCollector } from './young-collector.ts';
 
-/** To the consensus of one node as a process of its own (see consensus-process.ts). */
+/** To the consensus of one node as a process of its own (see consensus-main.ts). */
 export class ProcessChannel extends EventLoop implements ConsensusChannel {
   readonly isCopying?: boolean = true;
   readonly afterInput?: (action: () => void) => void = afterInput;
