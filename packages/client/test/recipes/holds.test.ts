@@ -1,6 +1,7 @@
 import { ErrorCode, OpCode, writeMultiResponse, type JuteWriter } from '@bellwether/protocol';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
+import { nameOf } from '../../src/paths.ts';
 import {
   Counter,
   LeaderElection,
@@ -14,6 +15,48 @@ import type { Received } from '../support/fake-server.ts';
 import { client, loseAnswerOf, server, tree, useTree, world } from '../support/one-tree.ts';
 
 useTree();
+
+describe('a lock that is free', () => {
+  beforeEach(async () => {
+    await client.create('/lock', '');
+    server.received.length = 0;
+  });
+
+  it('asks for the line before its create is answered', async () => {
+    tree.afterExecution = () => 'ignore';
+    const acquiring = new Lock(client, '/lock').acquire();
+    await world.advance(1);
+    expect(server.opCodes).toEqual([OpCode.create2, OpCode.getChildren2]);
+    tree.afterExecution = () => 'answer';
+    server.disconnect();
+    await world.advance(1_000);
+    expect(tree.childrenOf('/lock')).toEqual([nameOf((await acquiring).path)]);
+  });
+
+  it('is held before its znode is watched, and lost if that has gone meanwhile', async () => {
+    const { react } = server;
+    server.react = (received) => {
+      if (received.opCode !== OpCode.exists) return react(received);
+      server.react = react;
+      tree.remove(`/lock/${tree.childrenOf('/lock')[0]}`);
+      return react(received);
+    };
+    const hold = await new Lock(client, '/lock').acquire();
+    await world.advance(1);
+    expect(hold.loss?.message).toBe(`${hold.path}: its znode was deleted`);
+  });
+
+  it('is given back with one request, which leaves no watch', async () => {
+    const hold = await new Lock(client, '/lock').acquire();
+    await world.advance(1);
+    expect(tree.watched).toEqual([hold.path]);
+    await hold.release();
+    await world.advance(1);
+    const { create2, getChildren2, exists } = OpCode;
+    expect(server.opCodes).toEqual([create2, getChildren2, exists, OpCode.delete]);
+    expect(tree.watched).toEqual([]);
+  });
+});
 
 describe('a holder', () => {
   it('stops when its session may have expired, although its server goes on answering', async () => {

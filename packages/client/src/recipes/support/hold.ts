@@ -140,7 +140,6 @@ export class Hold {
       this.#znode = znode;
       this.#client.off('state', this.#onState);
       if (this.#timer !== undefined) this.#client.runtime.clearTimer(this.#timer);
-      this.#guard.close();
       this.#endVigil?.();
       this.#isOver = true;
       this.#tellToStop(why);
@@ -158,8 +157,13 @@ export class Hold {
   }
 
   async #giveBack(): Promise<Deletion> {
-    const isThere = this.#znode === 'there';
-    const deletion = isThere ? await deleteSurely(this.#client, this.#token) : 'goneBefore';
+    let deletion: Deletion = 'goneBefore';
+    try {
+      if (this.#znode === 'there') deletion = await deleteSurely(this.#client, this.#token);
+    } finally {
+      // Not sooner: the deletion uses the watch up, which saves the request that takes it back.
+      this.#guard.close();
+    }
     await this.#token.cleanUp?.();
     return deletion;
   }
@@ -206,7 +210,7 @@ export class Hold {
     const signal = this.#guard.closed;
     for (;;) {
       await this.#guard.wait(signal);
-      if (signal.aborted) return;
+      if (this.#isOver) return;
       try {
         const stat = await this.#client.exists(this.path, this.#guard.watch);
         if (stat?.czxid !== this.#token.czxid) {

@@ -45,6 +45,8 @@ export function nearestWriter(before: readonly Contender[]): Contender | undefin
   return before.findLast(({ isReader }) => !isReader);
 }
 
+const childrenIn = ({ children }: { readonly children: readonly string[] }) => children;
+
 /** What a look at the line has shown. */
 interface Seen {
   readonly isThere: boolean;
@@ -69,6 +71,8 @@ class Place {
   /** An answer was lost: there may be a znode of ours that we do not know. */
   #isDoubtful = false;
   #token: Token | undefined;
+  /** The line as it was right behind the newest create, until it is looked at; undefined if that read failed. */
+  #listing: Promise<readonly string[] | undefined> | undefined;
 
   constructor(client: Client, options: LineOptions) {
     const id = client.runtime.uuid();
@@ -128,7 +132,12 @@ class Place {
       const { sessionNumber } = this.#client;
       try {
         const kind = { kind: 'ephemeral', sequential: true, signal } as const;
-        const created = await this.#client.create(joinPath(path, this.#name), data, kind);
+        const creating = this.#client.create(joinPath(path, this.#name), data, kind);
+        // A server answers in order, so a lock that is free takes one round trip.
+        this.#listing = this.#client
+          .getChildren(path, { signal })
+          .then(childrenIn, () => undefined);
+        const created = await creating;
         return { path: created.path, czxid: created.stat.czxid, sessionNumber };
       } catch (error) {
         if (isClientError(error) && error.indeterminate) this.#isDoubtful = true;
@@ -211,36 +220,64 @@ class Place {
   }
 
   /** The contenders before us; and a watch on our own znode, which somebody may delete. */
-  #see(token: Token, watch: WatchOptions, signal: AbortSignal): Promise<Seen> {
-    const { path, role, blocker } = this.#options;
-    return persist(
-      this.#client,
-      async () => {
-        const [own, { children }] = await Promise.all([
-          this.#client.exists(token.path, this.#guard.watch),
-          this.#client.getChildren(path, watch).catch(emptyWhenGone),
-          this.#confirmSession(),
-        ]);
-        const contenders = role === 'lease' ? sortAll(children) : sortContenders(children);
-        const ours = nameOf(token.path);
-        const isTwin = ({ name }: Contender): boolean => name !== ours && this.#isOurs(name);
-        // Others may wait for it, and we for them.
-        if (contenders.some(isTwin)) await this.#deleteOthers(ours);
-        const position = contenders.findIndex(({ name }) => name === ours);
-        const isThere =
-          own !== null && position !== -1 && this.#client.sessionNumber === token.sessionNumber;
-        const before = contenders.slice(0, Math.max(0, position));
-        return { isThere, blocker: blocker(before.filter(({ name }) => !this.#isOurs(name))) };
-      },
-      signal,
-    );
+  async #see(token: Token, watch: WatchOptions, signal: AbortSignal): Promise<Seen> {
+    const listed = await this.#takeListing(token);
+    if (listed !== undefined && listed.blocker === undefined && this.#isSessionConfirmed) {
+      // The hold leaves that watch, and nobody waits for it.
+      this.#guard.ring();
+      return listed;
+    }
+    const see = async (): Promise<Seen> => {
+      const [own, seen] = await Promise.all([
+        this.#client.exists(token.path, this.#guard.watch),
+        listed ?? this.#list(token, watch),
+        this.#isSessionConfirmed ? undefined : this.#client.confirmSession(),
+      ]);
+      return { ...seen, isThere: seen.isThere && own !== null && this.#isOfSession(token) };
+    };
+    return persist(this.#client, see, signal);
+  }
+
+  /** undefined where it lacks our znode, or has a twin of it: then the line is read again. */
+  async #takeListing(token: Token): Promise<Seen | undefined> {
+    const children = await this.#listing;
+    this.#listing = undefined;
+    if (children === undefined || this.#hasTwin(children, token)) return undefined;
+    const seen = this.#seenIn(children, token);
+    return seen.isThere && this.#isOfSession(token) ? seen : undefined;
+  }
+
+  async #list(token: Token, watch: WatchOptions): Promise<Seen> {
+    const listing = this.#client.getChildren(this.#options.path, watch).catch(emptyWhenGone);
+    const { children } = await listing;
+    // Others may wait for it, and we for them.
+    if (this.#hasTwin(children, token)) await this.#deleteOthers(nameOf(token.path));
+    return this.#seenIn(children, token);
+  }
+
+  #hasTwin(children: readonly string[], token: Token): boolean {
+    const ours = nameOf(token.path);
+    return children.some((name) => name !== ours && this.#isOurs(name));
+  }
+
+  #seenIn(children: readonly string[], token: Token): Seen {
+    const { role, blocker } = this.#options;
+    const contenders = role === 'lease' ? sortAll(children) : sortContenders(children);
+    const ours = nameOf(token.path);
+    const position = contenders.findIndex(({ name }) => name === ours);
+    const before = contenders.slice(0, Math.max(0, position));
+    const others = before.filter(({ name }) => !this.#isOurs(name));
+    return { isThere: position !== -1, blocker: blocker(others) };
+  }
+
+  #isOfSession(token: Token): boolean {
+    return this.#client.sessionNumber === token.sessionNumber;
   }
 
   /** Whoever has waited for long does not know any more that its session lives. */
-  async #confirmSession(): Promise<void> {
+  get #isSessionConfirmed(): boolean {
     const { runtime, sessionSafeUntilMs, sessionTimeoutMs } = this.#client;
-    const safeMs = sessionSafeUntilMs - runtime.nowMs();
-    if (safeMs < sessionTimeoutMs / 3) await this.#client.confirmSession();
+    return sessionSafeUntilMs - runtime.nowMs() >= sessionTimeoutMs / 3;
   }
 
   #take(token: Token): Hold | undefined {
