@@ -46,7 +46,9 @@ export function readStat(reader: JuteReader): Stat {
     version,
     cversion,
     aversion,
-    ...owner,
+    // Not spread: V8 would add every field behind that one by one.
+    ephemeralOwnerHigh: owner.ephemeralOwnerHigh,
+    ephemeralOwnerLow: owner.ephemeralOwnerLow,
     ephemeralOwner: ownerAsNumber(owner),
     dataLength: reader.readInt(),
     numChildren: reader.readInt(),
