@@ -4,6 +4,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
+import { CONSTANT_BINDINGS, plainMembers } from './faster-code.mjs';
 
 /** `new URL('./x.js', import.meta.url)`: a program that is started, or a file that is read. */
 const FILE_BESIDE = /new URL\('([^']+)', import\.meta\.url\)/g;
@@ -34,16 +35,14 @@ export async function bundleCommand(packages) {
   const home = join(packages, 'bellwether');
   const channel = join(packages, 'cluster', 'dist', 'channel');
   const node = join(home, 'dist', 'cli', 'start-node.js');
-  const programs = [
-    node,
-    join(channel, 'consensus-process.js'),
-    join(channel, 'consensus-thread.js'),
-    join(home, 'dist', 'cli.js'),
-  ];
+  const ofNode = [node, join(channel, 'consensus-process.js')];
+  const programs = [...ofNode, join(channel, 'consensus-thread.js'), join(home, 'dist', 'cli.js')];
   const directory = join(home, 'bundle');
-  const plugins = [filesBeside(programs, home, directory), ONE_BYTE_TEXT];
+  const beside = filesBeside(programs, home, directory);
   rmSync(directory, { recursive: true, force: true });
   for (const input of programs) {
+    const faster = ofNode.includes(input) ? [plainMembers(packages), CONSTANT_BINDINGS] : [];
+    const plugins = [beside, ...faster, ONE_BYTE_TEXT];
     const bundle = await rolldown({ input, platform: 'node', plugins, logLevel: 'warn' });
     // V8 keeps the text in memory, comments too.
     await bundle.write({
