@@ -1,7 +1,7 @@
 /*
  * Where the process of a node's consensus begins: it gives V8 its settings, then runs
  * consensus-main.ts. Node.js has its own modules precompiled, but V8 takes them only while all its
- * settings are the defaults. So these modules are loaded first, which saves a third of the start.
+ * settings are the defaults. So these modules are loaded first, which shortens a start.
  */
 import { setFlagsFromString } from 'node:v8';
 
