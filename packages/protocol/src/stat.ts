@@ -46,9 +46,7 @@ export function readStat(reader: JuteReader): Stat {
     version,
     cversion,
     aversion,
-    // Not spread: V8 would add every field behind that one by one.
-    ephemeralOwnerHigh: owner.ephemeralOwnerHigh,
-    ephemeralOwnerLow: owner.ephemeralOwnerLow,
+    ...owner,
     ephemeralOwner: ownerAsNumber(owner),
     dataLength: reader.readInt(),
     numChildren: reader.readInt(),
