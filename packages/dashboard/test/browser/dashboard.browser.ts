@@ -73,14 +73,16 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     const old = await leader();
     await page.getByLabel('Seen from').selectOption(String(old));
     await expect.poll(() => page.getByLabel('Seen from').inputValue()).toBe(String(old));
-    const killedMs = performance.now();
-    process.kill(cluster.pid(old), 'SIGKILL');
-    await page
-      .getByRole('heading', { name: new RegExp(`Node [^${old}] leads`) })
-      .waitFor({ timeout: 5_000 });
-    expectWithinASecond(performance.now() - killedMs);
-    await page.getByText('does not answer').first().waitFor();
-    await picture(page, 'dashboard-node-lost');
+    await cluster.withoutRestarts(async () => {
+      const killedMs = performance.now();
+      process.kill(cluster.pid(old), 'SIGKILL');
+      await page
+        .getByRole('heading', { name: new RegExp(`Node [^${old}] leads`) })
+        .waitFor({ timeout: 5_000 });
+      expectWithinASecond(performance.now() - killedMs);
+      await page.getByText('does not answer').first().waitFor();
+      await picture(page, 'dashboard-node-lost');
+    });
     await page.getByText('All is well').waitFor();
   });
 

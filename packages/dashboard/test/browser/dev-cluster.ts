@@ -54,6 +54,16 @@ export class DevCluster {
     return Number(line.split(' ')[1]);
   }
 
+  /** No node is restarted before `work` has ended: the process that would do it is frozen. */
+  async withoutRestarts(work: () => Promise<void>): Promise<void> {
+    this.#child.kill('SIGSTOP');
+    try {
+      await work();
+    } finally {
+      this.#child.kill('SIGCONT');
+    }
+  }
+
   until(pattern: RegExp): Promise<RegExpExecArray> {
     return new Promise((resolve, reject) => {
       this.#onOutput = () => {
