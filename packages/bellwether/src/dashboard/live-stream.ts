@@ -61,6 +61,8 @@ export class LiveStream {
       setInterval(() => void this.#tellCluster(), clusterEveryMs),
     ];
     void this.#tellCluster();
+    // A page that has lost the leader comes just when the status is yet to tell of the next one.
+    this.#onChange();
   }
 
   #end(): void {

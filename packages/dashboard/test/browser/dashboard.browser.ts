@@ -76,9 +76,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await cluster.withoutRestarts(async () => {
       const killedMs = performance.now();
       process.kill(cluster.pid(old), 'SIGKILL');
-      await page
-        .getByRole('heading', { name: new RegExp(`Node [^${old}] leads`) })
-        .waitFor({ timeout: 5_000 });
+      await page.evaluate(untilAnotherLeads, old);
       expectWithinASecond(performance.now() - killedMs);
       await page.getByText('does not answer').first().waitFor();
       await picture(page, 'dashboard-node-lost');
@@ -214,6 +212,19 @@ function noteWhenWell(): void {
     watch.disconnect();
   });
   watch.observe(document, { subtree: true, childList: true, characterData: true });
+}
+
+/** In the page: a locator looks only twice a second after the first few times. */
+function untilAnotherLeads(old: number): Promise<void> {
+  const another = new RegExp(`^Node [^${old}] leads`);
+  return new Promise((resolve) => {
+    const look = (): void => {
+      if (another.test(document.querySelector('.headline h1')?.textContent ?? '')) resolve();
+    };
+    const all = { subtree: true, childList: true, characterData: true };
+    new MutationObserver(look).observe(document, all);
+    look();
+  });
 }
 
 /** Nothing is quick where too many want the processor: then it is said, and not judged. */

@@ -1,0 +1,73 @@
+import { EventEmitter } from 'node:events';
+import type { ServerResponse } from 'node:http';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { ClusterWatch } from '../../src/dashboard/cluster-watch.ts';
+import { DASHBOARD_LIMITS } from '../../src/dashboard/limits.ts';
+import { LiveStream } from '../../src/dashboard/live-stream.ts';
+import { LoadHistory } from '../../src/dashboard/load-history.ts';
+import type { LiveNode } from '../../src/dashboard/messages.ts';
+import { TestServer } from '../server/support/test-server.ts';
+
+/** A page, and the leaders that it was told of. */
+class Viewer extends EventEmitter {
+  readonly leaders: (number | null)[] = [];
+  readonly writableLength = 0;
+
+  writeHead(): void {}
+  destroy(): void {}
+
+  write(event: string | Buffer): void {
+    const [, json] = /^event: node\ndata: (.*)$/m.exec(event.toString()) ?? [];
+    if (json !== undefined) this.leaders.push((JSON.parse(json) as LiveNode).view.leader);
+  }
+}
+
+describe('a change of leader, of which the status tells a moment later,', () => {
+  let server: TestServer;
+  let load: LoadHistory;
+  let live: LiveStream;
+  let catchUp: () => void;
+
+  beforeEach(async () => {
+    server = await TestServer.start();
+    const { inspection } = server.server;
+    vi.useFakeTimers();
+    load = new LoadHistory(inspection, () => 0);
+    live = new LiveStream(inspection, load, new ClusterWatch(inspection));
+    const status = inspection.status!;
+    const former = { ...status, leadership: { ...status.leadership, leaderId: 3 } };
+    const told = vi.spyOn(inspection, 'status', 'get').mockReturnValue(former);
+    catchUp = () => void told.mockReturnValue(status);
+  });
+  afterEach(async () => {
+    live.close();
+    load.close();
+    vi.useRealTimers();
+    vi.restoreAllMocks();
+    await server.stop();
+  });
+
+  function look(): Viewer {
+    const viewer = new Viewer();
+    live.add(viewer as unknown as ServerResponse);
+    return viewer;
+  }
+
+  function expectToldSoon(...viewers: readonly Viewer[]): void {
+    catchUp();
+    vi.advanceTimersByTime(DASHBOARD_LIMITS.changeToldMs[0]);
+    for (const { leaders } of viewers) expect([leaders[0], leaders.at(-1)]).toEqual([3, 1]);
+  }
+
+  it('is told to a page that was there, and to one that came in that moment', () => {
+    const early = look();
+    vi.advanceTimersByTime(DASHBOARD_LIMITS.nodeEveryMs);
+    server.server.inspection.onLeading(true);
+    expectToldSoon(early, look());
+  });
+
+  it('is told to the first page, which came in that moment from the lost leader', () => {
+    server.server.inspection.onLeading(true);
+    expectToldSoon(look());
+  });
+});
