@@ -15,7 +15,7 @@ export interface Options {
   readonly tls: boolean;
   /** Bellwether tells its metrics meanwhile. */
   readonly metrics: boolean;
-  /** Bellwether's reads are linearizable. */
+  /** Bellwether's reads are linearizable; a cluster with sequential ones is measured too. */
   readonly linearizable: boolean;
   /** Open at each node of Bellwether meanwhile. */
   readonly dashboards: number;
@@ -50,7 +50,7 @@ usage: npm run bench -- [options]
   --processes N     client processes (default 2)
   --tls             by TLS with the clients, and between the servers (needs openssl)
   --metrics         have Bellwether asked for its metrics each second, as by Prometheus
-  --linearizable    have Bellwether's reads be linearizable
+  --linearizable    have Bellwether's reads be linearizable, by turns with sequential ones
   --dashboards N    have N dashboards open at each node of Bellwether (default 0)
   --only LOAD,...   of: ${LOADS.map((load) => load.name).join(', ')}; "set" means all that begin so
   --system NAME,... of: ${SYSTEMS.join(', ')} (default: both)
@@ -106,12 +106,11 @@ export function parseOptions(args: readonly string[]): Options | 'help' {
   if (values.floor && (values.only !== 'set-1x1' || values.tls || hosts.length > 0)) {
     throw new UsageError('--floor needs --only set-1x1, and goes without --tls and --hosts');
   }
-  if (
-    (values.against !== undefined || values.floor) &&
-    (values.metrics || values.dashboards !== '0')
-  ) {
+  const isByTurns = values.against !== undefined || values.floor || values.linearizable;
+  if (isByTurns && (values.metrics || values.dashboards !== '0')) {
     throw new UsageError(
-      '--against and --floor freeze nodes between turns: leave out --metrics and --dashboards',
+      '--against, --floor and --linearizable freeze nodes between turns: ' +
+        'leave out --metrics and --dashboards',
     );
   }
   return {

@@ -94,8 +94,11 @@ async function measureAll(options: Options): Promise<SystemResult[]> {
   const ours = (): System => findBellwether(options.metrics ? 'told' : 'leftOut', lines);
   const systems = findSystems(options.systems, ours);
   if (options.floor) systems.push(FLOOR);
+  if (options.linearizable) {
+    systems.push({ ...findBellwether(), name: 'with sequential reads', version: '' });
+  }
   if (options.against !== undefined) systems.push(inCheckout(ours(), options.against));
-  if (options.floor || options.against !== undefined)
+  if (options.floor || options.linearizable || options.against !== undefined)
     return await measureTogether(systems, options);
   const results: SystemResult[] = [];
   for (const system of systems) results.push(...(await measureAlone(system, options)));
