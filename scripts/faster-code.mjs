@@ -1,5 +1,5 @@
 // Plugins of bundle.mjs that write the same program in forms which V8 runs faster.
-// docs/internals/processes.md#the-code-of-a-node says what each is worth, and what it changes.
+// docs/internals/processes.md#the-code-of-a-node says what they change, and what that is worth.
 import { relative } from 'node:path';
 import { parseAst } from 'rolldown/parseAst';
 import { Visitor } from 'rolldown/utils';

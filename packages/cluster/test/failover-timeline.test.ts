@@ -15,6 +15,7 @@ class Fixture {
   readonly failovers: Failover[] = [];
   nowMs = 0;
   hasWaiting = false;
+  silentMs: number | undefined;
   readonly clock: Clock = {
     nowMs: () => this.nowMs,
     wallMs: () => WALL_MS + this.nowMs,
@@ -24,7 +25,9 @@ class Fixture {
   readonly timeline = new FailoverTimeline({
     clock: this.clock,
     term: 4,
+    beatMs: 50,
     hasWaiting: () => this.hasWaiting,
+    silentMsOf: () => this.silentMs,
     onFailover: (failover) => this.failovers.push(failover),
   });
 
@@ -101,6 +104,36 @@ describe('the timeline of failovers', () => {
     expect(failover?.phasesMs).toMatchObject({ suspect: 300, serve: 0 });
   });
 
+  it.each([
+    [
+      'its request for a vote',
+      (fixture: Fixture) => fixture.timeline.onMessage(voteRequest(false)),
+    ],
+    ['the next term', (fixture: Fixture) => fixture.see({ term: 6 })],
+  ])('counts a silence that a peer has noticed first, and tells by %s', (_how, tell) => {
+    const fixture = Fixture.following();
+    tell(fixture.at(210));
+    fixture.at(212).see({ term: 6, leaderId: 2, isServing: true });
+    expect(fixture.failovers).toMatchObject([{ cause: 'silence', totalMs: 202 }]);
+  });
+
+  it('counts the silence of a group at rest from when its leader’s node was heard', () => {
+    const fixture = Fixture.following();
+    fixture.silentMs = 200;
+    fixture.at(60_000).timeline.onSuspected('silence');
+    fixture.at(60_002).see({ term: 6, leaderId: 2, isServing: true });
+    expect(fixture.failovers[0]).toMatchObject({ cause: 'silence', totalMs: 202 });
+  });
+
+  it('forgets the word of a hand-over that comes when the successor serves', () => {
+    const fixture = Fixture.following();
+    fixture.at(20).timeline.onMessage({ ...voteRequest(true), term: 5 });
+    fixture.timeline.afterWork({ leaderId: 3, term: 5, transferTarget: 0 });
+    fixture.at(60_000).timeline.onSuspected('connection closed');
+    fixture.at(60_004).see({ term: 6, leaderId: 2, isServing: true });
+    expect(fixture.failovers).toMatchObject([{ cause: 'connection closed', totalMs: 4 }]);
+  });
+
   it('knows an election time-out that nobody announced as silence', () => {
     const fixture = Fixture.following();
     fixture.at(700).see({ role: 'preCandidate' });
@@ -129,6 +162,7 @@ describe('the timeline of failovers', () => {
     fixture.at(20).timeline.onSuspected('connection closed');
     fixture.see({ role: 'preCandidate' });
     fixture.at(25).see({ leaderId: 3, isServing: true });
+    fixture.silentMs = 30;
     fixture.at(500).see({ term: 6 });
     fixture.at(501).see({ term: 6, leaderId: 2, isServing: true });
     expect(fixture.failovers).toHaveLength(1);
@@ -142,7 +176,7 @@ describe('the timeline of failovers', () => {
     fixture.at(100).see({});
     fixture.at(150).see({ ...lead, term: 6 });
     fixture.at(200).timeline.onSuspected('transfer');
-    fixture.timeline.tick(true);
+    fixture.timeline.afterWork({ leaderId: 1, term: 6, transferTarget: 2 });
     fixture.at(203).see({ term: 7 });
     fixture.at(204).see({ term: 7, leaderId: 2, isServing: true });
     const causes = fixture.failovers.map(({ cause, totalMs }) => [cause, totalMs]);
@@ -157,7 +191,7 @@ describe('the timeline of failovers', () => {
     const fixture = new Fixture();
     fixture.at(1).see({ role: 'leader', leaderId: 1, isServing: true });
     fixture.at(100).timeline.onSuspected('transfer');
-    fixture.at(500).timeline.tick(false);
+    fixture.at(500).timeline.afterWork({ leaderId: 1, term: 5, transferTarget: 0 });
     fixture.at(900).see({});
     fixture.at(901).see({ term: 6, leaderId: 2, isServing: true });
     expect(fixture.failovers[1]).toMatchObject({ cause: 'lost quorum', totalMs: 1 });

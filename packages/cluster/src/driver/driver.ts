@@ -3,7 +3,7 @@ import { campaign, NO_NODE, RaftNode } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import { commandIncarnation, commandOrigin, commandSequence, commandTimeMs } from '../command.ts';
-import { FailoverTimeline } from '../failover/failover-timeline.ts';
+import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import type { Leadership } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
@@ -16,7 +16,7 @@ import type { SuspicionCause } from './campaign-plan.ts';
 import { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
 import { Health, type DriverHealth } from './health.ts';
-import { watchLeadership, type LeadershipWatch } from './leadership.ts';
+import { timelineOf, watchLeadership, type LeadershipWatch } from './leadership.ts';
 import { MembershipDuties } from './membership-duties.ts';
 import { Persister } from './persister.ts';
 import { PendingReads } from './pending-reads.ts';
@@ -107,12 +107,7 @@ export class ConsensusDriver implements TransportHandler {
       this.#delivery.resume(index);
       this.#schedule();
     });
-    this.#timeline = new FailoverTimeline({
-      clock: this.#clock,
-      term: this.core.term,
-      hasWaiting: () => this.#commands.bytes > 0,
-      onFailover: (failover) => this.#service.post({ type: 'failover', failover }),
-    });
+    this.#timeline = timelineOf(this, options);
     this.#transfers = new Transfers(this, this.health.succession);
     const parts = {
       service: this.#service,
@@ -174,7 +169,6 @@ export class ConsensusDriver implements TransportHandler {
     this.health.tick();
     this.persister.tick();
     this.#reads.tick();
-    this.#timeline.tick(this.core.transferTarget !== NO_NODE);
     this.#leadership.tick();
     this.membership.tick();
     this.#transfers.tick();
@@ -280,6 +274,7 @@ export class ConsensusDriver implements TransportHandler {
     while (this.core.hasReady()) this.#handle(this.core.ready());
     // A delivery or a restore may have made this node ready to serve.
     this.#leadership.look();
+    this.#timeline.afterWork(this.core);
     this.persister.flush();
     this.transport.flush();
     this.#leadership.tell();

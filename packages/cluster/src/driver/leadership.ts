@@ -1,10 +1,12 @@
 import { NO_NODE, type RaftNode, type Role, type Term } from '@bellwether/raft';
-import type { FailoverTimeline } from '../failover/failover-timeline.ts';
+import { FailoverTimeline } from '../failover/failover-timeline.ts';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import { LIMITS } from '../limits.ts';
 import type { Leadership } from '../service.ts';
 import type { AdmissionQueue } from './admission-queue.ts';
 import type { Delivery } from './delivery.ts';
+import type { DriverOptions } from './driver-options.ts';
+import type { DriverHealth } from './health.ts';
 import type { PendingReads } from './pending-reads.ts';
 import type { Restorer } from './restorer.ts';
 import type { ServicePort } from './service-port.ts';
@@ -108,6 +110,22 @@ export class LeadershipWatch {
 interface Owner {
   readonly core: RaftNode;
   readonly restorer: Restorer;
+  readonly health: DriverHealth;
+  /** Bytes of own commands that are not in the committed log yet. */
+  readonly loadBytes: number;
+}
+
+/** Notes the changes of leadership, and tells the service of each. */
+export function timelineOf(owner: Owner, options: DriverOptions): FailoverTimeline {
+  const { clock, config, detection, service } = options;
+  return new FailoverTimeline({
+    clock,
+    term: owner.core.term,
+    beatMs: config.heartbeatTicks * detection.tickMs,
+    hasWaiting: () => owner.loadBytes > 0,
+    silentMsOf: (peer) => owner.health.silentMsOf(peer),
+    onFailover: (failover) => service.post({ type: 'failover', failover }),
+  });
 }
 
 /** A watch of the core's leadership; all of these are told when it changes. */

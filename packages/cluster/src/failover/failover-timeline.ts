@@ -1,10 +1,13 @@
-import type { NodeId, Role, Term } from '@bellwether/raft';
+import type { NodeId, RaftNode, Role, Term } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
 import type { Leadership } from '../service.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import type { Failover, FailoverCause, FailoverPhase } from './failover.ts';
 import { FAILOVER_PHASES } from './failover.ts';
+
+/** A leader that has missed so many heartbeats when it is replaced counts as silent. */
+const SILENT_BEATS = 2;
 
 /** A change that is under way, and when each of its phases ended, so far. */
 interface Change {
@@ -20,8 +23,12 @@ export interface TimelineOptions {
   readonly clock: Clock;
   /** The newest term that this node knew when it started. */
   readonly term: Term;
+  /** Between two heartbeats of a leader. */
+  readonly beatMs: number;
   /** Whether writes wait at this node. */
   readonly hasWaiting: () => boolean;
+  /** Since that node was heard; undefined when that is not known. */
+  readonly silentMsOf: (peer: NodeId) => number | undefined;
   /** A change has come to its end. */
   readonly onFailover: (failover: Failover) => void;
 }
@@ -52,20 +59,26 @@ export class FailoverTimeline {
     if (message.from === this.#leaderId) this.#heardMs = this.#options.clock.nowMs();
     if (message.type === 'RequestVote' && message.isTransfer) this.onSuspected('transfer');
     if (message.type === 'HandOver') this.onSuspected('transfer');
-    if (message.type === 'RequestVote' || message.type === 'RequestPreVote') this.onCampaign();
+    if (message.type !== 'RequestVote' && message.type !== 'RequestPreVote') return;
+    if (this.#isLeaderSilent()) this.onSuspected('silence');
+    this.onCampaign();
   }
 
   /** This node suspects its leader from now on; as leader, it is about to hand over. */
   onSuspected(cause: FailoverCause): void {
     if (this.#change !== undefined) return;
-    this.#begin(cause, cause === 'silence' ? this.#heardMs : this.#options.clock.nowMs());
+    this.#begin(cause, cause === 'silence' ? this.#silentSinceMs() : this.#options.clock.nowMs());
   }
 
-  /** A hand-over that ended while this node still leads has come to nothing. */
-  tick(isHandingOver: boolean): void {
-    if (isHandingOver || this.#role !== 'leader') return;
-    // The term has not moved, so nobody campaigned.
-    if (this.#change?.endedMs.confirm === undefined) this.#change = undefined;
+  /**
+   * What has left the leader in its place has come to nothing: a hand-over that was given up, the
+   * late word of an earlier one, a suspicion that the next message ended.
+   */
+  afterWork(core: Pick<RaftNode, 'leaderId' | 'term' | 'transferTarget'>): void {
+    const change = this.#change;
+    if (change === undefined || core.leaderId === NO_NODE) return;
+    const isSame = core.leaderId === change.oldLeaderId && core.term === change.oldTerm;
+    if (isSame && core.transferTarget === NO_NODE) this.#change = undefined;
   }
 
   /** Somebody campaigns: this node, or another one that asks for its vote. */
@@ -88,9 +101,21 @@ export class FailoverTimeline {
     if (this.#change?.endedMs.catchUp !== undefined) this.#finish(this.#change);
   }
 
+  /** A peer may miss the leader sooner than this node does, whose writes have waited as long. */
+  #isLeaderSilent(): boolean {
+    const { clock, beatMs } = this.#options;
+    return this.#role !== 'leader' && clock.nowMs() - this.#silentSinceMs() > SILENT_BEATS * beatMs;
+  }
+
+  /** The leader of a group at rest sends it nothing: its node is heard instead. */
+  #silentSinceMs(): number {
+    const { clock, silentMsOf } = this.#options;
+    return Math.max(this.#heardMs, clock.nowMs() - (silentMsOf(this.#leaderId) ?? Infinity));
+  }
+
   /** The cause of a change that nothing announced. */
   #causeOf(role: Role, term: Term): FailoverCause {
-    if (role === 'preCandidate') return 'silence';
+    if (role === 'preCandidate' || this.#isLeaderSilent()) return 'silence';
     return this.#role === 'leader' && term === this.#term ? 'lost quorum' : 'campaign';
   }
 
