@@ -10,3 +10,11 @@ it('6 seeds pass whose nodes carry several groups', { timeout: 240_000 }, () => 
   expect(bundles).toBeGreaterThan(3000);
   expect(sumOf(results, ({ traffic }) => traffic['snapshots'] ?? 0)).toBeGreaterThan(0);
 });
+
+it('the node that is silenced at the end stays so, though a fault had paused it before', () => {
+  const notes: string[] = [];
+  const onLine = (line: string): void =>
+    void (/pauses|resumes|heals/.test(line) && notes.push(line));
+  expectSeedsToPass({ first: 54, last: 54 }, { nodes: 3, onLine }, APPLICATIONS.groups);
+  expect(notes.slice(-2).join('\n')).toMatch(/pauses.*\n.*everything heals/);
+}, 60_000);

@@ -2,6 +2,7 @@ import { NEXT_EDITION, THIS_EDITION } from '../network/edition.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { Fault, Victim } from './cluster.ts';
 import { pickRunning, runningNodes } from './cluster.ts';
+import { later } from './steps.ts';
 
 const DOWN_MS_MAX = 900;
 const PAUSE_MS_MAX = 700;
@@ -62,7 +63,8 @@ const pause: Fault = {
     const threads = victim.random.pick([both, both, [process.consensus], [process.service]]);
     victim.world.note(`${process.id.nodeId} pauses ${threads.length} threads`);
     for (const thread of threads) thread.pause();
-    victim.world.after(victim.random.range(5, PAUSE_MS_MAX), () => {
+    // Healing resumes it too, and a pause behind that is somebody else's.
+    later(victim, victim.random.range(5, PAUSE_MS_MAX), () => {
       victim.world.note(`${process.id.nodeId} resumes`);
       for (const thread of threads) thread.resume();
     });
