@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.recipes.cache.CuratorCache;
@@ -94,13 +93,15 @@ final class Caches {
     Check.equal("what was there", 3, cache.size());
     events.clear();
     two.create().forPath(path + "/a/c", Check.bytes("2"));
+    // The cache reads a znode after its event, and says nothing of one that is gone by then.
+    Check.soon("created", () -> events.contains("created /a/c"));
     two.setData().forPath(path + "/a/b", Check.bytes("3"));
+    Check.soon("changed", () -> events.contains("changed /a/b"));
+    Check.equal("data", "3", dataOf(cache.get(path + "/a/b").orElse(null)));
     two.delete().forPath(path + "/a/c");
-    Check.soon("deleted in the end", () -> events.contains("deleted /a/c"));
-    Check.soon("data", () -> "3".equals(dataOf(cache.get(path + "/a/b").orElse(null))));
+    Check.soon("deleted", () -> events.contains("deleted /a/c"));
     cache.close();
-    // What one listener hears of different znodes may come in another order: data is read first.
-    return events.stream().sorted().collect(Collectors.joining(", "));
+    return String.join(", ", events);
   }
 
   static String persistentWatcher(CuratorFramework one, CuratorFramework two, String path)

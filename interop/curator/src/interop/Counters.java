@@ -59,6 +59,7 @@ final class Counters {
     two.sync().forPath(path);
     AtomicValue<Long> sum = second.get();
     Check.equal("every increment counted", 205L, sum.postValue());
+    one.sync().forPath(path);
     Check.that("compared and set", first.compareAndSet(205L, 1L).succeeded());
     Check.that("compared and not set", !first.compareAndSet(205L, 2L).succeeded());
     CachedAtomicLong cached = new CachedAtomicLong(first, 10);

@@ -36,6 +36,7 @@ final class Leadership {
     Check.soon("the first is told that it leads", () -> turns.equals(List.of("first")));
     second.start();
     Check.soon("both take part", () -> first.getParticipants().size() == 2);
+    two.sync().forPath(path);
     Check.equal("the leader's id", "first", second.getLeader().getId());
     mayEnd.countDown();
     Check.soon("the second has its turn", () -> turns.equals(List.of("first", "second")));

@@ -25,7 +25,7 @@ const EXPECTED = [
   'ok NodeCache: created, changed, deleted',
   'ok PathChildrenCache: CHILD_ADDED, CHILD_UPDATED, CHILD_REMOVED',
   'ok TreeCache: grows and shrinks with the tree',
-  'ok CuratorCache: changed /a/b, created /a/c, deleted /a/c',
+  'ok CuratorCache: created /a/c, changed /a/b, deleted /a/c',
   'ok PersistentWatcher: NodeCreated /, NodeCreated /a, NodeCreated /a/b, ' +
     'NodeDataChanged /a, NodeDataChanged /a, NodeDeleted /a/b',
   'ok PersistentNode: made again, and gone with its owner',
@@ -66,7 +66,10 @@ describe.skipIf(!RUNS_ALL || curator.missing !== undefined)(titleOfLong(curator)
         const program = new ServerProcess([...command, one!.address, two!.address]);
         await program.waitForEnd();
         const lines = program.output.split('\n');
-        expect(lines.filter((line) => /^(ok|FAILED) |recipes passed/.test(line))).toEqual(EXPECTED);
+        const results = lines.filter((line) => /^(ok|FAILED) |recipes passed/.test(line));
+        // A summary of failures has the message alone, in which long lists are left out.
+        const unexpected = results.filter((line) => !EXPECTED.includes(line));
+        expect(results, unexpected.join('\n')).toEqual(EXPECTED);
         expect(program.exitCode).toBe(0);
       }),
     TEST_TIMEOUT_MS,
