@@ -37,8 +37,6 @@ export const LIMITS = {
   youngBytesMax: 4 * MIB,
   /** Commands of a server's clients after which its service collects its young generation. */
   youngCommandBytesMax: 4 * MIB,
-  /** The same for chunks of a snapshot, whose holes between the pages of a growing tree stay. */
-  youngChunkBytesMax: 1 * MIB,
   /** A server's young generation that is larger than this is collected at least this often. */
   idleYoungBytesMax: 2 * MIB,
   shrinkIntervalMs: 3_000,

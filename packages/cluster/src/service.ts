@@ -77,7 +77,8 @@ export interface Service {
   onMessage(from: NodeId, bytes: Uint8Array): void;
   /**
    * Begins a snapshot of the state exactly as it is now. Each `next()` yields a chunk of at most
-   * SNAPSHOT_CHUNK_BYTES_MAX; entries are applied between the calls and must not show in it.
+   * SNAPSHOT_CHUNK_BYTES_MAX; entries are applied between the calls and must not show in it. A
+   * chunk is not read any more when the next one is asked for.
    */
   beginSnapshot(): Iterator<Uint8Array>;
   /**

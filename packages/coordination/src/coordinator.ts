@@ -28,7 +28,7 @@ import type { QuotaExceeded } from './quotas.ts';
 import { Replacement, type StepResult } from './replacement.ts';
 import type { Session, SessionListener } from './session.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
-import { SnapshotWriter } from './snapshot-writer.ts';
+import { copiesOf, SnapshotWriter } from './snapshot-writer.ts';
 import { Tree } from './tree.ts';
 import { WatchCatchUp } from './watch-catch-up.ts';
 import { WatchTable, type Watcher } from './watch-table.ts';
@@ -291,6 +291,11 @@ export class Coordinator {
    * @param chunkBytesMax what is longer is cut; no more than SNAPSHOT_CHUNK_BYTES_MAX
    */
   snapshot(chunkBytesMax = SNAPSHOT_CHUNK_BYTES_MAX): Iterator<Uint8Array> {
+    return copiesOf(this.lendSnapshot(chunkBytesMax));
+  }
+
+  /** The same without copies: a chunk may be overwritten once the next one is asked for. */
+  lendSnapshot(chunkBytesMax = SNAPSHOT_CHUNK_BYTES_MAX): Iterator<Uint8Array> {
     assert(this.restore === undefined, 'no snapshot is taken during a restore');
     this.snapshotWriter?.supersede();
     const { tree, sessionsById, appliedIndex: index } = this;

@@ -56,7 +56,7 @@ export class SnapshotWriter implements ChangeObserver, Iterator<Uint8Array, unde
     if (znode.id === this.cursor) this.pass(znode);
   }
 
-  /** The next chunk. Throws SnapshotError superseded. */
+  /** The next chunk, which may overwrite those before it. Throws SnapshotError superseded. */
   next(): IteratorResult<Uint8Array, undefined> {
     if (this.state === 'superseded') {
       throw new SnapshotError('superseded', 'the state was replaced, or another snapshot begun');
@@ -138,4 +138,15 @@ export class SnapshotWriter implements ChangeObserver, Iterator<Uint8Array, unde
     this.chunks.flush();
     this.stop('ended');
   }
+}
+
+/** The same chunks, each in memory of its own. */
+export function copiesOf(lent: Iterator<Uint8Array>): Iterator<Uint8Array> {
+  return {
+    next() {
+      const next = lent.next();
+      return next.done === true ? next : { done: false, value: next.value.slice() };
+    },
+    return: () => lent.return?.() ?? { done: true, value: undefined },
+  };
 }

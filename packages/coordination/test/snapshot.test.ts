@@ -40,6 +40,34 @@ describe('a snapshot', () => {
     expect(restored(chunks, world.index).digest()).toBe(world.coordinator.digest());
   });
 
+  it.each([100, 2000, 12_000])(
+    'of znodes with %i bytes is lent with the same chunks as it is copied',
+    (bytes) => {
+      const world = filled(100, bytes);
+      const copied = takeSnapshot(world.coordinator.snapshot(4000));
+      const lent = world.coordinator.lendSnapshot(4000);
+      for (const chunk of copied) expect(Buffer.compare(lent.next().value, chunk)).toBe(0);
+      expect(lent.next().done).toBe(true);
+    },
+  );
+
+  it('is lent in the same three buffers, however long it is', () => {
+    const chunks = takeSnapshot(filled().coordinator.lendSnapshot(10_000));
+    expect(chunks.length).toBeGreaterThan(90);
+    expect(new Set(chunks.map((chunk) => chunk.buffer)).size).toBe(3);
+  });
+
+  it('leaves a lent chunk alone until the next is asked for, whatever is changed', () => {
+    const world = filled();
+    const lent = world.coordinator.lendSnapshot(10_000);
+    for (let round = 0; round < 10; round++) {
+      const chunk: Uint8Array = lent.next().value;
+      const before = chunk.slice();
+      for (let i = round; i < 400; i += 10) world.setData(`/dir/n${i}`, 'changed');
+      expect(Buffer.compare(chunk, before)).toBe(0);
+    }
+  });
+
   it('shows nothing of what is applied while it is taken', () => {
     const world = filled();
     const digest = world.coordinator.digest();

@@ -291,7 +291,7 @@ export class ZookeeperServer implements Service {
   }
 
   beginSnapshot(): Iterator<Uint8Array> {
-    return this.coordinator.snapshot();
+    return this.coordinator.lendSnapshot();
   }
 
   /** The clients that wait were disconnected by the restore, and find out for themselves. */

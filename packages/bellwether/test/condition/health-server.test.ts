@@ -90,7 +90,7 @@ it('stays ready for as long as a failover may take, and no longer', async () => 
 it('is alive and not ready while a snapshot is restored', async () => {
   condition.onStarted();
   node.consensus.lead();
-  const chunks = [...{ [Symbol.iterator]: () => node.server.beginSnapshot() }];
+  const chunks = [...{ [Symbol.iterator]: () => node.server.coordinator.snapshot() }];
   node.server.onRestoreBegin();
   expect(await checks()).toBe('200 503 503 503 no: it is restoring a snapshot');
   for (const chunk of chunks) node.server.onRestoreChunk(chunk);

@@ -68,10 +68,7 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     // The consensus has not sent that chunk.
     if (message.type === 'chunkRestored' && this.#early?.isUnderWay === true) return;
     this.#write(message);
-    if (message.type === 'commands')
-      this.#collectAfter(message.batch.length, LIMITS.youngCommandBytesMax);
-    else if (message.type === 'snapshotChunk')
-      this.#collectAfter(message.chunk?.length ?? 0, LIMITS.youngChunkBytesMax);
+    if (message.type === 'commands') this.#collectAfter(message.batch.length);
   }
 
   /** It ends when nobody is at the other end. */
@@ -81,12 +78,12 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   }
 
   /**
-   * Commands and the chunks of snapshots leave dead buffers of their size behind. If those
-   * pile up, V8 collects the whole heap for their sake.
+   * Commands leave dead buffers of their size behind. If those pile up, V8 collects the whole heap
+   * for their sake.
    */
-  #collectAfter(bytes: number, bytesMax: number): void {
+  #collectAfter(bytes: number): void {
     this.#uncollectedBytes += bytes;
-    if (this.#uncollectedBytes < bytesMax) return;
+    if (this.#uncollectedBytes < LIMITS.youngCommandBytesMax) return;
     this.#uncollectedBytes = 0;
     (this.#collector ??= new YoungCollector()).collect();
   }
