@@ -94,6 +94,8 @@ export const LIMITS = {
   /** Ticks that one late timer makes up for. */
   ticksMadeUpMax: 3,
   heartbeatTicks: 5,
+  /** A leader that has missed more heartbeats when it is replaced is reported as silent. */
+  reportedSilenceBeats: 2,
   /** Without a write for this long, the newest one gets another behind it: see LogStore.confirm. */
   confirmTicks: 100,
   /** Behind the failure detector, which is quicker: for what it can't see. */

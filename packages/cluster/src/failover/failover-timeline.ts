@@ -1,13 +1,11 @@
 import type { NodeId, RaftNode, Role, Term } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
+import { LIMITS } from '../limits.ts';
 import type { Leadership } from '../service.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import type { Failover, FailoverCause, FailoverPhase } from './failover.ts';
 import { FAILOVER_PHASES } from './failover.ts';
-
-/** A leader that has missed so many heartbeats when it is replaced counts as silent. */
-const SILENT_BEATS = 2;
 
 /** A change that is under way, and when each of its phases ended, so far. */
 interface Change {
@@ -75,10 +73,8 @@ export class FailoverTimeline {
    * late word of an earlier one, a suspicion that the next message ended.
    */
   afterWork(core: Pick<RaftNode, 'leaderId' | 'term' | 'transferTarget'>): void {
-    const change = this.#change;
-    if (change === undefined || core.leaderId === NO_NODE) return;
-    const isSame = core.leaderId === change.oldLeaderId && core.term === change.oldTerm;
-    if (isSame && core.transferTarget === NO_NODE) this.#change = undefined;
+    if (this.#change === undefined || core.transferTarget !== NO_NODE) return;
+    this.#forgetIfStill(core.leaderId, core.term);
   }
 
   /** Somebody campaigns: this node, or another one that asks for its vote. */
@@ -91,7 +87,7 @@ export class FailoverTimeline {
     const { role, term, leaderId } = leadership;
     const isSame = leaderId === this.#leaderId && term === this.#term;
     if (!isSame) this.onSuspected(this.#causeOf(role, term));
-    else if (this.#isBack()) this.#change = undefined;
+    else if (this.#role !== 'leader') this.#forgetIfStill(leaderId, term);
     this.#role = role;
     if (this.#change !== undefined) this.#advance(this.#change, leadership);
   }
@@ -104,7 +100,8 @@ export class FailoverTimeline {
   /** A peer may miss the leader sooner than this node does, whose writes have waited as long. */
   #isLeaderSilent(): boolean {
     const { clock, beatMs } = this.#options;
-    return this.#role !== 'leader' && clock.nowMs() - this.#silentSinceMs() > SILENT_BEATS * beatMs;
+    const silentMs = clock.nowMs() - this.#silentSinceMs();
+    return this.#role !== 'leader' && silentMs > LIMITS.reportedSilenceBeats * beatMs;
   }
 
   /** The leader of a group at rest sends it nothing: its node is heard instead. */
@@ -119,11 +116,11 @@ export class FailoverTimeline {
     return this.#role === 'leader' && term === this.#term ? 'lost quorum' : 'campaign';
   }
 
-  /** Whether the leader that is known is the one that was suspected, in the same term. */
-  #isBack(): boolean {
+  /** There is no change if this leader is the one that was suspected, in the same term. */
+  #forgetIfStill(leaderId: NodeId, term: Term): void {
     const change = this.#change;
-    if (change === undefined || change.cause === 'start' || this.#role === 'leader') return false;
-    return change.oldLeaderId === this.#leaderId && change.oldTerm === this.#term;
+    if (change === undefined || leaderId === NO_NODE) return;
+    if (leaderId === change.oldLeaderId && term === change.oldTerm) this.#change = undefined;
   }
 
   #begin(cause: FailoverCause, beganMs: number): void {
