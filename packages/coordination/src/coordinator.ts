@@ -289,19 +289,18 @@ export class Coordinator {
    * of `next()`. It supersedes one that is still under way.
    *
    * @param chunkBytesMax what is longer is cut; no more than SNAPSHOT_CHUNK_BYTES_MAX
+   * @param chunks a lent one may be overwritten once the next is asked for
    */
-  snapshot(chunkBytesMax = SNAPSHOT_CHUNK_BYTES_MAX): Iterator<Uint8Array> {
-    return copiesOf(this.lendSnapshot(chunkBytesMax));
-  }
-
-  /** The same without copies: a chunk may be overwritten once the next one is asked for. */
-  lendSnapshot(chunkBytesMax = SNAPSHOT_CHUNK_BYTES_MAX): Iterator<Uint8Array> {
+  snapshot(
+    chunkBytesMax = SNAPSHOT_CHUNK_BYTES_MAX,
+    chunks: 'copied' | 'lent' = 'copied',
+  ): Iterator<Uint8Array> {
     assert(this.restore === undefined, 'no snapshot is taken during a restore');
     this.snapshotWriter?.supersede();
     const { tree, sessionsById, appliedIndex: index } = this;
     const { steps } = this.replacement;
     this.snapshotWriter = new SnapshotWriter(tree, sessionsById, steps, index, chunkBytesMax);
-    return this.snapshotWriter;
+    return chunks === 'lent' ? this.snapshotWriter : copiesOf(this.snapshotWriter);
   }
 
   /**

@@ -45,21 +45,21 @@ describe('a snapshot', () => {
     (bytes) => {
       const world = filled(100, bytes);
       const copied = takeSnapshot(world.coordinator.snapshot(4000));
-      const lent = world.coordinator.lendSnapshot(4000);
+      const lent = world.coordinator.snapshot(4000, 'lent');
       for (const chunk of copied) expect(Buffer.compare(lent.next().value, chunk)).toBe(0);
       expect(lent.next().done).toBe(true);
     },
   );
 
   it('is lent in the same three buffers, however long it is', () => {
-    const chunks = takeSnapshot(filled().coordinator.lendSnapshot(10_000));
+    const chunks = takeSnapshot(filled().coordinator.snapshot(10_000, 'lent'));
     expect(chunks.length).toBeGreaterThan(90);
     expect(new Set(chunks.map((chunk) => chunk.buffer)).size).toBe(3);
   });
 
   it('leaves a lent chunk alone until the next is asked for, whatever is changed', () => {
     const world = filled();
-    const lent = world.coordinator.lendSnapshot(10_000);
+    const lent = world.coordinator.snapshot(10_000, 'lent');
     for (let round = 0; round < 10; round++) {
       const chunk: Uint8Array = lent.next().value;
       const before = chunk.slice();

@@ -291,7 +291,7 @@ export class ZookeeperServer implements Service {
   }
 
   beginSnapshot(): Iterator<Uint8Array> {
-    return this.coordinator.lendSnapshot();
+    return this.coordinator.snapshot(undefined, 'lent');
   }
 
   /** The clients that wait were disconnected by the restore, and find out for themselves. */

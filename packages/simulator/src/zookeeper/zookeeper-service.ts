@@ -121,7 +121,7 @@ export class ZookeeperService implements SimulatedService {
 
   /** In many chunks, so that much is changed between them. */
   beginSnapshot(): Iterator<Uint8Array> {
-    return this.server.coordinator.lendSnapshot(this.#random.pick(SNAPSHOT_CHUNK_BYTES_MAX));
+    return this.server.coordinator.snapshot(this.#random.pick(SNAPSHOT_CHUNK_BYTES_MAX), 'lent');
   }
 
   onOutcomesUnknown(): void {
