@@ -3,13 +3,13 @@ import { assert } from './assert.ts';
 import { corruptSegmentError, missingEntriesError, missingSegmentError } from './errors.ts';
 import type { FileSystem } from './file-system.ts';
 import { SEGMENT_HEADER_BYTES, segmentName, sequenceOfName } from './format.ts';
-import { STORAGE_LIMITS } from './limits.ts';
 import type { LogMap } from './log-map.ts';
 import { Replay } from './replay.ts';
 import { Segment } from './segment.ts';
 import { checkSegmentHeader, type Owner } from './segment-header.ts';
 import type { SegmentFiles } from './segment-files.ts';
-import { firstNonZero, scanSegment, type SegmentScan } from './segment-scan.ts';
+import { SegmentLoader } from './segment-loader.ts';
+import { scanSegment, type SegmentContent, type SegmentScan } from './segment-scan.ts';
 
 /** A torn tail that was erased: nothing in it had been acknowledged. */
 export interface RepairedTail {
@@ -34,10 +34,8 @@ export interface RecoveredLog {
 
 const NOTHING = new Uint8Array(0);
 
-interface Loaded {
+interface Loaded extends SegmentContent {
   readonly segment: Segment;
-  readonly bytes: Uint8Array;
-  readonly isVirgin: boolean;
 }
 
 export interface RecoveryOptions {
@@ -67,15 +65,6 @@ function consecutiveTail(sequences: readonly number[]): readonly number[] {
   return sequences.slice(start);
 }
 
-/** Whether there are only zeros behind the header. Piece by piece: to touch new memory takes longer than to read. */
-function isEmpty(segment: Segment, size: number): boolean {
-  const piece = new Uint8Array(Math.min(size, STORAGE_LIMITS.readBytes));
-  for (let at = SEGMENT_HEADER_BYTES; at < size; at += piece.length) {
-    if (firstNonZero(piece.subarray(0, segment.read(piece, at)), 0) !== undefined) return false;
-  }
-  return true;
-}
-
 class RecoveryWalk {
   readonly #options: RecoveryOptions;
   readonly #run: readonly number[];
@@ -83,7 +72,7 @@ class RecoveryWalk {
   #nextSequence: number | undefined;
   /** The last segment that was written to, until a later one turns out to have been. */
   #last: { readonly loaded: Loaded; readonly scan: SegmentScan } | undefined;
-  #buffer = new Uint8Array(0);
+  readonly #loader = new SegmentLoader();
   readonly #virgins: Segment[] = [];
 
   constructor(options: RecoveryOptions, run: readonly number[]) {
@@ -95,7 +84,7 @@ class RecoveryWalk {
   readAll(): void {
     for (const sequence of this.#run) {
       const loaded = this.#load(sequence);
-      if (loaded.isVirgin) this.#virgins.push(loaded.segment);
+      if (loaded.bytes.length <= SEGMENT_HEADER_BYTES) this.#virgins.push(loaded.segment);
       else this.#readWritten(loaded);
     }
   }
@@ -121,30 +110,15 @@ class RecoveryWalk {
     const { fileSystem, directory, owner } = this.#options;
     const path = `${directory}/${segmentName(sequence)}`;
     const segment = new Segment(fileSystem, path, sequence, SEGMENT_HEADER_BYTES);
-    const size = segment.file.size();
-    const isVirgin = isEmpty(segment, size);
-    const bytes = isVirgin
-      ? new Uint8Array(Math.min(size, SEGMENT_HEADER_BYTES))
-      : this.#roomFor(size);
-    const length = segment.read(bytes, 0);
-    assert(length === bytes.length, 'a file is read to its end');
-    checkSegmentHeader(bytes, path, owner, sequence, this.#lostFrom);
-    return { segment, bytes, isVirgin };
-  }
-
-  /** The halves of one buffer take turns, since only the last written segment is looked at again. */
-  #roomFor(length: number): Uint8Array {
-    // With room to spare: segments differ in length by a batch.
-    if (this.#buffer.length < 2 * length)
-      this.#buffer = new Uint8Array(2 * (length + (length >> 3)));
-    const start = this.#last?.loaded.bytes.byteOffset === 0 ? this.#buffer.length / 2 : 0;
-    return this.#buffer.subarray(start, start + length);
+    const content = this.#loader.load(segment);
+    checkSegmentHeader(content.bytes, path, owner, sequence, this.#lostFrom);
+    return { segment, ...content };
   }
 
   #readWritten(loaded: Loaded): void {
     this.#checkSealedBefore(loaded.segment);
     const { segment, bytes } = loaded;
-    const scan = scanSegment(bytes, segment.sequence, this.#nextSequence);
+    const scan = scanSegment(loaded, segment.sequence, this.#nextSequence);
     this.#replay.map.addSegment(segment);
     for (const at of scan.batches) this.#replay.applyBatch(segment, bytes, at);
     if (scan.laterHeaderAt !== undefined) {
@@ -227,8 +201,8 @@ class RecoveryWalk {
   #repaired(): RepairedTail | undefined {
     const last = this.#last;
     if (last === undefined || last.scan.isSealed || !last.scan.garbageAt) return undefined;
-    const { segment, bytes } = last.loaded;
-    const garbageEnd = bytes.findLastIndex((byte) => byte !== 0) + 1;
+    const { segment, written } = last.loaded;
+    const garbageEnd = written.findLastIndex((byte) => byte !== 0) + 1;
     return { file: segment.path, offset: last.scan.end, bytes: garbageEnd - last.scan.end };
   }
 

@@ -24,6 +24,13 @@ export interface SegmentScan {
   readonly laterHeaderAt: number | undefined;
 }
 
+/** What a segment's file holds. */
+export interface SegmentContent {
+  readonly bytes: Uint8Array;
+  /** The beginning of `bytes`, behind which there are only zeros. */
+  readonly written: Uint8Array;
+}
+
 const MAGIC_BYTES = Buffer.from(Uint32Array.of(BATCH_MAGIC).buffer);
 const ZEROS = Buffer.alloc(64 * 1024);
 
@@ -32,7 +39,7 @@ const ZEROS = Buffer.alloc(64 * 1024);
  * known.
  */
 export function scanSegment(
-  bytes: Uint8Array,
+  { bytes, written }: SegmentContent,
   segment: number,
   sequence: number | undefined,
 ): SegmentScan {
@@ -49,13 +56,15 @@ export function scanSegment(
     next = header.sequence + 1;
     isSealed = header.isSealed;
   }
+  const garbageAt = firstNonZero(written, end);
+  const mayGoOn = !isSealed && garbageAt !== undefined;
   return {
     batches,
     end,
     isSealed,
     nextSequence: next,
-    garbageAt: firstNonZero(bytes, end),
-    laterHeaderAt: isSealed ? undefined : laterHeader(source, end, segment, next ?? 0),
+    garbageAt,
+    laterHeaderAt: mayGoOn ? laterHeader(source, end, segment, next ?? 0) : undefined,
   };
 }
 

@@ -1,0 +1,52 @@
+import { assert } from './assert.ts';
+import { SEGMENT_HEADER_BYTES } from './format.ts';
+import { STORAGE_LIMITS } from './limits.ts';
+import type { Segment } from './segment.ts';
+import { firstNonZero, type SegmentContent } from './segment-scan.ts';
+
+/**
+ * Reads whole segments, one after the other. To touch new memory takes longer than to read a file,
+ * so they take turns in one buffer, and the zeros at their ends are not read into it.
+ */
+export class SegmentLoader {
+  readonly #piece = new Uint8Array(STORAGE_LIMITS.readBytes);
+  #buffer = new Uint8Array(0);
+  /** The buffer has only zeros from here on. */
+  #usedBytes = 0;
+
+  /**
+   * Of a segment that nothing was written to, only the header. Any other overwrites the content
+   * that was returned before it.
+   */
+  load(segment: Segment): SegmentContent {
+    const size = segment.file.size();
+    const writtenBytes = this.#writtenBytesOf(segment, size);
+    const isVirgin = writtenBytes <= SEGMENT_HEADER_BYTES;
+    const bytes = isVirgin ? new Uint8Array(writtenBytes) : this.#roomFor(size, writtenBytes);
+    return { bytes, written: filled(bytes.subarray(0, writtenBytes), segment, 0) };
+  }
+
+  #roomFor(size: number, writtenBytes: number): Uint8Array {
+    // With room to spare: segments differ in length by a batch.
+    if (this.#buffer.length < size) this.#buffer = new Uint8Array(size + (size >> 3));
+    else this.#buffer.fill(0, writtenBytes, this.#usedBytes);
+    this.#usedBytes = writtenBytes;
+    return this.#buffer.subarray(0, size);
+  }
+
+  /** From where on the file has only zeros, rounded up to a piece; its header counts as written. */
+  #writtenBytesOf(segment: Segment, size: number): number {
+    for (let end = size; end > SEGMENT_HEADER_BYTES; end -= this.#piece.length) {
+      const start = Math.max(end - this.#piece.length, SEGMENT_HEADER_BYTES);
+      const piece = filled(this.#piece.subarray(0, end - start), segment, start);
+      if (firstNonZero(piece, 0) !== undefined) return end;
+    }
+    return Math.min(size, SEGMENT_HEADER_BYTES);
+  }
+}
+
+function filled(bytes: Uint8Array, segment: Segment, position: number): Uint8Array {
+  const length = segment.read(bytes, position);
+  assert(length === bytes.length, 'a file is as long as its size');
+  return bytes;
+}
