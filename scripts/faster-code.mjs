@@ -1,5 +1,6 @@
 // Plugins of bundle.mjs that write the same program in forms which V8 runs faster.
 // docs/internals/processes.md#the-code-of-a-node says what they change, and what that is worth.
+import { isBuiltin } from 'node:module';
 import { relative } from 'node:path';
 import { parseAst } from 'rolldown/parseAst';
 import { Visitor } from 'rolldown/utils';
@@ -20,6 +21,9 @@ export function plainMembers(packages) {
 
 /** Lets V8 take top-level classes, and what a chunk exports, for constants. */
 export const CONSTANT_BINDINGS = { name: 'constant bindings', renderChunk: withConstantBindings };
+
+/** An `import` of one of Node.js's modules reads all its exports, and so loads what is never used. */
+export const FETCHED_BUILTINS = { name: 'fetched builtins', renderChunk: withFetchedBuiltins };
 
 /** `#x` becomes `$x`; in a class that extends another it is `$x$Class`, since both may have one. */
 export function withPlainMembers(code) {
@@ -82,6 +86,24 @@ function copiesFor({ start, specifiers }, constants) {
 
 function exportOfCopy({ start, end, local, exported }) {
   return { start, end, text: `${local.name}$exported as ${exported.name}` };
+}
+
+/** `import { x } from 'node:y'` becomes `const x = process.getBuiltinModule('node:y').x`. */
+export function withFetchedBuiltins(code) {
+  const imports = parseAst(code).body.filter(
+    ({ type, source }) => type === 'ImportDeclaration' && isBuiltin(source.value),
+  );
+  return edited(code, imports.map(fetchFor));
+}
+
+function fetchFor({ start, end, source, specifiers }) {
+  const module = `process.getBuiltinModule(${source.raw})`;
+  const lines = specifiers.map(({ type, local, imported }) => {
+    if (type === 'ImportNamespaceSpecifier') throw new Error(`import ${source.raw} by names`);
+    const isWhole = imported === undefined || imported.name === 'default';
+    return `const ${local.name} = ${isWhole ? module : `${module}.${imported.name}`};`;
+  });
+  return { start, end, text: lines.join('\n') };
 }
 
 function edited(code, edits) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withConstantBindings, withPlainMembers } from '../faster-code.mjs';
+import { withConstantBindings, withFetchedBuiltins, withPlainMembers } from '../faster-code.mjs';
 
 const load = (code: string): Promise<object> =>
   import(`data:text/javascript,${encodeURIComponent(code)}`) as Promise<object>;
@@ -50,4 +50,15 @@ test('classes become constants, and a variable that is exported stays one', asyn
   expect(module.a).toBe(module.b);
   expect(new module.a().next()).toBe(2);
   expect(module).toMatchObject({ STEP: 2, count: 2 });
+});
+
+test("Node.js's modules are fetched, and others stay imported", async () => {
+  const fetched = withFetchedBuiltins(`
+    import path, { sep, join as joined, default as again } from 'node:path';
+    import { EOL } from 'os';
+    import { other } from 'data:text/javascript,export const other = 1';
+    export const all = [path.sep === sep, again === path, joined('a'), EOL.at(-1), other];`);
+  expect(fetched.match(/import /g)).toHaveLength(1);
+  expect({ ...(await load(fetched)) }).toEqual({ all: [true, true, 'a', '\n', 1] });
+  expect(() => withFetchedBuiltins("import * as os from 'node:os';")).toThrow('by names');
 });

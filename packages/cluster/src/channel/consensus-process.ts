@@ -5,7 +5,17 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-const LARGE_MODULES = ['crypto', 'dns/promises', 'fs/promises', 'perf_hooks', 'tls', 'zlib'];
+/** Node.js itself loads `cluster` and `dns` when a port is opened. */
+const LARGE_MODULES = [
+  'cluster',
+  'crypto',
+  'dns',
+  'dns/promises',
+  'fs/promises',
+  'perf_hooks',
+  'tls',
+  'zlib',
+];
 
 /**
  * What runs only when a leader is lost would be compiled in that very moment, and again the next
@@ -20,7 +30,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal
 
 // It came with the command line, and the heap has it by now.
 setFlagsFromString('--initial-old-space-size=0');
-await Promise.all(LARGE_MODULES.map((name) => import(`node:${name}`)));
+for (const name of LARGE_MODULES) process.getBuiltinModule(name);
 for (const setting of SETTINGS) setFlagsFromString(setting);
 const { run } = await import('./consensus-main.ts');
 run();

@@ -53,6 +53,8 @@ export function shrinkWhenIdle(): () => void {
  * restored there, that finds nothing.
  */
 export function expectGrowth(growth: 'steep' | 'usual'): void {
+  // A port that is opened meanwhile needs these, and V8 would refuse their precompiled code.
+  for (const name of ['cluster', 'dns']) process.getBuiltinModule(name);
   setFlagsFromString(`--heap-growing-percent=${growth === 'steep' ? 1000 : 0}`);
 }
 
