@@ -5,6 +5,13 @@ import type { Segment } from './segment.ts';
 import { firstNonZero, type SegmentContent } from './segment-scan.ts';
 
 /**
+ * Segments differ in length by a batch, and room that is never touched costs nothing. It also takes
+ * the usual segment's buffer past 32 MiB: once glibc has freed a smaller block, it keeps freed blocks
+ * up to that size in the process.
+ */
+const ROOM_FACTOR = 2.25;
+
+/**
  * Reads whole segments, one after the other. To touch new memory takes longer than to read a file,
  * so they take turns in one buffer, and the zeros at their ends are not read into it.
  */
@@ -27,8 +34,7 @@ export class SegmentLoader {
   }
 
   #roomFor(size: number, writtenBytes: number): Uint8Array {
-    // With room to spare: segments differ in length by a batch.
-    if (this.#buffer.length < size) this.#buffer = new Uint8Array(size + (size >> 3));
+    if (this.#buffer.length < size) this.#buffer = new Uint8Array(Math.ceil(size * ROOM_FACTOR));
     else this.#buffer.fill(0, writtenBytes, this.#usedBytes);
     this.#usedBytes = writtenBytes;
     return this.#buffer.subarray(0, size);
