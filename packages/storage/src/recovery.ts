@@ -8,8 +8,8 @@ import { Replay } from './replay.ts';
 import { Segment } from './segment.ts';
 import { checkSegmentHeader, type Owner } from './segment-header.ts';
 import type { SegmentFiles } from './segment-files.ts';
-import { SegmentLoader } from './segment-loader.ts';
-import { scanSegment, type SegmentContent, type SegmentScan } from './segment-scan.ts';
+import { type LoadedSegment, SegmentLoader } from './segment-loader.ts';
+import { scanSegment, type SegmentScan } from './segment-scan.ts';
 
 /** A torn tail that was erased: nothing in it had been acknowledged. */
 export interface RepairedTail {
@@ -34,7 +34,7 @@ export interface RecoveredLog {
 
 const NOTHING = new Uint8Array(0);
 
-interface Loaded extends SegmentContent {
+interface Loaded extends LoadedSegment {
   readonly segment: Segment;
 }
 
@@ -84,7 +84,7 @@ class RecoveryWalk {
   readAll(): void {
     for (const sequence of this.#run) {
       const loaded = this.#load(sequence);
-      if (loaded.bytes.length <= SEGMENT_HEADER_BYTES) this.#virgins.push(loaded.segment);
+      if (loaded.isVirgin) this.#virgins.push(loaded.segment);
       else this.#readWritten(loaded);
     }
   }

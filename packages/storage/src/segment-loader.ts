@@ -11,6 +11,11 @@ import { firstNonZero, type SegmentContent } from './segment-scan.ts';
  */
 const ROOM_FACTOR = 2.25;
 
+export interface LoadedSegment extends SegmentContent {
+  /** Nothing was written to it: `bytes` is only its header. */
+  readonly isVirgin: boolean;
+}
+
 /**
  * Reads whole segments, one after the other. To touch new memory takes longer than to read a file,
  * so they take turns in one buffer, and the zeros at their ends are not read into it.
@@ -21,16 +26,13 @@ export class SegmentLoader {
   /** The buffer has only zeros from here on. */
   #usedBytes = 0;
 
-  /**
-   * Of a segment that nothing was written to, only the header. Any other overwrites the content
-   * that was returned before it.
-   */
-  load(segment: Segment): SegmentContent {
+  /** Unless it is virgin, a segment overwrites the content that was returned before it. */
+  load(segment: Segment): LoadedSegment {
     const size = segment.file.size();
     const writtenBytes = this.#writtenBytesOf(segment, size);
     const isVirgin = writtenBytes <= SEGMENT_HEADER_BYTES;
     const bytes = isVirgin ? new Uint8Array(writtenBytes) : this.#roomFor(size, writtenBytes);
-    return { bytes, written: filled(bytes.subarray(0, writtenBytes), segment, 0) };
+    return { bytes, written: filled(bytes.subarray(0, writtenBytes), segment, 0), isVirgin };
   }
 
   #roomFor(size: number, writtenBytes: number): Uint8Array {
