@@ -38,7 +38,7 @@ export class ScriptedEnsemble {
 
   async start(ids: readonly number[] = IDS): Promise<void> {
     for (const id of ids)
-      await this.#listen(this.#site.port(id, 'election'), (socket) => socket.destroy());
+      await this.#listen(this.#site.port(id, 'election'), (socket) => this.#hold(socket));
     if (ids.includes(2))
       await this.#listen(this.#site.port(2, 'quorum'), (socket) => this.#lead(socket));
   }
@@ -72,6 +72,11 @@ export class ScriptedEnsemble {
 
   send(bytes: Buffer): void {
     for (const socket of this.#observers) socket.write(bytes);
+  }
+
+  /** As ZooKeeper does until the caller sends its id. */
+  #hold(socket: Socket): void {
+    socket.resume().on('error', () => undefined);
   }
 
   #lead(socket: Socket): void {

@@ -92,8 +92,19 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     await expectRefusal(site, [], /node 3: .*EADDRINUSE.*Nothing was taken over/s).finally(() =>
       squatter.close(),
     );
+
+    // Its ports refuse connections, as behind a firewall, and it goes on writing.
+    const { config } = loadConfig(site.path(1, 'zoo.cfg'));
+    const key = readControlKey(join(site.directory, 'takeover.key'));
+    const node = new RemoteNode(config.members[0]!, { config, key, portOffset: 1 });
+    onTestFinished(() => node.close());
+    const { summary } = await node.order('finish', { gone: [] });
+    old.log('/unnoticed', [1, 3]);
+    const plan = { ...summary!, index: 3 * EPOCH_1, isComplete: true, proposedZxid: 0 };
+    await expect(node.order('stage', { plan })).rejects.toThrow('ZooKeeper still writes');
+
     expect(await site.takeover()).toMatchObject({ code: 0 });
-    await expectOnEveryNode(site, ['first', 'later']);
+    await expectOnEveryNode(site, ['first', 'later', 'unnoticed']);
   });
 
   it('needs consent for what it cannot know, and is completed after all nodes were killed halfway', async () => {

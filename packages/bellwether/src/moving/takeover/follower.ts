@@ -22,6 +22,7 @@ export interface FollowerOptions {
 
 /** Far above the ids that servers have. */
 const OBSERVER_IDS = 9_000_000_000;
+const NO_ANSWER = 'it does not answer';
 const NO_LEADER = 'no server leads at these quorum ports';
 
 /** Keeps a copy of the old ensemble's state, from whichever of its servers leads. */
@@ -33,6 +34,8 @@ export class Follower {
   members: OldMembers | undefined;
   /** Whose transactions come in right now. */
   leader: string | undefined;
+  /** The last connection to a leader timed out instead of being closed. */
+  isCutOff = false;
   /** Why none do. */
   trouble = NO_LEADER;
   /** From the leader's clock at the newest transaction to this machine's when it was applied. */
@@ -91,6 +94,7 @@ export class Follower {
       log.event('following', 'the leader of ZooKeeper is gone', { leader: this.leader, why });
       this.#ledMs = performance.now();
       this.leader = undefined;
+      this.isCutOff = why === NO_ANSWER || (error as NodeJS.ErrnoException)?.code === 'ETIMEDOUT';
     }
     if (!isReached) return error === undefined || isRefusal(error) ? undefined : why;
     if (!isGreeted) {
@@ -123,7 +127,7 @@ export class Follower {
     });
     socket.once('data', () => socket.setTimeout(TAKEOVER_LIMITS.syncSilenceMs));
     socket.on('data', (chunk: Buffer) => this.#feed(observer, socket, chunk));
-    socket.on('timeout', () => socket.destroy(new Error('it does not answer')));
+    socket.on('timeout', () => socket.destroy(new Error(NO_ANSWER)));
     socket.on('error', (error) => (end.error = error));
     return new Promise((resolve) => {
       socket.on('close', () => resolve({ ...end, isGreeted: observer.epoch !== undefined }));
@@ -166,6 +170,7 @@ export class Follower {
         this.#isFetching = false;
         this.copy = copy;
         this.leader = leader;
+        this.isCutOff = false;
         this.epoch = observer.epoch ?? 0;
         this.members = readOldMembers(Buffer.from(members).toString());
         socket.setTimeout(TAKEOVER_LIMITS.silenceMs);

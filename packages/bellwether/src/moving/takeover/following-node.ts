@@ -48,7 +48,6 @@ export class FollowingNode implements Orders {
     const { link, servers, oldPaths, dialer, log } = options;
     this.#options = options;
     this.#config = link.config;
-    this.#lookout = new Lookout(servers);
     this.#logs = new LiveLogs(oldPaths);
     this.#staging = new Staging(link.config);
     this.#progress = { begin: (what) => log.event('takingOver', what), add: () => undefined };
@@ -59,6 +58,7 @@ export class FollowingNode implements Orders {
     };
     const serverId = serverIdOf(link.config.nodeId);
     this.#follower = new Follower({ servers, serverId, dialer, log, onUpToDate });
+    this.#lookout = new Lookout(servers, this.#follower);
   }
 
   /**
@@ -131,11 +131,10 @@ export class FollowingNode implements Orders {
 
   stage({ plan, from }: Parameters<Orders['stage']>[0]): Promise<void> {
     return this.#alone(async () => {
-      if (this.#staging.has(plan)) return;
-      if (from !== undefined) return await this.#fetch(plan, from);
-      if (this.#last?.summary.stateDigest !== plan.stateDigest)
-        throw new MovingError('its state has changed: ZooKeeper has run again');
-      await this.#staging.write(plan, this.#last.state, this.#progress);
+      if (!this.#staging.has(plan)) await this.#put(plan, from);
+      if (this.#logs.areBeyond(plan)) {
+        throw new MovingError('ZooKeeper still writes its logs, though its ports do not answer');
+      }
     });
   }
 
@@ -150,6 +149,13 @@ export class FollowingNode implements Orders {
       this.#options.log.event('takingOver', 'taking over from ZooKeeper', fields);
       this.#onDecided();
     });
+  }
+
+  async #put(plan: Plan, from: number | undefined): Promise<void> {
+    if (from !== undefined) return await this.#fetch(plan, from);
+    if (this.#last?.summary.stateDigest !== plan.stateDigest)
+      throw new MovingError('its state has changed: ZooKeeper has run again');
+    await this.#staging.write(plan, this.#last.state, this.#progress);
   }
 
   async #fetch(plan: Plan, from: number): Promise<void> {

@@ -1,6 +1,8 @@
 export const TAKEOVER_LIMITS = {
   /** For a connection to an old server or to a node. */
   connectMs: 2_000,
+  /** A connection to an election port that stays open this long has reached a server. */
+  holdMs: 250,
   /** A leader pings twice a tick. */
   silenceMs: 10_000,
   /** Before it is up to date, an observer may have to wait for the leader's quorum. */

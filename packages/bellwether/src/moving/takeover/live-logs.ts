@@ -1,7 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { firstZxidOf, zxidText } from '@bellwether/zookeeper-files';
 import { TAKEOVER_LIMITS } from './limits.ts';
-import { findOldFiles, standingFrom, type OldFiles, type Standing } from './old-files.ts';
+import {
+  byStanding,
+  findOldFiles,
+  standingFrom,
+  type OldFiles,
+  type Standing,
+} from './old-files.ts';
 
 const POLL_MS = 100;
 
@@ -34,6 +40,11 @@ export class LiveLogs {
   async compareWith(leader: Standing): Promise<void> {
     const untilMs = performance.now() + TAKEOVER_LIMITS.settleMs;
     while (!this.#compare(leader) && performance.now() < untilMs) await sleep(POLL_MS);
+  }
+
+  /** Whether a server has logged more than `last`. @throws MovingError; the system's error */
+  areBeyond(last: Standing): boolean {
+    return this.files().some((files) => byStanding(standingFrom(files, last.zxid), last) > 0);
   }
 
   /** Forgets what was seen so far. */

@@ -1,28 +1,59 @@
 import { nameOf } from '../../cli/ask-word.ts';
 import type { Logger } from '../../logger.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
-import { presenceOf, type OldServer } from './old-servers.ts';
+import { probe, type OldServer, type Presence, type Probe } from './old-servers.ts';
 import { isGone, type Gone, type ServerSighting } from './orders.ts';
 
-/** Looks whether the processes of the old servers run. */
+/** The node's own connection to the old leader. */
+export interface LeaderLink {
+  /** Defined while the connection stands. */
+  readonly leader: string | undefined;
+  /** The last connection timed out, where a leader that stops would have closed it. */
+  readonly isCutOff: boolean;
+}
+
+/** Checks whether the processes of the old servers run. */
 export class Lookout {
   readonly #servers: readonly OldServer[];
+  readonly #link: LeaderLink;
   readonly #seenRunning = new Set<string>();
+  /** Whether running servers hold a probe open, as last seen while the ensemble had a leader. */
+  #holdsProbes = false;
 
-  constructor(servers: readonly OldServer[]) {
+  constructor(servers: readonly OldServer[], link: LeaderLink) {
     this.#servers = servers;
+    this.#link = link;
   }
 
-  look(gone: Gone = { gone: [] }): Promise<readonly ServerSighting[]> {
+  async look(gone: Gone = { gone: [] }): Promise<readonly ServerSighting[]> {
     const { connectMs, unreachableMs } = TAKEOVER_LIMITS;
-    return Promise.all(
-      this.#servers.map(async (server) => {
-        const name = nameOf(server);
-        const presence = await presenceOf(server, isGone(name, gone) ? unreachableMs : connectMs);
-        if (presence === 'running') this.#seenRunning.add(name);
-        return { name, presence, wasSeenRunning: this.#seenRunning.has(name) };
-      }),
+    const results = await Promise.all(
+      this.#servers.map((one) => probe(one, isGone(nameOf(one), gone) ? unreachableMs : connectMs)),
     );
+    if (this.#link.leader !== undefined) this.#holdsProbes = results.includes('held');
+    return this.#servers.map((server, at) => {
+      const name = nameOf(server);
+      const presence = this.#presenceOf(results[at]!);
+      if (presence === 'running') this.#seenRunning.add(name);
+      return { name, presence, wasSeenRunning: this.#seenRunning.has(name) };
+    });
+  }
+
+  /**
+   * A firewall can refuse a connection to a running server, and a proxy can drop it. So a refusal
+   * counts only if the leader has closed its connection too, and a drop never does.
+   */
+  #presenceOf(result: Probe): Presence {
+    switch (result) {
+      case 'held':
+        return 'running';
+      case 'dropped':
+        return this.#holdsProbes ? 'silent' : 'running';
+      case 'refused':
+        return this.#link.isCutOff ? 'silent' : 'stopped';
+      case 'silent':
+        return 'silent';
+    }
   }
 
   /** Those that run, and those that may. Nobody's word counts against a port that answers. */

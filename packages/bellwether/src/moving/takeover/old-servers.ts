@@ -3,6 +3,7 @@ import { names } from '@bellwether/basics';
 import { nameOf } from '../../cli/ask-word.ts';
 import { readZooServer } from '../../config/zoo-server-line.ts';
 import { MovingError } from '../moving-error.ts';
+import { TAKEOVER_LIMITS } from './limits.ts';
 
 /** A server of the ensemble that is taken over. */
 export interface OldServer {
@@ -13,7 +14,7 @@ export interface OldServer {
   readonly electionPort: number;
 }
 
-/** silent: nothing answers, so it may run behind a broken network. */
+/** silent: there is no evidence either way; it may run behind a broken network or a proxy. */
 export type Presence = 'running' | 'stopped' | 'silent';
 
 const USUAL_PORTS = ':2888:3888';
@@ -38,20 +39,32 @@ export function readOldServers(text: string): readonly OldServer[] {
   return servers;
 }
 
-/** Connects to its port for elections, and says nothing there. */
-export function presenceOf(
-  { host, electionPort }: OldServer,
-  timeoutMs: number,
-): Promise<Presence> {
+/**
+ * What a connection to an election port meets. ZooKeeper holds it open and waits for the caller's
+ * id. A proxy, as in a service mesh, accepts it in any case, and drops it if the server is absent.
+ */
+export type Probe = 'held' | 'dropped' | 'refused' | 'silent';
+
+/** Connects to the server's election port, and sends nothing. */
+export function probe({ host, electionPort }: OldServer, timeoutMs: number): Promise<Probe> {
   return new Promise((resolve) => {
     const socket = connect({ host, port: electionPort, lookup: names.lookup, timeout: timeoutMs });
-    const end = (presence: Presence): void => {
+    let isAccepted = false;
+    const end = (result: Probe): void => {
       socket.destroy();
-      resolve(presence);
+      resolve(result);
     };
-    socket.on('connect', () => end('running'));
-    socket.on('timeout', () => end('silent'));
-    socket.on('error', (error) => end(isRefusal(error) ? 'stopped' : 'silent'));
+    socket.on('connect', () => {
+      isAccepted = true;
+      socket.setTimeout(TAKEOVER_LIMITS.holdMs).resume();
+    });
+    // After a pause of this process, a close that has already arrived is read first.
+    socket.on('timeout', () => setImmediate(end, isAccepted ? 'held' : 'silent'));
+    socket.on('end', () => end('dropped'));
+    socket.on('error', (error) => {
+      if (isAccepted) end('dropped');
+      else end(isRefusal(error) ? 'refused' : 'silent');
+    });
   });
 }
 
