@@ -10,6 +10,7 @@ export { runLater } from './commands.ts';
 export { FailingDisk, whyNoFailingDisks } from './failing-disk.ts';
 export { askFourLetterWord, askMode, FOUR_LETTER_TIMEOUT_MS } from './four-letter-word.ts';
 export { bothWays, type Loss, type Place } from './loss.ts';
+export { whyNoLoopbackAliases } from './loopback.ts';
 export { NameServer } from './name-server.ts';
 export { Network, type Heal, type Slowness } from './network.ts';
 export { NodeFaults, type NodeFault } from './node-faults.ts';

@@ -19,7 +19,7 @@ export class NoAnswer extends Error {
 type Door = 'its port for clients' | 'the port of its admin server';
 
 export const REFUSED = 'connection refused';
-const CLOSED = 'it closes the connection without an answer';
+export const CLOSED = 'it closes the connection without an answer';
 const NO_WAY = 'there is no way to this host';
 const CHECK = 'check the address and the network';
 

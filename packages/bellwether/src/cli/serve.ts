@@ -2,6 +2,7 @@ import { withDefaults } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { formatFinding } from '../config/findings.ts';
 import { ConfigFile, type LoadedConfig } from '../config/config-file.ts';
+import { Condition } from '../condition/condition.ts';
 import { Systemd } from '../condition/systemd.ts';
 import { reportToParent } from '../dev/parent.ts';
 import { fileTrouble } from '../file-trouble.ts';
@@ -65,7 +66,9 @@ export async function runNode(
   const log = createLogger(config.log, 'serve');
   // Before anything starts: whoever stops us while we do must be heard.
   const stopReason = stopRequest(options.supervised, log);
-  const started = await Promise.race([stopReason, start(config)]);
+  const condition = new Condition();
+  const systemd = Systemd.connect(condition, log, process.env);
+  const started = await Promise.race([stopReason, start(config, condition)]);
   if (typeof started === 'string') process.exit(0);
   options.onStarted?.(started);
 
@@ -74,7 +77,6 @@ export async function runNode(
   const tlsPort = secureAddress?.port;
   const node = serverIdOf(config.nodeId);
   log.event('listening', 'listening for clients', { node, address, port, tlsPort });
-  const systemd = Systemd.connect(started.condition, log, process.env);
   new DiskWatch(log).start([...new Set([config.dataDir, config.dataLogDir ?? config.dataDir])]);
   const report = options.supervised ? reportToParent(started) : undefined;
   const leadership = new LeadershipLog(log);
@@ -112,9 +114,9 @@ export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): voi
   for (const note of notes) log.event('settingsNote', formatFinding(note));
 }
 
-async function start(config: NodeConfig): Promise<RunningServer> {
+async function start(config: NodeConfig, condition: Condition): Promise<RunningServer> {
   try {
-    return await startServer(config, 'process');
+    return await startServer(config, 'process', condition);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     const failure = new UserError(

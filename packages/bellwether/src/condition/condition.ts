@@ -1,12 +1,13 @@
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
 import { NO_NODE, type LogIndex } from '@bellwether/raft';
+import { assert } from '../server/assert.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { HEALTH_LIMITS } from './limits.ts';
 
 /**
  * How far a node is from being of use.
  *
- * - starting: it opens its log.
+ * - starting: it waits in discovery, or opens its log.
  * - restoring: its state is being replaced by a snapshot, its own or a peer's.
  * - catchingUp: it has a leader, and lacks entries that were committed.
  * - serving: requests are answered.
@@ -42,7 +43,9 @@ export interface Observed {
  * that served goes on counting as serving for as long as a failover may take.
  */
 export class Condition {
-  readonly #node: Observed;
+  /** What discovery waits for, while it does. */
+  waitsFor: string | undefined;
+  #observed: Observed | undefined;
   #stage: 'starting' | 'running' | 'stopping' = 'starting';
   /**
    * It has had everything that was committed, since it started or was without its state or a
@@ -53,8 +56,18 @@ export class Condition {
   #silentLooks = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(node: Observed) {
-    this.#node = node;
+  /** @param node absent until discovery has found the members: see `observe` */
+  constructor(node?: Observed) {
+    this.#observed = node;
+  }
+
+  observe(node: Observed): void {
+    this.#observed = node;
+  }
+
+  get #node(): Observed {
+    assert(this.#observed !== undefined, 'a started node is observed');
+    return this.#observed;
   }
 
   /** The consensus runs: there is something to be judged. */
@@ -91,15 +104,16 @@ export class Condition {
 
   /** Whether requests are answered here, by the leader itself or by one that follows it. */
   serves(as: 'leader' | 'follower'): boolean {
+    if (this.phase !== 'serving') return false;
     const { isServing, role } = this.#node.leadership;
-    if (this.phase !== 'serving' || !isServing) return false;
-    return (role === 'leader') === (as === 'leader');
+    return isServing && (role === 'leader') === (as === 'leader');
   }
 
   /** How it is, in words for people. */
   get text(): string {
     const { phase, isAlive } = this;
     if (!isAlive) return 'its consensus does not answer';
+    if (this.waitsFor !== undefined) return `it is waiting: ${this.waitsFor}`;
     if (phase !== 'serving') return PHASES[phase];
     if (this.serves('leader')) return 'it leads';
     return this.serves('follower') ? 'it follows' : 'its leader is being replaced';

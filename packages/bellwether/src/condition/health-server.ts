@@ -1,19 +1,17 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Leadership } from '@bellwether/cluster';
 import { send, TEXT } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { ListenConfig } from '../node-config.ts';
-import type { Inspection } from '../server/reports/inspection.ts';
 import type { Condition } from './condition.ts';
-import { heartbeatOf } from './heartbeat.ts';
+import { heartbeatOf, type Reported } from './heartbeat.ts';
 import { HEALTH_LIMITS } from './limits.ts';
 
 /** What a health port tells of. */
 export interface Checked {
   readonly condition: Condition;
-  readonly node: { readonly leadership: Leadership; readonly inspection: Inspection };
+  readonly node: Reported;
   readonly log: Logger;
 }
 
@@ -41,7 +39,7 @@ const METHODS: readonly string[] = ['GET', 'HEAD', 'OPTIONS'];
  */
 export class HealthServer {
   readonly #condition: Condition;
-  readonly #node: Checked['node'];
+  #node: Reported;
   readonly #log: Logger;
   readonly #server: Server;
   #connections = 0;
@@ -74,6 +72,10 @@ export class HealthServer {
       this.#log.event('healthPortFailed', 'health port failed', { error }),
     );
     return this.#server.address() as AddressInfo;
+  }
+
+  observe(node: Reported): void {
+    this.#node = node;
   }
 
   close(): void {

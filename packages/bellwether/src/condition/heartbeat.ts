@@ -1,7 +1,7 @@
 import type { Leadership } from '@bellwether/cluster';
 import type { Stall } from '@bellwether/cluster/internal';
 import { stallOf } from '@bellwether/cluster/internal';
-import { NO_NODE, type Term } from '@bellwether/raft';
+import { NO_NODE, type NodeId, type Term } from '@bellwether/raft';
 import { serverIdOf } from '../server-id.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { peerSeen, type PeerSeen } from '../server/reports/node-view.ts';
@@ -30,11 +30,26 @@ export interface Heartbeat {
   readonly peers: readonly PeerSeen[];
 }
 
-export function heartbeatOf(
-  condition: Condition,
-  { leadership, inspection }: { readonly leadership: Leadership; readonly inspection: Inspection },
-): Heartbeat {
+/** A node's service, or only its id until it has one. */
+export type Reported =
+  | { readonly leadership: Leadership; readonly inspection: Inspection }
+  | { readonly nodeId: NodeId };
+
+const NOT_STARTED = {
+  ready: false,
+  role: null,
+  term: 0,
+  leader: null,
+  load: { connections: 0, outstandingRequests: 0, pendingBytes: 0, stall: null },
+  peers: [],
+} as const;
+
+export function heartbeatOf(condition: Condition, node: Reported): Heartbeat {
   const { phase, isAlive } = condition;
+  if (!('inspection' in node)) {
+    return { node: serverIdOf(node.nodeId), phase, live: isAlive, ...NOT_STARTED };
+  }
+  const { leadership, inspection } = node;
   const status = phase === 'starting' ? undefined : inspection.status;
   const { leaderId, term } = leadership;
   return {

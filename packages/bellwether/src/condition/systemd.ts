@@ -1,4 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
 import type { Logger } from '../logger.ts';
 import type { Condition } from './condition.ts';
 import { HEALTH_LIMITS } from './limits.ts';
@@ -13,6 +14,9 @@ const SPEAKER = `trap '' TERM INT HUP; while IFS= read -r line; do systemd-notif
 
 /** The pause between two signs of life, as a share of systemd's watchdog time. */
 const WATCHDOG_SHARE = 1 / 3;
+
+/** How often READY=1 is repeated for a unit without a watchdog. */
+const READY_REPEAT_MS = 20_000;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -39,10 +43,11 @@ export class Systemd {
   #speaker: ChildProcess | undefined;
   readonly #watchdogMs: number | undefined;
   readonly #timer: NodeJS.Timeout;
-  readonly #startedMs = performance.now();
+  /** Since when the node has waited for other nodes. */
+  #aloneSinceMs: number | undefined;
   #isReady = false;
   #status = '';
-  #fedMs = -Infinity;
+  #repeatedMs = -Infinity;
 
   /** undefined unless systemd started this process and wants to hear of it. */
   static connect(condition: Condition, log: Logger, environment: Environment): Systemd | undefined {
@@ -68,26 +73,25 @@ export class Systemd {
     const { text, isAlive } = this.#condition;
     if (text !== this.#status) this.#say(`STATUS=${text}`);
     this.#status = text;
-    if (!this.#isReady && this.#isStarted()) {
-      this.#isReady = true;
-      this.#say('READY=1');
-    }
     const nowMs = performance.now();
-    if (this.#watchdogMs === undefined || !isAlive || nowMs - this.#fedMs < this.#watchdogMs)
-      return;
-    this.#fedMs = nowMs;
-    this.#say('WATCHDOG=1');
+    const becomesReady = !this.#isReady && this.#isStarted(nowMs);
+    const isDue = nowMs - this.#repeatedMs >= (this.#watchdogMs ?? READY_REPEAT_MS);
+    if (!becomesReady && !isDue) return;
+    this.#isReady ||= becomesReady;
+    this.#repeatedMs = nowMs;
+    // Before version 246, systemd drops a message whose sender has already exited.
+    if (this.#isReady) this.#say('READY=1');
+    if (this.#watchdogMs !== undefined && isAlive) this.#say('WATCHDOG=1');
   }
 
-  /**
-   * Where nodes are started one after the other, the first must not wait for ever for those behind
-   * it.
-   */
-  #isStarted(): boolean {
-    const { phase } = this.#condition;
+  /** When nodes are started one by one, the first must not wait forever for the others. */
+  #isStarted(nowMs: number): boolean {
+    const { phase, waitsFor } = this.#condition;
     if (phase === 'serving') return true;
-    const isAlone = phase === 'leaderless' || phase === 'noMember';
-    return isAlone && performance.now() - this.#startedMs >= HEALTH_LIMITS.startAloneMs;
+    const isAlone = phase === 'leaderless' || phase === 'noMember' || waitsFor !== undefined;
+    if (!isAlone) return false;
+    this.#aloneSinceMs ??= nowMs;
+    return nowMs - this.#aloneSinceMs >= HEALTH_LIMITS.startAloneMs;
   }
 
   #say(variable: string): void {
@@ -106,6 +110,8 @@ export class Systemd {
     speaker.stdin.on('error', onError);
     speaker.on('exit', () => (this.#speaker = undefined));
     speaker.unref();
+    // An open pipe would keep a node alive that has failed to start.
+    (speaker.stdin as Socket).unref();
     return speaker;
   }
 }

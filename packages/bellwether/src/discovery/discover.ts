@@ -1,68 +1,103 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findDirectoryOwner, RealFileSystem } from '@bellwether/storage';
 import { nameOf } from '../cli/ask-word.ts';
-import { REFUSED } from '../cli/no-answer.ts';
 import { askServer, type ServerAnswer } from '../health/server-answer.ts';
 import type { Logger } from '../logger.ts';
-import type { DiscoveryConfig, NodeConfig } from '../node-config.ts';
+import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
 import { serverIdOf } from '../server-id.ts';
 import { ownPlace } from '../server/own-place.ts';
-import { type Beginning, firstStart } from './first-start.ts';
+import type { Condition } from '../condition/condition.ts';
+import type { StartingPorts } from '../server/starting-ports.ts';
+import { type Beginning, firstStart, type Waiting } from './first-start.ts';
 import { namedNodes } from './named-nodes.ts';
+import { waitingView } from './waiting-view.ts';
 
 const AGAIN_MS = 500;
 const ANSWER_MS_MAX = 3_000;
 
+/** Where a node reports what it waits for. */
+export interface Reports {
+  readonly log: Logger;
+  readonly condition: Condition;
+  readonly ports: StartingPorts;
+}
+
 /**
- * The settings with the members that `discovery` leads to. At a node's first start this waits, and logs for what,
- * until it is clear whether the node founds a cluster or joins one.
+ * The settings with the members that `discovery` leads to. At a node's first start this waits, and
+ * reports for what, until it is clear whether the node founds a cluster or joins one.
  */
-export async function withDiscovered(config: NodeConfig, log: Logger): Promise<NodeConfig> {
+export async function withDiscovered(config: NodeConfig, reports: Reports): Promise<NodeConfig> {
   const { discovery, dataDir } = config;
   if (discovery === undefined) return config;
   const { readBeginning, writeBeginning } = await import('./beginning-file.ts');
   const kept = readBeginning(dataDir);
   if (kept !== undefined) return { ...config, ...kept };
-  const beginning = await discover(config, discovery, log);
+  const beginning = await discover(config, discovery, reports);
   writeBeginning(dataDir, beginning);
   const nodes = beginning.members.map(({ host }) => host).sort();
-  log.event('discovered', `this node ${beginning.start} the cluster`, { nodes: nodes.join(',') });
+  const text = `this node ${beginning.start} the cluster`;
+  reports.log.event('discovered', text, { nodes: nodes.join(',') });
   return { ...config, ...beginning };
 }
 
 async function discover(
   config: NodeConfig,
   discovery: DiscoveryConfig,
-  log: Logger,
+  { log, condition, ports }: Reports,
 ): Promise<Beginning> {
-  const { dataDir, client, security } = config;
   const id = serverIdOf(config.nodeId);
-  const port = client.port ?? security?.clients?.listen?.port ?? 0;
-  const { tls } = ownPlace({ address: 'localhost', family: 'IPv4', port }, config);
-  const hasData = findDirectoryOwner(new RealFileSystem(), dataDir) !== undefined;
+  /** The first proposal stands: two different ones could become two clusters. */
+  let proposed: readonly MemberConfig[] | undefined;
+  const report = (next: Waiting): void => {
+    proposed ??= next.proposes;
+    condition.waitsFor = next.waitsFor;
+    ports.view = waitingView(id, next.waitsFor, next.proposes && proposed);
+  };
+  report({ waitsFor: `${discovery.name} is being looked up` });
   for (; ; await sleep(AGAIN_MS)) {
-    const named = await namedNodes(discovery.name, port).catch((error: Error) => error);
-    if (named instanceof Error) {
-      log.event('discoveryWaits', `waiting: ${named.message}`);
-      continue;
+    const next = await askOnce(config, discovery);
+    if ('start' in next) {
+      condition.waitsFor = undefined;
+      ports.view = undefined;
+      return next;
     }
-    const untilMs = performance.now() + ANSWER_MS_MAX;
-    const others = named.filter((node) => node.id !== id);
-    const answers = await Promise.all(
-      others.map((node) => askServer({ ...node, ...(tls && { tls }) }, untilMs)),
-    );
-    const views = answers.flatMap(({ view }) => view ?? []);
-    const next = firstStart({ id, discovery, named, views, hasData, unclear: unclearIn(answers) });
-    if ('start' in next) return next;
+    report(next);
+    await ports.open();
     log.event('discoveryWaits', `waiting: ${next.waitsFor}`);
   }
 }
 
-/** A server that may run a cluster and does not tell: only a refused connection shows that none runs there. */
-function unclearIn(answers: readonly ServerAnswer[]): string | undefined {
-  const unclear = answers.find(
-    ({ view, failure }) => view === undefined && failure?.reason !== REFUSED,
+async function askOnce(
+  config: NodeConfig,
+  discovery: DiscoveryConfig,
+): Promise<Beginning | Waiting> {
+  const { dataDir, client, security } = config;
+  const id = serverIdOf(config.nodeId);
+  const port = client.port ?? security?.clients?.listen?.port ?? 0;
+  const named = await namedNodes(discovery.name, port).catch((error: Error) => error);
+  if (named instanceof Error) return { waitsFor: named.message };
+  const { tls } = ownPlace({ address: 'localhost', family: 'IPv4', port }, config);
+  const untilMs = performance.now() + ANSWER_MS_MAX;
+  const others = named.filter((node) => node.id !== id);
+  const answers = await Promise.all(
+    others.map((node) => askServer({ ...node, ...(tls && { tls }) }, untilMs)),
   );
-  if (unclear === undefined) return undefined;
-  return `${nameOf(unclear.server)}: ${unclear.failure?.reason ?? 'it does not answer "view"'}`;
+  const views = answers.flatMap(({ view }) => view ?? []);
+  const [unclear] = answers.flatMap((answer, at) => whyUnclear(answer, others[at]!.id) ?? []);
+  const hasData = findDirectoryOwner(new RealFileSystem(), dataDir) !== undefined;
+  return firstStart({ id, discovery, named, views, hasData, unclear });
+}
+
+/**
+ * Only a node's own answer shows what it has. A refused connection, a closed one and a timeout all
+ * look the same for an empty node and for a stopped member with data.
+ */
+function whyUnclear(answer: ServerAnswer, id: number): string | undefined {
+  const { server, view, failure, starting } = answer;
+  if (view?.node === id) return undefined;
+  const reason =
+    view === undefined
+      ? (failure?.reason ?? starting ?? 'it does not answer "view"')
+      : `node ${view.node} answers there`;
+  return `node ${id} at ${nameOf(server)} must answer before a cluster is founded: ${reason}`;
 }

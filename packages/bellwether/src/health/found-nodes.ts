@@ -40,7 +40,7 @@ const kindOf = ({ votes }: ListedMember): 'voter' | 'learner' => (votes ? 'voter
 
 /** A server that reports no id is known by its address. */
 function isOf(member: ListedMember, { server, id, view }: ServerAnswer): boolean {
-  const isAlone = view?.configuration === '';
+  const isAlone = view?.configuration === '' && view.waitsFor === undefined;
   if (id !== undefined && !isAlone) return id === member.id;
   return member.clients !== undefined && nameOf(member.clients) === nameOf(server);
 }

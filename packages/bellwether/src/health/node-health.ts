@@ -26,7 +26,7 @@ export interface NodeHealth {
   readonly mode: string | null;
   /** Entries that the leader had applied and this node has not; null where that is not known. */
   readonly behind: number | null;
-  /** Why it could not be asked. */
+  /** Why it could not be asked, or why it has not finished starting. */
   readonly reason: string | null;
   /** Named groups that live there and do not serve; absent when there is none. */
   readonly groupsWaiting?: number;
@@ -50,7 +50,7 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
     state,
     mode: state === 'serving' ? (answer?.mode ?? null) : null,
     behind: isCompared ? behind(leader, answer) : isHeard ? heardBehind(member.id, answers) : null,
-    reason: answer?.failure?.reason ?? null,
+    reason: answer?.failure?.reason ?? answer?.starting ?? null,
     ...(groupsWaiting !== undefined && { groupsWaiting }),
   };
 }
@@ -85,7 +85,7 @@ export function stateText({ state, reason }: NodeHealth): string {
     case 'serving':
       return 'serving';
     case 'waiting':
-      return 'answers, without a leader';
+      return reason === null ? 'answers, without a leader' : 'starting';
     case 'heard':
       return reason === null ? 'heard by the others' : `heard by the others, from here ${reason}`;
     case 'silent':

@@ -1,4 +1,5 @@
 import type { Stall } from '@bellwether/cluster/internal';
+import { CLOSED, REFUSED } from '../cli/no-answer.ts';
 import { digits } from '../report/digits.ts';
 import type { FoundNode } from './found-nodes.ts';
 import type { NodeHealth } from './node-health.ts';
@@ -19,13 +20,17 @@ export interface ExaminedNode extends FoundNode {
 export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): readonly Problem[] {
   const leaders = nodes.filter(({ health }) => isLeading(health));
   const isServing = nodes.some(({ health }) => health.state === 'serving');
+  const isStarting = nodes.every(
+    ({ health, answer }) => health.state === 'silent' || answer?.starting !== undefined,
+  );
   // Nobody is there to say more.
   if (nodes.every(({ health }) => health.state === 'silent')) return nodes.flatMap(silence);
   return [
-    ...(isServing ? [] : [leaderless(nodes, quorum)]),
+    ...(isServing || isStarting ? [] : [leaderless(nodes, quorum)]),
     ...(leaders.length > 1 ? [severalClusters(leaders)] : []),
     ...nodes.flatMap((node) => [
       ...(isServing ? [...silence(node), ...isolation(node)] : []),
+      ...unfinishedStart(node),
       ...strangeness(node),
       ...lag(node),
       ...waitingGroups(node.health),
@@ -93,13 +98,23 @@ const HUNG = 'it may hang or be cut off: look at its machine, its network and it
 
 /** Its address is right: the members have it. */
 function adviceOnMember({ phase, reason }: NodeHealth): string {
-  if (reason !== 'connection refused') return HUNG;
+  // A proxy in front of a stopped node accepts the connection, then closes it.
+  if (reason !== REFUSED && reason !== CLOSED) return HUNG;
   if (phase === 'joins') return 'start it: it votes once it keeps up';
   return 'start it; the end of its log says why it stopped';
 }
 
-function isolation({ health }: ExaminedNode): readonly Problem[] {
-  if (health.state !== 'waiting') return [];
+function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
+  if (answer?.starting === undefined) return [];
+  const advice =
+    answer.view === undefined
+      ? 'wait: a long log takes a while to read'
+      : 'check the DNS records, and start every node that they name';
+  return [{ what: `${nodeName(health)} does not serve yet: ${answer.starting}`, advice }];
+}
+
+function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
+  if (health.state !== 'waiting' || answer?.starting !== undefined) return [];
   return [
     {
       what: `${nodeName(health)} answers, and follows no leader`,

@@ -25,6 +25,8 @@ export interface ServerAnswer {
   readonly leadingSinceMs: number | undefined;
   /** Only nodes of Bellwether have one, and only some may tell it. */
   readonly view: NodeView | undefined;
+  /** What a node that has not finished starting says of itself. */
+  readonly starting?: string | undefined;
   /** The version of its software, as the server reports it. */
   readonly version?: string | undefined;
   /** How long the first answer took, in ms. */
@@ -48,9 +50,9 @@ export async function askServer(server: Server, timeUntilMs: number): Promise<Se
     if (isAnotherMake(summary)) {
       return { ...answerIn(server, summary), ...(await zooKeeperFacts(server, untilMs)), answerMs };
     }
-    const view = await viewOf(server, untilMs);
+    const { view, starting } = await viewOf(server, untilMs);
     const id = view?.node ?? (await idWithoutView(server, summary, untilMs));
-    return { ...answerIn(server, summary, view), id, answerMs };
+    return { ...answerIn(server, summary, view), id, starting, answerMs };
   } catch (error) {
     const failure = error instanceof NoAnswer ? error : new NoAnswer(String(error), 'what is it?');
     return { ...nothing(server), state: 'silent', failure };
@@ -110,13 +112,20 @@ async function zooKeeperFacts(
   return { id, leadingSinceMs: leadingMs === undefined ? undefined : Date.now() - leadingMs };
 }
 
-/** Undefined where the word is not allowed, or not known yet. */
-async function viewOf(server: Server, untilMs: number): Promise<NodeView | undefined> {
+/** There is no view where the word is not allowed or not known, or while the node opens its data. */
+async function viewOf(
+  server: Server,
+  untilMs: number,
+): Promise<Pick<ServerAnswer, 'view' | 'starting'>> {
   try {
     const text = await askWord(server, 'view', leftMs(untilMs));
-    return text.startsWith('{') ? (JSON.parse(text) as NodeView) : undefined;
+    if (!text.startsWith('{')) {
+      return { view: undefined, starting: /^Starting: (.*)/.exec(text)?.[1] };
+    }
+    const view = JSON.parse(text) as NodeView;
+    return { view, starting: view.waitsFor && `it is waiting: ${view.waitsFor}` };
   } catch {
-    return undefined;
+    return { view: undefined };
   }
 }
 

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isClusterError } from '@bellwether/cluster';
 import type { ConsensusClient } from '@bellwether/cluster/internal';
 import { lastZxid, seedPathHashes } from '@bellwether/coordination';
@@ -10,7 +9,7 @@ import { Dashboard } from '../dashboard/dashboard.ts';
 import type { AcceptClient } from '../dashboard/inner-client.ts';
 import { Condition } from '../condition/condition.ts';
 import { HealthServer } from '../condition/health-server.ts';
-import { withDiscovered } from '../discovery/discover.ts';
+import { type Reports, withDiscovered } from '../discovery/discover.ts';
 import { EXIT_FATAL } from '../exit-codes.ts';
 import { AuditLog } from '../security/audit/audit-log.ts';
 import { MetricsServer } from '../metrics/metrics-server.ts';
@@ -23,7 +22,9 @@ import type { AdminConfig, NodeConfig } from '../node-config.ts';
 import { sayLastWords } from './last-words.ts';
 import { SERVER_LIMITS } from './limits.ts';
 import { consensusOf } from './node-consensus.ts';
+import { onceFree } from './once-free.ts';
 import { ownPlace } from './own-place.ts';
+import { StartingPorts } from './starting-ports.ts';
 import type { ZookeeperServerOptions } from './zookeeper-server-options.ts';
 import type { ZookeeperServer } from './zookeeper-server.ts';
 
@@ -73,14 +74,40 @@ export interface RunningServer {
  * Starts one node: consensus, state machine, client port.
  *
  * @param consensusAs a process of its own, or a thread of this one
+ * @param condition for a caller that reports on the node while it starts
  * @throws when a port is taken or the data directory cannot be opened
  */
 export async function startServer(
   given: NodeConfig,
   consensusAs: 'process' | 'thread' = 'thread',
+  condition = new Condition(),
 ): Promise<RunningServer> {
   const log = createLogger(given.log, 'server');
-  const config = await withDiscovered(given, log);
+  const node = { nodeId: given.nodeId };
+  const health = given.health && new HealthServer({ condition, node, log });
+  const healthAddress = await onceFree(() => given.health && health?.listen(given.health));
+  const ports = new StartingPorts(given, condition, log);
+  try {
+    const config = await withDiscovered(given, { log, condition, ports });
+    return await startParts(config, consensusAs, { log, condition, ports, health, healthAddress });
+  } catch (error) {
+    health?.close();
+    await ports.close();
+    throw error;
+  }
+}
+
+/** The parts that answer before the node has its members and its data. */
+interface EarlyParts extends Reports {
+  readonly health: HealthServer | undefined;
+  readonly healthAddress: SocketAddress | undefined;
+}
+
+async function startParts(
+  config: NodeConfig,
+  consensusAs: 'process' | 'thread',
+  { log, condition, ports, health, healthAddress }: EarlyParts,
+): Promise<RunningServer> {
   const audit = config.audit && new AuditLog(config.audit, config.nodeId, log);
   const security = config.security && new NodeSecurity(config.security, log);
   const { consensus, ...shared } = consensusOf(config, consensusAs, security?.peers);
@@ -105,15 +132,9 @@ export async function startServer(
   if (security !== undefined) {
     security.onPeersRenewed = (material) => consensus.renewCertificates(material);
   }
-  const condition = new Condition(service);
-  const health = config.health && new HealthServer({ condition, node: service, log });
-  const healthAddress = await onceFree(() => config.health && health?.listen(config.health));
-  try {
-    await consensus.start(service);
-  } catch (error) {
-    health?.close();
-    throw error;
-  }
+  condition.observe(service);
+  health?.observe(service);
+  await consensus.start(service);
   const { inspection } = service;
   if (security !== undefined) inspection.certificates = () => security.certificates;
   const admin = config.admin && adminOf(config.admin, service, groups, options, security?.admin);
@@ -122,6 +143,7 @@ export async function startServer(
   try {
     const adminAddress = await onceFree(() => admin?.listen());
     await onceFree(() => metrics?.listen());
+    await ports.close();
     const clientAddress = await onceFree(() => service.listen());
     service.inspection.clientPlace = ownPlace(clientAddress, config);
     groups.start(clientAddress);
@@ -134,7 +156,6 @@ export async function startServer(
     // The consensus runs already; left alone it would tell of a service that is gone.
     condition.onStopping();
     await consensus.stop();
-    health?.close();
     throw error;
   }
 }
@@ -162,25 +183,6 @@ function adminOf(
     groups,
   });
 }
-
-/**
- * A port may still be held, for a moment, by this very node as it was before: when its consensus is killed, the service has
- * to notice that.
- */
-async function onceFree<T>(listen: () => T): Promise<Awaited<T>> {
-  const untilMs = performance.now() + SERVER_LIMITS.portFreeMsMax;
-  for (;;) {
-    try {
-      return await listen();
-    } catch (error) {
-      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
-      if (!isTaken || performance.now() > untilMs) throw error;
-      await sleep(PORT_POLL_MS);
-    }
-  }
-}
-
-const PORT_POLL_MS = 20;
 
 const THE_MACHINE = {
   nowMs: () => performance.now(),

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { firstStart, type Surroundings } from '../../src/discovery/first-start.ts';
+import { firstStart, type Surroundings, type Waiting } from '../../src/discovery/first-start.ts';
 import { numberInName } from '../../src/discovery/node-number.ts';
+import { waitingView } from '../../src/discovery/waiting-view.ts';
 import { configurationOf, viewOf } from '../health/support.ts';
 
 const discovery = { name: 'zk.test', founders: 3, peerPort: 2888, emptyVoter: 'waits' } as const;
@@ -26,6 +27,21 @@ describe('the first start of a node that discovers the others', () => {
 
   it('founds none while a node that may be a member is out of reach', () => {
     expect(startOf(1, { unclear: 'db2: no answer' })).toBe('db2: no answer');
+  });
+
+  it('proposes its list while it waits, and takes no proposal for a cluster', () => {
+    const known = { discovery, named: named(1, 2, 3), views: [], hasData: false };
+    const next = firstStart({ id: 1, ...known, unclear: 'db2: connection refused' }) as Waiting;
+    const proposal = waitingView(1, next.waitsFor, next.proposes);
+    expect(startOf(2, { views: [proposal] })).toContain('node 1 founds the cluster');
+    // An earlier release does not know the field, and opens no port until it has a list.
+    const { waitsFor: _, ...asEarlierReleasesReadIt } = proposal;
+    expect(startOf(2, { views: [asEarlierReleasesReadIt] })).toBe('founds 1,2,3');
+  });
+
+  it('gives no vote to empty founders while another one is silent', () => {
+    const views = [viewOf(1, { mode: null, term: 0 })];
+    expect(startOf(2, { views, unclear: 'db3: no answer' })).toBe('db3: no answer');
   });
 
   it('takes the founders from a member, whatever DNS says by then', () => {

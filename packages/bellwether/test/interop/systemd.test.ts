@@ -52,7 +52,7 @@ describe.skipIf(!RUNS_ALL || systemd.missing !== undefined)(titleOfLong(systemd)
       WATCHDOG_USEC: '900000',
     });
     try {
-      await listener.waitForOutput(/^READY=1$/m);
+      await listener.waitForOutput(/^READY=1$[\s\S]*^READY=1$/m);
       await listener.waitForOutput(/^STATUS=it leads$/m);
       await listener.waitForOutput(/^WATCHDOG=1$[\s\S]*^WATCHDOG=1$/m);
       await node.end('SIGTERM');

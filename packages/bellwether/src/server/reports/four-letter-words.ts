@@ -10,7 +10,7 @@ import { healthLines } from './health-report.ts';
 import { byPath, type Inspection } from './inspection.ts';
 import { decimal, monitorText } from './monitor-value.ts';
 import { monitorValues } from './monitor-values.ts';
-import { nodeView } from './node-view.ts';
+import { nodeView, type NodeView } from './node-view.ts';
 import type { ServerReport } from './server-report.ts';
 import { dumpLines } from './session-dump.ts';
 
@@ -87,6 +87,21 @@ export function answerWord(word: string, inspection: Inspection): string {
   if (always !== undefined) return always(inspection);
   if (inspection.mode === undefined) return `${NOT_SERVING}\n`;
   return WHILE_SERVING[word]?.(inspection) ?? '';
+}
+
+/**
+ * The answer of a node that has no state yet; empty for a word whose answer needs one.
+ *
+ * @param view the node's view, or the reason why it has none. An empty view would claim that the
+ *   node belongs to no cluster.
+ */
+export function answerWhileStarting(word: string, view: NodeView | string): string {
+  if (word === 'ruok') return 'imok';
+  if (word === 'isro') return 'null';
+  if (word === 'view') {
+    return `${typeof view === 'string' ? `Starting: ${view}` : JSON.stringify(view)}\n`;
+  }
+  return word === 'hlth' || word in WHILE_SERVING ? `${NOT_SERVING}\n` : '';
 }
 
 function readOnlyState({ mode }: Inspection): string {

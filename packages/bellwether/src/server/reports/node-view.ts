@@ -66,6 +66,8 @@ export interface NodeView {
   readonly layout?: ZoneLayout;
   /** Named groups that live on this node and do not serve here; absent when there is none. */
   readonly groupsWaiting?: number;
+  /** Present only while the node waits in discovery, and so belongs to no cluster. */
+  readonly waitsFor?: string;
 }
 
 export function nodeView(inspection: Inspection): NodeView {

@@ -1,0 +1,21 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SERVER_LIMITS } from './limits.ts';
+
+const POLL_MS = 20;
+
+/**
+ * Retries `listen` while its port is taken. The previous run of this node may hold the port for a
+ * moment: when its consensus is killed, the service has yet to notice.
+ */
+export async function onceFree<T>(listen: () => T): Promise<Awaited<T>> {
+  const untilMs = performance.now() + SERVER_LIMITS.portFreeMsMax;
+  for (;;) {
+    try {
+      return await listen();
+    } catch (error) {
+      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+      if (!isTaken || performance.now() > untilMs) throw error;
+      await sleep(POLL_MS);
+    }
+  }
+}
