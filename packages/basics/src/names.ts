@@ -119,20 +119,3 @@ export function limitTime(
     clearTimer(timer);
   };
 }
-
-/**
- * The same for `fetch`, which looks the name up by itself: that will take as long as it does here.
- *
- * @param lookup for tests
- */
-export async function limitFetch(
-  url: string,
-  timeoutMs: number,
-  lookup: Lookup = lookUpAddresses,
-): Promise<AbortSignal> {
-  const beginMs = performance.now();
-  // What is wrong with the name is said by fetch.
-  await lookup(new URL(url).hostname).catch(() => undefined);
-  const lookupMs = performance.now() - beginMs;
-  return AbortSignal.timeout(Math.ceil(timeoutMs + 2 * lookupMs));
-}

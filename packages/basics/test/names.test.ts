@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { AddressBook, limitFetch, limitTime } from '../src/names.ts';
+import { AddressBook, limitTime } from '../src/names.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -103,22 +103,5 @@ describe('a limit of time', () => {
     limitTime(socket, '127.0.0.1', 1_000, onLate);
     vi.advanceTimersByTime(1_000);
     expect(onLate).toHaveBeenCalledOnce();
-  });
-
-  it('of fetch allows for the name servers, which fetch asks again', async () => {
-    const clock = vi.spyOn(performance, 'now').mockReturnValueOnce(0).mockReturnValueOnce(5_000);
-    const timeout = vi.spyOn(AbortSignal, 'timeout');
-    onTestFinished(() => {
-      clock.mockRestore();
-      timeout.mockRestore();
-    });
-    const asked: string[] = [];
-    const lookup = (host: string): Promise<readonly string[]> => {
-      asked.push(host);
-      return Promise.reject(new Error('EAI_AGAIN'));
-    };
-    await limitFetch('http://node-1:8080/commands', 1_000, lookup);
-    expect(asked).toEqual(['node-1']);
-    expect(timeout).toHaveBeenCalledWith(11_000);
   });
 });

@@ -1,12 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import { ownsRoot } from '@bellwether/coordination';
-import { checkLetIn, offeredIdentities } from '../dashboard/person.ts';
 import { Refusal } from '../dashboard/refusal.ts';
 import type { NodeConfig } from '../node-config.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { NOT_SERVING, type BackupCommandName } from './admin-commands.ts';
-import { isLocalName, isLoopback } from './control.ts';
-import { isFromSuperUser, isSecure } from './proof.ts';
+import { callerOf, checkAccess } from './caller.ts';
+import { isLocalOrSuperUser } from './control.ts';
 
 /** ZooKeeper's forms. No browser sends one by itself, and no page can send one to another host unasked. */
 const AUTHORIZATION = /^(?:(digest) +\S|(ip|x509)(?: |$))/i;
@@ -28,11 +27,12 @@ export function checkMayUse(
   if (named === undefined) {
     throw new Refusal(401, 'send the header Authorization: "digest user:password", "ip" or "x509"');
   }
-  const identities = offeredIdentities(request, settings);
+  const caller = callerOf(request, settings);
+  const { identities } = caller;
   if (named === 'x509' && !identities.some(({ scheme }) => scheme === named)) {
     throw new Refusal(401, 'x509 needs HTTPS and a certificate');
   }
-  checkLetIn(identities, settings);
+  checkAccess(caller, settings);
   if (mode === undefined || mode === 'read-only' || isRestoring)
     throw new Refusal(503, NOT_SERVING);
   if (!ownsRoot(coordinator, identities)) {
@@ -49,13 +49,9 @@ function checkOrigin(
   const isChangeOff = command === 'restore' && admin?.changes === 'nowhere';
   const from = admin?.[command] ?? (isChangeOff ? 'nowhere' : 'local');
   if (from === 'nowhere') throw new Refusal(503, `${command} is switched off (admin.${command})`);
-  if (from === 'anywhere') return;
-  const { socket, headers } = request;
-  // Any other name may be one that a stranger's page has pointed at this machine.
-  if (isLoopback(socket.remoteAddress ?? '') && isLocalName(headers.host ?? '')) return;
-  if (isSecure(socket) && isFromSuperUser(request, settings)) return;
+  if (from === 'anywhere' || isLocalOrSuperUser(request, settings)) return;
   throw new Refusal(
     403,
-    `${command} is taken at localhost, or by TLS from the super user (admin.${command})`,
+    `${command} is accepted at localhost, or over TLS from the super user (admin.${command})`,
   );
 }

@@ -8,10 +8,9 @@ import type { AdminConfig, NodeConfig } from '../node-config.ts';
 import type { HandOver } from '../server/members/hand-over.ts';
 import type { ZookeeperServer } from '../server/zookeeper-server.ts';
 import { leaderIdAmong, nodeIdOf, noLeaderAmong } from '../server-id.ts';
-import { isFromSuperUser, isSecure } from './proof.ts';
 import type { AdminAnswer } from './admin-commands.ts';
-
-export const CHANGE_HEADER = 'x-bellwether-change';
+import { callerOf, isConfidential, isLocal, isLoopback, isSuperUser } from './caller.ts';
+import { CHANGE_HEADER } from './headers.ts';
 
 /** What a node can be told to do. */
 export interface NodeControl {
@@ -67,16 +66,15 @@ const changesOf = ({ admin }: NodeConfig): AdminConfig['changes'] => admin?.chan
 export function whyNoChanges(request: IncomingMessage, settings: NodeConfig): string | undefined {
   const changes = changesOf(settings);
   if (changes === 'nowhere') return 'changes by HTTP are switched off (admin.changes)';
-  if (changes === 'anywhere') return undefined;
-  const isLocal = isLoopback(request.socket.remoteAddress ?? '');
-  // A password that crosses the network in clear proves nothing.
-  if ((isLocal || isSecure(request.socket)) && isFromSuperUser(request, settings)) return undefined;
-  if (!isLocal) {
-    return 'changes are taken from this machine, or by TLS from the super user (admin.changes)';
-  }
-  // A name that somebody else points at this machine, from a page that somebody else made.
-  if (!isLocalName(request.headers.host ?? '')) return 'use localhost or an address as the host';
-  return undefined;
+  if (changes === 'anywhere' || isLocalOrSuperUser(request, settings)) return undefined;
+  return isLoopback(request.socket.remoteAddress ?? '')
+    ? 'use localhost or an address as the host'
+    : 'changes are accepted from this machine, or over TLS from the super user (admin.changes)';
+}
+
+/** The meaning of `local` in `admin.changes`, `admin.snapshot` and `admin.restore`. */
+export function isLocalOrSuperUser(request: IncomingMessage, settings: NodeConfig): boolean {
+  return isLocal(request) || (isConfidential(request) && isSuperUser(callerOf(request, settings)));
 }
 
 /** Hands over, and says what came of it. */
@@ -103,12 +101,4 @@ function answer(httpStatus: number, error: string | null, control: NodeControl):
   const { leaderId: leader, noLeader } = control;
   const told = noLeader === undefined ? { leader } : { leader, noLeader };
   return { httpStatus, body: { command: 'transfer', error, ...told } };
-}
-
-export function isLoopback(address: string): boolean {
-  return address === '::1' || /^(::ffff:)?127\./.test(address);
-}
-
-export function isLocalName(host: string): boolean {
-  return /^(localhost|[\d.]+|\[[\da-f:.]+\])(:\d+)?$/i.test(host);
 }

@@ -4,9 +4,9 @@ import { jsonIn } from '../dashboard/json-body.ts';
 import { Refusal } from '../dashboard/refusal.ts';
 import { NOT_SERVING, SHED } from './admin-commands.ts';
 import type { AdminServerParts } from './admin-server.ts';
+import { callerOf, isSuperUser } from './caller.ts';
 import { refusalOf, whyNoChanges } from './control.ts';
 import { ADMIN_LIMITS } from './limits.ts';
-import { isFromSuperUser } from './proof.ts';
 import { sendJson } from './respond.ts';
 
 export const SHED_NAMES: readonly string[] = [SHED, 'shed'];
@@ -41,7 +41,8 @@ export async function serveShed(
 function admit(request: IncomingMessage, { inspection: { settings } }: AdminServerParts): void {
   if (request.method !== 'POST') throw new Refusal(405, 'a change is asked for with POST');
   const isMeant =
-    /^digest \S+:/i.test(request.headers.authorization ?? '') && isFromSuperUser(request, settings);
+    /^digest \S+:/i.test(request.headers.authorization ?? '') &&
+    isSuperUser(callerOf(request, settings));
   const reason = isMeant ? whyNoChanges(request, settings) : refusalOf(request, settings);
   if (reason !== undefined) throw new Refusal(403, reason);
 }

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
+import { withCluster } from './admin/admin-options.ts';
 import { portArgument } from './arguments.ts';
-import { idsArgument, withCluster } from './backup/backup-command.ts';
+import { idsArgument } from './backup/backup-command.ts';
 import type { GroupsAction, GroupsOptions } from './groups.ts';
 
 const GROUPS_HELP = `

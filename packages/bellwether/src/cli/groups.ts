@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../exit-codes.ts';
 import type { GroupReport } from '../groups/group-report.ts';
 import { textTable } from '../report/text-table.ts';
-import { AdminLink } from './backup/admin-link.ts';
-import { findAdmin, type ClusterOptions } from './backup/find-admin.ts';
+import { AdminLink } from './admin/admin-link.ts';
+import type { ClusterOptions } from './admin/admin-options.ts';
+import { findAdmin } from './admin/find-admin.ts';
 import { UserError } from './user-error.ts';
 
 export type GroupsAction = 'list' | 'add' | 'move' | 'remove';

@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DURATION_HELP, parseDuration } from '../report/duration.ts';
 import type { MeasureOptions } from './measure.ts';
 import { wholeArgument } from './arguments.ts';
+import { withLogin } from './login.ts';
 import { everyServerOption } from './server-option.ts';
 
 const RATE_MAX = 10_000;
@@ -15,8 +16,7 @@ go to znodes below /bellwether-measure, which are removed at the end.
 is killed with SIGKILL, both of its processes at once, as soon as the one before is back.`;
 
 export function addMeasure(program: Command, onExitCode: (code: number) => void): void {
-  program
-    .command('measure')
+  withLogin(program.command('measure'))
     .description('measure from outside how available a running cluster is')
     .addOption(everyServerOption())
     .addOption(timeOption('--for <time>', 'how long', '1m'))

@@ -4,8 +4,9 @@ import { measureJson, measureReport, measureText } from '../measure/measure-repo
 import { measure } from '../measure/measurement.ts';
 import { formatDuration } from '../report/duration.ts';
 import type { Server } from './ask-word.ts';
+import type { LoginOptions } from './login.ts';
 
-export interface MeasureOptions {
+export interface MeasureOptions extends LoginOptions {
   readonly server: readonly Server[];
   /** ms. */
   readonly for: number;
@@ -29,6 +30,7 @@ export async function showMeasurement(options: MeasureOptions): Promise<number> 
   const kills = options.kill ?? 0;
   const measurement = await measure({
     servers,
+    login: options,
     perSecond: rate,
     forMs: options.for,
     kills,

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { authOption } from './auth-option.ts';
 import { memberIdArgument, peerAddressArgument, timeoutArgument } from './arguments.ts';
+import { withLogin } from './login.ts';
 import type { AddOptions, MembersOptions } from './members.ts';
 import { addResize } from './resize-command.ts';
 import { serverOption } from './server-option.ts';
@@ -28,23 +28,29 @@ export function addMembers(program: Command, onExitCode: (code: number) => void)
       const { listMembers } = await import('./members.ts');
       onExitCode(await listMembers(options));
     });
-  withServers(members.command('add'), 'how long to wait for an answer', 10_000)
+  withServers(
+    withLogin(members.command('add'), 'superUser'),
+    'how long to wait for an answer',
+    10_000,
+  )
     .description('make a node a member, or change one')
     .argument('<id>', 'its nodeId', memberIdArgument)
     .argument('<host:port>', 'where its peers reach it', peerAddressArgument)
     .requiredOption('--client <[address:]port>', 'where clients reach it')
     .option('--learner', 'it receives everything and never votes', false)
     .option('--replace <id>', 'the member that it replaces once it can vote', memberIdArgument)
-    .addOption(authOption('superUser'))
     .addHelpText('after', ADD_HELP)
     .action(async (id: number, address: string, options: AddOptions) => {
       const { addMember } = await import('./members.ts');
       onExitCode(await addMember(id, address, options));
     });
-  withServers(members.command('remove'), 'how long to wait for an answer', 10_000)
+  withServers(
+    withLogin(members.command('remove'), 'superUser'),
+    'how long to wait for an answer',
+    10_000,
+  )
     .description('take nodes out of the cluster, running or not')
     .argument('<id...>', 'their nodeIds', memberIdsArgument)
-    .addOption(authOption('superUser'))
     .action(async (ids: readonly number[], options: MembersOptions) => {
       const { removeMembers } = await import('./members.ts');
       onExitCode(await removeMembers(ids, options));

@@ -23,14 +23,13 @@ export const CLOSED = 'it closes the connection without an answer';
 const NO_WAY = 'there is no way to this host';
 const CHECK = 'check the address and the network';
 
-/** What is behind the system's codes, and those of fetch. */
+/** The meaning of the system's error codes. */
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: REFUSED,
   ENOTFOUND: 'there is no host of this name',
   EAI_AGAIN: 'no name server knows this host',
   ECONNRESET: CLOSED,
   EPIPE: CLOSED,
-  UND_ERR_SOCKET: CLOSED,
   EHOSTUNREACH: NO_WAY,
   ENETUNREACH: NO_WAY,
   EADDRNOTAVAIL: NO_WAY,

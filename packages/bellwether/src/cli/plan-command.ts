@@ -1,11 +1,13 @@
 import { type Command, Option } from 'commander';
 import { type Knob, KNOBS } from '../plan/knobs.ts';
 import type { PlanOptions } from './plan.ts';
+import { tlsOptions } from './server-option.ts';
 
 const PLAN_HELP = `
 TIME is a number and a unit: us, ms, s, m, h, d, w, y (30d, 1.5h, 1h30m), or "never". What is not
 given comes from --config, or is assumed; the assumptions are listed. --model textbook computes the
-textbook's formula instead, from --heartbeat, --election, --sync and --period.
+textbook's formula instead, from --heartbeat, --election, --sync and --period. The options for
+TLS apply to --measured https://...
 docs/availability.md explains all of it.
 `;
 
@@ -28,6 +30,7 @@ export function addPlan(program: Command, onExitCode: (code: number) => void): v
     .option('--html <file>', 'write a report with plots, as a single file')
     .option('--plots <dir>', 'write the plots as SVG files');
   for (const { name, kind, what } of KNOBS) command.option(`--${name} <${VALUES[kind]}>`, what);
+  for (const option of tlsOptions()) command.addOption(option);
   command
     .addOption(
       new Option('--model <model>', 'how to calculate')

@@ -24,10 +24,11 @@ import {
   writtenLayout,
 } from '../plan/plan-zones.ts';
 import { textbookText } from '../plan/textbook-text.ts';
+import type { TlsFlags } from './tls-flags.ts';
 import { UserError } from './user-error.ts';
 
 /** As commander names them: those of KNOBS are texts, in camel case. */
-export interface PlanOptions {
+export interface PlanOptions extends TlsFlags {
   readonly config?: string;
   /** URL of an admin server. */
   readonly measured?: string;
@@ -86,7 +87,8 @@ async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
     // A file with discovery knows no node but its own.
     if (!config.discovery) scenario = withLayout(scenario, configuredLayout(config), 'configured');
   }
-  if (options.measured !== undefined) scenario = await withLiveCluster(scenario, options.measured);
+  if (options.measured !== undefined)
+    scenario = await withLiveCluster(scenario, options.measured, options);
   const texts = textsOf(options);
   const rival = LAYOUT_KNOBS.find((name) => texts.has(name));
   if (options.placement !== undefined) {

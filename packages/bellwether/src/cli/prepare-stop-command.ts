@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { withAdminAccess } from './admin/admin-options.ts';
 import { timeoutArgument } from './arguments.ts';
 import type { PrepareStopOptions } from './prepare-stop.ts';
 import { serverOption } from './server-option.ts';
@@ -13,8 +14,7 @@ StatefulSet restarts last; that needs the node's admin server.
 Exit codes: 0 ready, 1 the cluster still needs the node, 2 wrong arguments.`;
 
 export function addPrepareStop(program: Command, onExitCode: (code: number) => void): void {
-  program
-    .command('prepare-stop')
+  withAdminAccess(program.command('prepare-stop'))
     .description('wait until the cluster can do without a node, and have it hand over')
     .addOption(serverOption('the node that is to stop'))
     .addOption(spareOption())

@@ -4,11 +4,12 @@ import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../exit-codes.ts';
 import { VOTERS_FOR_RESTARTS } from '../health/resize-verdict.ts';
 import { askServer } from '../health/server-answer.ts';
 import type { NodeView } from '../server/reports/node-view.ts';
+import type { AdminOptions } from './admin/admin-options.ts';
 import { transferByLeader } from './transfer.ts';
 import { awaitVerdict, type UpgradeCheckOptions } from './upgrade-check.ts';
 import { UserError } from './user-error.ts';
 
-export type PrepareStopOptions = Omit<UpgradeCheckOptions, 'node'>;
+export type PrepareStopOptions = Omit<UpgradeCheckOptions, 'node'> & AdminOptions;
 
 /** Under load a successor may be behind for a moment. */
 const HAND_OVER_MS_MAX = 5_000;

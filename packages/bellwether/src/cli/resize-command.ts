@@ -1,8 +1,8 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { authOption } from './auth-option.ts';
 import { CLIENT_PORT_DEFAULT, PEER_PORT_DEFAULT } from '../config/addresses.ts';
 import { memberIdArgument, peerAddressArgument, portArgument } from './arguments.ts';
 import { timeoutArgument, wholeArgument } from './arguments.ts';
+import { withLogin } from './login.ts';
 import type { ScaleOptions, SyncOptions } from './resize.ts';
 import { serverOption } from './server-option.ts';
 import { spareOption, waitArgument } from './upgrade-check-command.ts';
@@ -43,11 +43,10 @@ export function addResize(members: Command, onExitCode: (code: number) => void):
 }
 
 function withResizeOptions(command: Command): Command {
-  return command
+  return withLogin(command, 'superUser')
     .option('--client <port>', 'where clients reach new members', portArgument, CLIENT_PORT_DEFAULT)
     .option('--dry-run', 'only say what would change', false)
     .option('--wait <ms>', 'how long to wait for a cluster that is not ready', waitArgument, 10_000)
-    .addOption(authOption('superUser'))
     .option('--password-file <file>', 'log in as "super", with the password in this file')
     .addOption(serverOption())
     .option('--json', 'for programs', false)

@@ -38,9 +38,9 @@ function serversOption(what: string): Option {
     .argParser(serversArgument);
 }
 
-const TLS_GROUP = 'Options for TLS:';
+export const TLS_GROUP = 'Options for TLS:';
 
-function tlsOptions(): readonly Option[] {
+export function tlsOptions(): readonly Option[] {
   return [
     new Option('--tls', `connect by TLS, and trust public authorities (env: ${TLS_VARIABLE}=1)`),
     new Option('--ca <file>', 'connect by TLS, and trust this authority (PEM)').env(

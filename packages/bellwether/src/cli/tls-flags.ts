@@ -7,9 +7,9 @@ import { ServerTls, type ServerTlsOptions } from './server-tls.ts';
 export interface TlsFlags {
   readonly tls?: boolean;
   /** Files in PEM. */
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
 }
 
 /** Undefined where no TLS is asked for. Throws with the flag and the file that is wrong. */

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { ADMIN_PATH_DEFAULT, ADMIN_PORT_DEFAULT } from '../config/addresses.ts';
+import { withAdminAccess } from './admin/admin-options.ts';
 import { memberIdArgument, serversArgument, timeoutArgument } from './arguments.ts';
 import { serverOption } from './server-option.ts';
 import type { TransferOptions } from './transfer.ts';
@@ -13,8 +14,7 @@ A leader that is stopped with SIGTERM hands over by itself. Where the node of --
 is done, and the exit code is 0.`;
 
 export function addTransfer(program: Command, onExitCode: (code: number) => void): void {
-  program
-    .command('transfer')
+  withAdminAccess(program.command('transfer'))
     .description('have the leader hand over to another node')
     .addOption(serverOption())
     .option(

@@ -1,14 +1,14 @@
 import type { ClusterHealth } from '../health/cluster-health.ts';
 import { stateText } from '../health/node-health.ts';
-import { askAdmin, type AdminDoor } from './ask-admin.ts';
+import { namedEndpoint, type AdminEndpoint } from './admin/admin-endpoint.ts';
+import type { AdminOptions } from './admin/admin-options.ts';
+import { askAdmin, fieldsOf } from './admin/ask-admin.ts';
+import { findLeaderAdmin } from './admin/leader-admin.ts';
 import { nameOf, type Server } from './ask-word.ts';
-import { findLeaderAdmin } from './leader-admin.ts';
-import type { NoAnswer } from './no-answer.ts';
-import { noAnswerBecause, noAnswerWithin } from './no-answer.ts';
-import type { ServerOptions } from './server-option.ts';
+import { NoAnswer } from './no-answer.ts';
 import { UserError } from './user-error.ts';
 
-export interface TransferOptions extends ServerOptions {
+export interface TransferOptions extends AdminOptions {
   /** Admin servers, instead of the one that the leader names. */
   readonly admin?: readonly Server[];
   /** Where a leader may be that no server has named, if no server was named either. */
@@ -18,8 +18,6 @@ export interface TransferOptions extends ServerOptions {
   /** Below which the admin servers have their commands. */
   readonly path: string;
   readonly json: boolean;
-  /** Milliseconds. */
-  readonly timeout: number;
 }
 
 interface Answer {
@@ -54,17 +52,17 @@ export async function transfer(options: TransferOptions): Promise<number> {
 
 /** Finds the leader, and asks its admin server. @throws UserError */
 export async function transferByLeader(options: TransferOptions): Promise<Led> {
-  const { server, to, timeout, usualAdmin } = options;
-  const found = await findLeaderAdmin(server, timeout).catch(async (error: unknown) => {
+  const { to, usualAdmin } = options;
+  const found = await findLeaderAdmin(options).catch(async (error: unknown) => {
     if (usualAdmin === undefined) throw error;
     return await transferByAny([usualAdmin], options).catch(() => Promise.reject(error));
   });
   if ('leader' in found) return found;
-  const { health, ...admin } = found;
+  const { health, endpoint } = found;
   // It has happened already, by this very command if its answer was lost.
   if (to !== undefined && to === health.leader?.node) return { leader: to, already: true };
   if (to !== undefined) checkSuccessor(to, health);
-  const answer = await askToHandOver(admin.server, { ...options, path: admin.path });
+  const answer = await askToHandOver(endpoint, options);
   if (answer.error === null) return ledBy(answer);
   throw new UserError(`node ${health.leader?.node} does not hand over: ${answer.error}`);
 }
@@ -90,7 +88,7 @@ function checkSuccessor(id: number, { nodes }: ClusterHealth): void {
 async function transferByAny(servers: readonly Server[], options: TransferOptions): Promise<Led> {
   const reasons: string[] = [];
   for (const server of servers) {
-    const answer = await askToHandOver(server, options);
+    const answer = await askToHandOver(namedEndpoint(server, options.path, options), options);
     const { error, leader, noLeader = 0 } = answer;
     if (error === null) return ledBy(answer);
     const isKnown = leader !== undefined && leader !== noLeader;
@@ -102,23 +100,21 @@ async function transferByAny(servers: readonly Server[], options: TransferOption
   throw new UserError(reasons.join('\n'));
 }
 
-type AskOptions = Pick<TransferOptions, 'to' | 'path' | 'timeout'>;
-
-async function askToHandOver(door: AdminDoor, { to, path, timeout }: AskOptions): Promise<Answer> {
-  const query = to === undefined ? '' : `?to=${to}`;
+async function askToHandOver(endpoint: AdminEndpoint, options: TransferOptions): Promise<Answer> {
+  const { to, timeout: timeoutMs } = options;
+  const command = `transfer${to === undefined ? '' : `?to=${to}`}`;
+  const request = {
+    method: 'POST',
+    command,
+    timeoutMs,
+    login: options,
+    content: 'public',
+  } as const;
   try {
-    const text = await askAdmin(door, `${path}/transfer${query}`, timeout);
-    if (text.startsWith('{')) return JSON.parse(text) as Answer;
-    return { error: 'it is no admin server of Bellwether' };
+    const fields = await fieldsOf(await askAdmin(endpoint, request));
+    return { error: 'this is not an admin server of Bellwether', ...fields };
   } catch (error) {
-    return { error: noAnswerTo(error as Error, timeout).message };
+    if (!(error instanceof NoAnswer)) throw error;
+    return { error: error.message };
   }
-}
-
-function noAnswerTo(error: Error, timeoutMs: number): NoAnswer {
-  const door = 'the port of its admin server';
-  const { name, cause } = error;
-  if (name === 'TimeoutError' || name === 'AbortError') return noAnswerWithin(timeoutMs, door);
-  // The reason for a failed fetch is the cause of its error.
-  return noAnswerBecause(cause instanceof Error && name === 'TypeError' ? cause : error, door);
 }

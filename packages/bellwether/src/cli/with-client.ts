@@ -1,17 +1,16 @@
 import { names, TlsError } from '@bellwether/basics';
 import { Client, isClientError } from '@bellwether/client';
 import { nameOf, type Server } from './ask-word.ts';
+import { clientLogins, type LoginOptions } from './login.ts';
 import { noAnswerBecause } from './no-answer.ts';
 import { connectStringOf } from './service-servers.ts';
 import { UserError } from './user-error.ts';
 
 /** What a command says of its client. */
-export interface ClientOptions {
+export interface ClientOptions extends LoginOptions {
   readonly server: readonly Server[];
   /** For each request, milliseconds. */
   readonly timeout: number;
-  /** `user:password` of scheme digest. */
-  readonly auth?: string;
 }
 
 /**
@@ -25,11 +24,12 @@ export async function withClient<T>(
   work: (client: Client) => Promise<T>,
   explain: (error: Error) => string | undefined = () => undefined,
 ): Promise<T> {
-  const { auth, server, timeout } = options;
+  const { server, timeout } = options;
+  const logins = clientLogins(options);
   await names.prepare(server.map(({ host }) => host));
   const client = new Client(connectStringOf(server), {
     requestTimeoutMs: timeout,
-    auth: auth === undefined ? [] : [{ scheme: 'digest', auth }],
+    ...logins,
     tls: server[0]?.tls?.options ?? false,
   });
   try {
@@ -52,17 +52,23 @@ function refusedForGood(client: Client, timeoutMs: number): Promise<never> {
 }
 
 /** Undefined where the client's own words do. */
-function adviceOn(error: Error, { auth, server, timeout }: ClientOptions): string | undefined {
+function adviceOn(
+  error: Error,
+  { auth, sasl, server, timeout }: ClientOptions,
+): string | undefined {
   const { cause } = error.cause instanceof Error ? error.cause : error;
   if (cause instanceof TlsError)
     return `${server.map(nameOf).join(', ')}: ${noAnswerBecause(cause).message}`;
-  if (isClientError(error.cause, 'authFailed')) {
-    return 'the servers take no users with passwords (authFailed): leave out --auth';
+  if (isClientError(error, 'authFailed') || isClientError(error.cause, 'authFailed')) {
+    return sasl
+      ? `the SASL login of "${userIn(sasl)}" failed (authFailed): check the user and the password`
+      : 'the servers take no users with passwords (authFailed): leave out --auth, or use --sasl';
   }
   if (isClientError(error, 'noAuth')) {
-    return auth === undefined
-      ? 'not allowed to everybody (noAuth): say who you are with --auth user:password'
-      : `wrong user or password (noAuth), or "${auth.split(':', 1)[0]}" may not do that`;
+    const login = auth ?? sasl;
+    return login === undefined
+      ? 'not allowed to everybody (noAuth): log in with --auth user:password, or with --sasl'
+      : `wrong user or password (noAuth), or "${userIn(login)}" may not do that`;
   }
   if (isClientError(error, 'operationTimeout', 'requestTimeout', 'connectionLoss')) {
     const servers = server.map(nameOf).join(', ');
@@ -70,3 +76,5 @@ function adviceOn(error: Error, { auth, server, timeout }: ClientOptions): strin
   }
   return undefined;
 }
+
+const userIn = (login: string): string => login.split(':', 1)[0]!;

@@ -168,7 +168,8 @@ function checkPeerListen(
   root: Readonly<Record<string, unknown>>,
   findings: Findings,
 ): void {
-  if (root['peerListenAddress'] === undefined || root['peers'] !== undefined) return;
+  const hasPeers = (root['peers'] ?? root['discovery']) !== undefined;
+  if (root['peerListenAddress'] === undefined || hasPeers) return;
   const place = document.placeOfKey(['peerListenAddress']);
   findings.warn(place, 'peerListenAddress has no effect', 'there are no peers');
 }

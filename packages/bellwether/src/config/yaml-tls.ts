@@ -62,10 +62,11 @@ function peersOf(tls: Tls, files: KeyFiles): PeerTlsConfig | undefined {
   return peers === 'off' ? undefined : { ...PEERS[peers], files, ciphers, checkNames };
 }
 
-function adminOf({ admin = 'accepted', superSubject, ciphers }: Tls, files: KeyFiles) {
+function adminOf({ admin = 'accepted', superSubject, clients, ciphers }: Tls, files: KeyFiles) {
   if (admin === 'off') return undefined;
-  // A browser asks its user for a certificate as soon as it may show one.
-  const callers = superSubject === undefined ? 'none' : 'want';
+  // A request for a certificate can make a browser prompt its user: ask only where one counts.
+  const identifiesClients = clients !== undefined && clients.certificates !== 'none';
+  const callers = identifiesClients || superSubject !== undefined ? 'want' : 'none';
   const accept = admin === 'required' ? 'tls' : 'both';
   return { files, ciphers, callers, accept } satisfies AdminTlsConfig;
 }

@@ -23,7 +23,7 @@ export function readZooSecurity(
 ): SecurityConfig | undefined {
   const clients = readClients(settings, own, findings);
   const peers = readPeers(settings, findings);
-  const admin = hasAdmin ? readAdmin(settings, findings) : undefined;
+  const admin = hasAdmin ? readAdmin(settings, clients, findings) : undefined;
   if (clients === undefined && peers === undefined && admin === undefined) return undefined;
   const superSubject = settings.text('X509AuthenticationProvider.superUser')?.value || undefined;
   return { clients, peers, admin, superSubject };
@@ -78,23 +78,38 @@ function readPeers(settings: ZooSettings, findings: Findings): PeerTlsConfig | u
   };
 }
 
-/** ZooKeeper's admin server has the stores of the nodes. */
-function readAdmin(settings: ZooSettings, findings: Findings): AdminTlsConfig | undefined {
+/**
+ * ZooKeeper's admin server uses the stores of the nodes. Where clients have certificates, it has to
+ * recognize those, and so offers HTTPS with the clients' stores unless the file says otherwise.
+ */
+function readAdmin(
+  settings: ZooSettings,
+  clients: ClientTlsConfig | undefined,
+  findings: Findings,
+): AdminTlsConfig | undefined {
+  const trustStore = clients?.callers === 'none' ? undefined : clients?.files.trustStore;
   const isForced = settings.switch('admin.forceHttps') === true;
   const isNeeded = settings.switch('admin.needClientAuth') === true;
-  const isUnified = settings.switch('admin.portUnification') === true;
-  if (!isForced && !isUnified) {
+  const isUnified = settings.switch('admin.portUnification');
+  if (!isForced && isUnified !== true) {
     if (isNeeded) {
       const place = placeOf(settings, ['admin.needClientAuth']);
       const advice = 'add admin.forceHttps=true, or certificates can’t be asked for';
       findings.error(place, 'admin.needClientAuth is true, and HTTPS is off', advice);
     }
-    return undefined;
+    if (clients === undefined || trustStore === undefined || isUnified === false) return undefined;
+    return { files: clients.files, ciphers: clients.ciphers, callers: 'want', accept: 'both' };
   }
   const place = placeOf(settings, ['admin.forceHttps', 'admin.portUnification']);
   const tls = readTls(settings, 'ssl.quorum', place, findings);
-  const callers = isNeeded ? 'need' : 'none';
-  return tls && { ...tls, callers, accept: isForced ? 'tls' : 'both' };
+  if (tls === undefined) return undefined;
+  const accept = isForced ? 'tls' : 'both';
+  if (isNeeded) return { ...tls, callers: 'need', accept };
+  if (trustStore !== undefined) {
+    return { ...tls, files: { ...tls.files, trustStore }, callers: 'want', accept };
+  }
+  const hasSuperSubject = Boolean(settings.text('X509AuthenticationProvider.superUser')?.value);
+  return { ...tls, callers: hasSuperSubject ? 'want' : 'none', accept };
 }
 
 function readTls(

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { CHANGE_HEADER, type NodeControl } from '../admin/control.ts';
+import type { NodeControl } from '../admin/control.ts';
+import { CHANGE_HEADER } from '../admin/headers.ts';
 import { send, sendJson, TEXT } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { AuditLog } from '../security/audit/audit-log.ts';
@@ -113,7 +114,8 @@ export class Dashboard {
   }
 
   async #change(name: string, visit: Visit, response: ServerResponse): Promise<void> {
-    const { request, settings, address } = visit;
+    const { request, settings } = visit;
+    const { remoteAddress: address = '' } = request.socket;
     if (request.method !== 'POST') return refuseMethod(response, 'POST');
     if (request.headers[CHANGE_HEADER] === undefined) {
       throw new Refusal(403, `the header ${CHANGE_HEADER} is missing`);

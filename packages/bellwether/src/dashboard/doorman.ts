@@ -5,8 +5,8 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
-import { CHANGE_HEADER } from '../admin/control.ts';
-import { isSecure } from '../admin/proof.ts';
+import { isSecure } from '../admin/caller.ts';
+import { CHANGE_HEADER } from '../admin/headers.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import type { ClusterWatch, PagesPlace } from './cluster-watch.ts';
 import { Refusal } from './refusal.ts';

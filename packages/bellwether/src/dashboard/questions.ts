@@ -23,7 +23,7 @@ const { rowsMax } = DASHBOARD_LIMITS;
 
 export const QUESTIONS: Readonly<Record<string, Question>> = {
   who: ({ inspection }, visit) => ({
-    identities: visit.identities.map(({ scheme, id }) => {
+    identities: visit.caller.identities.map(({ scheme, id }) => {
       // The rest is the hash of a password.
       return { scheme, id: scheme === 'digest' ? id.split(':', 1)[0]! : id };
     }),

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
-import type { Identity } from '@bellwether/protocol';
+import { callerOf, checkAccess, isConfidential, passwordsIn } from '../admin/caller.ts';
+import type { Caller } from '../admin/caller.ts';
 import type { NodeConfig } from '../node-config.ts';
 import type { Person } from './inner-client.ts';
-import { checkLetIn, identitiesOf } from './person.ts';
 import { Refusal } from './refusal.ts';
 
 /** One request of a page: who asks, and for what. */
@@ -17,24 +17,27 @@ export class Visit {
     this.settings = settings;
   }
 
-  get address(): string {
-    return this.request.socket.remoteAddress ?? '';
-  }
-
-  /** @throws Refusal for a wrong password */
-  get identities(): readonly Identity[] {
-    return identitiesOf(this.request, this.settings);
+  /** @throws Refusal for a password that is wrong, or has crossed a network in plaintext */
+  get caller(): Caller {
+    const { request, settings } = this;
+    if (!isConfidential(request) && passwordsIn(request).length > 0) {
+      const reason = 'a password is accepted only over HTTPS, or from this machine';
+      throw new Refusal(403, `${reason}: see docs/security.md`);
+    }
+    const caller = callerOf(request, settings);
+    if (caller.hasWrongPassword) throw new Refusal(403, 'wrong user or password');
+    return caller;
   }
 
   /**
-   * A person who looks at znodes, or changes them.
+   * The caller, as a user who reads or changes znodes.
    *
-   * @throws Refusal for whom this node would turn away as a client too
+   * @throws Refusal if the client ports would reject this user
    */
   get person(): Person {
-    const { address, identities } = this;
-    checkLetIn(identities, this.settings);
-    return { address, identities };
+    const { caller } = this;
+    checkAccess(caller, this.settings);
+    return caller;
   }
 
   text(name: string): string {

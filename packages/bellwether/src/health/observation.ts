@@ -67,6 +67,8 @@ class Survey {
   /** A server that another one names is asked in the same way as that one. */
   readonly #tls: ServerTls | undefined;
   readonly #asked = new Map<string, Promise<ServerAnswer>>();
+  /** The member that is expected at each address that was guessed. */
+  readonly #guessed = new Map<string, number>();
 
   constructor(untilMs: number, tls: ServerTls | undefined) {
     this.#untilMs = untilMs;
@@ -88,8 +90,11 @@ class Survey {
 
   askMembers(list: MemberList | undefined): void {
     const tls = this.#tls;
-    for (const { clients } of list?.members ?? []) {
-      if (clients !== undefined) this.ask(tls === undefined ? clients : { ...clients, tls });
+    for (const { id, clients } of list?.members ?? []) {
+      if (clients === undefined || this.#asked.has(nameOf(clients))) continue;
+      // The list has no TLS ports: see `withTlsPort`.
+      if (tls !== undefined) this.#guessed.set(nameOf(clients), id);
+      this.ask(tls === undefined ? clients : { ...clients, tls });
     }
   }
 
@@ -97,8 +102,14 @@ class Survey {
     for (;;) {
       const { size } = this.#asked;
       const answers = await Promise.all(this.#asked.values());
-      if (this.#asked.size === size) return answers;
+      if (this.#asked.size === size) return answers.filter((one) => !this.#isMiss(one, answers));
     }
+  }
+
+  /** A wrong guess is no problem of the cluster if its member has answered at another address. */
+  #isMiss({ server, state }: ServerAnswer, answers: readonly ServerAnswer[]): boolean {
+    const id = this.#guessed.get(nameOf(server));
+    return state === 'silent' && id !== undefined && answers.some(({ view }) => view?.node === id);
   }
 }
 

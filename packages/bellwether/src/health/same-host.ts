@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lookUpAddresses } from '@bellwether/basics';
+import { lookUpAddresses, names as knownNames } from '@bellwether/basics';
 
 /** A name server that does not answer holds nobody up. */
 const LOOKUP_MS_MAX = 300;
@@ -28,7 +28,8 @@ async function addressesOf(name: string): Promise<readonly string[]> {
 /** Whether a host of this name is the one that asks. */
 export async function isThisHost(name: string): Promise<boolean> {
   const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  const addresses = await addressesOf(name);
+  // The caller has just connected to it, so a slow or failed lookup falls back on that answer.
+  const addresses = await knownNames.find(name).catch(() => []);
   return addresses.some(
     (address) => address.startsWith('127.') || own.some((one) => one.address === address),
   );

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setTimer } from '@bellwether/basics';
 import { askWord, nameOf, type Server } from '../cli/ask-word.ts';
+import type { LoginOptions } from '../cli/login.ts';
 import { NoAnswer } from '../cli/no-answer.ts';
 import { UserError } from '../cli/user-error.ts';
 import type { Kill, Measurement } from './analysis.ts';
@@ -17,6 +18,7 @@ const ASK_MS_MAX = 2_000;
 
 export interface MeasureSettings {
   readonly servers: readonly Server[];
+  readonly login: LoginOptions;
   /** Writes, and as many reads, on every node. */
   readonly perSecond: number;
   /** How long, without kills. */
@@ -37,9 +39,9 @@ export interface MeasureSettings {
  */
 export async function measure(settings: MeasureSettings): Promise<Measurement> {
   const probes: Probe[] = [];
-  const { servers } = settings;
+  const { servers, login } = settings;
   const probers = servers.map(
-    (server, node) => new NodeProber(server, node, (probe) => probes.push(probe)),
+    (server, node) => new NodeProber(server, login, node, (probe) => probes.push(probe)),
   );
   await Promise.all(servers.map((server, node) => start(probers[node]!, server)));
   const startedMs = performance.now();

@@ -11,6 +11,7 @@ import {
   writeSetDataRequest,
 } from '@bellwether/protocol';
 import type { Server } from '../cli/ask-word.ts';
+import type { LoginOptions } from '../cli/login.ts';
 import { ProbeError, ProbeSession } from './probe-session.ts';
 
 export type ProbeKind = 'write' | 'read';
@@ -33,6 +34,7 @@ const DATA = new Uint8Array(16);
 /** Probes one node through one connection, which is made again when it is lost. */
 export class NodeProber {
   readonly #server: Server;
+  readonly #login: LoginOptions;
   readonly #node: number;
   readonly #onProbe: (probe: Probe) => void;
   #session: ProbeSession | undefined;
@@ -40,8 +42,9 @@ export class NodeProber {
   /** When the last connection ended. */
   #lostMs = 0;
 
-  constructor(server: Server, node: number, onProbe: (probe: Probe) => void) {
+  constructor(server: Server, login: LoginOptions, node: number, onProbe: (probe: Probe) => void) {
     this.#server = server;
+    this.#login = login;
     this.#node = node;
     this.#onProbe = onProbe;
   }
@@ -59,7 +62,7 @@ export class NodeProber {
    * ProbeError
    */
   async start(): Promise<void> {
-    const session = await ProbeSession.open(this.#server, OPEN_MS_MAX);
+    const session = await ProbeSession.open(this.#server, OPEN_MS_MAX, this.#login);
     await create(session, ROOT);
     await create(session, this.#path);
     this.#keep(session);
@@ -125,7 +128,7 @@ export class NodeProber {
     while (!this.#isStopped) {
       await sleep(RECONNECT_MS);
       try {
-        const session = await ProbeSession.open(this.#server, OPEN_MS_MAX);
+        const session = await ProbeSession.open(this.#server, OPEN_MS_MAX, this.#login);
         if (this.#isStopped) session.destroy();
         else this.#keep(session);
         return;

@@ -1,18 +1,24 @@
 import type { Socket } from 'node:net';
 import { limitTime, names } from '@bellwether/basics';
+import { answerChallenge } from '@bellwether/client/internal';
 import {
   ErrorCode,
   errorCodeName,
   JuteReader,
   JuteWriter,
+  OpCode,
   readConnectResponse,
   readReplyHeader,
+  readSaslToken,
   SpecialXid,
+  writeAuthRequest,
   writeConnectRequest,
   writeRequestHeader,
+  writeSaslToken,
 } from '@bellwether/protocol';
 import type { Server } from '../cli/ask-word.ts';
 import { dialServer } from '../cli/dial-server.ts';
+import { saslLoginOf, type LoginOptions } from '../cli/login.ts';
 
 const LENGTH_BYTES = 4;
 /** The longest answer that is read; a peer that is no such server must not fill the memory. */
@@ -75,7 +81,7 @@ export class ProbeSession {
   }
 
   /** @throws ProbeError when the server is not there, or gives no session within `timeoutMs` */
-  static async open(server: Server, timeoutMs: number): Promise<ProbeSession> {
+  static async open(server: Server, timeoutMs: number, login: LoginOptions): Promise<ProbeSession> {
     const session = new ProbeSession(server);
     const onLate = (): void => session.destroy();
     const endLimit = limitTime(session.#socket, server.host, timeoutMs, onLate);
@@ -83,7 +89,11 @@ export class ProbeSession {
       const { sessionId } = readConnectResponse(await session.#answer());
       if (sessionId === 0) throw new ProbeError('the session was refused', 'refused');
       session.#isOpen = true;
+      await session.#logIn(login);
       return session;
+    } catch (error) {
+      session.destroy();
+      throw error;
     } finally {
       endLimit();
     }
@@ -109,6 +119,23 @@ export class ProbeSession {
   destroy(): void {
     this.#socket.destroy();
     this.#end();
+  }
+
+  async #logIn(login: LoginOptions): Promise<void> {
+    const sasl = saslLoginOf(login);
+    if (sasl !== undefined) {
+      const exchange = (token: Uint8Array): Promise<JuteReader> =>
+        this.request(OpCode.sasl, (writer) => writeSaslToken(writer, { token }));
+      const { token: challenge } = readSaslToken(await exchange(new Uint8Array(0)));
+      await exchange(answerChallenge(challenge ?? new Uint8Array(0), sasl));
+    }
+    if (login.auth === undefined) return;
+    const request = { type: 0, scheme: 'digest', auth: Buffer.from(login.auth) };
+    this.#write((writer) => {
+      writeRequestHeader(writer, SpecialXid.auth, OpCode.auth);
+      writeAuthRequest(writer, request);
+    });
+    await this.#answer();
   }
 
   #write(write: (writer: JuteWriter) => void): void {

@@ -1,7 +1,10 @@
-import { limitFetch } from '@bellwether/basics';
 import { type Failover } from '@bellwether/cluster';
 import { DETECTOR_LIMITS } from '@bellwether/cluster/internal';
 import { z } from 'zod';
+import { endpointAt, type AdminEndpoint } from '../cli/admin/admin-endpoint.ts';
+import { askAdmin, fieldsOf } from '../cli/admin/ask-admin.ts';
+import { nameOf } from '../cli/ask-word.ts';
+import { tlsFrom, type TlsFlags } from '../cli/tls-flags.ts';
 import { UserError } from '../cli/user-error.ts';
 import { type FieldValue, type PlanScenario, withValues } from './plan-scenario.ts';
 import { withLayout } from './plan-zones.ts';
@@ -65,10 +68,15 @@ type PastFailover = Pick<Failover, 'totalMs'> & {
  * and the way between nodes, from past failovers or else from the latency of writes.
  *
  * @param url of the admin server: "http://db1:8080", with the path of its commands if that is another
+ * @param flags apply to an https URL
  * @throws UserError when it does not answer, or not like a node of Bellwether
  */
-export async function withLiveCluster(plan: PlanScenario, url: string): Promise<PlanScenario> {
-  const base = commandsUrl(url);
+export async function withLiveCluster(
+  plan: PlanScenario,
+  url: string,
+  flags: TlsFlags = {},
+): Promise<PlanScenario> {
+  const base = endpointOf(url, flags);
   const figures = await ask(base, 'figures', FIGURES);
   const { failovers } = await ask(base, 'failovers', FAILOVERS);
   const monitor = await ask(base, 'monitor', MONITOR);
@@ -104,7 +112,7 @@ export function withFigures(plan: PlanScenario, node: NodeFigures): PlanScenario
   return { ...withValues(plan, values, 'measured'), notes };
 }
 
-function commandsUrl(text: string): string {
+function endpointOf(text: string, flags: TlsFlags): AdminEndpoint {
   let url: URL;
   try {
     url = new URL(text);
@@ -117,22 +125,16 @@ function commandsUrl(text: string): string {
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
     throw new UserError(`--measured is "${text}": it must begin with http:// or https://`, 2);
   }
-  return url.pathname === '/'
-    ? `${url.origin}/commands`
-    : `${url.origin}${url.pathname.replace(/\/$/, '')}`;
+  const adminTls = url.protocol === 'https:' ? tlsFrom(flags) : undefined;
+  return endpointAt({ url, hasScheme: true }, { server: [], ...(adminTls && { adminTls }) });
 }
 
-async function ask<T>(base: string, command: string, schema: z.ZodType<T>): Promise<T> {
-  const url = `${base}/${command}`;
-  let answer: unknown;
-  try {
-    const response = await fetch(url, { signal: await limitFetch(url, ASK_MS_MAX) });
-    answer = await response.json();
-  } catch (error) {
-    const reason = error instanceof Error ? (error.cause ?? error) : error;
-    const why = reason instanceof Error ? reason.message : String(reason);
-    throw new UserError(`${url} cannot be read: ${why}`);
-  }
+async function ask<T>(base: AdminEndpoint, command: string, schema: z.ZodType<T>): Promise<T> {
+  const url = `${base.tls ? 'https' : 'http'}://${nameOf(base)}${base.path}/${command}`;
+  const request = { method: 'GET', command, timeoutMs: ASK_MS_MAX, content: 'public' } as const;
+  const answer = await askAdmin(base, request).then(fieldsOf, (error: Error) => {
+    throw new UserError(`${url} cannot be read: ${error.message}`);
+  });
   const parsed = schema.safeParse(answer);
   if (parsed.success) return parsed.data;
   const { error } = z.object({ error: z.string() }).safeParse(answer).data ?? {};

@@ -2,9 +2,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { expect, onTestFinished, test } from 'vitest';
-import { askAdmin } from '../../src/cli/ask-admin.ts';
+import { askAdmin } from '../../src/cli/admin/ask-admin.ts';
 import { tlsFrom } from '../../src/cli/tls-flags.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
@@ -21,8 +22,10 @@ test.skipIf(whyNoCertificates() !== undefined)(
     const ca = join(scratchDirectory({ 'ca.pem': authority.certificate }), 'ca.pem');
     const tls = tlsFrom({ ca }, {})!;
     const { port } = server.address() as AddressInfo;
-    const ask = (node: string): Promise<string> =>
-      askAdmin({ host: '127.0.0.1', port, tls, node }, '/commands/transfer', 5_000);
+    const endpoint = { host: '127.0.0.1', port, path: '/commands', isLocal: true, tls };
+    const request = { method: 'POST', command: 'transfer', timeoutMs: 5_000 } as const;
+    const ask = async (nodeName: string): Promise<string> =>
+      text(await askAdmin({ ...endpoint, nodeName }, { ...request, content: 'public' }));
     expect(await ask('db1.test')).toBe('POST /commands/transfer');
     await expect(ask('db2.test')).rejects.toThrow('not for db2.test, but for db1.test');
   },

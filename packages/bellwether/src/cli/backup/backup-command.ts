@@ -1,9 +1,8 @@
 import { zxidOfText } from '@bellwether/zookeeper-files';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { authOption } from '../auth-option.ts';
 import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
-import { memberIdArgument, timeoutArgument } from '../arguments.ts';
-import { serverOption } from '../server-option.ts';
+import { withCluster } from '../admin/admin-options.ts';
+import { memberIdArgument } from '../arguments.ts';
 import type { BackupOptions } from './backup.ts';
 import type { RestoreOptions } from './restore.ts';
 
@@ -61,16 +60,6 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
     });
 }
 
-/** The options of a command that asks an admin server. */
-export function withCluster(command: Command): Command {
-  return command
-    .addOption(serverOption())
-    .option('--admin <url>', 'the admin server to ask, in place of --server', urlArgument)
-    .addOption(authOption())
-    .option('--timeout <ms>', 'how long the node may be silent', timeoutArgument, 60_000)
-    .option('--json', 'for programs', false);
-}
-
 export const idsArgument = (text: string, before: readonly number[] = []): readonly number[] => [
   ...before,
   ...text.split(',').map((id) => memberIdArgument(id.trim())),
@@ -80,10 +69,4 @@ function zxidArgument(text: string): number {
   const zxid = zxidOfText(text);
   if (zxid === undefined) throw new InvalidArgumentError('It must be a zxid, like 0x500000a1f.');
   return zxid;
-}
-
-function urlArgument(text: string): URL {
-  const whole = text.includes('://') ? text : `http://${text}`;
-  if (/^https?:/.test(whole) && URL.canParse(whole)) return new URL(whole);
-  throw new InvalidArgumentError('It must be like 127.0.0.1:8080 or https://db1:8080/commands.');
 }

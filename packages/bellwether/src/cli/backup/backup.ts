@@ -12,8 +12,9 @@ import { ProgressLine, type Progress } from '../../moving/progress.ts';
 import { textTable } from '../../report/text-table.ts';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
 import { UserError } from '../user-error.ts';
-import { AdminLink } from './admin-link.ts';
-import { findAdmin, type ClusterOptions } from './find-admin.ts';
+import { AdminLink } from '../admin/admin-link.ts';
+import type { ClusterOptions } from '../admin/admin-options.ts';
+import { findAdmin } from '../admin/find-admin.ts';
 import { counted } from './restore-text.ts';
 
 export interface BackupOptions extends ClusterOptions {

@@ -12,9 +12,10 @@ import { MovingError } from '../../moving/moving-error.ts';
 import type { Progress } from '../../moving/progress.ts';
 import { INDETERMINATE } from '../../server/backups/running-restore.ts';
 import { UserError } from '../user-error.ts';
-import { AdminLink, AdminRefusal } from './admin-link.ts';
+import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
 import { save } from './backup.ts';
-import { findAdmin, type ClusterOptions } from './find-admin.ts';
+import type { ClusterOptions } from '../admin/admin-options.ts';
+import { findAdmin } from '../admin/find-admin.ts';
 import { counted, planFields, planText } from './restore-text.ts';
 
 export interface LiveRestoreOptions extends ClusterOptions {

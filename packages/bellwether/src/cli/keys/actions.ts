@@ -1,3 +1,4 @@
+import { isClientError } from '@bellwether/client';
 import type { Client, DataAndStat, Stat, WatchEvent } from '@bellwether/client';
 import { UserError } from '../user-error.ts';
 import { forTerminal, nameForTerminal, statLines, textOf } from './text.ts';
@@ -112,7 +113,7 @@ export async function remove(
   await client.deleteTree(path);
 }
 
-/** Names in their order; with `long`, how many bytes and children each has. */
+/** Names in their order; with `long`, the size and children of each that the user may read. */
 export async function list(
   client: Client,
   path: string,
@@ -126,14 +127,32 @@ export async function list(
     return output.write(names.map((name) => `${nameForTerminal(name)}\n`).join(''));
   }
   const above = path === '/' ? '' : path;
-  const found = await Promise.all(names.map((name) => client.exists(`${above}/${name}`)));
-  // One may be gone since.
-  const stats = names.flatMap((name, at) => (found[at] ? [{ name, stat: found[at] }] : []));
+  const rows = await Promise.all(names.map((name) => childOf(client, above, name)));
+  const stats = rows.filter((row) => row !== undefined);
   if (options.json) return writeJson(output, stats);
   output.write(stats.map(({ name, stat }) => `${rowOf(name, stat)}\n`).join(''));
 }
 
-function rowOf(name: string, { dataLength, numChildren, mtime, ephemeralOwner }: Stat): string {
+/** undefined for a child that was deleted since the listing; no Stat for one that is unreadable. */
+async function childOf(
+  client: Client,
+  parent: string,
+  name: string,
+): Promise<{ readonly name: string; readonly stat: Stat | null } | undefined> {
+  try {
+    const stat = await client.exists(`${parent}/${name}`);
+    return stat === null ? undefined : { name, stat };
+  } catch (error) {
+    if (isClientError(error, 'noAuth')) return { name, stat: null };
+    throw error;
+  }
+}
+
+function rowOf(name: string, stat: Stat | null): string {
+  if (stat === null) {
+    return `? ${'?'.padStart(9)} ${'?'.padStart(8)}  ${'?'.padEnd(24)}  ${nameForTerminal(name)}`;
+  }
+  const { dataLength, numChildren, mtime, ephemeralOwner } = stat;
   const kind = ephemeralOwner === 0 ? ' ' : 'e';
   const sizes = `${String(dataLength).padStart(9)} ${String(numChildren).padStart(8)}`;
   return `${kind} ${sizes}  ${new Date(mtime).toISOString()}  ${nameForTerminal(name)}`;

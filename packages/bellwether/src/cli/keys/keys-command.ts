@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Client } from '@bellwether/client';
 import { type Command, Option } from 'commander';
-import { authOption } from '../auth-option.ts';
+import { loginOptions } from '../login.ts';
 import { timeoutArgument, wholeArgument } from '../arguments.ts';
 import { serverOption } from '../server-option.ts';
 import { UserError } from '../user-error.ts';
@@ -47,7 +47,7 @@ const TTL_MS_MAX = 2 ** 40 - 1;
 export const ONE_COMMAND: KeysPlace = {
   options: () => [
     serverOption(),
-    authOption(),
+    ...loginOptions(),
     new Option('--timeout <ms>', 'how long to wait for an answer')
       .argParser(timeoutArgument)
       .default(10_000),
@@ -82,7 +82,11 @@ function addReading(program: Command, place: KeysPlace): void {
     );
   define(program, place, 'ls', 'list the children of a znode')
     .argument('[path]', 'which', pathArgument, '/')
-    .option('-l, --long', 'bytes, children and the last change of each; e: ephemeral', false)
+    .option(
+      '-l, --long',
+      'bytes, children and last change of each; e: ephemeral, ?: unreadable',
+      false,
+    )
     .option('--json', 'for programs', false)
     .action((path: string, options: ListOptions & ClientOptions) =>
       place.withClient(options, (client) => list(client, path, options, output)),

@@ -1,0 +1,104 @@
+import type { IncomingMessage } from 'node:http';
+import type { GroupReport } from '../../groups/group-report.ts';
+import type { BackupContent } from '../../moving/backup/backup-content.ts';
+import { nameOf } from '../ask-word.ts';
+import { NoAnswer } from '../no-answer.ts';
+import { UserError } from '../user-error.ts';
+import { withoutTls, type AdminEndpoint } from './admin-endpoint.ts';
+import type { AdminOptions } from './admin-options.ts';
+import { askAdmin, fieldsOf, type AdminRequest, type JsonFields } from './ask-admin.ts';
+
+/** The node has answered, and not with what was asked for. */
+export class AdminRefusal extends UserError {
+  /** undefined: it is not the node's own word, but perhaps that of a proxy. */
+  readonly httpStatus: number | undefined;
+
+  constructor(message: string, httpStatus: number | undefined) {
+    super(message);
+    this.httpStatus = httpStatus;
+  }
+}
+
+type Body = AsyncIterable<Uint8Array>;
+
+/** The admin commands `snapshot`, `restore` and `groups` of one node. All that it throws is a UserError. */
+export class AdminLink {
+  readonly name: string;
+  readonly #options: AdminOptions;
+  #endpoint: AdminEndpoint;
+
+  constructor(endpoint: AdminEndpoint, options: AdminOptions) {
+    this.name = nameOf(endpoint);
+    this.#endpoint = endpoint;
+    this.#options = options;
+  }
+
+  /** Gives `use` the cluster's state as it arrives. */
+  async snapshot<T>(use: (content: BackupContent) => Promise<T>): Promise<T> {
+    const response = await this.#ask('GET', 'snapshot?streaming=true');
+    try {
+      const zxid = Number(response.headers['last_zxid']);
+      const bytes = Number(response.headers['snapshot_size']);
+      if (response.statusCode !== 200 || Number.isNaN(zxid + bytes)) {
+        throw this.#refusal(response, await fieldsOf(response));
+      }
+      return await use({ zxid, bytes, chunks: this.#chunksOf(response) });
+    } finally {
+      response.destroy();
+    }
+  }
+
+  /** @returns the fields of the answer */
+  async restore(query: URLSearchParams, body?: Body): Promise<JsonFields> {
+    const response = await this.#ask('POST', `restore?${query.toString()}`, body);
+    const fields = await fieldsOf(response);
+    if (response.statusCode === 200 && fields['error'] === null) return fields;
+    throw this.#refusal(response, fields);
+  }
+
+  /** All groups, behind the change that `query` asks for. */
+  async groups(query = new URLSearchParams()): Promise<readonly GroupReport[]> {
+    const response = await this.#ask(query.size > 0 ? 'POST' : 'GET', `groups?${query.toString()}`);
+    const fields = await fieldsOf(response);
+    if (Array.isArray(fields['groups'])) return fields['groups'] as GroupReport[];
+    if (response.statusCode !== 200) throw this.#refusal(response, fields);
+    throw new UserError(`${this.name}: this server knows no groups: it is too old, or ZooKeeper`);
+  }
+
+  async *#chunksOf(response: IncomingMessage): Body {
+    try {
+      yield* response;
+    } catch {
+      throw new UserError(`${this.name}: the backup broke off before its end: try again`);
+    }
+  }
+
+  async #ask(
+    method: AdminRequest['method'],
+    command: string,
+    body?: Body,
+  ): Promise<IncomingMessage> {
+    const login = this.#options;
+    const request = { method, command, body, login, timeoutMs: login.timeout };
+    try {
+      const response = await askAdmin(this.#endpoint, { ...request, content: 'secret' });
+      // A body can be sent only once, so later requests go straight to the protocol that worked.
+      if (!('encrypted' in response.socket)) this.#endpoint = withoutTls(this.#endpoint);
+      return response;
+    } catch (error) {
+      if (!(error instanceof NoAnswer)) throw error;
+      const why = body === undefined ? error.message : `the connection broke off (${error.reason})`;
+      throw new UserError(`${this.name}: ${why}`);
+    }
+  }
+
+  #refusal({ statusCode }: IncomingMessage, { error }: JsonFields): AdminRefusal {
+    const isOwn = typeof error === 'string';
+    let why = isOwn ? error : `it answers HTTP ${statusCode}, and does not say why`;
+    if (statusCode === 501) why = 'this node is too old for backups and restores: upgrade it';
+    const { auth, sasl } = this.#options;
+    const needsLogin = (statusCode === 401 || statusCode === 403) && !auth && !sasl;
+    const advice = needsLogin ? '; to log in, set BELLWETHER_AUTH or BELLWETHER_SASL' : '';
+    return new AdminRefusal(`${this.name}: ${why}${advice}`, isOwn ? statusCode : undefined);
+  }
+}

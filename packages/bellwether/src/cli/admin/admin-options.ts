@@ -1,0 +1,64 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { timeoutArgument } from '../arguments.ts';
+import { withLogin, type LoginOptions } from '../login.ts';
+import { serverOption, TLS_GROUP, type ServerOptions } from '../server-option.ts';
+import type { ServerTls } from '../server-tls.ts';
+import type { AdminUrl } from './admin-endpoint.ts';
+
+/** The options of every command that uses an admin server. */
+export interface AdminOptions extends ServerOptions, LoginOptions {
+  /** TLS for the admin server, where it differs from that of the client port. */
+  readonly adminTls?: ServerTls;
+  /** Milliseconds. */
+  readonly timeout: number;
+}
+
+/** The options of `backup`, `restore` and `groups`, which any node can answer. */
+export interface ClusterOptions extends AdminOptions {
+  readonly admin?: AdminUrl;
+}
+
+type Flags = Partial<Record<'ca' | 'cert' | 'key' | `admin${'Ca' | 'Cert' | 'Key'}`, string>>;
+
+/** Adds the logins, and TLS for the admin server alone. */
+export function withAdminAccess(command: Command): Command {
+  for (const [name, text] of [
+    ['ca', 'use HTTPS for the admin server, and trust this CA (default: --ca)'],
+    ['cert', 'the certificate for the admin server (default: --cert)'],
+    ['key', 'key of --admin-cert, if it is in another file'],
+  ] as const) {
+    const option = new Option(`--admin-${name} <file>`, text).helpGroup(TLS_GROUP);
+    command.addOption(option.env(`BELLWETHER_ADMIN_${name.toUpperCase()}`));
+  }
+  return withLogin(command).hook('preAction', useAdminTls);
+}
+
+async function useAdminTls(_: Command, command: Command): Promise<void> {
+  const { adminCa, adminCert, adminKey, ...flags } = command.opts<Flags>();
+  if ((adminCa ?? adminCert ?? adminKey) === undefined) return;
+  const { tlsFrom } = await import('../tls-flags.ts');
+  const own = (adminCert ?? adminKey) === undefined ? flags : { cert: adminCert, key: adminKey };
+  try {
+    const tls = tlsFrom({ ca: adminCa ?? flags.ca, cert: own.cert, key: own.key });
+    command.setOptionValue('adminTls', tls);
+  } catch (error) {
+    command.error(`error: TLS for the admin server: ${(error as Error).message}`);
+  }
+}
+
+/** Adds all of `ClusterOptions`, and `--json`. */
+export function withCluster(command: Command): Command {
+  command
+    .addOption(serverOption())
+    .option('--admin <url>', 'the admin server to ask, in place of --server', urlArgument)
+    .option('--timeout <ms>', 'how long the node may be silent', timeoutArgument, 60_000)
+    .option('--json', 'for programs', false);
+  return withAdminAccess(command);
+}
+
+function urlArgument(text: string): AdminUrl {
+  const hasScheme = text.includes('://');
+  const whole = hasScheme ? text : `http://${text}`;
+  if (/^https?:/.test(whole) && URL.canParse(whole)) return { url: new URL(whole), hasScheme };
+  throw new InvalidArgumentError('It must be like 127.0.0.1:8080 or https://db1:8080/commands.');
+}

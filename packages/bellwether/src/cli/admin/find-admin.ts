@@ -1,0 +1,47 @@
+import { healthIn } from '../../health/cluster-health.ts';
+import { observe } from '../../health/observation.ts';
+import type { ServerAnswer } from '../../health/server-answer.ts';
+import { UserError } from '../user-error.ts';
+import { whyDown } from '../why-down.ts';
+import { endpointAt, reportedEndpoint, type AdminEndpoint } from './admin-endpoint.ts';
+import type { ClusterOptions } from './admin-options.ts';
+
+const SURVEY_MS_MAX = 5_000;
+const OFFLINE = '\n"backup --from" and "restore --to" work on data directories, without a cluster';
+
+/**
+ * The admin server of a node that serves: one on this machine, else the first that can be reached.
+ *
+ * @param otherWay added to the message when there is none
+ * @throws UserError
+ */
+export async function findAdmin(
+  options: ClusterOptions,
+  otherWay = OFFLINE,
+): Promise<AdminEndpoint> {
+  const { server, admin, timeout } = options;
+  if (admin !== undefined) return endpointAt(admin, options);
+  const observation = await observe(server, Math.min(timeout, SURVEY_MS_MAX));
+  const serving = observation.answers.filter(({ state }) => state === 'serving');
+  if (serving.length === 0) {
+    throw new UserError(`${whyDown(await healthIn(observation))}${otherWay}`);
+  }
+  const endpoints = await Promise.all(
+    serving.flatMap(({ view, server: node }) =>
+      view?.admin ? [reportedEndpoint(view.admin, node, options)] : [],
+    ),
+  );
+  const found = endpoints.find((one) => one?.isLocal) ?? endpoints.find(Boolean);
+  if (found === undefined) throw new UserError(whyNone(serving, otherWay));
+  return found;
+}
+
+function whyNone(serving: readonly ServerAnswer[], otherWay: string): string {
+  const closed = serving.find(({ view }) => view?.admin);
+  if (closed !== undefined) {
+    return `the admin servers are for their own machines only: run this on ${closed.server.host}, or see docs/backup.md`;
+  }
+  return serving.some(({ view }) => view === undefined)
+    ? 'the servers do not say where their admin servers are: name one with --admin HOST:PORT'
+    : `no node has an admin server: give one "admin: { port: 8080 }" (zoo.cfg: admin.serverPort)${otherWay}`;
+}
