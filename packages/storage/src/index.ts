@@ -20,6 +20,7 @@ export {
 export { LogStore, type LogStoreOptions, type RecoveryReport } from './log-store.ts';
 export type { Log } from './log.ts';
 export { MemoryFileSystem } from './memory-file-system.ts';
+export { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
 export { RealFileSystem } from './real-file-system.ts';
 export type { RepairedTail } from './recovery.ts';
 export type { GroupId } from './shared/records.ts';

@@ -46,6 +46,7 @@ const DEV_HELP = `
 Every node is a process of its own. With --port 2181 and three nodes, clients connect to 2181, 2182
 and 2183, and the nodes to each other at 2184, 2185 and 2186. DIR/pids has a line "<node> <pid>" for
 every process, so that one can be killed; DIR/node-<n>/log.txt is what it had to say.
+GET /heartbeat, /live, /ready, /leader and /follower are answered at 2171, 2172 and 2173.
 Ctrl-C stops all of them; the data stays.
 
 All that operators do can be tried: the admin servers are at http://127.0.0.1:2187/commands and the two

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
+import { PRIVATE_FILE } from '@bellwether/storage';
 import type { DevNode } from './dev-layout.ts';
 import { isNodeReport, type NodeReport } from './node-report.ts';
 
@@ -32,7 +33,7 @@ export interface NodeProgram {
  * second use: its end tells the child that the parent is gone.
  */
 export function startChild(node: DevNode, program: NodeProgram, events: ChildEvents): ChildNode {
-  const log = openSync(node.logFile, 'a');
+  const log = openSync(node.logFile, 'a', PRIVATE_FILE.mode);
   let child: ChildProcess;
   try {
     child = spawn(process.execPath, [...program.args, node.configFile], {

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 import { UserError } from '../cli/user-error.ts';
 import { fileTrouble } from '../file-trouble.ts';
 import { type DevNode, settingsOf } from './dev-layout.ts';
@@ -46,11 +47,11 @@ export function prepareDirectory(
   spare?: DevNode,
 ): void {
   try {
-    mkdirSync(directory, { recursive: true });
+    mkdirSync(directory, { ...PRIVATE_DIRECTORY, recursive: true });
     for (const node of nodes) writeSettings(node, settingsOf(node, nodes));
     if (spare !== undefined) writeSettings(spare, settingsOf(spare, [...nodes, spare], 'joins'));
     const kept = `${JSON.stringify({ nodes: nodes.length })}\n`;
-    writeFileSync(join(directory, CLUSTER_FILE), kept);
+    writeFileSync(join(directory, CLUSTER_FILE), kept, PRIVATE_FILE);
   } catch (error) {
     throw new UserError(
       `cannot write to ${directory} (${fileTrouble(error)}): choose another with --data`,
@@ -59,8 +60,8 @@ export function prepareDirectory(
 }
 
 function writeSettings({ configFile }: DevNode, settings: string): void {
-  mkdirSync(dirname(configFile), { recursive: true });
-  writeFileSync(configFile, settings);
+  mkdirSync(dirname(configFile), { ...PRIVATE_DIRECTORY, recursive: true });
+  writeFileSync(configFile, settings, PRIVATE_FILE);
 }
 
 /** A line "<node> <pid>" per running process. */
@@ -68,7 +69,7 @@ export function writePids(directory: string, pids: ReadonlyMap<number, number>):
   // Somebody has deleted the data of a cluster that runs: its nodes end by themselves, and say why.
   if (!existsSync(directory)) return;
   const lines = [...pids].sort(([a], [b]) => a - b).map(([id, pid]) => `${id} ${pid}\n`);
-  writeFileSync(join(directory, PIDS_FILE), lines.join(''));
+  writeFileSync(join(directory, PIDS_FILE), lines.join(''), PRIVATE_FILE);
 }
 
 export function removePids(directory: string): void {

@@ -160,6 +160,8 @@ export class DevCluster {
     screen.line(`cluster ready: leader ${leader.id}, clients ${clientsOf(nodes)}`);
     const [first] = after;
     screen.line(`ask how it is: bellwether health --server ${first?.clients}`);
+    const probes = nodes.map(({ healthPort }) => `http://${DEV_HOST}:${healthPort}/heartbeat`);
+    screen.line(`probes (also /live, /ready, /leader, /follower): ${probes.join(' ')}`);
     const pages = nodes.find(({ adminPort }) => adminPort > 0);
     if (pages === undefined) return;
     const [user, password] = DEV_SUPER_USER.split(':');

@@ -13,16 +13,21 @@ export interface DevNode {
   readonly peerPort: number;
   /** The port of its admin server; 0: any free one. */
   readonly adminPort: number;
+  /** The port of its probes; 0: any free one. */
+  readonly healthPort: number;
   readonly configFile: string;
   readonly dataDir: string;
   readonly logFile: string;
 }
 
 const PORT_MAX = 65_535;
+/** From a node's health port up to its client port: room for nine nodes and the spare one. */
+const HEALTH_PORT_BELOW = 10;
 
 /**
  * Clients' ports first, then the nodes' own, then those of their admin servers: with 2181 and three
- * nodes 2181-2183, 2184-2186 and 2187-2189.
+ * nodes 2181-2183, 2184-2186 and 2187-2189. The health ports are 2171-2173, because groups take
+ * ports above.
  */
 export function layOut(nodes: number, port: number, directory: string): readonly DevNode[] {
   const portMax = port + 2 * nodes - 1;
@@ -34,6 +39,7 @@ export function layOut(nodes: number, port: number, directory: string): readonly
     clientPort: port + position,
     peerPort: port + nodes + position,
     adminPort: portOrAny(port + 2 * nodes + position),
+    healthPort: healthPortOf(port + position),
     ...filesOf(position + 1, directory),
   }));
 }
@@ -43,14 +49,18 @@ export function layOut(nodes: number, port: number, directory: string): readonly
  * are left for it.
  */
 export function spareNode(nodes: readonly DevNode[], directory: string): DevNode | undefined {
-  const port = (nodes[0]?.clientPort ?? 0) + 3 * nodes.length;
+  const first = nodes[0]?.clientPort ?? 0;
+  const port = first + 3 * nodes.length;
   if (port + 1 > PORT_MAX) return undefined;
   const id = nodes.length + 1;
   const ports = { clientPort: port, peerPort: port + 1, adminPort: portOrAny(port + 2) };
-  return { id, ...ports, ...filesOf(id, directory) };
+  const healthPort = healthPortOf(first + nodes.length);
+  return { id, ...ports, healthPort, ...filesOf(id, directory) };
 }
 
 const portOrAny = (port: number): number => (port > PORT_MAX ? 0 : port);
+
+const healthPortOf = (clientPort: number): number => Math.max(0, clientPort - HEALTH_PORT_BELOW);
 
 function filesOf(
   id: number,
@@ -81,6 +91,7 @@ export function settingsOf(
     dataDir: node.dataDir,
     client: { address: DEV_HOST, port: node.clientPort, reconfig: true },
     admin: { address: DEV_HOST, port: node.adminPort, edits: true },
+    health: { address: DEV_HOST, port: node.healthPort },
     digest: { superUser: digestId(DEV_SUPER_USER, DIGEST_DEFAULT.algorithm) },
     join: start === 'joins',
     peers: all.map(({ id, peerPort, clientPort }) => {

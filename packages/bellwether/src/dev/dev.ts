@@ -4,7 +4,7 @@ import { numberOfNodes, prepareDirectory } from './data-directory.ts';
 import { DevCluster } from './dev-cluster.ts';
 import { layOut, spareNode } from './dev-layout.ts';
 import { awaitLeftovers } from './leftovers.ts';
-import { checkPorts, withAdminPorts } from './ports.ts';
+import { checkPorts, withFreeHttpPorts } from './ports.ts';
 import { onStopSignals, outliveReaders } from '../stop-signals.ts';
 import { type Screen, screenFor } from './screen.ts';
 
@@ -34,7 +34,7 @@ export async function dev(options: DevOptions, program: NodeProgram = SERVE): Pr
   const planned = layOut(count, options.port, options.data);
   await awaitLeftovers(options.data, planned);
   await checkPorts(planned);
-  const nodes = await withAdminPorts(planned);
+  const nodes = await withFreeHttpPorts(planned);
   prepareDirectory(options.data, nodes, spareNode(nodes, options.data));
 
   const screen = screenFor(process.stdout);

@@ -1,4 +1,4 @@
-import { createServer } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { UserError } from '../cli/user-error.ts';
 import { DEV_HOST, type DevNode } from './dev-layout.ts';
 
@@ -27,12 +27,14 @@ export async function checkPorts(nodes: readonly DevNode[]): Promise<void> {
   );
 }
 
-/** The same nodes; one whose port for its admin server is taken gets any other. */
-export async function withAdminPorts(nodes: readonly DevNode[]): Promise<readonly DevNode[]> {
+/** The same nodes; an admin or health port that is taken is replaced by a free one. */
+export async function withFreeHttpPorts(nodes: readonly DevNode[]): Promise<readonly DevNode[]> {
   return await Promise.all(
-    nodes.map(async (node) => {
-      return (await isFree(node.adminPort)) ? node : { ...node, adminPort: 0 };
-    }),
+    nodes.map(async (node) => ({
+      ...node,
+      adminPort: (await isFree(node.adminPort)) ? node.adminPort : 0,
+      healthPort: (await tryPort(node.healthPort)) ?? (await tryPort(0)) ?? 0,
+    })),
   );
 }
 
@@ -49,16 +51,19 @@ async function freeBase(nodes: readonly DevNode[]): Promise<number | undefined> 
   return undefined;
 }
 
-function isFree(port: number): Promise<boolean> {
+const isFree = async (port: number): Promise<boolean> => (await tryPort(port)) !== undefined;
+
+/** Resolves with the port that could be opened; undefined when it is taken. */
+function tryPort(port: number): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(false);
-      else if (error.code === 'EACCES') resolve(false);
+      if (error.code === 'EADDRINUSE' || error.code === 'EACCES') resolve(undefined);
       else reject(error);
     });
     server.listen({ port, host: DEV_HOST, exclusive: true }, () => {
-      server.close(() => resolve(true));
+      const opened = (server.address() as AddressInfo).port;
+      server.close(() => resolve(opened));
     });
   });
 }

@@ -10,6 +10,8 @@ import { onTestFinished } from 'vitest';
  * has them too.
  */
 const PORTS_NEEDED = 12;
+/** The health ports come before the first client port. */
+const PORTS_BELOW = 10;
 
 /** A `bellwether dev` whose output can be waited for. */
 export class DevProcess {
@@ -73,8 +75,8 @@ export function startDev(directory: string, port: number, ...args: string[]): De
 }
 
 /** A first port from which on enough are free. */
-export function freePort(): Promise<number> {
-  return findFreePortBlock(PORTS_NEEDED);
+export async function freePort(): Promise<number> {
+  return PORTS_BELOW + (await findFreePortBlock(PORTS_BELOW + PORTS_NEEDED));
 }
 
 export const READY = /^cluster ready: leader (\d+), clients (\S+)$/m;

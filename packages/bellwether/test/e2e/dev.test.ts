@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { isAlive } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
+import { notPrivateBelow } from '../support/modes.ts';
 import { freePort, READY, startDev } from './dev-process.ts';
 
 const READY_MS_MAX = 20_000;
@@ -21,6 +22,11 @@ describe('bellwether dev', { timeout: 60_000 }, () => {
     const [, leader, clients] = await dev.until(READY);
     expect(performance.now() - startedMs).toBeLessThan(READY_MS_MAX);
     expect(clients).toBe(dev.clients());
+
+    const [, probes = ''] = await dev.until(/^probes .*?: (.*)$/m);
+    const beats = probes.split(' ').map(async (url) => (await fetch(url)).json());
+    expect(await Promise.all(beats)).toMatchObject([1, 2, 3].map((node) => ({ node, live: true })));
+    expect(notPrivateBelow(dev.directory)).toEqual([]);
 
     const pids = dev.pids();
     expect([...pids.keys()]).toEqual([1, 2, 3]);

@@ -9,6 +9,8 @@ import { findFreePortBlock } from '@bellwether/testbed';
 const CLI = fileURLToPath(new URL('../../../bellwether/dist/cli.js', import.meta.url));
 /** Three nodes have three each, and a fourth one could join. */
 const PORTS_NEEDED = 12;
+/** The health ports come before the first client port. */
+const PORTS_BELOW = 10;
 
 /** `bellwether dev`, as people start it. */
 export class DevCluster {
@@ -32,7 +34,8 @@ export class DevCluster {
 
   /** Resolves when it is ready. */
   static async start(...args: readonly string[]): Promise<DevCluster> {
-    const cluster = new DevCluster(await findFreePortBlock(PORTS_NEEDED), args);
+    const port = PORTS_BELOW + (await findFreePortBlock(PORTS_BELOW + PORTS_NEEDED));
+    const cluster = new DevCluster(port, args);
     await cluster.until(/^cluster ready: .*$/m);
     return cluster;
   }
