@@ -8,18 +8,22 @@
  * complete file into place, which fails when the name exists. The lock of a process that is gone is
  * taken over: it is renamed away first, and put back if it turns out to be somebody else's
  * meanwhile. A zombie is gone too: its parent may never ask for it, as a supervisor in a container
- * that reaps nobody.
+ * that reaps nobody. Where there is no boot id, a lock file that is older than the boot is stale.
  *
  * It protects against a mistake on one machine. Two machines, or two containers with process ids of
  * their own, that mount the same directory are not told from each other's dead.
  */
-import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { linkSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { uptime } from 'node:os';
 import { lockedError } from './errors.ts';
+import { PRIVATE_FILE } from './private-modes.ts';
 
 /** What the lock asks of the system; injected in tests. */
 export interface ProcessTable {
   readonly ownPid: number;
   readonly bootId: string;
+  /** When the machine was booted, ms since 1970. */
+  bootedMs?(): number;
   /**
    * Start time of a living process, '-' if it can't be known; undefined when there is none, or a
    * zombie.
@@ -30,10 +34,13 @@ export interface ProcessTable {
 export const SYSTEM_PROCESSES: ProcessTable = {
   ownPid: process.pid,
   bootId: readOr('/proc/sys/kernel/random/boot_id', '-').trim(),
+  bootedMs: () => Date.now() - uptime() * 1_000,
   startedAt,
 };
 
 const ATTEMPTS_MAX = 10;
+/** Uptime and the times of files may be rounded to seconds. */
+const BOOT_SLACK_MS = 3_000;
 /** Places of fields in /proc/PID/stat, behind the name. */
 const [STATE, THREADS, START] = [0, 17, 19];
 /** States of a zombie, and of a process that is being removed. */
@@ -45,12 +52,12 @@ export function lockDirectory(directory: string, processes = SYSTEM_PROCESSES): 
   const { ownPid, bootId } = processes;
   const content = `${ownPid} ${processes.startedAt(ownPid) ?? '-'} ${bootId}\n`;
   const own = `${path}.${ownPid}.own`;
-  writeFileSync(own, content);
+  writeFileSync(own, content, PRIVATE_FILE);
   try {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (linkedAs(own, path)) return () => rmSync(path, { force: true });
-      const holder = readOr(path, '');
-      if (holder !== '' && isAlive(holder, processes)) {
+      const holder = readHolder(path);
+      if (holder !== '' && isAlive(holder, processes) && !isBeforeBoot(path, processes)) {
         throw lockedError(path, `process ${holder.split(' ')[0]}`);
       }
       putAway(path, holder, ownPid);
@@ -89,6 +96,22 @@ function isAlive(holder: string, processes: ProcessTable): boolean {
   if (boot !== processes.bootId) return false;
   const now = processes.startedAt(Number(pid));
   return now !== undefined && (now === started || now === '-' || started === '-');
+}
+
+/** A lock that this user may not read is not a stale one. @throws the system's error */
+function readHolder(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    throw error;
+  }
+}
+
+function isBeforeBoot(path: string, processes: ProcessTable): boolean {
+  if (processes.bootId !== '-') return false;
+  const writtenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+  return writtenMs < (processes.bootedMs?.() ?? -Infinity) - BOOT_SLACK_MS;
 }
 
 function startedAt(pid: number): string | undefined {

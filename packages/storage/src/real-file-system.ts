@@ -22,6 +22,7 @@ import { assert } from './assert.ts';
 import { lockDirectory } from './directory-lock.ts';
 import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
 import { FREED_BYTES } from './limits.ts';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
 import { RemovedFiles } from './removed-files.ts';
 
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', create: 'w+' };
@@ -50,13 +51,13 @@ export class RealFileSystem implements FileSystem {
   /** Not by mkdir's own `recursive`: it tries for ever where a file system takes no new directory (/proc). */
   makeDirectory(path: string): void {
     try {
-      mkdirSync(path);
+      mkdirSync(path, PRIVATE_DIRECTORY);
     } catch (error) {
       if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
       const above = dirname(path);
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || above === path) throw error;
       this.makeDirectory(above);
-      mkdirSync(path);
+      mkdirSync(path, PRIVATE_DIRECTORY);
     }
   }
 
@@ -121,7 +122,7 @@ class RealFile implements File {
   constructor(path: string, mode: OpenMode, callBack: CallBack) {
     this.#callBack = callBack;
     this.#path = path;
-    this.#descriptor = openSync(path, FLAGS[mode]);
+    this.#descriptor = openSync(path, FLAGS[mode], PRIVATE_FILE.mode);
     inodesInUse.set(this.#descriptor, fstatSync(this.#descriptor).ino);
   }
 

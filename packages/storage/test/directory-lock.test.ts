@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -62,6 +62,17 @@ describe('the lock of a directory', () => {
     expect(() => lockDirectory(directory, processes(11, { 10: '-', 11: '-' }))).toThrow(/held/);
     lockDirectory(directory, processes(11, { 11: '-' }));
     expect(lockFile()).toBe('11 - boot\n');
+  });
+
+  it('is stale without a boot id if it is older than the boot, whoever has its process id', () => {
+    const withoutProc = { ...SYSTEM_PROCESSES, bootId: '-', startedAt: () => '-' };
+    lockDirectory(directory, { ...withoutProc, ownPid: 10 });
+    const second = (): unknown => lockDirectory(directory, { ...withoutProc, ownPid: 11 });
+    expect(second).toThrow(/process 10/);
+    const beforeBoot = new Date(Date.now() - (uptime() + 60) * 1_000);
+    utimesSync(`${directory}/lock`, beforeBoot, beforeBoot);
+    second();
+    expect(lockFile()).toBe('11 - -\n');
   });
 
   it('takes over a lock file that is empty or makes no sense', () => {

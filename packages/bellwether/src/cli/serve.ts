@@ -140,7 +140,15 @@ function advise(error: Error, config: NodeConfig): string {
   if (code === 'EADDRNOTAVAIL') return `${error.message}: this machine has no such address`;
   if (syscall === 'listen') return `${error.message}: is the port allowed to this user?`;
   const isDirectory = isClusterError(error, 'DATA_DIR_FAILED');
-  return isDirectory ? `${directoriesFor(system, config)}: ${fileTrouble(system)}` : error.message;
+  if (!isDirectory) return error.message;
+  return `${directoriesFor(system, config)}: ${fileTrouble(system)}${ownerAdvice(system)}`;
+}
+
+/** Such as for a volume that root has created, or files that root has imported. */
+function ownerAdvice({ code }: NodeJS.ErrnoException): string {
+  const user = process.getuid?.();
+  if (code !== 'EACCES' || user === undefined) return '';
+  return `: give the directory and its files to user ${user} with "chown -R ${user} DIRECTORY"`;
 }
 
 /** The directory that an error is about, or both where it does not say. */

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RealFileSystem } from '@bellwether/storage';
+import { PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
 import { z } from 'zod';
 import { readSettingsFile } from '../config/settings-file.ts';
 import { peerSchema } from '../config/settings-schema.ts';
@@ -40,7 +40,7 @@ export function writeBeginning(dataDir: string, { start, members }: Beginning): 
   const text = JSON.stringify({ join: start === 'joins', peers }, undefined, 2);
   const files = new RealFileSystem();
   files.makeDirectory(dataDir);
-  writeFileSync(`${path}.tmp`, `${text}\n`, { flush: true });
+  writeFileSync(`${path}.tmp`, `${text}\n`, { ...PRIVATE_FILE, flush: true });
   files.rename(`${path}.tmp`, path);
   files.syncDirectory(dataDir);
 }

@@ -12,7 +12,6 @@ import {
   constants,
   createReadStream,
   existsSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -23,7 +22,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { ImportedState } from '@bellwether/coordination';
-import { findDirectoryOwner, RealFileSystem } from '@bellwether/storage';
+import { findDirectoryOwner, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
 import type { NodeConfig } from '../../node-config.ts';
 import { writeInitialDirectory } from '../initial-directory.ts';
 import { MovingError } from '../moving-error.ts';
@@ -31,6 +30,7 @@ import type { Progress } from '../progress.ts';
 import { coordinatorOf } from './last-state.ts';
 import type { Plan } from './orders.ts';
 
+const DURABLE_AND_PRIVATE = { ...PRIVATE_FILE, flush: true };
 const PLAN_FILE = 'takeover.json';
 const STAGED = 'staged';
 const STAGED_OR_UNFINISHED = /^staged(\.\d+\.tmp)?$/;
@@ -62,7 +62,7 @@ export class Staging implements StagedFiles {
   checkIsUnused(): void {
     const { dataDir, dataLogDir = dataDir } = this.#config;
     for (const directory of [dataDir, dataLogDir]) {
-      mkdirSync(directory, { recursive: true });
+      this.#fileSystem.makeDirectory(directory);
       accessSync(directory, constants.W_OK);
       if (findDirectoryOwner(this.#fileSystem, directory) === undefined) continue;
       throw new MovingError(
@@ -89,10 +89,14 @@ export class Staging implements StagedFiles {
 
   async fetch(plan: Plan, from: StagedFiles): Promise<void> {
     this.#clear();
-    mkdirSync(this.#directory);
+    this.#fileSystem.makeDirectory(this.#directory);
     for (const name of await from.list(plan)) {
       if (!/^\w[\w.-]*$/.test(name)) throw new MovingError(`"${name}" is no name of a file`);
-      await writeFile(join(this.#directory, name), await from.open(plan, name), { flush: true });
+      await writeFile(
+        join(this.#directory, name),
+        await from.open(plan, name),
+        DURABLE_AND_PRIVATE,
+      );
     }
     await this.#seal(plan);
   }
@@ -123,7 +127,7 @@ export class Staging implements StagedFiles {
 
   async #seal(plan: Plan): Promise<void> {
     const file = join(this.#directory, PLAN_FILE);
-    await writeFile(`${file}.tmp`, `${JSON.stringify(plan, undefined, 2)}\n`, { flush: true });
+    await writeFile(`${file}.tmp`, `${JSON.stringify(plan, undefined, 2)}\n`, DURABLE_AND_PRIVATE);
     renameSync(`${file}.tmp`, file);
     this.#fileSystem.syncDirectory(this.#directory);
     this.#fileSystem.syncDirectory(this.#config.dataDir);

@@ -7,6 +7,7 @@ import {
   type WriteStream,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 
 export interface AuditFileOptions {
   readonly file: string;
@@ -27,6 +28,8 @@ export class AuditFile {
   readonly #onTrouble: (message: string, error?: unknown) => void;
   #stream: WriteStream | undefined;
   #bytes = 0;
+  /** Of the previous file, so that a mode which an operator has set survives a rotation. */
+  #mode: number = PRIVATE_FILE.mode;
   #lost = 0;
   #triedMs = 0;
 
@@ -67,9 +70,11 @@ export class AuditFile {
 
   #open(): WriteStream {
     const { file } = this.#options;
-    mkdirSync(dirname(file), { recursive: true });
-    const fd = openSync(file, 'a', 0o640);
-    this.#bytes = fstatSync(fd).size;
+    mkdirSync(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
+    const fd = openSync(file, 'a', this.#mode);
+    const { size, mode } = fstatSync(fd);
+    this.#bytes = size;
+    this.#mode = mode & 0o777;
     const stream = createWriteStream(file, { fd });
     stream.on('error', (error) => {
       if (this.#stream === stream) this.#stream = undefined;
