@@ -30,12 +30,21 @@ function programOf(home) {
   return existsSync(bundle) && !isCheckout ? bundle : path.join(home, 'dist', 'cli.js');
 }
 
+/** Reads ranges such as `^20.19 || >=22.12`. */
 function nodeObstacle(home) {
   const { engines } = require(path.join(home, 'package.json'));
   const [major, minor] = process.versions.node.split('.').map(Number);
-  const [majorMin, minorMin] = engines.node.replace('>=', '').split('.').map(Number);
-  if (major > majorMin || (major === majorMin && minor >= minorMin)) return undefined;
-  return `Node.js ${majorMin}.${minorMin} or newer is needed, this is ${process.version}`;
+  const ranges = engines.node.split('||').map((range) => {
+    const [, sign, majorMin, minorMin] = /(\^|>=)(\d+)\.(\d+)/.exec(range);
+    const isOpen = sign === '>=';
+    return {
+      fits: major === +majorMin ? minor >= +minorMin : isOpen && major > +majorMin,
+      text: `${majorMin}.${minorMin} or ${isOpen ? 'newer' : `a later ${majorMin}.x`}`,
+    };
+  });
+  if (ranges.some(({ fits }) => fits)) return undefined;
+  const needed = ranges.map(({ text }) => text).join(', or ');
+  return `Node.js ${needed} is needed, this is ${process.version}`;
 }
 
 function buildObstacle(program, home) {

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { whyNoLoopbackAliases } from '@bellwether/testbed';
 import { afterEach, expect, it, vi } from 'vitest';
 import { Client } from '../src/client.ts';
 import type { ClientError } from '../src/errors.ts';
 import { NodeRuntime } from '../src/node-runtime.ts';
 import type { DialTarget, Transport } from '../src/runtime.ts';
 
+const NO_ALIASES = whyNoLoopbackAliases();
 const servers: Server[] = [];
 const transports: Transport[] = [];
 
@@ -33,7 +35,8 @@ function dial(runtime: NodeRuntime, target: DialTarget): Promise<'connected' | E
   });
 }
 
-it('a name is looked up each time it is dialled, since its addresses change', async () => {
+it('a name is looked up each time it is dialled, since its addresses change', async ({ skip }) => {
+  skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   let addresses = ['127.0.0.1'];
   const runtime = new NodeRuntime(undefined, () => Promise.resolve(addresses));
@@ -46,7 +49,10 @@ it('a name is looked up each time it is dialled, since its addresses change', as
   });
 });
 
-it('what a name server said before is good enough when it says nothing any more', async () => {
+it('what a name server said before is good enough when it says nothing any more', async ({
+  skip,
+}) => {
+  skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   let lookup = (): Promise<readonly string[]> => Promise.resolve(['127.0.0.1']);
   const runtime = new NodeRuntime(undefined, () => lookup());
@@ -62,14 +68,16 @@ it('what a name server said before is good enough when it says nothing any more'
   expect(await dial(runtime, { host: 'zk', port })).toMatchObject({ code: 'ECONNREFUSED' });
 });
 
-it('one address of a name that refuses is no reason to give up the others', async () => {
+it('one address of a name that refuses is no reason to give up the others', async ({ skip }) => {
+  skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   const all = ['127.0.0.2', '127.0.0.3', '127.0.0.1', '127.0.0.4'];
   const runtime = new NodeRuntime(undefined, () => Promise.resolve(all));
   for (let i = 0; i < 5; i++) expect(await dial(runtime, { host: 'zk', port })).toBe('connected');
 });
 
-it('clients spread over the addresses of a name', async () => {
+it('clients spread over the addresses of a name', async ({ skip }) => {
+  skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   await listen('127.0.0.2', port);
   const runtime = new NodeRuntime(undefined, () => Promise.resolve(['127.0.0.1', '127.0.0.2']));

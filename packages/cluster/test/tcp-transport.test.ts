@@ -1,5 +1,5 @@
 import { connect, createServer, type Socket } from 'node:net';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePorts, whyNoLoopbackAliases } from '@bellwether/testbed';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LIMITS } from '../src/limits.ts';
@@ -241,7 +241,10 @@ describe('the transport between two nodes', () => {
     await signal.until(() => one.transport.isConnected(2) && two.transport.isConnected(1));
   });
 
-  it('keeps the one that is there when a second node has its id, and says where both are', async () => {
+  it('keeps the one that is there when a second node has its id, and says where both are', async ({
+    skip,
+  }) => {
+    skip(whyNoLoopbackAliases() !== undefined, whyNoLoopbackAliases());
     const { one, two, signal, events, members } = await connected();
     const speaking = setInterval(() => {
       two.transport.send(command(1, 1));

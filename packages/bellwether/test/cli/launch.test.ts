@@ -8,16 +8,19 @@ import { scratchDirectory } from '../support/scratch.ts';
 const PACKAGE = fileURLToPath(new URL('../../', import.meta.url));
 
 /** The package as npm links it: with nothing built, and with more `files`. */
-function launchWith(files: Readonly<Record<string, string>>) {
+function launchWith(files: Readonly<Record<string, string>>, version = process.versions.node) {
   const home = scratchDirectory({ 'package.json': manifestFor('>=20.19'), ...files });
   cpSync(join(PACKAGE, 'bin'), join(home, 'bin'), { recursive: true });
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    [join(home, 'bin', 'bellwether.cjs'), 'dev', '--nodes', '1'],
+    ['--import', asVersion(version), join(home, 'bin', 'bellwether.cjs'), 'dev', '--nodes', '1'],
     { encoding: 'utf8' },
   );
   return { status, stdout, stderr };
 }
+
+const asVersion = (version: string): string =>
+  `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`;
 
 const manifestFor = (node: string): string => JSON.stringify({ type: 'module', engines: { node } });
 
@@ -42,6 +45,20 @@ describe('the command that npm links', () => {
     });
     const sentence = `Node.js 99.5 or newer is needed, this is ${process.version}`;
     expect({ status, stderr }).toEqual({ status: 1, stderr: `bellwether: ${sentence}\n` });
+  });
+
+  test.each([
+    ['20.18.3', 1],
+    ['20.19.0', 0],
+    ['21.7.3', 1],
+    ['22.11.0', 1],
+    ['22.12.0', 0],
+    ['24.0.0', 0],
+  ])('on Node.js %s ends with code %i', (version, code) => {
+    const manifest = readFileSync(join(PACKAGE, 'package.json'), 'utf8');
+    const { status, stderr } = launchWith({ 'package.json': manifest, 'dist/cli.js': '' }, version);
+    expect(status).toBe(code);
+    expect(stderr.includes('20.19 or a later 20.x, or 22.12 or newer')).toBe(code === 1);
   });
 
   test.each([

@@ -38,7 +38,8 @@ export class ConsensusChild {
   constructor() {
     const script = fileURLToPath(new URL('./consensus-process.js', import.meta.url));
     this.#child = spawn(process.execPath, [HEAP_SETTING, script], {
-      stdio: ['ignore', 'inherit', 'inherit', 'pipe'],
+      // On Windows a pending read blocks writes to a 'pipe'. Elsewhere the two are the same.
+      stdio: ['ignore', 'inherit', 'inherit', 'overlapped'],
     });
     this.#child.on('error', (error) => (this.#ending ??= `could not be started: ${error.message}`));
     this.#child.on('exit', (code, signal) => {
