@@ -1,30 +1,74 @@
 #!/bin/sh
 # The first process of a container. It writes a configuration from the variables of ZooKeeper's official
-# image unless there is one, passes signals on, and reaps what others leave behind. When the node's service
+# image unless one is given or mounted, passes signals on, and reaps what others leave behind. When the node's service
 # dies it stays until the consensus has handed over: all processes of a container end with the first.
 set -eu
 
 # Longer than a hand-over takes.
 LINGER_TENTHS=60
 
-# A compose file for ZooKeeper may have its command.
-case ${1-serve} in
-  serve | zkServer.sh) ;;
-  *) exec "$@" ;;
-esac
-
 fail() {
   echo "bellwether: $1" >&2
-  exit 1
+  exit "${2-1}"
 }
 
-# A node.yaml has the id, and names its own directories.
-if [ ! -e "$ZOO_CONF_DIR/node.yaml" ]; then
-  for directory in "$ZOO_DATA_DIR" "$ZOO_DATA_LOG_DIR"; do
-    [ -w "$directory" ] || fail "user $(id -u) can't write to $directory: give it to this user with chown"
-  done
+# Leaves the arguments of `bellwether serve`, or runs another command in place of this script.
+case ${1-serve} in
+  serve) [ $# -eq 0 ] || shift ;;
+  bellwether)
+    [ "${2-}" = serve ] || exec "$@"
+    shift 2
+    ;;
+  zkServer.sh | */zkServer.sh)
+    shift
+    if [ "${1-}" = --config ] && [ $# -ge 2 ]; then
+      ZOO_CONF_DIR=$2
+      shift 2
+    fi
+    case ${1-start} in
+      start | start-foreground) [ $# -eq 0 ] || shift ;;
+      *) exec zkServer.sh "$@" ;;
+    esac
+    # ZooKeeper looks for a relative name among its configuration.
+    [ $# -ne 1 ] || [ ! -e "$ZOO_CONF_DIR/$1" ] || set -- "$ZOO_CONF_DIR/$1"
+    ;;
+  -h | --help | -V | --version) exec bellwether "$@" ;;
+  -*) ;;
+  *)
+    # A program of the image, or else a command of Bellwether such as `health`.
+    ! command -v "$1" >/dev/null || exec "$@"
+    exec bellwether "$@"
+    ;;
+esac
+
+# Takes the configuration out of the arguments, and leaves the options.
+config= option=
+for argument; do
+  shift
+  case $option:$argument in
+    --log-level:* | --log-format:* | *:-*) set -- "$@" "$argument" ;;
+    *)
+      [ -z "$config" ] || fail "serve takes one configuration, not $config and $argument" 2
+      config=$argument
+      ;;
+  esac
+  option=$argument
+done
+
+# The generated configuration may contain passwords.
+umask 077
+
+need_writable() {
+  [ ! -w "$1" ] || return 0
+  [ -d "$1" ] || fail "$1 is not a directory: mount a volume there"
+  fail "user $(id -u) can't write to $1, which belongs to user $(stat -c %u "$1"). \
+Docker creates a missing bind mount as root, and this image does not run as root to take it over: \
+run \"chown -R $(id -u) DIRECTORY\" on the host, or use a named volume that is not read-only"
+}
+
+write_id() {
   [ -e "$ZOO_DATA_DIR/myid" ] || echo "${ZOO_MY_ID:-1}" >"$ZOO_DATA_DIR/myid"
-fi
+}
 
 # Several settings in one variable are separated by blanks.
 write_config() {
@@ -45,17 +89,27 @@ write_config() {
   set +f
 }
 
-if [ -e "$ZOO_CONF_DIR/node.yaml" ]; then
+# A node.yaml has the id, and names its own directories.
+if [ -n "$config" ]; then
+  case $config in
+    *.yaml | *.yml) ;;
+    *) [ ! -w "$ZOO_DATA_DIR" ] || [ ! -e "$config" ] || write_id ;;
+  esac
+elif [ -e "$ZOO_CONF_DIR/node.yaml" ]; then
   config=$ZOO_CONF_DIR/node.yaml
-elif [ -e "$ZOO_CONF_DIR/zoo.cfg" ]; then
-  config=$ZOO_CONF_DIR/zoo.cfg
 else
-  # The root file system may be read-only.
-  config=$ZOO_DATA_DIR/generated.cfg
-  write_config >"$config"
+  need_writable "$ZOO_DATA_DIR"
+  need_writable "$ZOO_DATA_LOG_DIR"
+  write_id
+  config=$ZOO_CONF_DIR/zoo.cfg
+  if [ ! -e "$config" ]; then
+    # The root file system may be read-only.
+    config=$ZOO_DATA_DIR/generated.cfg
+    write_config >"$config"
+  fi
 fi
 
-bellwether serve "$config" &
+bellwether serve "$config" "$@" &
 node=$!
 trap 'kill -TERM "$node" 2>/dev/null || true' TERM INT HUP
 code=0
@@ -67,10 +121,8 @@ while kill -0 "$node" 2>/dev/null; do
 done
 
 is_consensus_there() {
-  for process in /proc/[0-9]*; do
-    tr '\0' ' ' <"$process/cmdline" 2>/dev/null | grep -q 'consensus-process' && return 0
-  done
-  return 1
+  # The brackets keep grep from finding itself.
+  cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' | grep -q 'consensus-proces[s]'
 }
 while [ "$LINGER_TENTHS" -gt 0 ] && is_consensus_there; do
   sleep 0.1

@@ -82,6 +82,7 @@ upgradeCheck:
   spare: null # as --spare of bellwether upgrade-check
 
 updateStrategy: { type: RollingUpdate }
+# Some Kubernetes releases ignore it for this StatefulSet: upgradeCheck is what protects the quorum.
 minReadySeconds: 5
 pdb:
   create: true
@@ -102,6 +103,7 @@ startupProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }
 livenessProbe: { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
 readinessProbe: { periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 }
 
+# On OpenShift, ids that are 1000 are left out, and the namespace supplies them.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

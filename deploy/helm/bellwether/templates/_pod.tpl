@@ -4,7 +4,14 @@
 automountServiceAccountToken: false
 {{- /* A Service called bellwether would set variables that begin with BELLWETHER_. */}}
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- $context := deepCopy .Values.podSecurityContext }}
+{{- /* OpenShift assigns ids from the range of the namespace, and admits no pod with others. */}}
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- range $key := list "runAsUser" "runAsGroup" "fsGroup" }}
+{{- if eq (get $context $key | toString) "1000" }}{{ $_ := unset $context $key }}{{ end }}
+{{- end }}
+{{- end }}
+securityContext: {{- toYaml $context | nindent 2 }}
 {{- range $key := list "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- with get $.Values $key }}
 {{ dict $key . | toYaml }}

@@ -120,6 +120,7 @@ function addStatus(program: Command, onExitCode: (code: number) => void): void {
     .command('status')
     .description('ask servers how they are (Bellwether or ZooKeeper)')
     .addOption(serverOption())
+    .option('--config <file>', 'ask the local node that has these settings, instead of --server')
     .option('--word <word>', 'the four-letter word to ask with: srvr, mntr, stat', 'srvr')
     .option('--json', 'for programs', false)
     .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)

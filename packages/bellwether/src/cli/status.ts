@@ -5,6 +5,8 @@ import { UserError } from './user-error.ts';
 export interface StatusOptions extends ServerOptions {
   /** A four-letter word. */
   readonly word: string;
+  /** The settings of a node on this machine, which is asked instead of `server`. */
+  readonly config?: string;
   readonly json: boolean;
   /** Milliseconds. */
   readonly timeout: number;
@@ -21,7 +23,8 @@ interface Answer {
 
 /** @returns 1 when any of the servers did not answer or does not serve */
 export async function showStatus(options: StatusOptions): Promise<number> {
-  const { server: servers, word, json, timeout } = options;
+  const { config, word, json, timeout } = options;
+  const servers = config === undefined ? options.server : [await serverOf(config)];
   if (!/^[a-z0-9]{4}$/.test(word)) {
     throw new UserError(`--word is "${word}": it must be a four-letter word like srvr`, 2);
   }
@@ -29,6 +32,13 @@ export async function showStatus(options: StatusOptions): Promise<number> {
   if (json) process.stdout.write(`${JSON.stringify(answers.map(withValues), undefined, 2)}\n`);
   else show(answers);
   return answers.every(({ serving }) => serving) ? 0 : 1;
+}
+
+/** With the node's own keys, if it accepts only TLS. @throws ConfigError */
+async function serverOf(file: string): Promise<Server> {
+  const { loadConfig } = await import('../config/load-config.ts');
+  const { configuredPlace } = await import('../server/own-place.ts');
+  return configuredPlace(loadConfig(file).config);
 }
 
 function show(answers: readonly Answer[]): void {

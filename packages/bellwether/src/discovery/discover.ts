@@ -5,7 +5,7 @@ import { askServer, type ServerAnswer } from '../health/server-answer.ts';
 import type { Logger } from '../logger.ts';
 import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
 import { serverIdOf } from '../server-id.ts';
-import { ownPlace } from '../server/own-place.ts';
+import { configuredPlace } from '../server/own-place.ts';
 import type { Condition } from '../condition/condition.ts';
 import type { StartingPorts } from '../server/starting-ports.ts';
 import { type Beginning, firstStart, type Waiting } from './first-start.ts';
@@ -71,12 +71,10 @@ async function askOnce(
   config: NodeConfig,
   discovery: DiscoveryConfig,
 ): Promise<Beginning | Waiting> {
-  const { dataDir, client, security } = config;
   const id = serverIdOf(config.nodeId);
-  const port = client.port ?? security?.clients?.listen?.port ?? 0;
+  const { port, tls } = configuredPlace(config);
   const named = await namedNodes(discovery.name, port).catch((error: Error) => error);
   if (named instanceof Error) return { waitsFor: named.message };
-  const { tls } = ownPlace({ address: 'localhost', family: 'IPv4', port }, config);
   const untilMs = performance.now() + ANSWER_MS_MAX;
   const others = named.filter((node) => node.id !== id);
   const answers = await Promise.all(
@@ -84,7 +82,7 @@ async function askOnce(
   );
   const views = answers.flatMap(({ view }) => view ?? []);
   const [unclear] = answers.flatMap((answer, at) => whyUnclear(answer, others[at]!.id) ?? []);
-  const hasData = findDirectoryOwner(new RealFileSystem(), dataDir) !== undefined;
+  const hasData = findDirectoryOwner(new RealFileSystem(), config.dataDir) !== undefined;
   return firstStart({ id, discovery, named, views, hasData, unclear });
 }
 

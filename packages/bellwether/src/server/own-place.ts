@@ -25,6 +25,14 @@ export function ownPlace({ address, port }: AddressInfo, config: NodeConfig): Se
   };
 }
 
+/** The same from the settings alone, without a listening socket. */
+export function configuredPlace(config: NodeConfig): Server {
+  const { client, security } = config;
+  const listen = client.port === undefined ? security?.clients?.listen : client;
+  const { address = 'localhost', port = 0 } = listen ?? {};
+  return ownPlace({ address, family: 'IPv4', port }, config);
+}
+
 /** With the keys that clients see. They need not have the name by which a node calls itself. */
 function ownTls(files: KeyFiles, host: string): ServerTls {
   return new ServerTls({

@@ -133,3 +133,16 @@ describe('the chart', () => {
     expect(() => render(value)).toThrow(new RegExp(`Error: [^]*${words}`));
   });
 });
+
+describe('the chart on OpenShift', () => {
+  const manifestsWith = (...flags: readonly string[]): Promise<string> =>
+    outputOf(runTool(['helm', 'template', 'zk', CHART, '--kube-version=1.30.0', ...flags]));
+  const OPENSHIFT = '--api-versions=security.openshift.io/v1';
+
+  it('leaves the default ids to the namespace, and keeps chosen ones', async () => {
+    expect(await manifestsWith()).toContain('runAsUser: 1000');
+    expect(await manifestsWith(OPENSHIFT)).not.toMatch(/runAsUser|runAsGroup|fsGroup:/);
+    const chosen = '--set=podSecurityContext.runAsUser=5000';
+    expect(await manifestsWith(OPENSHIFT, chosen)).toContain('runAsUser: 5000');
+  });
+});

@@ -77,7 +77,7 @@ describe.skipIf(ROOT === undefined)(title, () => {
       ...IMAGE_VARIABLES,
       ...Object.entries(services[`zoo${id}`]!.environment).map((each) => each.join('=')),
       'ZOO_CFG_EXTRA=maxSessionTimeout=30000 reconfigEnabled=true',
-      'ZOO_4LW_COMMANDS_WHITELIST=srvr,mntr',
+      'ZOO_4LW_COMMANDS_WHITELIST=srvr,mntr,ruok',
       ...ENTRYPOINT,
     ]);
     containers.set(id, new ServerProcess(command));
@@ -100,6 +100,38 @@ describe.skipIf(ROOT === undefined)(title, () => {
     return found!;
   }
 
+  /** As a health check: in the container's file system and process table. */
+  function shellIn(id: number, script: string): string {
+    const enter = ['--all', '--root', '--wd', `--target=${processIn(id, FIRST)}`, '-S', '1000'];
+    const command = [...enter, '/usr/bin/env', '-i', ...IMAGE_VARIABLES, '/bin/sh', '-c', script];
+    const { stdout, stderr } = spawnSync('nsenter', command, { encoding: 'utf8' });
+    return stdout + stderr;
+  }
+
+  it(
+    'runs under an arbitrary user id, with the configuration that it is given',
+    async () => {
+      const volumes = join(directory, 'arbitrary');
+      mkdirSync(join(volumes, 'my'), { recursive: true });
+      // As a runtime initializes a volume.
+      spawnSync('cp', ['-a', join(ROOT!, 'data'), volumes]);
+      writeFileSync(
+        join(volumes, 'my', 'node.yaml'),
+        '{ nodeId: 7, dataDir: /data, client: { port: 2199 } }',
+      );
+      const runtime = [RUN_CONTAINER, ROOT!, volumes, join(directory, 'etc'), 'any'] as const;
+      const command = [...runtime, ...IMAGE_VARIABLES, ...ENTRYPOINT, '/my/node.yaml'] as const;
+      const container = new ServerProcess(network.commandOn(1, command), {
+        CONTAINER_USER: '1000650000:0',
+      });
+      containers.set(7, container);
+      await container.waitForOutput(/node=7 .*port=2199[^]*serving=true/);
+      signalProcess(processIn(7, FIRST), 'SIGTERM');
+      await container.waitForEnd();
+    },
+    DEADLINE_MS,
+  );
+
   it(
     'three of them lose their leader, in both ways, and nothing else',
     { timeout: 300_000 },
@@ -108,6 +140,10 @@ describe.skipIf(ROOT === undefined)(title, () => {
       const first = await leaderAmong(IDS);
       const client = await Client.connect(IDS.map(addressOf).join(','));
       await client.create('/kept', 'yes');
+      expect(shellIn(first, 'zkServer.sh status')).toBe('Mode: leader\n');
+      expect(shellIn(first, 'nc -z localhost 2181 && echo ruok | nc -w 2 localhost 2181')).toBe(
+        'imok',
+      );
 
       // Stopped: the first process passes the signal on, and ends when the node has.
       signalProcess(processIn(first, FIRST), 'SIGTERM');
