@@ -32,6 +32,15 @@ export {
   refusalOfNames,
   type Shower,
 } from './tls/certificate-check.ts';
+export {
+  canonicalHost,
+  coversHost,
+  describeNames,
+  namesOf,
+  serverNameFor,
+  subjectLine,
+} from './tls/certificate-names.ts';
+export { allowsUsage, namesUsage } from './tls/key-usage.ts';
 export { contextOptions, type KeyMaterial } from './tls/key-material.ts';
 export { TLS_QUESTION } from './tls/probes.ts';
 export { listenForSpeech, TLS_FIRST_BYTE, type Speech } from './tls/speech.ts';

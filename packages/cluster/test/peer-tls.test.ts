@@ -230,7 +230,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     );
   });
 
-  it('takes the word of the CA for a node that is not known and may be a member', async () => {
+  it("accepts an unknown node that may be a member, if it has a member's name", async () => {
     const { start, signal, told } = await fixture();
     const one = await start(1, { material: material() });
     one.transport.setPeers([]);
@@ -238,6 +238,29 @@ describe.skipIf(reason !== undefined)(title, () => {
     await told('refused node 2: node 2 is not a member known here');
     one.recorder.guests = [2];
     await talk(signal, one, two);
+  });
+
+  it.each<[string, object, string]>([
+    ['for clientAuth only', { onlyFor: 'clientAuth' }, "(CN=app.example) is a client's"],
+    ['for any usage', {}, 'is for app.example, which is not known here as the name of a node'],
+  ])("refuses a client's certificate %s under an unused id", async (_what, terms, why) => {
+    const { start, told } = await fixture();
+    const one = await start(1, { material: material() });
+    one.transport.setPeers([]);
+    one.recorder.guests = [2];
+    await start(2, { material: material(issue(['app.example'], terms)) });
+    await told(`1: refused node 2: the caller's certificate ${why}`);
+    expect(one.recorder.connections).toEqual([]);
+  });
+
+  it('disconnects a guest that turns out to have the id of a member at another host', async () => {
+    const { start, signal, told } = await fixture();
+    const one = await start(1, { material: material() });
+    one.transport.setPeers([]);
+    one.recorder.guests = [2];
+    await talk(signal, one, await start(2, { material: material() }));
+    one.transport.setPeers([{ id: 2, host: 'node-2', port: 1 }]);
+    await told("1: lost node 2: the caller's certificate is for 127.0.0.1, and not for node-2");
   });
 
   it('compares no names where that is not wanted', async () => {

@@ -28,9 +28,15 @@ export interface CertificateTerms {
   readonly to?: Date;
   /** For one use only. */
   readonly onlyFor?: 'serverAuth' | 'clientAuth';
+  /** The common name; the first host when absent. */
+  readonly name?: string;
+  /** Lines of OpenSSL's `x509v3_config`, such as `extendedKeyUsage = serverAuth,clientAuth`. */
+  readonly extensions?: readonly string[];
 }
 
 const DAY_MS = 86_400_000;
+const CA_DAYS = 3_650;
+const CA_EXTENSIONS = 'basicConstraints = critical,CA:true\nkeyUsage = keyCertSign,cRLSign';
 
 const settingsIn = (directory: string): string => `
 [ca]
@@ -65,13 +71,24 @@ export class CertificateAuthority {
     ['crlnumber', '01'],
   ]);
   readonly #key = newKey();
-  /** What whoever trusts it is given. */
+  readonly #name: string;
+  /** The CA's own certificate. */
   readonly certificate: string;
 
-  constructor(name = 'test CA') {
-    const what = ['-subj', `/CN=${name}`, '-days', '3650'];
+  /** @param parent signs it, which makes it an intermediate CA; a root when absent */
+  constructor(name = 'test CA', parent?: CertificateAuthority, terms: CertificateTerms = {}) {
+    this.#name = name;
+    const what = ['-subj', `/CN=${name}`, '-days', String(CA_DAYS)];
     const args = (path: PathOf): string[] => ['-x509', '-new', '-key', path('ca.key'), ...what];
-    this.certificate = openssl({ 'ca.key': this.#key }, (path) => ['req', ...args(path)]);
+    this.certificate =
+      parent?.certify(this, terms) ??
+      openssl({ 'ca.key': this.#key }, (path) => ['req', ...args(path)]);
+  }
+
+  /** Signs a certificate for the name and key of another CA: to cross-sign it, or to renew it. */
+  certify(other: CertificateAuthority, terms: CertificateTerms = {}): string {
+    const to = new Date(Date.now() + CA_DAYS * DAY_MS);
+    return this.#certify(other.#key, other.#name, CA_EXTENSIONS, { to, ...terms });
   }
 
   /**
@@ -80,11 +97,29 @@ export class CertificateAuthority {
    * @param hosts names and IP addresses for which it is valid; the first is its subject too
    */
   issue(hosts: readonly string[], terms: CertificateTerms = {}): Certified {
-    const { from = new Date(Date.now() - DAY_MS), to = new Date(Date.now() + 30 * DAY_MS) } = terms;
     const key = newKey();
-    const subject = ['-subj', `/CN=${hosts[0]}`];
+    const { name = hosts[0] ?? '' } = terms;
+    return { key, cert: this.#certify(key, name, extensionsFor(hosts, terms), terms) };
+  }
+
+  /** From now on `revocationList` has it. */
+  revoke({ cert }: Certified): void {
+    this.#sign({ cert }, (path) => ['-revoke', path('cert')]);
+  }
+
+  /** As it is now; valid for a month unless `from` and `to` say otherwise. */
+  revocationList({ from, to }: Pick<CertificateTerms, 'from' | 'to'> = {}): string {
+    const start = from === undefined ? [] : ['-crl_lastupdate', asn1Time(from)];
+    const end = to === undefined ? [] : ['-crl_nextupdate', asn1Time(to)];
+    return this.#sign({}, () => ['-gencrl', ...start, ...end]);
+  }
+
+  #certify(key: string, name: string, extensions: string, terms: CertificateTerms): string {
+    const { from = new Date(Date.now() - DAY_MS), to = new Date(Date.now() + 30 * DAY_MS) } = terms;
+    const subject = ['-subj', `/CN=${name}`];
     const request = openssl({ key }, (path) => ['req', '-new', '-key', path('key'), ...subject]);
-    const cert = this.#sign({ request, extensions: extensionsFor(hosts, terms) }, (path) => [
+    const all = [extensions, ...(terms.extensions ?? [])].join('\n');
+    return this.#sign({ request, extensions: all }, (path) => [
       '-batch',
       '-notext',
       '-in',
@@ -96,17 +131,6 @@ export class CertificateAuthority {
       '-enddate',
       asn1Time(to),
     ]);
-    return { key, cert };
-  }
-
-  /** From now on `revocationList` has it. */
-  revoke({ cert }: Certified): void {
-    this.#sign({ cert }, (path) => ['-revoke', path('cert')]);
-  }
-
-  /** As it is now. */
-  revocationList(): string {
-    return this.#sign({}, () => ['-gencrl']);
   }
 
   #sign(files: Files, args: (path: PathOf) => readonly string[]): string {
@@ -153,7 +177,8 @@ function newKey(): string {
 function extensionsFor(hosts: readonly string[], { onlyFor }: CertificateTerms): string {
   const names = hosts.map((host) => `${isIP(host) === 0 ? 'DNS' : 'IP'}:${host}`);
   const use = onlyFor === undefined ? [] : [`extendedKeyUsage = ${onlyFor}`];
-  return ['basicConstraints = CA:false', `subjectAltName = ${names.join(',')}`, ...use].join('\n');
+  const alternatives = names.length === 0 ? [] : [`subjectAltName = ${names.join(',')}`];
+  return ['basicConstraints = CA:false', ...alternatives, ...use].join('\n');
 }
 
 /** `20261218175012Z` */

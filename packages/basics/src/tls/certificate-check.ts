@@ -1,13 +1,10 @@
 import { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { coversHost, describeNames, nearMiss } from './certificate-names.ts';
 import { certificateMistake } from './words.ts';
 
 /** Whose certificate it is. Why it is refused is read at both ends. */
-export type Shower = 'the caller' | 'the called node' | 'the client';
-
-/** A certificate may have hundreds. */
-const NAMES_TOLD = 8;
+export type Shower = 'the caller' | 'the called node' | 'the client' | 'this node';
 
 /**
  * What the other side shows; undefined when that is nothing. Its chain is left as it is:
@@ -45,29 +42,18 @@ export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0,
  * Why a certificate is not that of a node: it has none of the node's names. Names are never looked
  * up: whoever answers for the name servers could pass for any node.
  *
- * @param hosts where the members say that the node is; any name will do when there are none
+ * @param hosts of the node in the member list; one of them has to match
  */
 export function refusalOfNames(
   certificate: X509Certificate,
   hosts: readonly string[],
   who: Shower,
 ): string | undefined {
-  if (hosts.length === 0 || hosts.some((host) => isFor(certificate, host))) return undefined;
+  if (hosts.some((host) => coversHost(certificate, host))) return undefined;
+  const wanted = [...new Set(hosts)];
+  const hint = wanted.map((host) => nearMiss(certificate, host)).find((each) => each !== '') ?? '';
   return (
-    `${who}'s certificate is for ${namesIn(certificate)}, and not for ${[...new Set(hosts)].join(' or ')}, ` +
-    'where the members have it: its subjectAltName must contain that'
+    `${who}'s certificate is for ${describeNames(certificate)}, and not for ${wanted.join(' or ')}, ` +
+    `where the members have it: its subjectAltName must contain that${hint}`
   );
-}
-
-function isFor(certificate: X509Certificate, host: string): boolean {
-  if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
-  return certificate.checkHost(host.replace(/\.$/, '')) !== undefined;
-}
-
-/** "DNS:a, IP Address:10.0.0.1" as "a, 10.0.0.1". */
-function namesIn({ subjectAltName, subject }: X509Certificate): string {
-  if (subjectAltName === undefined) return subject.replaceAll('\n', ', ');
-  const names = subjectAltName.split(', ').map((name) => name.replace(/^(DNS|IP Address):/, ''));
-  const more = names.length > NAMES_TOLD ? [`${names.length - NAMES_TOLD} more`] : [];
-  return [...names.slice(0, NAMES_TOLD), ...more].join(', ');
 }

@@ -159,6 +159,9 @@ export const tlsSchema = group({
   peers: oneOf(['required', 'preferred', 'accepted', 'off']).optional(),
   admin: oneOf(['required', 'accepted', 'off']).optional(),
   checkNames: z.boolean({ error: 'true or false' }).optional(),
+  peerNames: z
+    .array(z.string({ error: 'a name, such as "db*.example"' }), { error: 'a list of names' })
+    .optional(),
   ciphers: z.string({ error: 'names of OpenSSL, with colons between' }).optional(),
   superSubject: z.string({ error: SUBJECT_ERROR }).regex(/=/, { error: SUBJECT_ERROR }).optional(),
 });

@@ -58,8 +58,8 @@ function clientsOf({ clients, ciphers }: Tls, files: KeyFiles): ClientTlsConfig 
 }
 
 function peersOf(tls: Tls, files: KeyFiles): PeerTlsConfig | undefined {
-  const { peers = 'required', checkNames = true, ciphers } = tls;
-  return peers === 'off' ? undefined : { ...PEERS[peers], files, ciphers, checkNames };
+  const { peers = 'required', checkNames = true, peerNames, ciphers } = tls;
+  return peers === 'off' ? undefined : { ...PEERS[peers], files, ciphers, checkNames, peerNames };
 }
 
 function adminOf({ admin = 'accepted', superSubject, clients, ciphers }: Tls, files: KeyFiles) {

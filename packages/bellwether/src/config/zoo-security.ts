@@ -53,6 +53,7 @@ export const SECURITY_KEYS: Readonly<Record<string, SecurityVerdict>> = {
   'ssl.quorum.hostnameVerification': 'works',
   'ssl.quorum.keyStore.': 'works',
   'ssl.quorum.ocsp': 'works',
+  'ssl.quorum.peerNames': 'works',
   'ssl.quorum.trustStore.': 'works',
   'ssl.trustStore.': 'works',
   sslQuorum: 'works',

@@ -75,6 +75,7 @@ function readPeers(settings: ZooSettings, findings: Findings): PeerTlsConfig | u
     call: isUsed ? 'tls' : 'plain',
     accept: isUnified ? 'both' : 'tls',
     checkNames: settings.switch('ssl.quorum.hostnameVerification') !== false,
+    peerNames: settings.text('ssl.quorum.peerNames')?.value.match(/[^\s,]+/g) ?? undefined,
   };
 }
 

@@ -28,6 +28,8 @@ export interface PeerTlsConfig {
   readonly call: 'tls' | 'plain';
   readonly accept: 'tls' | 'plain' | 'both';
   readonly checkNames: boolean;
+  /** Names of nodes in certificates, with `*` as a wildcard. */
+  readonly peerNames?: readonly string[] | undefined;
   readonly ciphers?: string | undefined;
 }
 

@@ -17,6 +17,7 @@ const TLS: KnownOptions<PeerTls> = {
   call: ['tls', 'plain'],
   accept: ['tls', 'plain', 'both'],
   checkNames: true,
+  peerNames: true,
   ciphers: true,
 };
 const MATERIAL: KnownOptions<KeyMaterial> = { key: true, cert: true, ca: true, crl: true };
@@ -27,10 +28,12 @@ type Mistakes = readonly string[];
 export function mistakesInTls(tls: PeerTls): Mistakes {
   const mistake = mistakeInOptions(tls, TLS);
   if (mistake !== undefined) return [`tls: ${mistake}`];
-  const { checkNames = true } = tls;
+  const { checkNames = true, peerNames = [] } = tls;
+  const areNames = Array.isArray(peerNames) && peerNames.every((name) => typeof name === 'string');
   const isBoolean = typeof checkNames === 'boolean';
   return [
     ...(isBoolean ? [] : [`tls.checkNames: it is ${kindOf(checkNames)}, not true or false`]),
+    ...(areNames ? [] : ["tls.peerNames: it must be a list of names, such as ['db*.example']"]),
     ...mistakesInMaterial(tls.material, tls.ciphers).map((each) => `tls.${each}`),
   ];
 }

@@ -57,6 +57,11 @@ export class PeerLink {
     return this.#socket !== undefined;
   }
 
+  /** The other side of the connection; undefined while there is none. */
+  get speaker(): Speaker | undefined {
+    return this.isConnected ? this.#speaker : undefined;
+  }
+
   get queuedBytes(): number {
     return this.#socket?.queuedBytes ?? 0;
   }
@@ -129,7 +134,12 @@ export class PeerLink {
     this.#silentChecks = this.#heard > this.#heardAtCheck ? 0 : this.#silentChecks + 1;
     this.#heardAtCheck = this.#heard;
     if (this.#silentChecks < LIMITS.linkChecksSilentMax) return;
-    this.#socket?.destroy(new Error('nothing comes from it'));
+    this.breakOff(new Error('nothing comes from it'));
+  }
+
+  /** Closes the connection; the handler learns of it later, as of any other loss. */
+  breakOff(reason: Error): void {
+    this.#socket?.destroy(reason);
   }
 
   /**

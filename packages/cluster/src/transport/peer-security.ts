@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import {
@@ -6,7 +7,6 @@ import {
   handshakeMistake,
   listenForSpeech,
   refusalOfCertificate,
-  refusalOfNames,
   TlsAcceptor,
   type Given,
   type KeyMaterial,
@@ -15,6 +15,7 @@ import {
 import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
 import { peerContext } from './key-material.ts';
+import { refusalAsPeer, type KnownHosts, type PeerRules } from './peer-identity.ts';
 import type { PeerTls } from './peer-tls.ts';
 import type { Speaker } from './speaker.ts';
 import { turnAway } from './turn-away.ts';
@@ -34,6 +35,13 @@ export interface OnCalled {
   readonly onRefused: (reason: string) => void;
 }
 
+/** What is made from one set of certificates. */
+interface InUse {
+  readonly context: SecureContext;
+  readonly acceptor: TlsAcceptor;
+  readonly rules: PeerRules;
+}
+
 /**
  * TLS between this node and its peers, where it is set up. Node.js is told to let every certificate pass:
  * they are judged here, before anything is heard of what the other side says, so that it can be told in
@@ -41,7 +49,7 @@ export interface OnCalled {
  */
 export class PeerSecurity {
   readonly #tls: PeerTls | undefined;
-  #inUse: { readonly context: SecureContext; readonly acceptor: TlsAcceptor } | undefined;
+  #inUse: InUse | undefined;
 
   /** @param tls undefined: all is said in clear. Else `use` comes before everything. */
   constructor(tls: PeerTls | undefined) {
@@ -62,7 +70,10 @@ export class PeerSecurity {
     const options = peerContext(material, this.#tls?.ciphers);
     const context = createSecureContext(options);
     const judgedHere = { requestCert: true, rejectUnauthorized: false };
-    this.#inUse = { context, acceptor: new TlsAcceptor({ ...options, ...judgedHere }) };
+    const acceptor = new TlsAcceptor({ ...options, ...judgedHere });
+    const { checkNames, peerNames } = this.#tls ?? {};
+    const own = new X509Certificate(String(options.cert));
+    this.#inUse = { context, acceptor, rules: { own, checkNames, peerNames } };
   }
 
   /** Calls a peer by TLS, and makes sure that it is the one at `host`. */
@@ -127,29 +138,22 @@ export class PeerSecurity {
       : 'the caller speaks in clear, and this node takes calls by TLS only: let the caller use TLS';
   }
 
-  /**
-   * Why a caller whose certificate is trusted is not the node that it says it is.
-   *
-   * @param hosts where the members say that this node is. None when it is not known here: then the word of
-   *   the CA has to do, or a node that was away while others joined would never hear its own leader. That
-   *   is safe where the CA signs nodes only: such a caller can say what every member can, and a majority
-   *   of the members that are known decides.
-   */
-  refusalOfCaller({ certificate }: Speaker, hosts: readonly string[]): string | undefined {
-    if (certificate === undefined || !this.#checksNames) return undefined;
-    return refusalOfNames(certificate, hosts, 'the caller');
+  /** Why a caller whose certificate is trusted is not the node that it claims to be. */
+  refusalOfCaller({ certificate }: Speaker, hosts: KnownHosts): string | undefined {
+    return certificate && refusalAsPeer(certificate, 'the caller', hosts, this.#rules);
   }
 
   #refusalOfCalled(socket: TLSSocket, host: string): string | undefined {
     const certificate = certificateOf(socket);
     const untrusted = refusalOfCertificate(socket, certificate, 'the called node');
-    if (untrusted !== undefined || certificate === undefined || !this.#checksNames)
-      return untrusted;
-    return refusalOfNames(certificate, [host], 'the called node');
+    if (untrusted !== undefined || certificate === undefined) return untrusted;
+    const hosts = { claimed: [host], members: [host] };
+    return refusalAsPeer(certificate, 'the called node', hosts, this.#rules);
   }
 
-  get #checksNames(): boolean {
-    return this.#tls?.checkNames ?? true;
+  get #rules(): PeerRules {
+    assert(this.#inUse !== undefined, 'a TLS connection needs certificates');
+    return this.#inUse.rules;
   }
 }
 

@@ -11,6 +11,7 @@ import { Dialler } from './dialler.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { checkMaterial, describeTls } from './key-material.ts';
 import { OpenSockets } from './open-sockets.ts';
+import type { KnownHosts } from './peer-identity.ts';
 import { PeerLink } from './peer-link.ts';
 import { PeerPort } from './peer-port.ts';
 import { PeerSecurity } from './peer-security.ts';
@@ -115,8 +116,7 @@ export class TcpTransport implements Transport {
       const wasGuest = link.isGuest;
       link.addresses = peers.filter(({ id }) => id === link.id);
       if (link.isGuest && !wasGuest) this.#drop(link);
-      // One that is connected is dialled when that is lost.
-      else if (wasGuest && this.#isListening && !link.isConnected) this.#dialIfOurs(link);
+      else if (wasGuest && !link.isGuest && this.#isListening) this.#onAdopted(link);
     }
     for (const { id } of peers) {
       if (id === this.#options.id || this.#links.has(id)) continue;
@@ -240,12 +240,28 @@ export class TcpTransport implements Transport {
     }
     if (hello.to !== id) return `node ${hello.to} was meant, but this is node ${id}`;
     const link = this.#links.get(hello.from);
-    const hosts = link?.addresses.map(({ host }) => host) ?? [];
-    const otherName = this.#security.refusalOfCaller(speaker, hosts);
+    const otherName = this.#security.refusalOfCaller(speaker, this.#hostsFor(link));
     if (otherName !== undefined) return otherName;
     if (link !== undefined) return link.refusalOf(speaker, systemClock.nowMs());
     const isKnown = this.#handler.mayBeMember(hello.from);
     return isKnown ? undefined : `node ${hello.from} is not a member known here`;
+  }
+
+  /** A node that knows no peer has only its own host to compare with. */
+  #hostsFor(link: PeerLink | undefined): KnownHosts {
+    const hostsOf = ({ addresses }: PeerLink): string[] => addresses.map(({ host }) => host);
+    const peers = [...this.#links.values()].flatMap(hostsOf);
+    const members = peers.length > 0 ? peers : [this.#options.listenOn?.host ?? []].flat();
+    return { claimed: link === undefined ? [] : hostsOf(link), members };
+  }
+
+  /** A guest has become a peer: its certificate can be compared with its host at last. */
+  #onAdopted(link: PeerLink): void {
+    const { speaker } = link;
+    // One that is connected is dialled when that connection is lost.
+    if (speaker === undefined) return this.#dialIfOurs(link);
+    const refusal = this.#security.refusalOfCaller(speaker, this.#hostsFor(link));
+    if (refusal !== undefined) link.breakOff(new Error(refusal));
   }
 
   #onPeer(from: NodeId, socket: FrameSocket, speaker: Speaker): void {

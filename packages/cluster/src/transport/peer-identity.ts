@@ -1,0 +1,88 @@
+/*
+ * Tells a node's certificate from a client's. One CA often signs both, so its signature alone does
+ * not make a caller a peer. docs/security.md has the rules for operators.
+ */
+import type { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import {
+  allowsUsage,
+  canonicalHost,
+  coversHost,
+  describeNames,
+  namesOf,
+  namesUsage,
+  refusalOfNames,
+  subjectLine,
+  type Shower,
+} from '@bellwether/basics';
+import type { PeerTls } from './peer-tls.ts';
+
+/** The member list, as far as it concerns the other side of a connection. */
+export interface KnownHosts {
+  /** Hosts of the member that it claims to be; none when its id is unknown here. */
+  readonly claimed: readonly string[];
+  /** Hosts of all known peers. */
+  readonly members: readonly string[];
+}
+
+/** What this node compares a certificate with. */
+export interface PeerRules extends Pick<PeerTls, 'checkNames' | 'peerNames'> {
+  readonly own: X509Certificate;
+}
+
+/** Why a trusted certificate is not that of a peer; undefined when it is. */
+export function refusalAsPeer(
+  certificate: X509Certificate,
+  who: Shower,
+  { claimed, members }: KnownHosts,
+  { own, checkNames = true, peerNames }: PeerRules,
+): string | undefined {
+  if (!allowsUsage(certificate, 'serverAuth')) {
+    return (
+      `${who}'s certificate (${subjectLine(certificate)}) is a client's: ` +
+      "the extendedKeyUsage of a node's certificate must name serverAuth and clientAuth"
+    );
+  }
+  if (checkNames && claimed.length > 0) return refusalOfNames(certificate, claimed, who);
+  if (members.some((host) => coversHost(certificate, host))) return undefined;
+  const isPeer =
+    peerNames === undefined
+      ? !checkNames || isIssuedForNode(certificate) || isNumberedLike(certificate, own, members)
+      : namesOf(certificate).some((name) => peerNames.some((each) => matches(each, name)));
+  if (isPeer) return undefined;
+  return (
+    `${who}'s certificate is for ${describeNames(certificate)}, which is not known here as the name ` +
+    'of a node: if it is one, add the name to tls.peerNames of the node that refuses it'
+  );
+}
+
+/** The CA of `bellwether certificates` gives serverAuth to nodes only. */
+export function isIssuedForNode(certificate: X509Certificate): boolean {
+  const isOwnAuthority = /^CN=Bellwether CA [0-9a-f]{8}$/.test(certificate.issuer);
+  return isOwnAuthority && namesUsage(certificate, 'serverAuth');
+}
+
+/** `db4.example` among `db1.example` and `db2.example`, with a subject like this node's own. */
+function isNumberedLike(
+  certificate: X509Certificate,
+  own: X509Certificate,
+  members: readonly string[],
+): boolean {
+  if (withoutNumbers(subjectLine(certificate)) !== withoutNumbers(subjectLine(own))) return false;
+  const series = new Set(members.map((host) => seriesOf(canonicalHost(host))));
+  return namesOf(certificate).some((name) => series.has(seriesOf(name)));
+}
+
+const withoutNumbers = (text: string): string => text.replace(/\d+/g, '0');
+
+/** Only the part that names the machine may vary: another domain or subnet has other owners. */
+function seriesOf(host: string): string {
+  return host.replace(isIP(host) === 0 ? /^[^.]*/ : /\d+$/, withoutNumbers);
+}
+
+/** A `*` in the pattern stands for any text without a dot. */
+function matches(pattern: string, name: string): boolean {
+  const parts = canonicalHost(pattern).split('*');
+  const literals = parts.map((part) => part.replace(/\W/g, '\\$&'));
+  return new RegExp(`^${literals.join('[^.]*')}$`).test(name);
+}
