@@ -31,19 +31,31 @@ export function diagnoseTls(
     onDone(explained ?? reason);
     return () => undefined;
   }
-  if (tls === undefined) {
-    return askByTls(end, { rejectUnauthorized: false }, (spoken) =>
-      onDone(spoken === 'nothing' ? reason : tlsIsWanted(reason)),
-    );
-  }
+  if (tls === undefined) return diagnosePlain(reason, end, onDone);
   let endQuestion = askByTls(end, tls, (spoken) => {
-    if (spoken === 'answer') return onDone(reason);
+    if (spoken === 'answer' || spoken === 'unknown') return onDone(reason);
     if (spoken === 'handshake') {
       return onDone(
         certificate === 'present' ? certificateRefused(reason) : certificateRequired(reason),
       );
     }
-    endQuestion = askPlainly(end, (answers) => onDone(answers ? noTlsThere(reason) : reason));
+    endQuestion = askPlainly(end, (plain) =>
+      onDone(plain === 'answer' ? noTlsThere(reason) : reason),
+    );
+  });
+  return () => endQuestion();
+}
+
+/**
+ * A port may accept both, and a server without a leader closes every connection. So TLS is the
+ * reason only if the server also refuses a four-letter word, which needs no leader.
+ */
+function diagnosePlain(reason: Error, place: Place, onDone: (why: Error) => void): () => void {
+  let endQuestion = askPlainly(place, (plain) => {
+    if (plain !== 'refusal') return onDone(reason);
+    endQuestion = askByTls(place, { rejectUnauthorized: false }, (spoken) =>
+      onDone(spoken === 'handshake' || spoken === 'answer' ? tlsIsWanted(reason) : reason),
+    );
   });
   return () => endQuestion();
 }

@@ -17,18 +17,34 @@ export interface Place {
   readonly port: number;
 }
 
-/** nothing: it speaks no TLS. handshake: it does, and says no more. answer: it has answered a question. */
-export type TlsSpoken = 'nothing' | 'handshake' | 'answer';
+/**
+ * What comes of a question without TLS. refusal: the server accepts the connection, and closes it
+ * without an answer in text. unknown: it is unreachable or too slow.
+ */
+export type PlainSpoken = 'answer' | 'refusal' | 'unknown';
+
+/**
+ * nothing: the server speaks no TLS. handshake: it does, and closes the connection after that.
+ * answer: it has answered the question. unknown: it is unreachable or too slow.
+ */
+export type TlsSpoken = 'nothing' | 'handshake' | 'answer' | 'unknown';
 
 /** Finds out whether a server answers without TLS. Returns what ends the question. */
-export function askPlainly({ host, port }: Place, onDone: (answers: boolean) => void): () => void {
-  const socket = connect({ host, port, lookup: names.lookup }, () => socket.write(QUESTION));
-  let answers = false;
+export function askPlainly(
+  { host, port }: Place,
+  onDone: (spoken: PlainSpoken) => void,
+): () => void {
+  let spoken: PlainSpoken = 'unknown';
+  const socket = connect({ host, port, lookup: names.lookup }, () => {
+    spoken = 'refusal';
+    // With fewer than the five bytes of a record's header, a TLS server would wait for more.
+    socket.write(`${QUESTION}\n`);
+  });
   socket.once('data', (bytes: Buffer) => {
-    answers = /^[\x20-\x7e\r\n]+$/.test(bytes.toString('latin1'));
+    if (/^[\x20-\x7e\r\n]+$/.test(bytes.toString('latin1'))) spoken = 'answer';
     socket.destroy();
   });
-  return untilClosed(socket, () => onDone(answers));
+  return untilClosed(socket, (end) => onDone(end === 'timeout' ? 'unknown' : spoken));
 }
 
 /** Finds out how far a server comes with TLS. Returns what ends the question. */
@@ -40,7 +56,8 @@ export function askByTls(
   // Loaded only here: everything imports this package, and hardly anything needs this.
   const { connect: connectTls } = process.getBuiltinModule('node:tls');
   const below = connect({ host, port, lookup: names.lookup });
-  let spoken: TlsSpoken = 'nothing';
+  let spoken: TlsSpoken = 'unknown';
+  below.once('connect', () => (spoken = 'nothing'));
   const socket = connectTls(
     { ...options, ALPNProtocols: [TLS_QUESTION], host, socket: below },
     () => socket.write(QUESTION),
@@ -55,17 +72,21 @@ export function askByTls(
   });
   socket.once('secureConnect', () => (spoken = 'handshake'));
   below.on('error', () => socket.destroy());
-  return untilClosed(socket, () => onDone(spoken));
+  return untilClosed(socket, (end) => onDone(end === 'timeout' ? 'unknown' : spoken));
 }
 
-function untilClosed(socket: Socket, onClosed: () => void): () => void {
-  const timer = setTimer(() => socket.destroy(), ANSWER_MS_MAX);
+function untilClosed(socket: Socket, onClosed: (end: 'closed' | 'timeout') => void): () => void {
+  let end: 'closed' | 'timeout' = 'closed';
+  const timer = setTimer(() => {
+    end = 'timeout';
+    socket.destroy();
+  }, ANSWER_MS_MAX);
   let isWanted = true;
   socket.on('error', () => undefined);
   socket.once('end', () => socket.destroy());
   socket.once('close', () => {
     clearTimer(timer);
-    if (isWanted) onClosed();
+    if (isWanted) onClosed(end);
   });
   return () => {
     isWanted = false;
