@@ -11,9 +11,17 @@ import type { PeerLink } from './peer-link.ts';
 import type { PeerSecurity } from './peer-security.ts';
 import { speakerOf, type Self, type Speaker } from './speaker.ts';
 
+const CLOSED = 'connection closed';
+
 /** Pauses that grow so slowly stay near a tenth of the time for which the peer has been away. */
 const SLOW_GROWTH = 1.1;
 const SLOW_GROWTH_FROM_MS = 4 * LIMITS.reconnectMsMin;
+
+/** A proxy in front of a closed port accepts the connection and then closes it: no code, or a reset. */
+function isClosedPort(error: NodeJS.ErrnoException): boolean {
+  const { code, message } = (error.cause ?? error) as NodeJS.ErrnoException;
+  return ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(code ?? '') || message === CLOSED;
+}
 
 /** What becomes of one attempt to reach a peer; either is called once. */
 export interface OnOpened {
@@ -65,8 +73,7 @@ export class Dialler {
         // A restart is over before the pauses are at their longest.
         this.#onFailed(link, error, pauseMs < LIMITS.reconnectMsMax ? 'briefly' : 'lastingly');
         // Its machine answers, so it may be restarting, and it can't serve until it is dialled.
-        const isPortClosed = (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
-        retry(pauseMs, isPortClosed && pauseMs >= SLOW_GROWTH_FROM_MS ? SLOW_GROWTH : 2);
+        retry(pauseMs, isClosedPort(error) && pauseMs >= SLOW_GROWTH_FROM_MS ? SLOW_GROWTH : 2);
       },
     });
   }
@@ -108,7 +115,7 @@ export class Dialler {
         frames.onIntroduced();
         then.onReady(frames, speakerOf(socket, run));
       },
-      onClose: (error) => then.onFailed(error ?? new Error('connection closed')),
+      onClose: (error) => then.onFailed(error ?? new Error(CLOSED)),
     });
     frames.write((writer) => writeHello(writer, hello));
   }

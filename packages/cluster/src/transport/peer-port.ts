@@ -1,4 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isUnknownName, type Lookup } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import type { OnEvent } from '../log-note.ts';
@@ -19,7 +21,11 @@ import type { ListenAddress, SnapshotSink } from './transport.ts';
 
 const DEAF = { onFrame: () => undefined, onClose: () => undefined };
 
+const LOOKUP_ATTEMPTS_MAX = 6;
+const LOOKUP_PAUSE_MS = 100;
+
 export interface PeerPortOptions {
+  readonly lookup: Lookup;
   readonly self: Self;
   readonly sockets: OpenSockets;
   readonly security: PeerSecurity;
@@ -55,13 +61,31 @@ export class PeerPort {
 
   /** Rejects with LISTEN_FAILED when the port is taken or not ours. */
   async listen({ host, port }: ListenAddress): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', (error) => {
-        const message = `cannot listen for peers on ${host ?? '*'}:${port}: ${error.message}`;
-        reject(new ClusterError('LISTEN_FAILED', message, { cause: error }));
+    try {
+      const address = host === undefined ? {} : { host: await this.#addressOf(host) };
+      if (this.#isClosed) return;
+      await new Promise<void>((resolve, reject) => {
+        this.#server.once('error', reject).listen({ port, ...address }, resolve);
       });
-      this.#server.listen({ port, ...(host === undefined ? {} : { host }) }, resolve);
-    });
+    } catch (cause) {
+      const message = `cannot listen for peers on ${host ?? '*'}:${port}: ${(cause as Error).message}`;
+      throw new ClusterError('LISTEN_FAILED', message, { cause });
+    }
+  }
+
+  /** Asks the name servers that peers ask. A failure of theirs must not end a start at once. */
+  async #addressOf(host: string): Promise<string> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const [address = host] = await this.#options.lookup(host);
+        return address;
+      } catch (error) {
+        // With other name servers chosen, the hosts file may still have the name.
+        if (isUnknownName(error)) return host;
+        if (attempt === LOOKUP_ATTEMPTS_MAX || this.#isClosed) throw error;
+        await sleep(attempt * LOOKUP_PAUSE_MS);
+      }
+    }
   }
 
   close(): void {

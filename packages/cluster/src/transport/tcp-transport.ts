@@ -1,4 +1,4 @@
-import type { Given, KeyMaterial, Lookup } from '@bellwether/basics';
+import { lookUpAddresses, type Given, type KeyMaterial, type Lookup } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { systemClock } from '../clock.ts';
 import type { ClusterError } from '../errors.ts';
@@ -69,6 +69,7 @@ export class TcpTransport implements Transport {
     const shared = { self, sockets: this.#sockets, security: this.#security, onEvent };
     this.#port = new PeerPort({
       ...shared,
+      lookup: options.lookup ?? lookUpAddresses,
       refusalOf: (hello, speaker) => this.#refusalOf(hello, speaker),
       onPeer: (from, socket, speaker) => this.#onPeer(from, socket, speaker),
       onSnapshot: (offer) => handler.onSnapshot(offer),
