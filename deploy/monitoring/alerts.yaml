@@ -82,3 +82,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.file }} on {{ $labels.instance }} ends in {{ $value | humanizeDuration }}'
+      - alert: BellwetherRevocationListExpires
+        # Many lists are valid for a few days only, so the threshold follows their lifetime.
+        expr: >-
+          bellwether_revocation_list_expires_in_seconds
+          < clamp(max_over_time(bellwether_revocation_list_expires_in_seconds[60d]) / 4, 600, 1209600)
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+      - alert: BellwetherClientCertificateExpires
+        expr: min by (job, subject) (bellwether_client_certificate_expires_in_seconds) < 1209600
+        labels: { severity: warning }
+        annotations:
+          summary: the certificate of {{ $labels.subject }} expires in {{ $value | humanizeDuration }}

@@ -40,8 +40,41 @@ export {
   serverNameFor,
   subjectLine,
 } from './tls/certificate-names.ts';
-export { allowsUsage, namesUsage } from './tls/key-usage.ts';
+export { allowsUsage, isIssuedForNode } from './tls/key-usage.ts';
+export {
+  certificatesIn,
+  chainOf,
+  endMsOf,
+  isIssuedBy,
+  isSelfSigned,
+  startMsOf,
+} from './tls/chain.ts';
+export { withNodeRules } from './tls/client-options.ts';
+export {
+  octetsOf,
+  oidOf,
+  partAt,
+  partsOf,
+  readDer,
+  TAG,
+  wholeOf,
+  type DerValue,
+} from './tls/der.ts';
+export {
+  adviceOnExpiry,
+  datedCertificate,
+  datedList,
+  daysLeft,
+  describeExpiry,
+  expiryNotices,
+  overdueMs,
+  watchExpiry,
+  type DatedCertificate,
+  type ExpiryNotice,
+} from './tls/expiry.ts';
+export { readRevocationList, splitLists } from './tls/revocation-list.ts';
+export { subjectField, subjectOf } from './tls/subject.ts';
 export { contextOptions, type KeyMaterial } from './tls/key-material.ts';
 export { TLS_QUESTION } from './tls/probes.ts';
 export { listenForSpeech, TLS_FIRST_BYTE, type Speech } from './tls/speech.ts';
-export { callMistake, handshakeMistake } from './tls/words.ts';
+export { callMistake, handshakeMistake, isUnknownAuthority } from './tls/words.ts';

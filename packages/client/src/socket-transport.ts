@@ -1,6 +1,6 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
-import { connect as connectTls, type ConnectionOptions } from 'node:tls';
-import { diagnoseTls, TlsError, type AddressBook } from '@bellwether/basics';
+import { connect as connectTls } from 'node:tls';
+import { diagnoseTls, serverNameFor, TlsError, type AddressBook } from '@bellwether/basics';
 import type { DialTarget, Transport, TransportHandlers } from './runtime.ts';
 import type { ReadyTls, TlsSettings } from './tls-options.ts';
 import { shuffled } from './shuffled.ts';
@@ -82,19 +82,11 @@ export class SocketTransport implements Transport {
   #openTls(tls: ReadyTls): void {
     if (this.#isOver) return;
     this.#tls = tls;
-    const { sessions } = tls;
     const { host, port } = this.#target;
-    const server = this.#server;
-    const session = sessions.get(server);
-    const resumed = session === undefined ? {} : { session };
-    const where = { host: this.#address, port };
-    const socket = connectTls({ ...nameFor(host), ...resumed, ...tls.options, ...where });
-    // One that comes to nothing is not tried again.
-    sessions.delete(server);
-    socket.on('session', (newest: Buffer) => sessions.set(server, newest));
-    socket.once('secureConnect', () => {
-      if (session !== undefined && !sessions.has(server)) sessions.set(server, session);
-    });
+    const options = { ...serverNameFor(host), ...tls.options, host: this.#address, port };
+    const socket = tls.sessions.open(this.#server, (resumed) =>
+      connectTls({ ...resumed, ...options }),
+    );
     this.#use(socket, 'secureConnect');
   }
 
@@ -140,7 +132,7 @@ export class SocketTransport implements Transport {
     this.#socket?.destroy();
     this.#socket = undefined;
     const { host, port } = this.#target;
-    const tls = this.#tls && { ...nameFor(host), ...this.#tls.options };
+    const tls = this.#tls && { ...serverNameFor(host), ...this.#tls.options };
     const certificate = this.#tls?.certificate ?? 'absent';
     const end = { host: this.#address, port, tls, certificate };
     this.#endDiagnosis = diagnoseTls(reason, end, (why) => this.#close(why));
@@ -159,9 +151,4 @@ export class SocketTransport implements Transport {
     this.destroy();
     this.#handlers.onClosed(reason);
   }
-}
-
-/** What the certificate has to be for: an address is no name for SNI, but is checked all the same. */
-function nameFor(host: string): ConnectionOptions {
-  return isIP(host) === 0 ? { servername: host } : {};
 }

@@ -1,8 +1,9 @@
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
-import { kindOf } from '@bellwether/basics';
+import { kindOf, withNodeRules } from '@bellwether/basics';
 import { ClientError } from './errors.ts';
 import { refuse } from './given.ts';
 import { checkTlsNames } from './tls-names.ts';
+import { TlsSessions } from './tls-sessions.ts';
 
 /** TLS as `node:tls` takes it: `ca`, `cert`, `key`, `passphrase`, `servername`, ... */
 export type TlsOptions = Omit<ConnectionOptions, 'host' | 'port' | 'socket' | 'path' | 'lookup'>;
@@ -19,8 +20,7 @@ export interface ReadyTls {
   readonly options: TlsOptions;
   /** Whether the client can show one. */
   readonly certificate: 'present' | 'absent';
-  /** By server: what it takes to resume the newest session with it. */
-  readonly sessions: Map<string, Buffer>;
+  readonly sessions: TlsSessions;
   /** Servers that have answered: what they do later is not for reasons of TLS. */
   readonly answered: Set<string>;
 }
@@ -56,7 +56,7 @@ export class TlsSettings {
     const { cert, pfx, secureContext } = given;
     const certificate = (cert ?? pfx ?? secureContext) === undefined ? 'absent' : 'present';
     const options = withContext(given);
-    const known = { sessions: new Map<string, Buffer>(), answered: new Set<string>() };
+    const known = { sessions: new TlsSessions(given.crl), answered: new Set<string>() };
     const ready = { options, certificate, ...known } as const;
     this.#given = { ...given };
     this.#ready = ready;
@@ -68,7 +68,7 @@ function withContext(tls: TlsOptions): TlsOptions {
   checkTlsNames(tls);
   checkAuthorities(tls.ca);
   try {
-    return { ...tls, secureContext: tls.secureContext ?? createSecureContext(tls) };
+    return { ...tls, secureContext: tls.secureContext ?? createSecureContext(withNodeRules(tls)) };
   } catch (cause) {
     const message = `the options for TLS are refused: ${(cause as Error).message}`;
     throw new ClientError('badArguments', { message, cause });

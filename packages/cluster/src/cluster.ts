@@ -20,6 +20,7 @@ import { checkId, checkMember, checkOptions } from './options-check.ts';
 import type { Leadership, NodeStatus } from './service.ts';
 import type { ReadConsistency } from './state-machine-service.ts';
 import type { ConsensusMember } from './consensus-options.ts';
+import { MaterialWatch } from './transport/material-watch.ts';
 
 /** What a cluster emits. */
 export interface ClusterEvents {
@@ -60,6 +61,7 @@ export class Cluster<
   readonly #parts: ClusterParts<Command, Result, Query, Answer>;
   /** Aborts when this node stops; its reason is the error that says why. */
   readonly #stopped = new AbortController();
+  readonly #expiry: MaterialWatch | undefined;
 
   private constructor(options: ClusterOptions<Command, Result, Query, Answer>) {
     super();
@@ -70,6 +72,8 @@ export class Cluster<
       onFatal: (error) => this.#onFatal(error),
     });
     this.#guard();
+    const { tls, onEvent } = options;
+    this.#expiry = tls && onEvent && new MaterialWatch(tls.material, onEvent);
   }
 
   /**
@@ -266,6 +270,7 @@ export class Cluster<
    */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#parts.consensus.renewCertificates(material);
+    this.#expiry?.renew(material);
   }
 
   /** Leaves the cluster as a process would that is stopped; the data stays. */
@@ -330,6 +335,7 @@ export class Cluster<
 
   #end(why: unknown): void {
     this.#parts.terms.stop();
+    this.#expiry?.close();
     this.#stopped.abort(why);
   }
 }

@@ -364,6 +364,13 @@ describe.skipIf(reason !== undefined)(title, () => {
     });
   });
 
+  it('explains the alert of a called node that has other ciphers', async () => {
+    const { start, told } = await fixture();
+    await start(1, { material: material(), ciphers: 'TLS_AES_128_GCM_SHA256' });
+    await start(2, { material: material(), ciphers: 'TLS_AES_256_GCM_SHA384' });
+    await told('2: node 1: no cipher in common');
+  });
+
   it('uses renewed certificates for new connections, and leaves those that stand', async () => {
     const { start, signal, told, members } = await fixture();
     const one = await start(1, { material: material() });

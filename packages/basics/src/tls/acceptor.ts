@@ -22,6 +22,7 @@ export class TlsAcceptor {
       if (then === undefined) socket.destroy();
       else then.onSecure(socket);
     });
+    if (options.allowPartialTrustChain === true) allowPartialTrustChain(this.#server);
     this.#server.on('tlsClientError', (error, socket) => this.#take(socket)?.onFailed(error));
   }
 
@@ -41,6 +42,19 @@ export class TlsAcceptor {
     this.#underWay.delete(ends);
     return then;
   }
+}
+
+/** Where a `tls.Server` keeps its secure context; Node.js does not document it. */
+interface ServerInternals {
+  readonly _sharedCreds?: { readonly context?: { setAllowPartialTrustChain?(): void } };
+}
+
+/**
+ * `tls.createServer` ignores the option of this name, and accepts no ready-made context. Should
+ * these internals change, the server trusts less, never more: only chains that end in a root.
+ */
+function allowPartialTrustChain(server: Server): void {
+  (server as ServerInternals)._sharedCreds?.context?.setAllowPartialTrustChain?.();
 }
 
 const endsOf = ({ localAddress, localPort, remoteAddress, remotePort }: Socket): string =>

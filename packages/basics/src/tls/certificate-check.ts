@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { coversHost, describeNames, nearMiss } from './certificate-names.ts';
+import { coversHost, describeNames, issuerLine, nearMiss } from './certificate-names.ts';
 import { certificateMistake } from './words.ts';
 
 /** Whose certificate it is. Why it is refused is read at both ends. */
@@ -30,7 +30,7 @@ export function refusalOfCertificate(
   if (code === 'CERT_HAS_EXPIRED' && endMs < Date.now()) {
     return `${who}'s certificate expired on ${dayOf(endMs)}: renew it`;
   }
-  return `${who}'s certificate ${certificateMistake(code)}`;
+  return `${who}'s certificate ${certificateMistake(code, issuerLine(certificate))}`;
 }
 
 export const noCertificate = (who: Shower): string =>

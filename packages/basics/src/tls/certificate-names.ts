@@ -24,6 +24,9 @@ function alternativeNames({ subjectAltName = '' }: X509Certificate, kind: string
 export const subjectLine = ({ subject = '' }: Partial<X509Certificate>): string =>
   subject.replaceAll('\n', ', ');
 
+export const issuerLine = ({ issuer = '' }: Partial<X509Certificate>): string =>
+  issuer.replaceAll('\n', ', ');
+
 function commonNames({ subject = '' }: Partial<X509Certificate>): string[] {
   return subject.split('\n').flatMap((part) => /^CN=(.+)/.exec(part)?.[1] ?? []);
 }
@@ -68,6 +71,8 @@ export function nearMiss(certificate: X509Certificate, host: string): string {
     return ' (an address must be an IP entry of subjectAltName, not a DNS entry or the common name)';
   }
   if (isCommonName) return ' (the common name is ignored when subjectAltName has DNS names)';
-  const isBelowWildcard = names.some((name) => /^\*\./.test(name) && wanted.endsWith(name.slice(1)));
+  const isBelowWildcard = names.some(
+    (name) => name.startsWith('*.') && wanted.endsWith(name.slice(1)),
+  );
   return isBelowWildcard ? ' (a wildcard matches one label, and needs two labels after it)' : '';
 }

@@ -1,3 +1,5 @@
+import { X509Certificate } from 'node:crypto';
+import { nearMiss } from './certificate-names.ts';
 import {
   certificateRefused,
   certificateRequired,
@@ -14,21 +16,36 @@ const UNKNOWN: Explanation = [
   "the server's certificate is signed by an authority that this client does not know: give its " +
     'certificate as ca in tls',
 ];
+const OPEN_CHAIN: Explanation = [
+  UNKNOWN[0],
+  `${UNKNOWN[1]}, or add the missing intermediate CA to the server's certificate file`,
+];
 
 /** What this client finds wrong with a server's certificate, by the codes of `node:tls`. */
 const REFUSALS: Readonly<Record<string, Explanation>> = {
-  CERT_HAS_EXPIRED: ['expired', `the server's certificate has expired, ${CLOCK}: renew it`],
+  CERT_HAS_EXPIRED: [
+    'expired',
+    `the server's certificate has expired, or that of its CA has, ${CLOCK}: renew it`,
+  ],
   CERT_NOT_YET_VALID: ['notYetValid', `the server's certificate is not valid yet, ${CLOCK}`],
-  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN,
+  UNABLE_TO_GET_ISSUER_CERT: [
+    'unknownAuthority',
+    'ca in tls has an intermediate CA without its root, which crl and secureContext need: add the root',
+  ],
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: OPEN_CHAIN,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: OPEN_CHAIN,
+  CRL_HAS_EXPIRED: [
+    'untrusted',
+    'a revocation list in tls has expired: give the current one as crl',
+  ],
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN,
   DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN,
   CERT_UNTRUSTED: UNKNOWN,
 };
 
 /** Others that `node:tls` has for certificates: X509_V_ERR_... of OpenSSL. */
-const OTHER_REFUSALS = /^(CERT_|CRL_|INVALID_|PATH_LENGTH|HOSTNAME_|UNABLE_TO_|ERROR_IN_CERT)/;
+const OTHER_REFUSALS =
+  /^(CERT_|CRL_|INVALID_|PATH_LENGTH|HOSTNAME_|UNABLE_TO_|ERROR_IN_CERT|UNSPECIFIED$)/;
 
 /** What the server has said as it ended the connection, in the words of OpenSSL. */
 const ALERTS: readonly (readonly [RegExp, string | undefined])[] = [
@@ -98,6 +115,7 @@ function explainAlert(
 interface NameError extends Error {
   readonly host?: string;
   readonly cert?: {
+    readonly raw?: Buffer;
     readonly subjectaltname?: string;
     readonly subject?: { readonly CN?: string };
   };
@@ -109,6 +127,7 @@ function wrongName(error: NameError): TlsError {
     .split(', ')
     .map((name) => name.replace(/^(DNS|IP Address):/, ''))
     .join(', ');
-  const message = `the server's certificate is not for ${host}, but for ${names}: connect by a name that it has, or say which one counts with servername in tls`;
+  const hint = cert?.raw === undefined ? '' : nearMiss(new X509Certificate(cert.raw), host);
+  const message = `the server's certificate is not for ${host}, but for ${names}${hint}: connect by a name that it has, or say which one counts with servername in tls`;
   return new TlsError('wrongName', message, error);
 }

@@ -1,5 +1,6 @@
 import type { SecureContextOptions } from 'node:tls';
 import type { Given } from '../options.ts';
+import { splitLists } from './revocation-list.ts';
 
 /** What one side of TLS shows and trusts, as PEM texts. */
 export interface KeyMaterial {
@@ -28,7 +29,7 @@ export function contextOptions({
     cert,
     ca: [...ca],
     // An empty list would switch the check on, and nobody would pass it.
-    crl: crl.length === 0 ? undefined : [...crl],
+    crl: crl.length === 0 ? undefined : crl.flatMap(splitLists),
     minVersion: 'TLSv1.2',
     maxVersion: 'TLSv1.3',
     // A CA that is trusted need not be a root, as in Java. OpenSSL can't tell whether such a one is

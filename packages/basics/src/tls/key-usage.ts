@@ -8,9 +8,15 @@ export type KeyUsage = keyof typeof USAGES;
 const usagesOf = ({ keyUsage }: X509Certificate): readonly string[] | undefined => keyUsage;
 
 /** Whether the certificate's extendedKeyUsage names this usage. */
-export const namesUsage = (certificate: X509Certificate, usage: KeyUsage): boolean =>
+const namesUsage = (certificate: X509Certificate, usage: KeyUsage): boolean =>
   usagesOf(certificate)?.includes(USAGES[usage]) ?? false;
 
 /** A certificate without an extendedKeyUsage allows every usage. */
 export const allowsUsage = (certificate: X509Certificate, usage: KeyUsage): boolean =>
   usagesOf(certificate) === undefined || namesUsage(certificate, usage);
+
+/** Whether `bellwether certificates` made it for a node: its CA gives serverAuth to nodes only. */
+export function isIssuedForNode(certificate: X509Certificate): boolean {
+  const isOwnAuthority = /^CN=Bellwether CA [0-9a-f]{8}$/.test(certificate.issuer);
+  return isOwnAuthority && namesUsage(certificate, 'serverAuth');
+}

@@ -1,9 +1,7 @@
 import { ConfigError, type Finding, formatFinding } from '../config/findings.ts';
 import { loadConfig, type LoadedConfig } from '../config/load-config.ts';
 import { EXIT_DONE, EXIT_USAGE } from '../exit-codes.ts';
-import { type ExpiryNotice, expiryNotices } from '../security/expiry.ts';
-import { KeyFileError } from '../security/key-file-error.ts';
-import { type KeyFiles, loadKeys } from '../security/load-keys.ts';
+import { checkKeys } from '../security/check-keys.ts';
 import { serverIdOf } from '../server-id.ts';
 
 /**
@@ -11,10 +9,10 @@ import { serverIdOf } from '../server-id.ts';
  *
  * @throws ConfigError with every mistake, unless it is told as JSON
  */
-export function checkConfig(file: string, form: 'text' | 'json'): number {
-  if (form === 'text') return tell(withKeys(loadConfig(file)));
+export async function checkConfig(file: string, form: 'text' | 'json'): Promise<number> {
+  if (form === 'text') return tell(await withKeys(loadConfig(file)));
   try {
-    const { config, warnings, notes } = withKeys(loadConfig(file));
+    const { config, warnings, notes } = await withKeys(loadConfig(file));
     const members = config.members.map(({ id }) => serverIdOf(id));
     return tellJson(EXIT_DONE, [...warnings, ...notes], serverIdOf(config.nodeId), members);
   } catch (error) {
@@ -23,25 +21,16 @@ export function checkConfig(file: string, form: 'text' | 'json'): number {
   }
 }
 
-/** Keys and certificates are tried too. They may be on another machine: a node without them does not start. */
-function withKeys(loaded: LoadedConfig): LoadedConfig {
-  const { clients, peers, admin } = loaded.config.security ?? {};
-  const found = [clients, peers, admin].flatMap((each) => (each ? keyTrouble(each.files) : []));
-  const troubles = [...new Map(found.map((one) => [one.what + one.place.file, one])).values()];
-  return { ...loaded, warnings: [...loaded.warnings, ...troubles] };
-}
-
-function keyTrouble(files: KeyFiles): readonly Finding[] {
-  try {
-    return expiryNotices(loadKeys(files).certificates, 0, Date.now()).map(warningOf);
-  } catch (error) {
-    if (!(error instanceof KeyFileError)) throw error;
-    return [warningOf(error)];
-  }
-}
-
-function warningOf({ file, what, advice }: KeyFileError | ExpiryNotice): Finding {
-  return { severity: 'warning', place: { file, line: 1, column: 1 }, what, advice };
+/** @throws ConfigError when the keys and certificates would fail at run time */
+async function withKeys(loaded: LoadedConfig): Promise<LoadedConfig> {
+  const found = (await checkKeys(loaded.config)).map(
+    ({ severity, file, what, advice }): Finding => {
+      return { severity, place: { file, line: 1, column: 1 }, what, advice };
+    },
+  );
+  const errors = found.filter(({ severity }) => severity === 'error');
+  if (errors.length > 0) throw new ConfigError(errors);
+  return { ...loaded, warnings: [...loaded.warnings, ...found] };
 }
 
 function tell({ config, warnings, notes }: LoadedConfig): number {

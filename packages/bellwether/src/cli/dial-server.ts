@@ -1,5 +1,5 @@
-import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
-import { diagnoseTls } from '@bellwether/basics';
+import { connect, type LookupFunction, type Socket } from 'node:net';
+import { diagnoseTls, serverNameFor } from '@bellwether/basics';
 import type { Server } from './ask-word.ts';
 
 /**
@@ -15,7 +15,7 @@ export function dialServer(
   if (tls === undefined) return connect({ host, port, noDelay: true, lookup }, onOpen);
   // It takes some ms to load, which most commands can do without.
   const { connect: connectTls } = process.getBuiltinModule('node:tls');
-  return connectTls({ ...nameFor(host), ...tls.options, host, port, lookup }, onOpen);
+  return connectTls({ ...serverNameFor(host), ...tls.options, host, port, lookup }, onOpen);
 }
 
 /**
@@ -28,9 +28,6 @@ export function whyUnanswered(
   onKnown: (why: Error) => void,
 ): () => void {
   const certificate = tls?.options.cert === undefined ? 'absent' : 'present';
-  const options = tls && { ...nameFor(host), ...tls.options };
+  const options = tls && { ...serverNameFor(host), ...tls.options };
   return diagnoseTls(reason, { host, port, tls: options, certificate }, onKnown);
 }
-
-const nameFor = (host: string): { readonly servername?: string } =>
-  isIP(host) === 0 ? { servername: host } : {};

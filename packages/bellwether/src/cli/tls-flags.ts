@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
+import { withNodeRules } from '@bellwether/basics';
 import { PASSPHRASE_VARIABLE, TLS_VARIABLE } from './server-option.ts';
 import { ServerTls, type ServerTlsOptions } from './server-tls.ts';
 
@@ -18,10 +19,10 @@ export function tlsFrom(flags: TlsFlags, environment = process.env): ServerTls |
   const isAsked = flags.tls === true || isOn(environment[TLS_VARIABLE]);
   if (!isAsked && ca === undefined && cert === undefined && key === undefined) return undefined;
   if (key !== undefined && cert === undefined) throw new Error('--key is of no use without --cert');
-  const options = {
+  const options = withNodeRules({
     ...(ca !== undefined && { ca: readPem('--ca', ca, 'CERTIFICATE') }),
     ...(cert !== undefined && ownCertificate(cert, key, environment[PASSPHRASE_VARIABLE])),
-  };
+  });
   try {
     createSecureContext(options);
   } catch (error) {

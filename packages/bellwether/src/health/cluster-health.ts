@@ -1,4 +1,5 @@
 import { nameOf, type Server } from '../cli/ask-word.ts';
+import { expiryNotes } from './expiries.ts';
 import { foundNodes } from './found-nodes.ts';
 import { type Link, linksInClear } from './links-in-clear.ts';
 import { nodeHealth, type NodeHealth } from './node-health.ts';
@@ -34,6 +35,8 @@ export interface ClusterHealth extends Quorum {
   readonly linksInClear: readonly Link[] | null;
   /** null when no member has a zone. */
   readonly placement: ZonesReport | null;
+  /** Certificates and revocation lists that expire soon and are not problems; absent when none. */
+  readonly expiring?: readonly string[];
   /** The gravest first. */
   readonly problems: readonly Problem[];
 }
@@ -66,7 +69,9 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const layout = layoutAmong(answers);
   const away = all.flatMap(({ node, state }) => (ALIVE.has(state) ? [] : (node ?? [])));
   const placement = layout ? zonesReport(layout, { away, leader: leader?.node ?? null }) : null;
-  return { status, leader, ...quorum, nodes: all, linksInClear: inClear, placement, problems };
+  const expiring = expiryNotes(answers);
+  const tls = { linksInClear: inClear, ...(expiring.length > 0 && { expiring }) };
+  return { status, leader, ...quorum, nodes: all, ...tls, placement, problems };
 }
 
 function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]): LeaderHealth {

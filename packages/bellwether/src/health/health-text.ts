@@ -16,7 +16,7 @@ export function healthText(health: ClusterHealth, nowMs = Date.now()): string {
   const advice = problems.flatMap(({ what, advice: todo }) => [`! ${what}`, `  ${todo}`]);
   const links = linksText(health.linksInClear);
   return [leaderLine(health, nowMs), toleranceLine(health)]
-    .concat(links === undefined ? [] : [links], '', table)
+    .concat(links === undefined ? [] : [links], health.expiring ?? [], '', table)
     .concat(advice.length === 0 ? [] : ['', ...advice])
     .concat(health.status === 'down' ? [] : zoneLines(health.placement))
     .map((line) => `${line}\n`)

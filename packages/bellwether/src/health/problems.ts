@@ -1,6 +1,7 @@
 import type { Stall } from '@bellwether/cluster/internal';
 import { CLOSED, REFUSED } from '../cli/no-answer.ts';
 import { digits } from '../report/digits.ts';
+import { expiryProblems } from './expiries.ts';
 import type { FoundNode } from './found-nodes.ts';
 import type { NodeHealth } from './node-health.ts';
 import type { Quorum } from './quorum.ts';
@@ -36,14 +37,11 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
       ...waitingGroups(node.health),
       ...strain(node),
       ...fullDisk(node),
-      ...endingCertificate(node),
+      ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
     ...nodes.flatMap((node) => cutLinks(node, nodes)),
   ];
 }
-
-/** From then on the log warns too. */
-const CERTIFICATE_DAYS_MIN = 14;
 
 const isLeading = ({ mode }: NodeHealth): boolean => mode === 'leader' || mode === 'standalone';
 
@@ -187,15 +185,6 @@ function fullDisk({ health, answer }: ExaminedNode): readonly Problem[] {
       advice: 'make room: a node whose disk is full stops',
     },
   ];
-}
-
-function endingCertificate({ health, answer }: ExaminedNode): readonly Problem[] {
-  const days = answer?.view?.certificateDaysLeft ?? Infinity;
-  if (days >= CERTIFICATE_DAYS_MIN) return [];
-  const isOver = days < 0;
-  const what = isOver ? 'has a certificate that has expired' : `has a certificate for ${days} days`;
-  const advice = 'replace its file by a renewed one; the log names it';
-  return [{ what: `${nodeName(health)} ${what}`, advice }];
 }
 
 /** Two nodes that both run, and have no way to each other. */

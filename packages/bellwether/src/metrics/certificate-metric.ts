@@ -1,21 +1,43 @@
 import type { CertificateReport } from '../server/reports/server-report.ts';
 import type { Metric, Sample } from './metric.ts';
 
-export const CERTIFICATE_METRIC: Metric = {
-  name: 'bellwether_certificate_expires_in_seconds',
-  type: 'gauge',
-  help: 'until a certificate ends: own, or trusted to judge others by',
-  samples: ({ certificates }) => [...firstEnds(certificates).values()],
-};
+type LabelsOf = (certificate: CertificateReport) => Readonly<Record<string, string>> | undefined;
 
-/** An old CA and its successor may lie in one file under one name: the first end counts. */
-function firstEnds(certificates: readonly CertificateReport[]): ReadonlyMap<string, Sample> {
+/** Three metrics, because lists and clients' certificates need other thresholds in alerts. */
+export const CERTIFICATE_METRICS: readonly Metric[] = [
+  expiryMetric(
+    'bellwether_certificate_expires_in_seconds',
+    "until a certificate expires: the node's own, or a trusted one",
+    ({ use, subject, file }) =>
+      use === 'own' || use === 'trusted' ? { use, subject, file } : undefined,
+  ),
+  expiryMetric(
+    'bellwether_revocation_list_expires_in_seconds',
+    'until a revocation list expires',
+    ({ use, subject, file }) => (use === 'revocationList' ? { issuer: subject, file } : undefined),
+  ),
+  expiryMetric(
+    'bellwether_client_certificate_expires_in_seconds',
+    'until the certificate of a client expires; only where its renewal is overdue',
+    ({ use, subject }) => (use === 'client' ? { subject } : undefined),
+  ),
+];
+
+function expiryMetric(name: string, help: string, labelsOf: LabelsOf): Metric {
+  const samples: Metric['samples'] = ({ certificates }) => firstEnds(certificates, labelsOf);
+  return { name, type: 'gauge', help, samples };
+}
+
+/** An old CA and its successor may be in one file under one name: the first expiry counts. */
+function firstEnds(certificates: readonly CertificateReport[], labelsOf: LabelsOf): Sample[] {
   const samples = new Map<string, Sample>();
   const nowMs = Date.now();
-  for (const { use, subject, file, endMs } of certificates) {
-    const key = JSON.stringify([use, subject, file]);
-    const value = Math.min((endMs - nowMs) / 1000, samples.get(key)?.value ?? Infinity);
-    samples.set(key, { labels: { use, subject, file }, value });
+  for (const certificate of certificates) {
+    const labels = labelsOf(certificate);
+    if (labels === undefined) continue;
+    const key = JSON.stringify(labels);
+    const value = Math.min((certificate.endMs - nowMs) / 1000, samples.get(key)?.value ?? Infinity);
+    samples.set(key, { labels, value });
   }
-  return samples;
+  return [...samples.values()];
 }

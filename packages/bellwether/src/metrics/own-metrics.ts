@@ -2,7 +2,7 @@ import { type PeerStatus } from '@bellwether/cluster';
 import { stallOf } from '@bellwether/cluster/internal';
 import { serverIdOf } from '../server-id.ts';
 import type { ServerReport } from '../server/reports/server-report.ts';
-import { CERTIFICATE_METRIC } from './certificate-metric.ts';
+import { CERTIFICATE_METRICS } from './certificate-metric.ts';
 import { FAILOVER_METRICS } from './failover-metrics.ts';
 import { GROUP_METRICS } from './group-metrics.ts';
 import { counter, gauge, type Metric, type Sample } from './metric.ts';
@@ -73,7 +73,7 @@ export const OWN_METRICS: readonly Metric[] = [
   gauge('bellwether_peers_in_clear', 'peers with whom there is no TLS', ({ status }) => {
     return status?.peersInClear?.length;
   }),
-  CERTIFICATE_METRIC,
+  ...CERTIFICATE_METRICS,
   counter(
     'bellwether_connections_rejected_total',
     'clients that were turned away because too many are connected',

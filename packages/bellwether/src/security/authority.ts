@@ -1,8 +1,8 @@
 import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { endMsOf } from '@bellwether/basics';
 import { fileTrouble } from '../file-trouble.ts';
-import { endMsOf } from './chain.ts';
 import { canSign, type Issuer, issueCa, issueCertificate } from './issue-certificate.ts';
 import { KeyFileError } from './key-file-error.ts';
 import { readStore } from './key-store.ts';
@@ -81,7 +81,8 @@ export class Authority {
     const { publicKey, privateKey } = newKey();
     const startMs = this.#nowMs - EARLIER_MS;
     const endMs = this.#nowMs + days * DAY_MS;
-    // Two of one name would be mistaken for each other while one replaces the other.
+    // Two of one name would be mistaken for each other while one replaces the other. Nodes
+    // recognise the form of this name: see isIssuedForNode.
     const name = `Bellwether CA ${randomBytes(4).toString('hex')}`;
     const wish = { kind: 'ca', name, hosts: [], publicKey, startMs, endMs } as const;
     const certificate = issueCa(wish, privateKey);

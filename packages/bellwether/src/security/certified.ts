@@ -1,5 +1,5 @@
+import { subjectOf } from '@bellwether/basics';
 import type { Identity } from '@bellwether/protocol';
-import { subjectOf } from './subject.ts';
 
 /**
  * The identity of a client that shows this certificate.

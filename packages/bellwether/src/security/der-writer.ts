@@ -1,4 +1,4 @@
-import { TAG } from './der.ts';
+import { TAG } from '@bellwether/basics';
 
 /** The last day that has a two-digit year. */
 const UTC_TIME_END_MS = Date.UTC(2050, 0, 1);

@@ -1,5 +1,6 @@
 import { createHash, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+import { octetsOf, oidOf, partAt, partsOf, readDer, TAG, subjectField } from '@bellwether/basics';
 import { addressBytes } from './address-bytes.ts';
 import {
   derBits,
@@ -11,8 +12,6 @@ import {
   derTrue,
   derValue,
 } from './der-writer.ts';
-import { octetsOf, oidOf, partAt, partsOf, readDer, TAG } from './der.ts';
-import { subjectField } from './subject.ts';
 
 /** What a certificate is to say. */
 export interface CertificateWish {
@@ -117,8 +116,11 @@ const extension = (id: string, value: Buffer): Buffer => derSequence(derOid(id),
 const critical = (id: string, value: Buffer): Buffer =>
   derSequence(derOid(id), derTrue, derOctets(value));
 
+/** A name in a certificate has no trailing dot (RFC 5280, section 4.2.1.6). */
 const alternativeName = (host: string): Buffer =>
-  isIP(host) === 0 ? derValue(0x82, Buffer.from(host)) : derValue(0x87, addressBytes(host));
+  isIP(host) === 0
+    ? derValue(0x82, Buffer.from(host.replace(/\.$/, '')))
+    : derValue(0x87, addressBytes(host));
 
 /** SHA-1 of the key's bits (section 4.2.1.2): a name for it, not a protection. */
 function keyIdOf(publicKey: KeyObject): Buffer {

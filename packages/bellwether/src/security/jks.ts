@@ -1,5 +1,5 @@
 import { createHash, createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
-import { octetsOf, oidOf, partAt, readDer } from './der.ts';
+import { octetsOf, oidOf, partAt, readDer } from '@bellwether/basics';
 import {
   certificateFrom,
   type StoreBytes,

@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { type DerValue, partsOf, readDer, TAG, wholeOf } from '@bellwether/basics';
 import { fileTrouble } from '../file-trouble.ts';
-import { type DerValue, partsOf, readDer, TAG, wholeOf } from './der.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
 import { KeyFileError } from './key-file-error.ts';
 import { isPem, readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
+import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
 import { damaged, type StoreBytes, type StoreContents } from './store-contents.ts';
 
 /** A file of keys or certificates, as settings name it. */
@@ -21,7 +22,7 @@ const JCEKS_MAGIC = 0xcececece;
 const PKCS12_VERSION = 3;
 
 /**
- * Reads PEM, PKCS12 and JKS. The content tells which, not the name: `keytool` has written PKCS12 into
+ * Reads PEM, DER, PKCS7, PKCS12 and JKS. The content tells which, not the name: `keytool` has written PKCS12 into
  * files named `.jks` since Java 9.
  *
  * @throws KeyFileError
@@ -73,6 +74,7 @@ function readerFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreCon
   if (bytes[0] !== TAG.sequence) throw unknownFormat(file);
   const [first] = partsOf(readDer(bytes));
   if (first?.tag === TAG.integer && wholeOf(first) === PKCS12_VERSION) return readPkcs12;
+  if (isPkcs7(first)) return readDerPkcs7;
   if (isBcfks(first)) throw notReadHere(file, 'BCFKS', BOUNCY_CASTLE);
   return readDerCertificate;
 }
@@ -105,6 +107,11 @@ function readDerCertificate({ file, bytes }: StoreBytes): StoreContents {
   } catch {
     throw unknownFormat(file);
   }
+}
+
+function readDerPkcs7({ file, bytes }: StoreBytes): StoreContents {
+  const certificates = certificatesInPkcs7(readDer(bytes), file);
+  return { certificates, trusted: certificates, openKeys: () => [] };
 }
 
 function unknownFormat(file: string): KeyFileError {

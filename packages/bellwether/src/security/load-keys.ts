@@ -1,13 +1,18 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { chainOf, endMsOf } from './chain.ts';
-import { contextOptions, type KeyMaterial } from '@bellwether/basics';
-import type { DatedCertificate } from './expiry.ts';
+import {
+  chainOf,
+  contextOptions,
+  datedCertificate,
+  datedList,
+  endMsOf,
+  type DatedCertificate,
+  type KeyMaterial,
+} from '@bellwether/basics';
 import { KeyFileError } from './key-file-error.ts';
 import { readKeyFile, readStore, type StoreFile } from './key-store.ts';
 import { pemBlocks, pemText } from './pem.ts';
 import type { StoreContents } from './store-contents.ts';
-import { subjectOf } from './subject.ts';
 
 /** The files from which one side of TLS is made: ZooKeeper's stores as they are, or PEM. */
 export interface KeyFiles {
@@ -23,7 +28,7 @@ export interface KeyFiles {
 
 export interface LoadedKeys {
   readonly material: KeyMaterial;
-  /** Own and trusted ones, for those who watch how long they last. */
+  /** Own and trusted certificates and revocation lists, with the time when each expires. */
   readonly certificates: readonly DatedCertificate[];
 }
 
@@ -33,13 +38,15 @@ export interface LoadedKeys {
  * @throws KeyFileError which names the file and what to do
  */
 export function loadKeys(files: KeyFiles): LoadedKeys {
-  const own = files.keyStore && ownKey(files.keyStore, files.certificates);
+  const store = files.keyStore && openKeyStore(files.keyStore, files.certificates);
   const trusted = files.trustStore === undefined ? [] : trustedIn(files.trustStore);
+  const own = store && ownKey(store, trusted);
+  const lists = (files.revocationLists ?? []).map((path) => ({ path, texts: listsIn(path) }));
   const material = {
     key: own?.key.export({ format: 'pem', type: 'pkcs8' }).toString(),
     cert: own?.chain.map(String).join(''),
     ca: trusted.map(String),
-    crl: (files.revocationLists ?? []).flatMap(listsIn),
+    crl: lists.flatMap(({ texts }) => texts),
   };
   if (files.keyStore !== undefined) checkStrength(material, files.keyStore.path);
   return {
@@ -47,6 +54,7 @@ export function loadKeys(files: KeyFiles): LoadedKeys {
     certificates: [
       ...dated('own', own?.chain ?? [], (files.certificates ?? files.keyStore)?.path),
       ...dated('trusted', trusted, files.trustStore?.path),
+      ...lists.flatMap(({ path, texts }) => texts.flatMap((text) => datedList(text, path))),
     ],
   };
 }
@@ -71,8 +79,14 @@ interface OwnKey {
   readonly chain: readonly X509Certificate[];
 }
 
-/** The key whose certificate ends last, when there are several. */
-function ownKey(file: StoreFile, certificates: StoreFile | undefined): OwnKey {
+interface KeyStore {
+  readonly keys: readonly KeyObject[];
+  /** The file with their certificates, and its contents. */
+  readonly path: string;
+  readonly all: StoreContents;
+}
+
+function openKeyStore(file: StoreFile, certificates: StoreFile | undefined): KeyStore {
   const store = readStore(file);
   const keys = store.openKeys();
   if (keys.length === 0) {
@@ -80,9 +94,13 @@ function ownKey(file: StoreFile, certificates: StoreFile | undefined): OwnKey {
     throw new KeyFileError(file.path, 'there is no private key in it', advice);
   }
   const all = certificates === undefined ? store : readStore(certificates);
-  const path = (certificates ?? file).path;
+  return { keys, all, path: (certificates ?? file).path };
+}
+
+/** The key whose certificate ends last, when there are several. */
+function ownKey({ keys, all, path }: KeyStore, trusted: readonly X509Certificate[]): OwnKey {
   const [own] = keys
-    .map((key) => ({ key, chain: chainOf(key, all.certificates) }))
+    .map((key) => ({ key, chain: chainOf(key, all.certificates, trusted) }))
     .filter(({ chain }) => chain.length > 0)
     .sort((a, b) => endOf(b) - endOf(a));
   if (own === undefined) throw noCertificate(path, all);
@@ -126,10 +144,5 @@ function dated(
   certificates: readonly X509Certificate[],
   file = '',
 ): readonly DatedCertificate[] {
-  return certificates.map((each) => ({
-    use,
-    file,
-    subject: subjectOf(each.raw),
-    endMs: endMsOf(each),
-  }));
+  return certificates.map((each) => datedCertificate(use, each, file));
 }

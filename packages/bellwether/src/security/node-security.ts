@@ -1,15 +1,11 @@
 import { X509Certificate } from 'node:crypto';
+import { watchExpiry, type DatedCertificate, type KeyMaterial } from '@bellwether/basics';
 import type { PeerTls } from '@bellwether/cluster';
 import type { Logger } from '../logger.ts';
-import { type DatedCertificate, expiryNotices } from './expiry.ts';
-import type { KeyMaterial } from '@bellwether/basics';
 import type { KeyFiles } from './load-keys.ts';
 import { RenewedKeys } from './renewed-keys.ts';
 import type { SecurityConfig, TlsConfig } from './security-config.ts';
 import { TlsDoor } from './tls-door.ts';
-
-/** How often it is looked whether a certificate ends soon. */
-const EXPIRY_LOOK_MS = 3_600_000;
 
 /**
  * The keys of a node for its clients, its peers and its operators. Files that are replaced are used without a
@@ -24,8 +20,7 @@ export class NodeSecurity {
   onPeersRenewed: (material: KeyMaterial) => void = () => undefined;
   readonly #log: Logger;
   readonly #keys: RenewedKeys[] = [];
-  readonly #expiryTimer: NodeJS.Timeout;
-  #lookedMs = 0;
+  readonly #endWatch: () => void;
 
   /** @throws KeyFileError when the files can't be used */
   constructor({ clients, peers, admin }: SecurityConfig, log: Logger) {
@@ -37,19 +32,25 @@ export class NodeSecurity {
       const keys = this.#open('peers', files, (material) => this.onPeersRenewed(material));
       this.peers = { ...how, material: keys.material };
     }
-    this.#lookAtExpiry();
-    this.#expiryTimer = setInterval(() => this.#lookAtExpiry(), EXPIRY_LOOK_MS).unref();
+    this.#endWatch = watchExpiry(
+      () => this.certificates,
+      ({ level, text }) =>
+        log.event(level === 'error' ? 'certificateEnded' : 'certificateEnds', text),
+    );
   }
 
-  /** Own and trusted ones of all ports, each once. */
+  /** Certificates and revocation lists of all ports, and overdue certificates of clients, each once. */
   get certificates(): readonly DatedCertificate[] {
-    const all = this.#keys.flatMap(({ certificates }) => certificates);
+    const all = [
+      ...this.#keys.flatMap(({ certificates }) => certificates),
+      ...[this.clients, this.admin].flatMap((door) => door?.overdueClients.certificates ?? []),
+    ];
     const byName = new Map(all.map((one) => [`${one.use} ${one.subject} ${one.endMs}`, one]));
     return [...byName.values()];
   }
 
   close(): void {
-    clearInterval(this.#expiryTimer);
+    this.#endWatch();
     for (const keys of this.#keys) keys.close();
   }
 
@@ -72,13 +73,5 @@ export class NodeSecurity {
     });
     this.#keys.push(keys);
     return keys;
-  }
-
-  #lookAtExpiry(): void {
-    const nowMs = Date.now();
-    for (const { level, text } of expiryNotices(this.certificates, this.#lookedMs, nowMs)) {
-      this.#log.event(level === 'error' ? 'certificateEnded' : 'certificateEnds', text);
-    }
-    this.#lookedMs = nowMs;
   }
 }

@@ -1,5 +1,5 @@
 import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto';
-import { type DerValue, octetsOf, oidOf, partAt, partsOf, wholeOf } from './der.ts';
+import { type DerValue, octetsOf, oidOf, partAt, partsOf, wholeOf } from '@bellwether/basics';
 import { decryptRc2 } from './rc2.ts';
 
 /** A method that neither Node.js nor this file has. */

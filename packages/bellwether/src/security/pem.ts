@@ -1,7 +1,8 @@
-import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
+import { type DerValue, partsOf, readDer } from '@bellwether/basics';
 import { decodeSettings } from '../config/settings-file.ts';
-import { readDer } from './der.ts';
 import { KeyFileError } from './key-file-error.ts';
+import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
 import {
   certificateFrom,
   damaged,
@@ -44,7 +45,7 @@ export function pemText(label: string, der: Buffer, headers = ''): string {
     .join('\n');
 }
 
-const CERTIFICATES = ['CERTIFICATE', 'X509 CERTIFICATE', 'TRUSTED CERTIFICATE'];
+const CERTIFICATES = ['CERTIFICATE', 'X509 CERTIFICATE', 'TRUSTED CERTIFICATE', 'PKCS7'];
 
 export function readPem(store: StoreBytes): StoreContents {
   const blocks = pemBlocks(store.bytes);
@@ -52,8 +53,7 @@ export function readPem(store: StoreBytes): StoreContents {
   if (blocks.length < begun) throw damaged(store.file);
   const certificates = blocks
     .filter(({ label }) => CERTIFICATES.includes(label))
-    // OpenSSL's trusted certificates have something of its own behind them.
-    .map(({ der }) => certificateFrom(wholeValue(der, store.file), store.file));
+    .flatMap(({ der }) => certificatesInBlock(der, store.file));
   const keys = blocks.filter(({ label }) => label.endsWith('PRIVATE KEY'));
   return {
     certificates,
@@ -62,9 +62,17 @@ export function readPem(store: StoreBytes): StoreContents {
   };
 }
 
-function wholeValue(der: Buffer, file: string): Buffer {
+/** Microsoft's CA labels a PKCS7 bundle as CERTIFICATE, so the content decides. */
+function certificatesInBlock(der: Buffer, file: string): readonly X509Certificate[] {
+  // OpenSSL's trusted certificates have settings after the value.
+  const value = wholeValue(der, file);
+  if (isPkcs7(partsOf(value)[0])) return certificatesInPkcs7(value, file);
+  return [certificateFrom(value.bytes, file)];
+}
+
+function wholeValue(der: Buffer, file: string): DerValue {
   try {
-    return readDer(der).bytes;
+    return readDer(der);
   } catch {
     throw new KeyFileError(file, 'one of its certificates is cut off', 'copy it here once more');
   }

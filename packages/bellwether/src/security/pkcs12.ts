@@ -1,5 +1,5 @@
 import { createHmac, createPrivateKey, type KeyObject, timingSafeEqual } from 'node:crypto';
-import { type DerValue, octetsOf, oidOf, partAt, partsOf, readDer } from './der.ts';
+import { type DerValue, octetsOf, oidOf, partAt, partsOf, readDer } from '@bellwether/basics';
 import { KeyFileError } from './key-file-error.ts';
 import { decryptByPassword, derivePkcs12, iterationsOf, UnknownCipher } from './password-cipher.ts';
 import {

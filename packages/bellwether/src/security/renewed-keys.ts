@@ -2,9 +2,8 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { DatedCertificate } from './expiry.ts';
+import type { DatedCertificate, KeyMaterial } from '@bellwether/basics';
 import { KeyFileError } from './key-file-error.ts';
-import type { KeyMaterial } from '@bellwether/basics';
 import type { StoreFile } from './key-store.ts';
 import { type KeyFiles, type LoadedKeys, loadKeys } from './load-keys.ts';
 
@@ -54,7 +53,7 @@ export class RenewedKeys {
     return this.#loaded.material;
   }
 
-  /** Own and trusted ones, with the time when each ends. */
+  /** Certificates and revocation lists, with the time when each expires. */
   get certificates(): readonly DatedCertificate[] {
     return this.#loaded.certificates;
   }

@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { type DerValue, octetsOf, partAt } from './der.ts';
+import { type DerValue, octetsOf, partAt } from '@bellwether/basics';
 import { KeyFileError } from './key-file-error.ts';
 import { decryptByPassword, UnknownCipher } from './password-cipher.ts';
 

@@ -1,3 +1,4 @@
+import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import {
@@ -10,6 +11,8 @@ import {
   TlsAcceptor,
   type KeyMaterial,
 } from '@bellwether/basics';
+import { plainAddress } from '../plain-address.ts';
+import { OverdueClients } from './overdue-clients.ts';
 import type { TlsConfig } from './security-config.ts';
 
 /** What becomes of somebody who connects: one of them, or nothing when it hangs up. */
@@ -40,6 +43,7 @@ interface Acceptors {
  * not send the alert by which clients learn that they need one; whoever comes back without one gets that.
  */
 export class TlsDoor {
+  readonly overdueClients = new OverdueClients();
   readonly #config: TlsConfig;
   #acceptors: Acceptors;
   /** Addresses whose clients showed no certificate. */
@@ -85,8 +89,9 @@ export class TlsDoor {
         const certificate = certificateOf(secure);
         const refusal = this.#refusalOf(secure, certificate);
         if (refusal !== undefined && certificate === undefined) this.#remember(address);
-        if (refusal === undefined) visitor.onSecure(secure, certificate?.raw);
-        else refuse(secure, refusal, visitor);
+        if (refusal !== undefined) return refuse(secure, refusal, visitor);
+        if (certificate) this.overdueClients.onConnected(certificate, plainAddress(address));
+        visitor.onSecure(secure, certificate?.raw);
       },
       onFailed: (error) => {
         const isBare = (error as NodeJS.ErrnoException).code === NO_CERTIFICATE;
@@ -117,6 +122,8 @@ export class TlsDoor {
       minVersion: 'TLSv1.2',
       maxVersion: 'TLSv1.3',
       requestCert: callers !== 'none',
+      // A resumed session skips the verification of the client's certificate, which may have expired.
+      secureOptions: callers === 'none' ? 0 : constants.SSL_OP_NO_TICKET,
     } as const;
     return {
       lenient: new TlsAcceptor({ ...options, rejectUnauthorized: false }),

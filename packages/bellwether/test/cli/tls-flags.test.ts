@@ -45,6 +45,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     const cert = file('cert.pem');
     expect(tlsFrom({ ca: file('ca.pem') }, {})?.options).toEqual({
       ca: authority.certificate,
+      allowPartialTrustChain: true,
     });
     expect(tlsFrom({ cert, key: file('key.pem') }, {})?.options.key).toBe(own.key);
     expect(tlsFrom({ cert: file('both.pem') }, {})?.options.key).toContain(own.key);

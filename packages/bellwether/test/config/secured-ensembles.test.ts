@@ -15,7 +15,10 @@ ${prefix}.keyStore.password=${PASSWORD}
 ${prefix}.trustStore.location=${storePath(type === 'jks' ? 'trust.JKS' : 'trust.PKCS12')}
 ${prefix}.trustStore.password=${PASSWORD}`;
 
-const MEMBERS = [1, 2, 3].map((id) => `server.${id}=zk-${id}.example:2888:3888;2181`).join('\n');
+/** The certificate in the stores is for localhost. */
+const MEMBERS = ['localhost', 'zk-2.example', 'zk-3.example']
+  .map((host, at) => `server.${at + 1}=${host}:2888:3888;2181`)
+  .join('\n');
 
 /** What is said of a `zoo.cfg` whose node has the id 1 and a JAAS file. */
 async function check(lines: string) {

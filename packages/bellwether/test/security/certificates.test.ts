@@ -5,11 +5,10 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
+import { contextOptions, subjectOf } from '@bellwether/basics';
 import { isInstalled } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { contextOptions } from '@bellwether/basics';
 import { type KeyFiles, loadKeys } from '../../src/security/load-keys.ts';
-import { subjectOf } from '../../src/security/subject.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { daysLeft, type DatedCertificate, expiryNotices } from '../../src/security/expiry.ts';
+import { daysLeft, type DatedCertificate, expiryNotices } from '@bellwether/basics';
 
 const DAY_MS = 86_400_000;
 const END_MS = Date.UTC(2030, 0, 31, 12);

@@ -100,7 +100,9 @@ describe('a port for TLS', () => {
     );
     expect([...new Set(reasons)]).toEqual([
       'the client shows no certificate: give it key and certificate',
-      "the client's certificate is not signed by a CA that this node trusts: add its CA here",
+      expect.stringMatching(
+        /^the client's certificate is not signed by a CA that this node trusts: .*issuer is CN=Bellwether CA/,
+      ),
     ]);
   });
 

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { subjectOf } from '@bellwether/basics';
 import { describe, expect, test } from 'vitest';
 import { derNumber, derSequence } from '../../src/security/der-writer.ts';
-import { subjectOf } from '../../src/security/subject.ts';
 import { ODD_SUBJECTS } from './odd-subjects.ts';
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

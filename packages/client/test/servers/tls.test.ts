@@ -4,7 +4,7 @@ import {
   whyNoCertificates,
   type Certified,
 } from '@bellwether/testbed';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Client } from '../../src/client.ts';
 import type { ClientError } from '../../src/errors.ts';
 import { NodeRuntime } from '../../src/node-runtime.ts';
@@ -66,6 +66,29 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
       { ...address, isResumed: false },
       { ...address, isResumed: true },
     ]);
+  });
+
+  it("resumes no session after the server's certificate has expired", async () => {
+    const { port, seen } = await front();
+    const client = await Client.connect(`localhost:${port}`, {
+      tls: { ca: authority.certificate },
+    });
+    // OpenSSL keeps the real time, so the full handshake succeeds.
+    const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 31 * 86_400_000);
+    onTestFinished(() => clock.mockRestore());
+    const again = new Promise<void>((resolve) => client.once('reconnected', resolve));
+    fronts[0]!.cut();
+    await again;
+    await client.close();
+    expect(seen).toMatchObject([{ isResumed: false }, { isResumed: false }]);
+  });
+
+  it('matches names without regard to case and trailing dots, and sends SNI without the dot', async () => {
+    const { port, seen } = await front(authority.issue(['*.ZK.test.']));
+    const lookup = () => Promise.resolve(['127.0.0.1']);
+    const runtime = new NodeRuntime({ ca: authority.certificate }, lookup);
+    await (await Client.connect(`zk-1.zk.test.:${port}`, { runtime })).close();
+    expect(seen).toMatchObject([{ name: 'zk-1.zk.test' }]);
   });
 
   it('checks each server by its own name', async () => {

@@ -1,14 +1,23 @@
-import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
+import { constants, createPrivateKey, type X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import {
+  allowsUsage,
+  certificatesIn,
+  chainOf,
   contextOptions,
+  datedCertificate,
+  datedList,
   dayOf,
+  endMsOf,
   kindOf,
   mistakeInOptions,
+  splitLists,
+  type DatedCertificate,
   type Given,
   type KeyMaterial,
   type KnownOptions,
 } from '@bellwether/basics';
+import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
 import type { PeerTls } from './peer-tls.ts';
 
@@ -17,8 +26,8 @@ const TLS: KnownOptions<PeerTls> = {
   call: ['tls', 'plain'],
   accept: ['tls', 'plain', 'both'],
   checkNames: true,
-  peerNames: true,
   ciphers: true,
+  peerNames: true,
 };
 const MATERIAL: KnownOptions<KeyMaterial> = { key: true, cert: true, ca: true, crl: true };
 
@@ -49,6 +58,10 @@ export function checkRenewal(tls: PeerTls | undefined, material: Given<KeyMateri
   checkMaterial(material, tls.ciphers);
   const endMs = expiryMsOf(material);
   if (endMs < Date.now()) throw badOptions([`material.cert: it expired on ${dayOf(endMs)}`]);
+  const own = ownCertificate(material);
+  const missing = (['serverAuth', 'clientAuth'] as const).find((each) => !allowsUsage(own, each));
+  if (missing === undefined) return;
+  throw badOptions([`material.cert: its extendedKeyUsage lacks ${missing}, which peers require`]);
 }
 
 /** @throws ClusterError BAD_OPTIONS when no connection could be made with it */
@@ -69,8 +82,32 @@ export function describeTls({ call = 'tls', accept = 'tls', material }: PeerTls)
 }
 
 /** When the node's own certificate ends, in ms since 1970. */
-function expiryMsOf({ cert = '' }: Given<KeyMaterial>): number {
-  return Date.parse(new X509Certificate(cert).validTo);
+const expiryMsOf = (material: Given<KeyMaterial>): number => endMsOf(ownCertificate(material));
+
+/** The certificates to present, from a `cert` in any order; none if `key` belongs to none of them. */
+function chainIn({ key = '', cert = '', ca = [] }: Given<KeyMaterial>): readonly X509Certificate[] {
+  return chainOf(createPrivateKey(key), certificatesIn(cert), ca.flatMap(certificatesIn));
+}
+
+/** @param material that `checkMaterial` has accepted */
+export function ownCertificate(material: Given<KeyMaterial>): X509Certificate {
+  const [own] = chainIn(material);
+  assert(own !== undefined, 'checked material has a certificate for its key');
+  return own;
+}
+
+/** Everything in checked material that expires. */
+export function datesIn(material: Given<KeyMaterial>): readonly DatedCertificate[] {
+  const { ca = [], crl = [] } = material;
+  return [
+    ...chainIn(material).map((each) => datedCertificate('own', each, 'material.cert')),
+    ...ca.flatMap(certificatesIn).map((each) => datedCertificate('trusted', each, 'material.ca')),
+    ...crl.flatMap(splitLists).flatMap((each) => datedList(each, 'material.crl')),
+  ];
+}
+
+function readCertificates(text: string): void {
+  if (certificatesIn(text).length === 0) throw new TypeError('there is no certificate');
 }
 
 /** What both calls and the port make their secure contexts from. */
@@ -80,7 +117,8 @@ export function peerContext(
 ): SecureContextOptions {
   // Without sessions to resume, each connection is judged by what is trusted then.
   const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
-  return { ...contextOptions(material), ciphers, secureOptions };
+  const cert = chainIn(material).join('');
+  return { ...contextOptions({ ...material, cert }), ciphers, secureOptions };
 }
 
 function mistakesInMaterial(material: Given<KeyMaterial>, ciphers: string | undefined): Mistakes {
@@ -89,9 +127,11 @@ function mistakesInMaterial(material: Given<KeyMaterial>, ciphers: string | unde
   const { key, cert, ca, crl } = material;
   const mistakes = [
     ...mistakesInText('key', key, 'private key', createPrivateKey),
-    ...mistakesInText('cert', cert, 'certificate', (text) => new X509Certificate(text)),
-    ...mistakesInTexts('ca', ca, 'certificate', (text) => new X509Certificate(text)),
-    ...mistakesInTexts('crl', crl ?? [], 'revocation list', (crl) => createSecureContext({ crl })),
+    ...mistakesInText('cert', cert, 'certificate', readCertificates),
+    ...mistakesInTexts('ca', ca, 'certificate', readCertificates),
+    ...mistakesInTexts('crl', crl ?? [], 'revocation list', (text) =>
+      createSecureContext({ crl: [...splitLists(text)] }),
+    ),
   ];
   if (ca?.length === 0) mistakes.push('material.ca: it is empty, so that no node could be trusted');
   return mistakes.length > 0 ? mistakes : mistakesBetween(material, ciphers);
@@ -99,8 +139,7 @@ function mistakesInMaterial(material: Given<KeyMaterial>, ciphers: string | unde
 
 /** Each of them is what it should be. */
 function mistakesBetween(material: Given<KeyMaterial>, ciphers: string | undefined): Mistakes {
-  const { key = '', cert = '' } = material;
-  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) {
+  if (chainIn(material).length === 0) {
     return ["material.cert: its first certificate, which is the node's, belongs to another key"];
   }
   try {

@@ -9,8 +9,8 @@ import {
   canonicalHost,
   coversHost,
   describeNames,
+  isIssuedForNode,
   namesOf,
-  namesUsage,
   refusalOfNames,
   subjectLine,
   type Shower,
@@ -54,12 +54,6 @@ export function refusalAsPeer(
     `${who}'s certificate is for ${describeNames(certificate)}, which is not known here as the name ` +
     'of a node: if it is one, add the name to tls.peerNames of the node that refuses it'
   );
-}
-
-/** The CA of `bellwether certificates` gives serverAuth to nodes only. */
-export function isIssuedForNode(certificate: X509Certificate): boolean {
-  const isOwnAuthority = /^CN=Bellwether CA [0-9a-f]{8}$/.test(certificate.issuer);
-  return isOwnAuthority && namesUsage(certificate, 'serverAuth');
 }
 
 /** `db4.example` among `db1.example` and `db2.example`, with a subject like this node's own. */

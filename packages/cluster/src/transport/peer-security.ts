@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto';
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import {
@@ -14,7 +13,7 @@ import {
 } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
-import { peerContext } from './key-material.ts';
+import { ownCertificate, peerContext } from './key-material.ts';
 import { refusalAsPeer, type KnownHosts, type PeerRules } from './peer-identity.ts';
 import type { PeerTls } from './peer-tls.ts';
 import type { Speaker } from './speaker.ts';
@@ -72,7 +71,7 @@ export class PeerSecurity {
     const judgedHere = { requestCert: true, rejectUnauthorized: false };
     const acceptor = new TlsAcceptor({ ...options, ...judgedHere });
     const { checkNames, peerNames } = this.#tls ?? {};
-    const own = new X509Certificate(String(options.cert));
+    const own = ownCertificate(material);
     this.#inUse = { context, acceptor, rules: { own, checkNames, peerNames } };
   }
 

@@ -10,6 +10,8 @@ const title = `a cluster with TLS${reason === undefined ? '' : ` (skipped: ${rea
 const DAY_MS = 86_400_000;
 
 describe.skipIf(reason !== undefined)(title, () => {
+  const events: string[] = [];
+  const onEvent = (text: string): void => void events.push(text);
   const start = async (count: number, tls: (id: number) => PeerTls | undefined) => {
     const ports = await findFreePorts(count);
     const directory = temporaryDirectory();
@@ -18,7 +20,14 @@ describe.skipIf(reason !== undefined)(title, () => {
       peers.map(async ({ id }) => {
         const stateMachine = new Accounts();
         const dataDir = join(directory, String(id));
-        const cluster = await Cluster.start({ id, peers, dataDir, stateMachine, tls: tls(id) });
+        const cluster = await Cluster.start({
+          id,
+          peers,
+          dataDir,
+          stateMachine,
+          tls: tls(id),
+          onEvent,
+        });
         onTestFinished(() => cluster.stop());
         return cluster;
       }),
@@ -44,6 +53,26 @@ describe.skipIf(reason !== undefined)(title, () => {
       `material.cert: it expired on ${yesterday.toISOString().slice(0, 10)}`,
     );
     expect(await one!.propose(deposit('a'))).toBe(3);
+  });
+
+  it('accepts chains in any order below an intermediate CA, and announces what expires', async () => {
+    const root = new CertificateAuthority('root');
+    const issuing = new CertificateAuthority('issuing', root);
+    const issue = (terms = {}): Partial<KeyMaterial> => {
+      const { key, cert } = issuing.issue(['127.0.0.1'], terms);
+      return { key, cert: issuing.certificate + cert, ca: [issuing.certificate] };
+    };
+    const [one] = await start(2, () => ({ material: issue() }));
+    expect(await one!.propose(deposit('a'))).toBe(1);
+    expect(() => one!.renewCertificates(issue({ onlyFor: 'serverAuth' }))).toThrow(
+      'its extendedKeyUsage lacks clientAuth',
+    );
+    const ending = { from: new Date(Date.now() - 9 * DAY_MS), to: new Date(Date.now() + DAY_MS) };
+    const crl = [root.revocationList() + issuing.revocationList(ending)];
+    one!.renewCertificates({ ...issue(), ca: [root.certificate], crl });
+    await expect
+      .poll(() => events.join(), { timeout: 15_000 })
+      .toContain('tls.material.crl: the revocation list of CN=issuing expires in less than a day');
   });
 
   it('has no certificates to renew where it was started without', async () => {

@@ -1,6 +1,6 @@
-import { connect, isIP, type Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls } from 'node:tls';
-import { contextOptions, names } from '@bellwether/basics';
+import { contextOptions, names, serverNameFor } from '@bellwether/basics';
 import { RenewedKeys } from '../../security/renewed-keys.ts';
 import type { PeerTlsConfig } from '../../security/security-config.ts';
 import type { Logger } from '../../logger.ts';
@@ -34,7 +34,7 @@ export class LeaderDialer {
     const options = {
       ...place,
       ...contextOptions(this.#keys.material),
-      ...(isIP(host) === 0 ? { servername: host } : {}),
+      ...serverNameFor(host),
       ciphers: this.#tls.ciphers,
       checkServerIdentity: this.#tls.checkNames ? checkServerIdentity : () => undefined,
     };

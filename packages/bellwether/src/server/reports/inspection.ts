@@ -1,9 +1,9 @@
+import { daysLeft, type DatedCertificate } from '@bellwether/basics';
 import type { FailoverReport, NodeStatus } from '@bellwether/cluster';
 import type { Consensus } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { MemberConfig, NodeConfig } from '../../node-config.ts';
 import { lastZxid, type Coordinator } from '@bellwether/coordination';
-import { daysLeft, type DatedCertificate } from '../../security/expiry.ts';
 import type { Server } from '../../cli/ask-word.ts';
 import type { ClientConnections } from '../connections/client-connections.ts';
 import type { Connection } from '../connections/connection.ts';

@@ -1,4 +1,5 @@
 import { statfsSync } from 'node:fs';
+import { daysLeft, overdueMs, type DatedCertificate } from '@bellwether/basics';
 import { type PeerStatus } from '@bellwether/cluster';
 import { type Stall, stallOf } from '@bellwether/cluster/internal';
 import { lastZxid } from '@bellwether/coordination';
@@ -27,6 +28,19 @@ export interface PeerSeen {
   /** Up to where it had the committed log then; null when it never said, absent in older releases. */
   readonly committed?: number | null;
 }
+
+/** A certificate or revocation list that expires soon. A type, so that it counts as JSON. */
+export type Expiry = {
+  readonly use: DatedCertificate['use'];
+  readonly subject: string;
+  readonly daysLeft: number;
+  /** It should have been renewed by now. */
+  readonly isOverdue: boolean;
+};
+
+/** The log warns from then on. */
+const EXPIRY_DAYS_SHOWN = 30;
+const EXPIRIES_MAX = 20;
 
 /**
  * What the word `view` and the admin command `view` tell: how this node is, and the cluster as it sees it. What is
@@ -62,6 +76,8 @@ export interface NodeView {
   readonly admin: AdminPlace | null;
   /** Until the first of its certificates ends; null where it has no TLS, and in older releases. */
   readonly certificateDaysLeft?: number | null;
+  /** What expires within 30 days; absent when there is none, and in older releases. */
+  readonly expiring?: Expiry[];
   /** Where the members are; absent in older releases. */
   readonly layout?: ZoneLayout;
   /** Named groups that live on this node and do not serve here; absent when there is none. */
@@ -75,6 +91,7 @@ export function nodeView(inspection: Inspection): NodeView {
   const { nodeId, dataDir, dataLogDir = dataDir } = settings;
   const { leaderId = NO_NODE, term = 0 } = status?.leadership ?? {};
   const groupsWaiting = inspection.groups().filter(({ isServing }) => !isServing).length;
+  const expiring = expiringIn(inspection.certificates());
   return {
     node: serverIdOf(nodeId),
     mode: mode ?? null,
@@ -92,9 +109,24 @@ export function nodeView(inspection: Inspection): NodeView {
     disk: fullerOf(diskOf(dataDir), diskOf(dataLogDir)),
     admin: adminPlace ?? null,
     certificateDaysLeft: inspection.certificateDaysLeft ?? null,
+    ...(expiring.length > 0 && { expiring }),
     layout: layoutOf(inspection),
     ...(groupsWaiting > 0 && { groupsWaiting }),
   };
+}
+
+function expiringIn(certificates: readonly DatedCertificate[]): Expiry[] {
+  const nowMs = Date.now();
+  const soon = certificates
+    .toSorted((a, b) => a.endMs - b.endMs)
+    .map((each) => {
+      const { use, subject } = each;
+      return { use, subject, daysLeft: daysLeft(each, nowMs), isOverdue: overdueMs(each) <= nowMs };
+    })
+    .filter((each) => each.daysLeft < EXPIRY_DAYS_SHOWN);
+  // Clients' certificates must not push the node's own out of the list.
+  const ofClients = soon.filter(({ use }) => use === 'client').slice(0, EXPIRIES_MAX);
+  return [...soon.filter(({ use }) => use !== 'client').slice(0, EXPIRIES_MAX), ...ofClients];
 }
 
 /** Where the members are, and who of them votes now. */

@@ -1,7 +1,7 @@
+import type { DatedCertificate } from '@bellwether/basics';
 import type { FailoverReport, NodeStatus } from '@bellwether/cluster';
 import { ephemeralCount, lastZxid, type Coordinator } from '@bellwether/coordination';
 import type { WatchEventType } from '@bellwether/protocol';
-import type { DatedCertificate } from '../../security/expiry.ts';
 import { openFileCount, openFileLimit } from './open-files.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
 import { REPORTED_VERSION } from '../../release.ts';
@@ -111,8 +111,10 @@ export function reportOf(source: ReportSource): ServerReport {
 }
 
 /** undefined where there is none. */
-export const firstEnd = (certificates: readonly CertificateReport[]): number | undefined =>
-  certificates.length === 0 ? undefined : Math.min(...certificates.map(({ days }) => days));
+export function firstEnd(certificates: readonly CertificateReport[]): number | undefined {
+  const ofNode = certificates.filter(({ use }) => use === 'own' || use === 'trusted');
+  return ofNode.length === 0 ? undefined : Math.min(...ofNode.map(({ days }) => days));
+}
 
 /** undefined while there is no leader whose earlier writes are all applied here. */
 export function modeOf(status: NodeStatus): ServerMode | undefined {

@@ -39,8 +39,12 @@ const TEXTS: ReadonlyMap<number, (bytes: Buffer) => string> = new Map([
  * @param certificate its DER, as in `X509Certificate.raw`
  */
 export function subjectOf(certificate: Buffer): string {
-  return partsOf(subjectField(certificate)).toReversed().map(relativeName).join(',');
+  return nameText(subjectField(certificate));
 }
+
+/** A distinguished name, as Java writes it. */
+export const nameText = (name: DerValue): string =>
+  partsOf(name).toReversed().map(relativeName).join(',');
 
 const VERSION_TAG = 0xa0;
 

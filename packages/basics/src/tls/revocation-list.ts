@@ -1,0 +1,40 @@
+import { blocksIn } from './chain.ts';
+import { type DerValue, partAt, partsOf, readDer, TAG } from './der.ts';
+import { nameText } from './subject.ts';
+
+/** The header of a certificate revocation list (RFC 5280, section 5.1). */
+export interface RevocationList {
+  /** As Java writes it. */
+  readonly issuer: string;
+  /** thisUpdate, in ms since 1970. */
+  readonly startMs: number;
+  /** nextUpdate; Infinity for a list that does not expire. */
+  readonly endMs: number;
+}
+
+/** One text for each list: Node.js reads only the first list of a text. */
+export function splitLists(text: string): readonly string[] {
+  const lists = blocksIn(text, 'X509 CRL');
+  // Node.js reports what is wrong with a text that has none.
+  return lists.length === 0 ? [text] : lists;
+}
+
+/** @param text one list in PEM that OpenSSL has accepted */
+export function readRevocationList(text: string): RevocationList {
+  const der = Buffer.from(text.replace(/-----[^-]*-----/g, ''), 'base64');
+  const fields = partsOf(partAt(readDer(der), 0)).filter(({ tag }) => tag !== TAG.integer);
+  const [, issuer, thisUpdate, nextUpdate] = fields;
+  return {
+    issuer: issuer === undefined ? '' : nameText(issuer),
+    startMs: timeMsOf(thisUpdate) ?? 0,
+    endMs: timeMsOf(nextUpdate) ?? Infinity,
+  };
+}
+
+function timeMsOf(value: DerValue | undefined): number | undefined {
+  if (value?.tag !== TAG.utcTime && value?.tag !== TAG.generalizedTime) return undefined;
+  const text = value.content.toString('latin1');
+  const century = text < '50' ? '20' : '19';
+  const digits = value.tag === TAG.utcTime ? `${century}${text}` : text;
+  return Date.parse(digits.replace(/^(\d{4})(..)(..)(..)(..)(..).*/, '$1-$2-$3T$4:$5:$6Z'));
+}

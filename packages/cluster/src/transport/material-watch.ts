@@ -1,0 +1,27 @@
+import {
+  watchExpiry,
+  type DatedCertificate,
+  type Given,
+  type KeyMaterial,
+} from '@bellwether/basics';
+import { datesIn } from './key-material.ts';
+
+const ADVICE = 'pass a renewed one to renewCertificates';
+
+/** Announces what expires in the key material of an embedded node. A server watches its files. */
+export class MaterialWatch {
+  #dates: readonly DatedCertificate[];
+  readonly close: () => void;
+
+  constructor(material: Given<KeyMaterial>, onEvent: (text: string) => void) {
+    this.#dates = datesIn(material);
+    this.close = watchExpiry(
+      () => this.#dates,
+      ({ file, what }) => onEvent(`tls.${file}: ${what}: ${ADVICE}`),
+    );
+  }
+
+  renew(material: Given<KeyMaterial>): void {
+    this.#dates = datesIn(material);
+  }
+}
