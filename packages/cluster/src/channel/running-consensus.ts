@@ -78,6 +78,22 @@ export class RunningConsensus {
 
   /** Listens for the peers and begins. The service is told when that is done, or why it can't be. */
   async start(): Promise<void> {
+    try {
+      // It blocks, so it is read before any peer counts on this node.
+      if (hasSharedLog(this.#options)) this.#groups.host.useLog();
+      await this.#transport?.listen();
+      // A stop during the wait has closed the log, but not the port that opened since.
+      if (this.#isStopping) return this.#transport?.close();
+      this.#driver.start();
+      this.#startTimers();
+      this.#report();
+      this.#end.post({ type: 'started' });
+    } catch (error) {
+      this.#end.post(fatalMessage(error));
+    }
+  }
+
+  #startTimers(): void {
     const { tickMs } = this.#options.timing;
     const collector = new YoungCollector();
     const onTimer = (): void => {
@@ -95,16 +111,6 @@ export class RunningConsensus {
     if (this.#options.snapshotsWhenQuiet === true) {
       const snapshots = new QuietSnapshots(this.#driver.snapshots, this.#log);
       this.#timers.push(setInterval(() => snapshots.look(this.#peersAway), LIMITS.quietMs));
-    }
-    try {
-      // It blocks, so it is read before any peer counts on this node.
-      if (hasSharedLog(this.#options)) this.#groups.host.useLog();
-      await this.#transport?.listen();
-      this.#driver.start();
-      this.#report();
-      this.#end.post({ type: 'started' });
-    } catch (error) {
-      this.#end.post(fatalMessage(error));
     }
   }
 
