@@ -19,7 +19,7 @@ export type { PeerVitals, Vitals } from './detection/vitals.ts';
 export { systemClock } from './clock.ts';
 export type { Clock } from './clock.ts';
 export * from './command.ts';
-export { isFit, stallOf, type Stall } from './detection/stall.ts';
+export { commitAllowanceMs, isFit, stallOf, type Stall } from './detection/stall.ts';
 export { ConsensusDriver } from './driver/driver.ts';
 export type { ConnectingDriver, DriverOptions } from './driver/driver-options.ts';
 export { encodePreamble } from './driver/snapshot-preamble.ts';

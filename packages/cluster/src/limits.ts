@@ -111,6 +111,16 @@ export const LIMITS = {
    * one to two times this many ticks. A vote waits for a flush, so a candidate is given more time.
    */
   suspicionRetryTicks: { follower: 1, preCandidate: 3, candidate: 12 },
+  /** A retry also waits for this many measured round trips, each counted up to the limit. */
+  roundTripsPerRetry: 1.5,
+  roundTripMsMax: 400,
+  /** The wait after a vote doubles with each election that has no winner, up to this factor. */
+  electionBackoffMax: 4,
+  /**
+   * Flushes that a vote or an entry may wait for: the one under way, its own, and one to spare.
+   * Timeouts that span a commit are extended by this many measured flushes.
+   */
+  flushesPerCommit: 3,
   /** A flush that takes longer is told in the log, as ZooKeeper does (fsync.warningthresholdms). */
   slowFlushMs: 1_000,
   reconnectMsMin: 10,
@@ -152,7 +162,7 @@ export const LIMITS = {
   channelReadBytes: 256 * KIB,
   /** A buffer that had to be larger for a long frame is given up when the next one begins. */
   channelKeptBytesMax: 2 * MIB,
-  /** After this, who wants another node to lead is told that it takes too long: two seconds. */
+  /** After this, who wants another node to lead is told that it takes too long: two seconds, and a commit. */
   transferTicksMax: 200,
   /**
    * After the end of its service a consensus has this long to hand over and to make its log safe.

@@ -1,7 +1,15 @@
-import { MemoryLog, RaftNode, type Message, type NodeId, type RaftConfig } from '@bellwether/raft';
+import {
+  electionTermAfter,
+  MemoryLog,
+  RaftNode,
+  type Message,
+  type NodeId,
+  type RaftConfig,
+} from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
 import { CampaignPlan } from '../src/driver/campaign-plan.ts';
 import { LIMITS } from '../src/limits.ts';
+import { vitals } from './detection/vitals.ts';
 
 const OLD_LEADER = 9;
 
@@ -10,9 +18,14 @@ class Fixture {
   readonly core: RaftNode;
   readonly plan: CampaignPlan;
   readonly timers: { readonly delayMs: number; readonly action: () => void }[] = [];
+  readonly id: NodeId;
   campaigns = 0;
+  nowMs = 0;
+  vitals = vitals({});
+  readonly vitalsOf = (): undefined => undefined;
 
   constructor(id: NodeId, connected: readonly NodeId[], logTerms: readonly number[] = []) {
+    this.id = id;
     const voters = [1, 2, 3, OLD_LEADER];
     const config: RaftConfig = {
       id,
@@ -34,7 +47,8 @@ class Fixture {
     log.setHardState({ term: 1, vote: 0, commit: 0 });
     this.core = new RaftNode(config, log, () => 0);
     this.plan = new CampaignPlan({
-      core: this.core,
+      evidence: this,
+      tickMs: LIMITS.tickMs,
       random: () => 0,
       isConnected: (peer) => connected.includes(peer),
       after: (delayMs, action) => this.timers.push({ delayMs, action }),
@@ -109,5 +123,59 @@ describe('who campaigns when the leader is lost', () => {
     longer.receive(preVote(1, 0));
     longer.plan.onDisconnected(2);
     expect(longer).toMatchObject({ campaigns: 0, timers: [] });
+  });
+});
+
+describe('a candidate', () => {
+  /** Wins the pre-vote that it has begun, `roundTripMs` after asking. */
+  function winPreVote(node: Fixture, roundTripMs = 0): void {
+    for (const message of node.core.ready().messages) node.plan.onSend(message);
+    node.nowMs += roundTripMs;
+    const term = electionTermAfter(node.core.term);
+    for (const from of [1, 2]) {
+      node.receive({ type: 'RequestPreVoteResponse', from, to: 3, term, granted: true });
+    }
+    node.plan.tick();
+    expect(node.core.role).toBe('candidate');
+  }
+
+  function candidate(roundTripMs = 0): Fixture {
+    const node = new Fixture(3, [1, 2]);
+    node.plan.onDisconnected(OLD_LEADER);
+    winPreVote(node, roundTripMs);
+    return node;
+  }
+
+  /** The time until it asks again, when its vote takes `flushMs` to flush. */
+  function retryMs(node: Fixture, flushMs = 0): number {
+    const sinceMs = node.nowMs;
+    while (node.core.role === 'candidate') {
+      node.nowMs += LIMITS.tickMs;
+      const waitedMs = node.nowMs - sinceMs;
+      node.vitals = vitals({ flushPendingMs: waitedMs <= flushMs ? waitedMs : 0 });
+      node.core.tick();
+      node.plan.tick();
+    }
+    return node.nowMs - sinceMs;
+  }
+
+  const RETRY_MS = LIMITS.suspicionRetryTicks.candidate * LIMITS.tickMs;
+
+  it('waits for its flush, also beyond the election timeout', () => {
+    expect(retryMs(candidate(), 3_000)).toBe(3_000 + RETRY_MS);
+  });
+
+  it('waits for the round trip that its pre-vote took', () => {
+    expect(retryMs(candidate(200))).toBe(RETRY_MS + LIMITS.roundTripsPerRetry * 200);
+  });
+
+  it('backs off with each election that has no winner, up to a limit', () => {
+    const node = candidate();
+    const waitsMs = [1, 2, 3, 4].map(() => {
+      const waitMs = retryMs(node);
+      winPreVote(node);
+      return waitMs;
+    });
+    expect(waitsMs).toEqual([1, 2, 4, 4].map((factor) => factor * RETRY_MS));
   });
 });

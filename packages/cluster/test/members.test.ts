@@ -104,15 +104,31 @@ describe('who keeps up', () => {
       },
     ] as const;
 
-  it('is whoever has, check after check, what was committed at the check before', () => {
+  /** Checks every 100 ms, in which 100 entries are committed; the member is `behindMs` behind. */
+  function follow(watch: CatchUpWatch, checks: readonly [number, number], behindMs: number): void {
+    for (let i = checks[0]; i < checks[1]; i += 1) {
+      watch.check(at(10_000 + 100 * i - behindMs), 10_000 + 100 * i, 100 * i, LAG_MS);
+    }
+  }
+  const LAG_MS = 500;
+  const CHECKS = LIMITS.promotionChecks;
+
+  it('is a member that has, check after check, what was committed the allowed lag earlier', () => {
     const watch = new CatchUpWatch();
-    for (let i = 0; i < LIMITS.promotionChecks - 1; i += 1) watch.check(at(100 * i), 100 * (i + 1));
+    follow(watch, [0, 1], 0);
+    follow(watch, [1, CHECKS - 1], 100);
     expect(watch.hasKeptUp(4)).toBe(false);
-    watch.check(at(10_000), 10_000);
+    follow(watch, [CHECKS - 1, 2 * CHECKS], LAG_MS);
     expect(watch.hasKeptUp(4)).toBe(true);
-    watch.check(at(9_999), 11_000);
+    follow(watch, [2 * CHECKS, 2 * CHECKS + 1], LAG_MS + 1);
     expect(watch.hasKeptUp(4)).toBe(false);
-    watch.check([], 11_000);
+  });
+
+  it('is not a member that is gone', () => {
+    const watch = new CatchUpWatch();
+    follow(watch, [0, CHECKS], 0);
+    expect(watch.hasKeptUp(4)).toBe(true);
+    watch.check([], 20_000, 100 * CHECKS, LAG_MS);
     expect(watch.hasKeptUp(4)).toBe(false);
   });
 });

@@ -14,6 +14,7 @@ class Fixture {
   readonly id = 1;
   readonly membership = { voters: [1, 2, 3, 5], votersOutgoing: [], learners: [4] };
   role = 'leader';
+  commitAllowanceTicks = 0;
   leaderId: NodeId = 1;
   transferTarget: NodeId = NO_NODE;
   readonly match = new Map([
@@ -26,7 +27,7 @@ class Fixture {
   readonly silent = new Set<NodeId>();
   readonly successors: NodeId[] = [];
   readonly outcomes: TransferOutcome[] = [];
-  readonly transfers = new Transfers(this, new Succession(this));
+  readonly transfers = new Transfers(this, new Succession(this), () => this.commitAllowanceTicks);
 
   get core(): RaftNode {
     return this as unknown as RaftNode;
@@ -142,6 +143,16 @@ describe('a leader that is to hand over', () => {
     fixture.transfers.tick();
     expect(fixture.successors).toEqual([2]);
     for (let tick = 0; tick < LIMITS.transferTicksMax; tick++) fixture.transfers.tick();
+    expect(fixture.outcomes).toEqual(['tookTooLong']);
+  });
+
+  it('waits longer where commits are slow', () => {
+    const fixture = new Fixture();
+    fixture.commitAllowanceTicks = 1;
+    fixture.want(2, 'wait');
+    for (let tick = 0; tick < LIMITS.transferTicksMax; tick++) fixture.transfers.tick();
+    expect(fixture.outcomes).toEqual([]);
+    fixture.transfers.tick();
     expect(fixture.outcomes).toEqual(['tookTooLong']);
   });
 });

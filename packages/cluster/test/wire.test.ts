@@ -15,6 +15,7 @@ import {
 } from '../src/wire/handshake.ts';
 import { readMessage, writeMessage } from '../src/wire/message-codec.ts';
 import type { PeerMessage } from '../src/wire/peer-message.ts';
+import { vitals } from './detection/vitals.ts';
 
 const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const bytes = fc.uint8Array({ maxLength: 200 });
@@ -98,6 +99,8 @@ const message: fc.Arbitrary<PeerMessage> = fc.oneof(
       role: fc.constantFrom('follower', 'preCandidate', 'candidate', 'leader'),
       term: count,
       commit: count,
+      usualFlushMs: count,
+      fastestFlushMs: count,
       loadBytes: count,
       loopDelayMs: count,
       flushAgeMs: count,
@@ -133,6 +136,11 @@ describe('messages between peers', () => {
     });
   });
 
+  it('of a release that reports no flush times are read without them', () => {
+    const sent = { type: 'Vitals', from: 1, to: 2, vitals: vitals({}), timeMs: 7 } as const;
+    expect(readMessage(encode(sent).subarray(0, -16), 1, 2)).toEqual(sent);
+  });
+
   it('are read as they were written', () => {
     fc.assert(
       fc.property(message, (value) => {
@@ -146,6 +154,8 @@ describe('messages between peers', () => {
       fc.property(message, fc.nat(), (value, cut) => {
         const body = encode(value);
         const short = body.subarray(0, cut % body.length);
+        // The vitals of older releases end there.
+        fc.pre(value.type !== 'Vitals' || ![16, 24].includes(body.length - short.length));
         expect(() => readMessage(short, 1, 2)).toThrow(/frame|membership/i);
       }),
     );

@@ -34,3 +34,11 @@ export function campaign({ state }: Node): void {
   becomeFollower(state, state.term, NO_NODE);
   state.electionTimeoutTicks = state.config.electionTicksMin - state.leaderSilenceTicks;
 }
+
+/**
+ * The runtime sees that votes are still being flushed: the election timeout starts again, since a
+ * new campaign would discard them.
+ */
+export function extendElection({ state }: Node): void {
+  state.electionElapsed = 0;
+}

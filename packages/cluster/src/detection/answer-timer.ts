@@ -6,6 +6,10 @@ export class AnswerTimer {
   readonly #nowMs: () => number;
   #askedMs: number | undefined;
   #answeredMs: number;
+  /** The last two answer times; 0 where there was none. */
+  #lastMs = 0;
+  #earlierMs = 0;
+  #usualMs = 0;
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -17,8 +21,22 @@ export class AnswerTimer {
   }
 
   onAnswered(): void {
-    this.#askedMs = undefined;
     this.#answeredMs = this.#nowMs();
+    if (this.#askedMs === undefined) return;
+    const tookMs = Math.max(1, Math.ceil(this.#answeredMs - this.#askedMs));
+    this.#askedMs = undefined;
+    this.#usualMs =
+      this.#lastMs === 0 ? 0 : median(tookMs, this.#lastMs, this.#earlierMs || Infinity);
+    this.#earlierMs = this.#lastMs;
+    this.#lastMs = tookMs;
+  }
+
+  /**
+   * The median of the last three answer times in whole ms, so that neither one stall nor one flush
+   * with nothing to write counts. 0 before the second answer.
+   */
+  get usualMs(): number {
+    return this.#usualMs;
   }
 
   get isPending(): boolean {
@@ -34,4 +52,8 @@ export class AnswerTimer {
   get pendingMs(): number {
     return this.#askedMs === undefined ? 0 : this.#nowMs() - this.#askedMs;
   }
+}
+
+function median(a: number, b: number, c: number): number {
+  return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c));
 }

@@ -62,6 +62,8 @@ export function silenceBoundsFor(beatMs: number): Omit<DetectionTiming, 'tickMs'
 export const STALL_LIMITS = {
   /** A write to disk that takes this long. */
   diskStallMs: 350,
+  /** Where even the fastest voter's disk is slow, the bound is this many of its usual flushes. */
+  diskStallFlushes: 4,
   /** An answer that the service thread owes for this long. */
   serviceStallMs: 350,
   /** Mean lateness of the consensus thread's ticks. */

@@ -17,6 +17,10 @@ export interface Vitals {
   readonly flushAgeMs: number;
   /** How long the write to disk that is under way has taken; 0 when none is. */
   readonly flushPendingMs: number;
+  /** How long its flushes usually take. 0 before its second flush; absent from older releases. */
+  readonly usualFlushMs?: number;
+  /** The lowest `usualFlushMs` among the voters that it hears, itself included. */
+  readonly fastestFlushMs?: number;
   /** Since its service thread answered last. */
   readonly serviceAgeMs: number;
   /** How long its service thread has owed an answer; 0 when it owes none. */

@@ -1,13 +1,15 @@
-import type { NodeId, RaftNode, Random, Role, Term } from '@bellwether/raft';
-import { campaign, forgetLeader, NO_NODE } from '@bellwether/raft';
+import type { Message, NodeId, RaftNode, Random, Role, Term } from '@bellwether/raft';
+import { campaign, extendElection, forgetLeader, NO_NODE } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
+import { ElectionProgress, type ElectionEvidence } from './election-progress.ts';
 
 /** Why a leader is suspected. */
 export type SuspicionCause = 'connection closed' | 'silence' | 'stall';
 
 export interface CampaignPlanOptions {
-  readonly core: RaftNode;
+  readonly evidence: ElectionEvidence;
+  readonly tickMs: number;
   readonly random: Random;
   readonly isConnected: (peer: NodeId) => boolean;
   /** Runs the action later, unless the node has stopped by then. */
@@ -21,8 +23,8 @@ export interface CampaignPlanOptions {
 /** A phase of a node without a leader. A voter has voted for another, who may be elected any moment. */
 type Phase = Exclude<Role, 'leader'> | 'voter';
 
-/** How long, in ticks, each may go on before a campaign is begun anew. */
-const PATIENCE_TICKS: Readonly<Record<Phase, number>> = {
+/** The shortest wait before a retry in each phase, in ticks. */
+const RETRY_TICKS: Readonly<Record<Phase, number>> = {
   follower: LIMITS.suspicionRetryTicks.follower,
   voter: LIMITS.suspicionRetryTicks.candidate,
   preCandidate: LIMITS.suspicionRetryTicks.preCandidate,
@@ -38,26 +40,35 @@ const PATIENCE_TICKS: Readonly<Record<Phase, number>> = {
  * somebody campaign by then. A node whose own log is more complete than that of the one who asks does not
  * wait at all: the other can't win. And each goes on until a leader is known: the first may be dead too,
  * and would otherwise cost an election time-out.
+ *
+ * A retry discards the votes that are on their way. So it waits for the measured round trip and for
+ * pending flushes, and backs off with each election that ends without a leader.
  */
 export class CampaignPlan {
   readonly #options: CampaignPlanOptions;
   readonly #core: RaftNode;
+  readonly #progress: ElectionProgress;
   #isActive = false;
   /** The term whose leader is missed. */
   #missedTerm: Term = 0;
-  /** Ticks left of the patience with the present phase and term. */
+  /** Ticks until a retry in the present phase and term, not counting the round trip. */
   #ticksLeft = 0;
   #phase: Phase = 'follower';
   #term: Term = 0;
+  /** Elections that this node has voted in since it knew a leader, and the term of the last. */
+  #elections = 0;
+  #votedTerm: Term = 0;
   /** Counts what makes a planned campaign void. */
   #plan = 0;
 
   constructor(options: CampaignPlanOptions) {
     this.#options = options;
-    this.#core = options.core;
+    this.#core = options.evidence.core;
+    this.#progress = new ElectionProgress(options.evidence, options.isConnected);
   }
 
   onDisconnected(peer: NodeId): void {
+    this.#progress.onDisconnected(peer);
     const { leaderId, awaitedLeaderId } = this.#core;
     if (peer === leaderId || peer === awaitedLeaderId) this.onLeaderMissed('connection closed');
   }
@@ -67,7 +78,10 @@ export class CampaignPlan {
     const core = this.#core;
     const { leaderId } = core;
     if (core.role === 'leader' || (this.#isActive && leaderId === NO_NODE)) return;
-    if (leaderId !== NO_NODE) this.#options.onSuspected(leaderId, cause);
+    if (leaderId !== NO_NODE) {
+      this.#end();
+      this.#options.onSuspected(leaderId, cause);
+    }
     forgetLeader(core);
     this.#isActive = true;
     this.#missedTerm = core.term;
@@ -80,27 +94,63 @@ export class CampaignPlan {
     });
   }
 
-  /** This node would vote for a peer that asked: it lets that one try first. */
-  onGranted(): void {
-    if (!this.#isActive || this.#core.role !== 'follower') return;
-    this.#plan += 1;
-    this.#ticksLeft = Math.ceil(PATIENCE_TICKS.preCandidate * (1 + this.#options.random()));
+  /** The core's message is being sent. */
+  onSend(message: Message): void {
+    this.#progress.onSend(message);
+    if (message.type === 'RequestPreVoteResponse' && message.granted) this.#yield();
   }
 
   /** After the core has taken a peer's message. */
   onMessage(message: PeerMessage): void {
+    this.#progress.onMessage(message);
     const { type } = message;
     if (type !== 'RequestPreVote' && type !== 'RequestVote') return;
+    const core = this.#core;
+    const isGranted = core.vote === message.from && core.term === message.term;
+    if (type === 'RequestVote' && isGranted && core.leaderId === NO_NODE) this.#joinElection();
     const last = { index: message.lastIndex, term: message.lastTerm };
-    if (this.#core.role === 'follower' && !this.#core.isUpToDate(last)) this.#campaign();
+    if (core.role === 'follower' && !core.isUpToDate(last)) this.#campaign();
   }
 
   tick(): void {
-    if (!this.#isActive) return;
     const core = this.#core;
-    if (core.role === 'leader' || core.leaderId !== NO_NODE) this.#isActive = false;
-    else if (this.#phaseNow() !== this.#phase || core.term !== this.#term) this.#wait();
-    else if (--this.#ticksLeft <= 0) this.#campaign();
+    if (core.leaderId !== NO_NODE) return this.#end();
+    if (core.role === 'candidate') this.#joinElection();
+    if (!this.#isActive) return;
+    if (this.#phaseNow() !== this.#phase || core.term !== this.#term) this.#wait();
+    else if (this.#hasVoted && this.#progress.awaitsFlush()) extendElection(core);
+    else if (--this.#ticksLeft + this.#roundTripTicks <= 0) this.#campaign();
+  }
+
+  get #hasVoted(): boolean {
+    return this.#phase === 'candidate' || this.#phase === 'voter';
+  }
+
+  get #roundTripTicks(): number {
+    const waitMs = LIMITS.roundTripsPerRetry * this.#progress.roundTripMs;
+    return Math.floor(waitMs / this.#options.tickMs);
+  }
+
+  /** An election that began without a suspicion here, as at a start, is paced like any other. */
+  #joinElection(): void {
+    if (this.#isActive) return;
+    this.#isActive = true;
+    this.#missedTerm = this.#core.term - 1;
+    this.#wait();
+  }
+
+  #end(): void {
+    this.#isActive = false;
+    this.#elections = 0;
+    this.#progress.reset();
+  }
+
+  /** This node would vote for a peer that asked: it lets that one try first. */
+  #yield(): void {
+    if (!this.#isActive || this.#core.role !== 'follower') return;
+    this.#plan += 1;
+    const ticks = this.#jittered(RETRY_TICKS.preCandidate);
+    this.#ticksLeft = this.#hasVoted ? Math.max(ticks, this.#ticksLeft) : ticks;
   }
 
   /** Those who may campaign too, as far as they can be reached. */
@@ -110,7 +160,7 @@ export class CampaignPlan {
   }
 
   #campaign(): void {
-    if (this.#core.leaderId !== NO_NODE) this.#isActive = false;
+    if (this.#core.leaderId !== NO_NODE) this.#end();
     if (!this.#isActive) return;
     campaign(this.#core);
     this.#options.onCampaign();
@@ -120,8 +170,22 @@ export class CampaignPlan {
   #wait(): void {
     this.#phase = this.#phaseNow();
     this.#term = this.#core.term;
-    const patienceTicks = PATIENCE_TICKS[this.#phase];
-    this.#ticksLeft = Math.ceil(patienceTicks * (1 + this.#options.random()));
+    const backoff = this.#hasVoted ? this.#noteVote() : 1;
+    this.#ticksLeft = this.#jittered(RETRY_TICKS[this.#phase] * backoff);
+  }
+
+  /** @returns the backoff factor for the election of this term */
+  #noteVote(): number {
+    if (this.#term !== this.#votedTerm) {
+      this.#votedTerm = this.#term;
+      this.#elections += 1;
+      this.#progress.onWaitBegan();
+    }
+    return Math.min(2 ** Math.max(0, this.#elections - 1), LIMITS.electionBackoffMax);
+  }
+
+  #jittered(ticks: number): number {
+    return Math.ceil(ticks * (1 + this.#options.random()));
   }
 
   #phaseNow(): Phase {

@@ -3,6 +3,7 @@ import { campaign, NO_NODE, RaftNode } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import { commandIncarnation, commandOrigin, commandSequence, commandTimeMs } from '../command.ts';
+import { commitAllowanceMs } from '../detection/stall.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import type { Leadership } from '../service.ts';
@@ -32,9 +33,7 @@ import { Transfers } from './transfers.ts';
  * Drives one node's core: inputs from the peers, the service and the clock go in, and the
  * core's work is done through the log, the transport and the service port. Inputs only mark that
  * there is work; it is done once all inputs that are already waiting have been taken, so whatever
- * comes together goes out together.
- *
- * The same class runs in production and in the simulator.
+ * comes together goes out together. The same class runs in production and in the simulator.
  */
 export class ConsensusDriver implements TransportHandler {
   readonly core: RaftNode;
@@ -59,6 +58,8 @@ export class ConsensusDriver implements TransportHandler {
   readonly restorer: Restorer;
   readonly mayBeMember = (stranger: NodeId): boolean => this.membership.mayBeMember(stranger);
   #isWorkScheduled = false;
+  /** Until then inputs only accumulate: nothing is written, sent or delivered, and no time passes. */
+  #isStarted = false;
   /** Nothing is begun any more. */
   isStopped = false;
 
@@ -70,12 +71,14 @@ export class ConsensusDriver implements TransportHandler {
     const priorities = new Map(options.config.priorities);
     this.core = new RaftNode({ ...options.config, priorities }, options.log, options.random);
     const logTimeMs = (newestMs: number): number => this.health.logTimeMs(newestMs);
+    const allowanceMs = (): number => commitAllowanceMs(this.health.vitals);
     this.membership = new MembershipDuties(this, {
       seeds: options.seeds ?? [],
       priorities,
       incarnation: options.incarnation,
       clock: this.#clock,
       logTimeMs,
+      commitAllowanceMs: allowanceMs,
       onEvent: (text, note) => options.onEvent?.(text, note),
       settings: options,
       onOutcome: (requestId, outcome) =>
@@ -108,7 +111,8 @@ export class ConsensusDriver implements TransportHandler {
       this.#schedule();
     });
     this.#timeline = timelineOf(this, options);
-    this.#transfers = new Transfers(this, this.health.succession);
+    const allowanceTicks = (): number => allowanceMs() / options.detection.tickMs;
+    this.#transfers = new Transfers(this, this.health.succession, allowanceTicks);
     const parts = {
       service: this.#service,
       timeline: this.#timeline,
@@ -150,6 +154,7 @@ export class ConsensusDriver implements TransportHandler {
 
   /** Brings the service to the newest snapshot, and begins. */
   start(): void {
+    this.#isStarted = true;
     if (this.log.snapshot().index > 0) this.#restore();
     if (this.membership.isOnlyVoter) campaign(this.core);
     this.#schedule();
@@ -164,7 +169,7 @@ export class ConsensusDriver implements TransportHandler {
   // --- inputs: the clock ---
 
   tick(): void {
-    if (this.isStopped) return;
+    if (this.isStopped || !this.#isStarted) return;
     this.core.tick();
     this.health.tick();
     this.persister.tick();
@@ -256,7 +261,7 @@ export class ConsensusDriver implements TransportHandler {
   }
 
   #schedule(): void {
-    if (this.#isWorkScheduled || this.isStopped) return;
+    if (this.#isWorkScheduled || this.isStopped || !this.#isStarted) return;
     this.#isWorkScheduled = true;
     if (this.#options.planWork === undefined) this.#clock.soon(this.#work);
     else this.#options.planWork(this.#work);

@@ -12,6 +12,7 @@ import { AnswerTimer } from '../detection/answer-timer.ts';
 import type { DetectionTiming } from '../detection/limits.ts';
 import { STALL_LIMITS } from '../detection/limits.ts';
 import { RunningClock } from '../detection/running-clock.ts';
+import { fasterOf } from '../detection/stall.ts';
 import type { PeerVitals, Vitals } from '../detection/vitals.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { Transport } from '../transport/transport.ts';
@@ -88,7 +89,8 @@ export class Health {
     const bounds = { beatMs: heartbeatTicks * tickMs, silenceMsMin, silenceMsMax };
     this.#leader = new LeaderWatch(this, bounds, this.nowMs);
     this.#campaigns = new CampaignPlan({
-      core: owner.core,
+      evidence: this,
+      tickMs,
       random,
       isConnected: (peer) => owner.transport.isConnected(peer),
       after: (delayMs, action) => {
@@ -133,6 +135,8 @@ export class Health {
       loopDelayMs: Math.round(this.time.lateMsMean),
       flushAgeMs: Math.round(this.disk.ageMs),
       flushPendingMs: Math.ceil(this.disk.pendingMs),
+      usualFlushMs: this.disk.usualMs,
+      fastestFlushMs: fasterOf(this.disk.usualMs, this.#exchange.fastestFlushMs),
       serviceAgeMs: Math.round(this.#service.ageMs),
       servicePendingMs: Math.ceil(this.#service.pendingMs),
     };
@@ -197,7 +201,7 @@ export class Health {
   /** The core's message is being sent. */
   onSend(message: Message): void {
     this.#exchange.beside(message);
-    if (message.type === 'RequestPreVoteResponse' && message.granted) this.#campaigns.onGranted();
+    this.#campaigns.onSend(message);
   }
 
   /** Whoever has just started learns what time it is before it may lead. */

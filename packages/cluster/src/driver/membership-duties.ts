@@ -30,6 +30,8 @@ export interface MembershipSurroundings {
   readonly clock: Clock;
   /** What time it is by the log, in which the latest is `newestMs`. */
   readonly logTimeMs: (newestMs: number) => number;
+  /** The time to add to a timeout that spans a commit. */
+  readonly commitAllowanceMs: () => number;
   readonly settings: MembershipSettings;
   readonly onEvent: OnEvent;
   readonly onOutcome: (requestId: RequestId, outcome: MembersOutcome) => void;

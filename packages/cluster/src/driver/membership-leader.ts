@@ -1,5 +1,6 @@
 import type { LogIndex, NodeId, RequestId, Term } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
+import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { CatchUpWatch } from '../membership/catch-up-watch.ts';
 import {
@@ -36,6 +37,7 @@ export class MembershipLeader {
   readonly #members: () => Members | undefined;
   readonly #send: SendMembersMessage;
   readonly #clock: Clock;
+  readonly #commitAllowanceMs: () => number;
   readonly #logTimeMs: (newestMs: number) => number;
   readonly #onEvent: OnEvent;
   readonly #deadVoters: DeadVoterWatch;
@@ -51,6 +53,7 @@ export class MembershipLeader {
     surroundings: {
       readonly clock: Clock;
       readonly logTimeMs: (newestMs: number) => number;
+      readonly commitAllowanceMs: () => number;
       readonly settings: DeadVoterRules;
       readonly onEvent: OnEvent;
     },
@@ -60,6 +63,7 @@ export class MembershipLeader {
     this.#send = send;
     this.#clock = surroundings.clock;
     this.#logTimeMs = surroundings.logTimeMs;
+    this.#commitAllowanceMs = surroundings.commitAllowanceMs;
     this.#deadVoters = new DeadVoterWatch(surroundings.settings);
     this.#onEvent = surroundings.onEvent;
   }
@@ -98,7 +102,8 @@ export class MembershipLeader {
     const members = this.#members();
     if (core.role !== 'leader' || members === undefined) return this.#reset();
     const hasKeptUp = (id: NodeId): boolean => this.#catchUp.hasKeptUp(id);
-    this.#catchUp.check(core.status().progress, core.commitIndex);
+    const lagMs = LIMITS.roundTripMsMax + this.#commitAllowanceMs();
+    this.#catchUp.check(core.status().progress, core.commitIndex, this.#clock.nowMs(), lagMs);
     this.#deadVoters.check(core.membership.voters, this.#livenessOfVoters(), this.#clock.nowMs());
     const step = nextStep(core.membership, members.members, hasKeptUp);
     if (step === undefined) {

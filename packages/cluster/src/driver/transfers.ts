@@ -30,9 +30,12 @@ interface Owner {
 export class Transfers {
   readonly #owner: Owner;
   readonly #succession: Succession;
+  readonly #allowanceTicks: () => number;
   #pending: readonly Pending[] = [];
 
-  constructor(owner: Owner, succession: Succession) {
+  /** @param allowanceTicks the ticks to add to a timeout that spans a commit */
+  constructor(owner: Owner, succession: Succession, allowanceTicks: () => number) {
+    this.#allowanceTicks = allowanceTicks;
     this.#owner = owner;
     this.#succession = succession;
   }
@@ -52,7 +55,8 @@ export class Transfers {
     if (this.#pending.length === 0) return;
     this.#settle((pending) => {
       pending.ticksLeft -= 1;
-      return pending.ticksLeft <= 0 ? 'tookTooLong' : this.#pursue(pending.wish);
+      const isLate = pending.ticksLeft + this.#allowanceTicks() <= 0;
+      return isLate ? 'tookTooLong' : this.#pursue(pending.wish);
     });
   }
 

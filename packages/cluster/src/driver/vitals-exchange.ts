@@ -1,5 +1,6 @@
-import type { Message, NodeId } from '@bellwether/raft';
+import { NO_NODE, type Message, type NodeId } from '@bellwether/raft';
 import { DETECTOR_LIMITS } from '../detection/limits.ts';
+import { fasterOf } from '../detection/stall.ts';
 import type { PeerVitals, Vitals } from '../detection/vitals.ts';
 import { participants } from '../membership/members.ts';
 import type { VitalsMessage } from '../wire/peer-message.ts';
@@ -33,10 +34,20 @@ export class VitalsExchange {
 
   tick(): void {
     this.#tick += 1;
-    if (this.#tick % DETECTOR_LIMITS.vitalsTicks !== 0) return;
-    for (const peer of participants(this.#owner.core.membership)) {
-      if (peer !== this.#owner.id) this.#send(peer, DETECTOR_LIMITS.vitalsTicks);
+    const { id, core } = this.#owner;
+    // A candidate reads in them whether the votes are still being flushed.
+    const ticks = core.leaderId === NO_NODE ? this.#beatTicks : DETECTOR_LIMITS.vitalsTicks;
+    if (this.#tick % ticks !== 0) return;
+    for (const peer of participants(core.membership)) if (peer !== id) this.#send(peer, ticks);
+  }
+
+  /** The lowest usual flush time among the other voters; 0 when none has reported one. */
+  get fastestFlushMs(): number {
+    let fastestMs = 0;
+    for (const voter of this.#owner.core.membership.voters) {
+      fastestMs = fasterOf(fastestMs, this.#received.get(voter)?.vitals.usualFlushMs);
     }
+    return fastestMs;
   }
 
   /** Says at once how this node is. */

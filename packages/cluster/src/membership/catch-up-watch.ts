@@ -2,23 +2,31 @@ import type { LogIndex, NodeId, ProgressStatus } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
 
 /**
- * The leader's view of who keeps up: whoever has, check after check, everything that was committed at
- * the check before.
+ * The leader's view of which members keep up: at check after check, they have everything that was
+ * committed a round trip and a few flushes earlier.
  */
 export class CatchUpWatch {
   readonly #checksInStep = new Map<NodeId, number>();
-  #committedBefore: LogIndex = 0;
+  /** The commit index at recent checks, oldest first. */
+  #commits: { readonly atMs: number; readonly index: LogIndex }[] = [];
 
-  /** Looks at everybody; called every `LIMITS.membershipCheckTicks`. */
-  check(progress: readonly ProgressStatus[], commitIndex: LogIndex): void {
+  /**
+   * Called every `LIMITS.membershipCheckTicks`.
+   *
+   * @param lagMs how long a healthy member may take to acknowledge an entry
+   */
+  check(progress: readonly ProgressStatus[], index: LogIndex, atMs: number, lagMs: number): void {
+    const commits = this.#commits;
+    commits.push({ atMs, index });
+    while (commits.length > 1 && commits[1]!.atMs <= atMs - lagMs) commits.shift();
+    const dueIndex = commits[0]!.index;
     const gone = new Set(this.#checksInStep.keys());
     for (const { nodeId, match, recentlyActive } of progress) {
-      const isInStep = recentlyActive && match >= this.#committedBefore;
+      const isInStep = recentlyActive && match >= dueIndex;
       this.#checksInStep.set(nodeId, isInStep ? (this.#checksInStep.get(nodeId) ?? 0) + 1 : 0);
       gone.delete(nodeId);
     }
     for (const nodeId of gone) this.#checksInStep.delete(nodeId);
-    this.#committedBefore = commitIndex;
   }
 
   /** Whether it has kept up for the whole stabilisation period. */
@@ -29,6 +37,6 @@ export class CatchUpWatch {
   /** What was seen as the leader of another term says nothing. */
   reset(): void {
     this.#checksInStep.clear();
-    this.#committedBefore = 0;
+    this.#commits = [];
   }
 }

@@ -53,6 +53,17 @@ export function writeVitals(writer: ByteWriter, vitals: Vitals): void {
   writer.f64(vitals.servicePendingMs);
 }
 
+/** The part of the vitals that older releases lack. It comes last in a message. */
+export function writeFlushTimes(writer: ByteWriter, vitals: Vitals): void {
+  writer.f64(vitals.usualFlushMs ?? 0);
+  writer.f64(vitals.fastestFlushMs ?? 0);
+}
+
+export function withFlushTimes(reader: ByteReader, vitals: Vitals): Vitals {
+  if (reader.remaining === 0) return vitals;
+  return Object.assign(vitals, { usualFlushMs: reader.count(), fastestFlushMs: reader.count() });
+}
+
 export function readVitals(reader: ByteReader): Vitals {
   return {
     role: roleOf(reader.u8()),

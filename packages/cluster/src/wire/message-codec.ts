@@ -12,7 +12,9 @@ import {
   readEntries,
   readSnapshotMetadata,
   readVitals,
+  withFlushTimes,
   writeEntries,
+  writeFlushTimes,
   writeSnapshotMetadata,
   writeVitals,
 } from './fields.ts';
@@ -260,15 +262,14 @@ const CODECS: Codecs = {
     write(writer, message) {
       writeVitals(writer, message.vitals);
       writer.f64(message.timeMs ?? 0);
+      writeFlushTimes(writer, message.vitals);
     },
-    read: (reader, type, from, to) => ({
-      type,
-      from,
-      to,
-      vitals: readVitals(reader),
+    read(reader, type, from, to) {
+      const vitals = readVitals(reader);
       // Builds before this field end here.
-      timeMs: reader.remaining === 0 ? undefined : reader.count() || undefined,
-    }),
+      const timeMs = reader.remaining === 0 ? undefined : reader.count() || undefined;
+      return { type, from, to, vitals: withFlushTimes(reader, vitals), timeMs };
+    },
   },
   Zone: {
     write: (writer, message) => writer.text(message.zone),

@@ -21,6 +21,13 @@ describe('a node', () => {
     expect(isFit(vitals(given), 0)).toBe(false);
   });
 
+  it('is not stalled by a disk that is as slow as the fastest voter has', () => {
+    const slow = { flushPendingMs: 1_000, usualFlushMs: 1_000 };
+    expect(stallOf(vitals({ ...slow, fastestFlushMs: 900 }))).toBeUndefined();
+    expect(isFit(vitals({ ...slow, fastestFlushMs: 900 }), 0)).toBe(true);
+    expect(stallOf(vitals({ ...slow, fastestFlushMs: 5 }))).toBe('disk');
+  });
+
   it('is fit when it said so lately', () => {
     expect(isFit(vitals({}), STALL_LIMITS.vitalsMsMax)).toBe(true);
     expect(isFit(vitals({}), STALL_LIMITS.vitalsMsMax + 1)).toBe(false);

@@ -40,7 +40,8 @@ export class GroupHealth implements DriverHealth {
     this.#transport = transport;
     this.disk = new AnswerTimer(() => node.clock.nowMs());
     this.#campaigns = new CampaignPlan({
-      core: owner.core,
+      evidence: this,
+      tickMs: node.timing.tickMs,
       random: node.random,
       isConnected: (peer) => transport.isConnected(peer),
       after: (delayMs, action) => {
@@ -136,7 +137,7 @@ export class GroupHealth implements DriverHealth {
   }
 
   onSend(message: Message): void {
-    if (message.type === 'RequestPreVoteResponse' && message.granted) this.#campaigns.onGranted();
+    this.#campaigns.onSend(message);
   }
 
   /** A new group has no leader to wait for. */

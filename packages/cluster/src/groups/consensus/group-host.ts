@@ -2,7 +2,7 @@ import type { NodeId, RaftNode, Random } from '@bellwether/raft';
 import type { GroupId, SharedLog } from '@bellwether/storage';
 import { assert } from '../../assert.ts';
 import type { Clock } from '../../clock.ts';
-import { isFit, stallOf } from '../../detection/stall.ts';
+import { fasterOf, isFit, stallOf } from '../../detection/stall.ts';
 import type { Vitals } from '../../detection/vitals.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';
 import { GROUP_LIMITS } from '../limits.ts';
@@ -165,10 +165,9 @@ export class GroupHost implements SharedParts {
 
   /** This node and each peer, once for all groups. */
   #judge(): void {
-    const { vitals, nowMs, time } = this.health;
+    const { nowMs, time } = this.health;
     const stall = stallOf(this.vitals);
-    const pendingMs = Math.ceil(this.#disk?.timer.pendingMs ?? 0);
-    this.vitals = { ...vitals, flushPendingMs: Math.max(vitals.flushPendingMs, pendingMs) };
+    this.vitals = this.#vitalsWithJournal();
     const own = { lateMs: time.lateMsMax, isFit: isFit(this.vitals, 0) };
     let hasChanged = stall !== stallOf(this.vitals);
     for (const peer of this.peers.values()) {
@@ -177,6 +176,20 @@ export class GroupHost implements SharedParts {
       else if (peer.judge(nowMs, own)) hasChanged = true;
     }
     if (hasChanged) for (const group of this.groups.values()) group.onChange();
+  }
+
+  /** The default group may be idle, so the journal's flushes count too. */
+  #vitalsWithJournal(): Vitals {
+    const { vitals } = this.health;
+    const timer = this.#disk?.timer;
+    const flushPendingMs = Math.max(vitals.flushPendingMs, Math.ceil(timer?.pendingMs ?? 0));
+    const isJournalNewer = timer !== undefined && timer.ageMs <= vitals.flushAgeMs;
+    const usualFlushMs = (isJournalNewer ? timer.usualMs : 0) || (vitals.usualFlushMs ?? 0);
+    let fastestFlushMs = usualFlushMs;
+    for (const voter of this.#options.unnamed.core.membership.voters) {
+      fastestFlushMs = fasterOf(fastestFlushMs, this.peers.get(voter)?.beat?.vitals.usualFlushMs);
+    }
+    return { ...vitals, flushPendingMs, usualFlushMs, fastestFlushMs };
   }
 
   #balance(): void {

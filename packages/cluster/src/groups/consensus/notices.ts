@@ -2,6 +2,7 @@
  * What two nodes say to each other about their groups: items of group 0 in a bundle.
  *
  *   1 | vitals | load f64 | isLeaving u8     beat: one for all groups
+ *     | flush times
  *   2 | group u32 | ledTerm f64              the group is open here; led in that term, or 0
  *   3 | group u32                            the group is closed here
  *   4 | group u32                            call: a follower wants to hear its leader
@@ -12,7 +13,7 @@ import type { Term } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { Vitals } from '../../detection/vitals.ts';
 import { ByteReader, type ByteWriter } from '../../wire/bytes.ts';
-import { readVitals, writeVitals } from '../../wire/fields.ts';
+import { readVitals, withFlushTimes, writeFlushTimes, writeVitals } from '../../wire/fields.ts';
 
 export interface Beat {
   readonly kind: 'beat';
@@ -34,7 +35,8 @@ export function writeNotice(writer: ByteWriter, notice: Notice): void {
   if (notice.kind === 'beat') {
     writeVitals(writer, notice.vitals);
     writer.f64(notice.load);
-    return writer.u8(notice.isLeaving ? 1 : 0);
+    writer.u8(notice.isLeaving ? 1 : 0);
+    return writeFlushTimes(writer, notice.vitals);
   }
   writer.u32(notice.group);
   if (notice.kind === 'open') writer.f64(notice.ledTerm);
@@ -46,7 +48,10 @@ export function readNotice(body: Uint8Array): Notice | undefined {
   const kind = KINDS[reader.u8()];
   if (kind === undefined) return undefined;
   if (kind === 'beat') {
-    return { kind, vitals: readVitals(reader), load: reader.f64(), isLeaving: reader.u8() === 1 };
+    const vitals = readVitals(reader);
+    const load = reader.f64();
+    const isLeaving = reader.u8() === 1;
+    return { kind, vitals: withFlushTimes(reader, vitals), load, isLeaving };
   }
   const group = reader.u32();
   return kind === 'open' ? { kind, group, ledTerm: reader.count() } : { kind, group };
