@@ -2,6 +2,7 @@ import type { Consensus, Service } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { Wellness } from './invariants/stable-leader.ts';
 import type { SimulatedNode } from './node/simulated-node.ts';
+import type { Conditions } from './conditions.ts';
 import type { RandomSource } from './random.ts';
 import type { ClusterSettings } from './settings.ts';
 import type { SimulatedThread } from './thread.ts';
@@ -13,6 +14,7 @@ export interface ServicePlace {
   /** With whom the cluster is founded. */
   readonly members: readonly NodeId[];
   readonly thread: SimulatedThread;
+  readonly conditions: Conditions;
   readonly random: RandomSource;
   /** Monotonic, as fast as the machine's clock runs. */
   nowMs(): number;

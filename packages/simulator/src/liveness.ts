@@ -1,5 +1,6 @@
 import type { ProgressStatus } from '@bellwether/raft';
 import type { Clients } from './application.ts';
+import { commitMsOf, type Conditions } from './conditions.ts';
 import type { SimulatedNode } from './node/simulated-node.ts';
 import { Violation } from './invariants/violation.ts';
 import type { World } from './world.ts';
@@ -14,6 +15,16 @@ export interface Bounds {
 
 /** What a cluster is allowed. A disk that was stuck may hold up an election for three seconds. */
 const BOUNDS: Bounds = { leaderMs: 4_000, calmMs: 10_000 };
+/** Commits that slow disks and links may add to each bound. */
+const COMMITS = { leader: 8, calm: 40 };
+
+export function boundsUnder(conditions: Conditions): Bounds {
+  const commitMs = commitMsOf(conditions);
+  return {
+    leaderMs: Math.floor(BOUNDS.leaderMs + COMMITS.leader * commitMs),
+    calmMs: Math.floor(BOUNDS.calmMs + COMMITS.calm * commitMs),
+  };
+}
 
 /** Between two looks. */
 const LOOK_MS = 10;
@@ -87,7 +98,7 @@ export function awaitConvergence(
   world: World,
   nodes: readonly SimulatedNode[],
   clients: Clients,
-  bounds: Bounds = BOUNDS,
+  bounds: Bounds = boundsUnder(world.conditions),
 ): Bounds {
   // A node that refuses its disk is out; it may only find out when it is started now.
   const able = (): SimulatedNode[] => nodes.filter(({ refusal }) => refusal === undefined);

@@ -3,6 +3,7 @@ import { LIMITS } from '@bellwether/cluster/internal';
 import { foundingMembership } from '@bellwether/cluster/testing';
 import type { NodeId, RaftConfig } from '@bellwether/raft';
 import type { StorageLimits } from '@bellwether/storage';
+import { commitMsOf, IDEAL_CONDITIONS, type Conditions } from './conditions.ts';
 import type { RandomSource } from './random.ts';
 
 /** A node as a voting member. */
@@ -36,8 +37,26 @@ export interface ClusterSettings {
   readonly hasZones?: boolean;
 }
 
+/** With commits slower than this, the small timeouts and windows below would be a misconfiguration. */
+const SLOW_COMMIT_MS = 20;
+
+/** How many times less often clients act, so that slow commits keep up. */
+export function slowdownOf(conditions: Conditions): number {
+  return Math.max(1, commitMsOf(conditions) / 100);
+}
+
+/** How many times longer the phase with faults is, with as many faults in it. */
+export function stretchOf(conditions: Conditions): number {
+  return Math.min(slowdownOf(conditions), 4);
+}
+
 /** Small limits, so that their edges are met within seconds. */
-export function drawSettings(random: RandomSource, nodeCount: number): ClusterSettings {
+export function drawSettings(
+  random: RandomSource,
+  nodeCount: number,
+  conditions = IDEAL_CONDITIONS,
+): ClusterSettings {
+  const slowdown = slowdownOf(conditions);
   const segmentBytes = random.pick([8192, 8192, 16_384, 65_536]);
   const nodeIds = Array.from({ length: nodeCount }, (_, at) => at + 1);
   const share = random.pick([0, 0, 0.3]);
@@ -58,15 +77,15 @@ export function drawSettings(random: RandomSource, nodeCount: number): ClusterSe
       entriesKept: random.pick([0, 0, 1, 10, 100]),
       segmentBytes,
     },
-    burstIntervalMs: random.range(20, 120),
+    burstIntervalMs: slowdown * random.range(20, 120),
     burstMax: random.pick([1, 4, 12]),
     payloadBytesMax: random.pick([8, 24, 200, 800]),
-    readIntervalMs: random.range(40, 200),
-    faultIntervalMs: random.range(100, 600),
+    readIntervalMs: slowdown * random.range(40, 200),
+    faultIntervalMs: stretchOf(conditions) * random.range(100, 600),
     leaseReads: random.chance(0.15),
     rotsDisks: nodeCount >= 3 && random.chance(0.2),
     clients: random.between(3, 6),
-    actIntervalMs: random.range(15, 80),
+    actIntervalMs: slowdown * random.range(15, 80),
     hasZones: random.fork('zones').chance(0.25),
   };
 }
@@ -75,6 +94,7 @@ export function drawSettings(random: RandomSource, nodeCount: number): ClusterSe
 export function drawConfig(
   random: RandomSource,
   settings: ClusterSettings,
+  conditions = IDEAL_CONDITIONS,
 ): (id: NodeId) => RaftConfig {
   const heartbeatTicks = random.between(2, 5);
   const electionTicksMin = random.between(2 * heartbeatTicks + 1, 25);
@@ -91,8 +111,16 @@ export function drawConfig(
     committedBytesMax: random.pick([200, LIMITS.committedBytesMax]),
     leaseReads: settings.leaseReads,
     priorities: new Map<NodeId, number>(),
+    ...(commitMsOf(conditions) > SLOW_COMMIT_MS && productionPace()),
   };
   // As during an upgrade, one node may wait for the leader's count.
   const waiting = random.fork('commits').pick([0, 0, 0, 1, 2]);
   return (id) => ({ ...shared, id, commitsItself: id !== waiting });
+}
+
+function productionPace(): Partial<RaftConfig> {
+  const { heartbeatTicks, electionTicksMin, electionTicksSpread } = LIMITS;
+  const { appendBytesMax, inflightMessagesMax, inflightBytesMax, uncommittedBytesMax } = LIMITS;
+  const windows = { appendBytesMax, inflightMessagesMax, inflightBytesMax, uncommittedBytesMax };
+  return { heartbeatTicks, electionTicksMin, electionTicksSpread, ...windows };
 }

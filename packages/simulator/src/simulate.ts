@@ -1,4 +1,5 @@
 import type { Application, Clients, OperationCounts } from './application.ts';
+import { describeConditions, drawConditions, type Conditions } from './conditions.ts';
 import { EventLog } from './event-log.ts';
 import { Invariants } from './invariants/invariants.ts';
 import { awaitConvergence, type Bounds, describeNodes } from './liveness.ts';
@@ -9,7 +10,7 @@ import { Network } from './network/network.ts';
 import { type Experiments, SimulatedNode } from './node/simulated-node.ts';
 import { RandomSource } from './random.ts';
 import { registerApplication } from './services/register-application.ts';
-import { drawConfig, drawSettings } from './settings.ts';
+import { drawConfig, drawSettings, stretchOf } from './settings.ts';
 import { wellnessOf } from './wellness.ts';
 import { World } from './world.ts';
 
@@ -33,6 +34,8 @@ export interface SimulationOptions {
   readonly strikes?: readonly number[] | undefined;
   /** Programs that use the cluster; as the seed decides when absent. */
   readonly clients?: number | undefined;
+  /** Flush, round-trip and start-up times; as the seed decides when absent. */
+  readonly conditions?: Conditions | undefined;
   /** Gets every line of the event log. */
   readonly onLine?: ((line: string) => void) | undefined;
   readonly experiments?: Experiments;
@@ -98,11 +101,13 @@ class Simulation {
   constructor(options: SimulationOptions) {
     this.#options = options;
     const random = new RandomSource(options.seed);
-    const world = new World(random, new EventLog(options.onLine));
+    const conditions = options.conditions ?? drawConditions(random.fork('conditions'));
+    const world = new World(random, new EventLog(options.onLine), conditions);
+    world.note(describeConditions(conditions));
     const application = options.application ?? registerApplication();
-    const drawn = drawSettings(random.fork('settings'), options.nodes ?? 3);
+    const drawn = drawSettings(random.fork('settings'), options.nodes ?? 3, conditions);
     const settings = { ...drawn, clients: options.clients ?? drawn.clients };
-    const configOf = drawConfig(random.fork('config'), settings);
+    const configOf = drawConfig(random.fork('config'), settings, conditions);
     this.#application = application;
     this.#world = world;
     this.#clientCount = settings.clients;
@@ -147,7 +152,8 @@ class Simulation {
   }
 
   get #safetyMs(): number {
-    return this.#options.safetyMs ?? DEFAULT_SAFETY_MS;
+    const stretch = stretchOf(this.#world.conditions);
+    return this.#options.safetyMs ?? Math.round(stretch * DEFAULT_SAFETY_MS);
   }
 
   run(): SimulationResult {
@@ -190,7 +196,7 @@ class Simulation {
       error: error instanceof Error ? error : new Error(String(error)),
       atMs: this.#world.nowMs,
       recent: this.#world.log.recent,
-      nodes: describeNodes(this.#nodes),
+      nodes: [describeConditions(this.#world.conditions), ...describeNodes(this.#nodes)],
     };
   }
 

@@ -16,6 +16,7 @@ export function wellnessOf(
     get nowMs() {
       return world.nowMs;
     },
+    roundTripMs: world.conditions.roundTripMs,
     nodeDisturbedMs: (nodeId) => nodeOf(nodeId)?.disturbedMs ?? Infinity,
     linkDisturbedMs: (one, other) =>
       Math.max(network.link(one, other).disturbedMs, network.link(other, one).disturbedMs),

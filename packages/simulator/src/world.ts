@@ -1,4 +1,5 @@
 import { assert } from './assert.ts';
+import { IDEAL_CONDITIONS, type Conditions } from './conditions.ts';
 import { EventLog } from './event-log.ts';
 import { EventQueue } from './event-queue.ts';
 import type { RandomSource } from './random.ts';
@@ -11,12 +12,14 @@ const EVENTS_MAX = 20_000_000;
 export class World {
   readonly random: RandomSource;
   readonly log: EventLog;
+  readonly conditions: Conditions;
   readonly #queue = new EventQueue();
   #nowUs = 0;
   #order = 0;
   #events = 0;
 
-  constructor(random: RandomSource, log = new EventLog()) {
+  constructor(random: RandomSource, log = new EventLog(), conditions = IDEAL_CONDITIONS) {
+    this.conditions = conditions;
     this.random = random;
     this.log = log;
   }

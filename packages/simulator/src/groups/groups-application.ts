@@ -1,5 +1,6 @@
 import type { Application, Stage } from '../application.ts';
 import { Violation } from '../invariants/violation.ts';
+import { boundsUnder } from '../liveness.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import { RegisterClients } from '../services/register-clients.ts';
 import { Register } from '../services/register.ts';
@@ -7,8 +8,6 @@ import { SimulatedGroup } from './simulated-group.ts';
 
 const GROUPS = 4;
 const LOOK_MS = 20;
-/** For each of the trials at the end of a run. */
-const TRIAL_MS_MAX = 10_000;
 
 /** Registers: one in the group without a name, and one in each of several named groups. */
 export function groupsApplication(): Application {
@@ -71,7 +70,7 @@ class GroupsClients extends RegisterClients {
 
   #await(invariant: 'convergence' | 'groupsRest', whatIsLeft: () => readonly string[]): void {
     const { world } = this.#stage;
-    const untilMs = world.nowMs + TRIAL_MS_MAX;
+    const untilMs = world.nowMs + boundsUnder(world.conditions).calmMs;
     for (let left = whatIsLeft(); left.length > 0; left = whatIsLeft()) {
       if (world.nowMs >= untilMs) throw new Violation(invariant, left.join('\n  '));
       world.run(world.nowMs + LOOK_MS);

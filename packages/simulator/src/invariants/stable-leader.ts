@@ -3,6 +3,8 @@ import { Violation } from './violation.ts';
 
 /** A leader is left alone when it and those who hear it have been well for this long. */
 const WELL_MS = 1_000;
+/** After a link has healed: for the handshake, and for the first heartbeat. */
+const RECONNECT_ROUND_TRIPS = 2;
 /**
  * What an operator asked for may take effect so much later: it may have waited at a link that was
  * cut.
@@ -12,6 +14,8 @@ const WISH_MS = 2_500;
 /** What the world knows of how nodes and links have fared; times in ms of the world. */
 export interface Wellness {
   readonly nowMs: number;
+  /** Between healthy nodes; 0 when absent. */
+  readonly roundTripMs?: number;
   /**
    * When something was last wrong with the node, or with the link there or back. Infinity: it is
    * now.
@@ -79,7 +83,8 @@ export class StableLeader {
   #followersOf({ nodeId, membership }: Reign): readonly NodeId[] | undefined {
     const { voters, votersOutgoing } = membership;
     if (votersOutgoing.length > 0 || !voters.includes(nodeId)) return undefined;
-    const isWell = (sinceMs: number): boolean => this.#wellness.nowMs - sinceMs >= WELL_MS;
+    const wellMs = WELL_MS + RECONNECT_ROUND_TRIPS * (this.#wellness.roundTripMs ?? 0);
+    const isWell = (sinceMs: number): boolean => this.#wellness.nowMs - sinceMs >= wellMs;
     if (!isWell(this.#wellness.nodeDisturbedMs(nodeId))) return undefined;
     const followers = voters.filter(
       (id) =>

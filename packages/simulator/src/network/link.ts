@@ -33,13 +33,18 @@ export class Link {
   readonly to: number;
   readonly random: RandomSource;
   readonly #nowMs: () => number;
+  readonly #distanceMs: number;
   #quality: LinkQuality = GOOD_LINK;
   #isCut = false;
   #disturbedMs = -Infinity;
   readonly #waiting = new Set<() => void>();
 
-  /** @param nowMs time of the world */
-  constructor(from: number, to: number, random: RandomSource, nowMs: () => number = () => 0) {
+  /**
+   * @param nowMs time of the world
+   * @param distanceMs one-way latency besides that of its quality
+   */
+  constructor(from: number, to: number, random: RandomSource, nowMs = () => 0, distanceMs = 0) {
+    this.#distanceMs = distanceMs;
     this.from = from;
     this.to = to;
     this.random = random;
@@ -71,7 +76,8 @@ export class Link {
   }
 
   latencyMs(): number {
-    return this.random.range(this.quality.latencyMsMin, this.quality.latencyMsMax);
+    const { latencyMsMin, latencyMsMax } = this.quality;
+    return this.#distanceMs + this.random.range(latencyMsMin, latencyMsMax);
   }
 
   cut(): void {

@@ -46,7 +46,11 @@ export class Network {
       const row = new Map<NodeId, Link>();
       this.#links.set(from, row);
       for (const to of nodeIds) {
-        row.set(to, new Link(from, to, world.random.fork(`link ${from}>${to}`), () => world.nowMs));
+        const random = world.random.fork(`link ${from}>${to}`);
+        row.set(
+          to,
+          new Link(from, to, random, () => world.nowMs, world.conditions.roundTripMs / 2),
+        );
       }
     }
   }

@@ -19,6 +19,7 @@ export class SimulatedDisk {
   readonly fileSystem: FaultyFileSystem;
   readonly #random: RandomSource;
   readonly #nowMs: () => number;
+  readonly #usualFlushMs: number;
   speed: DiskSpeed = GOOD_DISK;
   #disturbedMs = -Infinity;
   /** The process that runs now: completions are handled there. */
@@ -32,8 +33,12 @@ export class SimulatedDisk {
   /** What to do in the next operation of a kind, if anything. */
   #ambush: { readonly kind: DiskOperation; readonly spring: () => void } | undefined;
 
-  /** @param nowMs time of the world */
-  constructor(random: RandomSource, nowMs: () => number) {
+  /**
+   * @param nowMs time of the world
+   * @param usualFlushMs every flush takes between half of this and all of it, besides its `speed`
+   */
+  constructor(random: RandomSource, nowMs: () => number, usualFlushMs = 0) {
+    this.#usualFlushMs = usualFlushMs;
     this.#random = random;
     this.#nowMs = nowMs;
     const survival = random.fork('survival');
@@ -98,8 +103,9 @@ export class SimulatedDisk {
   }
 
   #flushMs(): number {
-    const flushMs = this.#random.range(this.speed.flushMsMin, this.speed.flushMsMax);
-    if (flushMs > GOOD_DISK.flushMsMax) {
+    const ownMs = this.#random.range(this.speed.flushMsMin, this.speed.flushMsMax);
+    const flushMs = ownMs + this.#usualFlushMs * this.#random.range(0.5, 1);
+    if (ownMs > GOOD_DISK.flushMsMax) {
       this.#disturbedMs = Math.max(this.#disturbedMs, this.#nowMs() + flushMs);
     }
     return flushMs;

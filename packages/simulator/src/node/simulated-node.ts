@@ -89,7 +89,9 @@ export class SimulatedNode {
     this.edition = options.edition;
     this.clock = new MachineClock(options.world);
     this.#random = options.world.random.fork(`node ${this.id}`);
-    this.disk = new SimulatedDisk(this.#random.fork('disk'), () => options.world.nowMs);
+    const { world } = options;
+    const { flushMs } = world.conditions;
+    this.disk = new SimulatedDisk(this.#random.fork('disk'), () => world.nowMs, flushMs);
   }
 
   /** Undefined while the node is down. */
@@ -140,12 +142,27 @@ export class SimulatedNode {
     observer.onStarted(id, log);
     const threads = { id, consensus, service };
     const host = this.#createHost(threads, id, observer);
-    const { driver, groups } = this.#createConsensus(threads, log, host);
+    const { driver, groups, listen } = this.#createConsensus(threads, log, host);
     host.connect(driver);
     this.#process = { ...threads, log, driver, host, groups };
     groups?.host.useLog();
-    driver.start();
     this.#tickFor(this.#process);
+    this.#runInAnyOrder(consensus, [listen, () => driver.start()]);
+  }
+
+  /** Each step of a start-up takes its own time, while ticks, peers and the service go on. */
+  #runInAnyOrder(thread: SimulatedThread, steps: readonly (() => void)[]): void {
+    const { world } = this.#options;
+    const { startStepMsMax } = world.conditions;
+    for (const step of steps) {
+      if (startStepMsMax === 0) {
+        step();
+        continue;
+      }
+      const delayMs = this.#random.range(0, startStepMsMax);
+      this.#disturbedMs = Math.max(this.#disturbedMs, world.nowMs + delayMs);
+      thread.post(delayMs, step);
+    }
   }
 
   /** The process ends (kill -9), or the machine loses its power and with it what was not flushed. */
@@ -246,6 +263,7 @@ export class SimulatedNode {
       nodeId: this.id,
       members: this.#options.config.initialMembership.voters,
       thread,
+      conditions: this.#options.world.conditions,
       random: this.#random.fork(`service ${id.incarnation}`),
       nowMs: () => clock.nowMs(),
       wallMs: () => clock.wallMs(),
@@ -258,16 +276,16 @@ export class SimulatedNode {
     threads: Threads,
     log: LogStore,
     host: ServiceHost,
-  ): Pick<SimulatedProcess, 'driver' | 'groups'> {
+  ): Pick<SimulatedProcess, 'driver' | 'groups'> & { readonly listen: () => void } {
     const { id, consensus: thread } = threads;
     const { network, config, tickMs, observer, experiments, application } = this.#options;
     const random = this.#random.fork(`driver ${id.incarnation}`);
     let groups: ProcessGroups | undefined;
+    let transport: SimulatedTransport | undefined;
     const connect = (handler: TransportHandler): Transport => {
       const { id: nodeId, edition } = this;
       const place = { nodeId, edition, thread, random: random.fork('transport') };
-      const transport = new SimulatedTransport(network, place, handler);
-      transport.listen();
+      transport = new SimulatedTransport(network, place, handler);
       const observed = new ObservedTransport(transport, (message) => {
         if (this.#process?.id === id) observer.onSend(id, this.#process.driver, message);
       });
@@ -300,7 +318,7 @@ export class SimulatedNode {
         return groups.host.transport;
       },
     };
-    return { driver: new ConsensusDriver(options), groups };
+    return { driver: new ConsensusDriver(options), groups, listen: () => transport?.listen() };
   }
 
   #tickFor({ consensus, driver, groups }: SimulatedProcess): void {

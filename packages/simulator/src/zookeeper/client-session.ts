@@ -16,6 +16,7 @@ import {
 } from '@bellwether/protocol';
 import { assert } from '../assert.ts';
 import { Violation } from '../invariants/violation.ts';
+import { commitMsOf, type Conditions } from '../conditions.ts';
 import type { RandomSource } from '../random.ts';
 import type { World } from '../world.ts';
 import type { ClientConnection } from './client-connection.ts';
@@ -27,6 +28,11 @@ const NO_PASSWORD = new Uint8Array(PASSWORD_BYTES);
 const RETRY_MS_MAX = 60;
 /** What a client does not wait for longer. */
 const CONNECT_MS_MAX = 400;
+
+/** What a client adds to its timeouts where commits are slow: a few of them, in whole ms. */
+export function timeoutMarginMs(conditions: Conditions): number {
+  return Math.floor(4 * commitMsOf(conditions));
+}
 
 /** One thing that a client asks for. */
 export interface Request {
@@ -69,6 +75,7 @@ export class ClientSession {
   #node: NodeId = 0;
   #sessionId = 0;
   #password = NO_PASSWORD;
+  readonly #wantedTimeoutMs: number;
   #timeoutMs: number;
   #zxidSeen = 0;
   #xid = 0;
@@ -78,7 +85,8 @@ export class ClientSession {
   constructor(place: SessionPlace, events: SessionEvents) {
     this.#place = place;
     this.#events = events;
-    this.#timeoutMs = place.timeoutMs;
+    this.#wantedTimeoutMs = place.timeoutMs + timeoutMarginMs(place.world.conditions);
+    this.#timeoutMs = this.#wantedTimeoutMs;
   }
 
   /** Requests are taken. */
@@ -151,7 +159,7 @@ export class ClientSession {
         if (isCurrent()) this.#redial();
       },
     });
-    world.after(CONNECT_MS_MAX, () => {
+    world.after(CONNECT_MS_MAX + timeoutMarginMs(world.conditions), () => {
       if (isCurrent() && !this.#isOpen) this.#giveUp();
     });
   }
@@ -182,7 +190,7 @@ export class ClientSession {
       writeConnectRequest(writer, {
         protocolVersion: 0,
         lastZxidSeen: this.#zxidSeen,
-        timeoutMs: this.#place.timeoutMs,
+        timeoutMs: this.#wantedTimeoutMs,
         sessionId: this.#sessionId,
         passwd: this.#password,
         readOnly: false,

@@ -57,7 +57,7 @@ interface Decision {
  * machine, neither has it led for less than the session's time-out, nor was the client heard within
  * it, by this node or by one that has had the time to tell it. Whatever befalls the two and the way
  * between them, and were it the loss of what was told: as soon as all are well again, the leader is
- * told within TOLD_MS.
+ * told within TOLD_MS and the time that a message travels.
  */
 export class KeptSessions {
   readonly #world: World;
@@ -142,7 +142,7 @@ export class KeptSessions {
     const { nodeId, leader, term } = sign;
     const sinceMs = this.#world.nowMs;
     const wasInContact = this.#contactOf(nodeId)?.leader === leader;
-    this.#world.after(TOLD_MS, () => {
+    this.#world.after(TOLD_MS + this.#world.conditions.roundTripMs / 2, () => {
       const { process } = this.#nodeOf(nodeId);
       // With a process goes what it has heard; another leader, or another term, begins anew.
       if (process?.id !== sign.process || process.driver.core.term !== term) return;

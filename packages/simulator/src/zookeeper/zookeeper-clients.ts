@@ -7,6 +7,7 @@ import { OracleError } from '../oracle/history.ts';
 import { judge } from '../oracle/judge.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
+import { slowdownOf } from '../settings.ts';
 import { ClientNetwork } from './client-network.ts';
 import { Founder } from './founder.ts';
 import type { KeptSessions } from './kept-sessions.ts';
@@ -122,7 +123,8 @@ export class ZookeeperClients implements Clients {
   }
 
   #replaceNow(): void {
-    this.#stage.world.after(this.#random.exponential(REPLACE_MS), () => {
+    const meanMs = REPLACE_MS * slowdownOf(this.#stage.world.conditions);
+    this.#stage.world.after(this.#random.exponential(meanMs), () => {
       if (this.#isFinishing) return;
       const leaving = this.#random.pick(this.#clients);
       this.#stage.world.note(`client ${leaving.id} vanishes`);

@@ -18,6 +18,7 @@ import {
 import type { RandomSource } from '../random.ts';
 import type { ServicePlace, SimulatedService } from '../application.ts';
 import type { ServerSocket } from './client-connection.ts';
+import { timeoutMarginMs } from './client-session.ts';
 import { watchExpiries } from './expiry-watch.ts';
 import type { KeptSessions } from './kept-sessions.ts';
 
@@ -145,7 +146,7 @@ export class ZookeeperService implements SimulatedService {
   }
 }
 
-function settingsOf({ nodeId, members: ids }: ServicePlace): NodeConfig {
+function settingsOf({ nodeId, members: ids, conditions }: ServicePlace): NodeConfig {
   const members = ids.map((id) => ({
     id,
     host: `node${id}`,
@@ -157,7 +158,10 @@ function settingsOf({ nodeId, members: ids }: ServicePlace): NodeConfig {
     nodeId,
     dataDir: '/data',
     members,
-    session: { timeoutMsMin: SESSION_TIMEOUT_MS.min, timeoutMsMax: SESSION_TIMEOUT_MS.max },
+    session: {
+      timeoutMsMin: SESSION_TIMEOUT_MS.min,
+      timeoutMsMax: SESSION_TIMEOUT_MS.max + timeoutMarginMs(conditions),
+    },
     limits: {
       connectionsPerAddressMax: 0,
       connectionsMax: 0,

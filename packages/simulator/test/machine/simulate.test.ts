@@ -16,8 +16,8 @@ function mistakeIn(create: () => Ledger, seeds = 20): SimulationError {
 
 describe('a state machine without a mistake', () => {
   it('passes, while its cluster suffers', () => {
-    const report = simulate({ ...testOf(), seeds: 4, safetyMs: 1_500 });
-    expect(report.seeds).toBe(4);
+    const report = simulate({ ...testOf(), seeds: 5, safetyMs: 1_500 });
+    expect(report.seeds).toBe(5);
     expect(report.operations.done).toBeGreaterThan(800);
     expect(report.operations.failed).toBeGreaterThan(20);
     expect(report.operations.indeterminate).toBeGreaterThan(0);

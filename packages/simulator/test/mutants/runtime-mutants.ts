@@ -3,6 +3,18 @@ import { type Mutant, patch } from './mutant.ts';
 /** Bugs of the runtime: forwarding, delivery, time, reads of the origin. */
 export const RUNTIME_MUTANTS: readonly Mutant[] = [
   {
+    name: 'delivered-before-restore',
+    what: 'a node that is still starting delivers entries before it has restored its snapshot',
+    patches: [
+      patch(
+        'cluster/src/driver/driver.ts',
+        'if (this.#isWorkScheduled || this.isStopped || !this.#isStarted) return;',
+        'if (this.#isWorkScheduled || this.isStopped) return;',
+      ),
+    ],
+    seedsMax: 40,
+  },
+  {
     name: 'resent-too-early',
     what: 'a new leader takes what it is sent early without looking whether its log has it',
     patches: [
