@@ -65,6 +65,12 @@ export class AclTable {
     return [...this.byKey.values()].map((shared) => shared.list);
   }
 
+  /** How many znodes have this list. */
+  znodeCount(list: AclList): number {
+    const isPinned = list === this.open || list === this.readOnly;
+    return this.shared(list).uses - (isPinned ? 1 : 0);
+  }
+
   private shared(list: AclList): Shared {
     const shared = this.byId[list.id];
     assert(shared !== undefined && shared.list === list, 'an ACL of this table');

@@ -50,10 +50,13 @@ export {
   adoptedSession,
   allZnodes,
   beginWith,
+  countUnowned,
+  countUnreadable,
   ephemeralCount,
   freeze,
   isWhole,
   lastZxid,
+  mayDelete,
   ownsRoot,
   replacementOf,
 } from './whole-state.ts';

@@ -1,8 +1,10 @@
 import { Permission, type Identity } from '@bellwether/protocol';
 import { permits } from './acl-rules.ts';
+import type { AclList } from './acl-table.ts';
 import type { Coordinator } from './coordinator.ts';
 import { FrozenState } from './frozen-state.ts';
 import type { ImportedState } from './imported-state.ts';
+import { CONFIG_PATH } from './path.ts';
 import type { Replacement } from './replacement.ts';
 import type { ZnodeView } from './znode.ts';
 
@@ -53,10 +55,45 @@ export function replacementOf(coordinator: Coordinator): Pick<Replacement, 'id' 
   return coordinator['replacement'];
 }
 
-/** Whether somebody has each of the five permissions on the root. */
+/** Whether a caller has each of the five permissions on the root. */
 export function ownsRoot(coordinator: Coordinator, list: readonly Identity[]): boolean {
   const acl = coordinator['tree'].get('/')?.acl;
+  return acl !== undefined && grantsAll(acl, list);
+}
+
+/** Whether a caller may delete the znode at `path`, which the ACL of its parent decides. */
+export function mayDelete(
+  coordinator: Coordinator,
+  path: string,
+  list: readonly Identity[],
+): boolean {
+  const parent = coordinator['tree'].get(path.slice(0, path.lastIndexOf('/')) || '/');
+  return parent !== undefined && permits(parent.acl, Permission.delete, { list });
+}
+
+/** Counts the znodes whose data, children or password hashes are hidden from a caller. */
+export function countUnreadable(coordinator: Coordinator, list: readonly Identity[]): number {
+  return countZnodes(coordinator, (acl) => {
+    const hasHashes = acl.acls.some(({ scheme }) => scheme === 'digest');
+    if (hasHashes && !permits(acl, Permission.admin, { list })) return true;
+    return !permits(acl, Permission.read, { list });
+  });
+}
+
+/** Counts the znodes on which a caller lacks a permission, except the list of members. */
+export function countUnowned(coordinator: Coordinator, list: readonly Identity[]): number {
+  const isUnowned = (acl: AclList): boolean => !grantsAll(acl, list);
+  const members = coordinator['tree'].get(CONFIG_PATH)?.acl;
+  return countZnodes(coordinator, isUnowned) - (members && isUnowned(members) ? 1 : 0);
+}
+
+/** Visits each distinct ACL once, however many znodes share it. */
+function countZnodes(coordinator: Coordinator, isCounted: (acl: AclList) => boolean): number {
+  const { acls } = coordinator['tree'];
+  return acls.lists().reduce((sum, acl) => sum + (isCounted(acl) ? acls.znodeCount(acl) : 0), 0);
+}
+
+function grantsAll(acl: AclList, list: readonly Identity[]): boolean {
   const { read, write, create, delete: remove, admin } = Permission;
-  const all = [read, write, create, remove, admin];
-  return acl !== undefined && all.every((permission) => permits(acl, permission, { list }));
+  return [read, write, create, remove, admin].every((one) => permits(acl, one, { list }));
 }

@@ -1,5 +1,6 @@
 /* The commands of ZooKeeper 3.9's admin server, and how one is run. */
 import type { Inspection } from '../server/reports/inspection.ts';
+import type { Reader } from '../server/reports/visible-paths.ts';
 import type { AdminCommand, JsonFields } from './command.ts';
 import { ENSEMBLE_COMMANDS } from './ensemble-commands.ts';
 import { NODE_COMMANDS } from './node-commands.ts';
@@ -11,6 +12,9 @@ export const NOT_SERVING = 'This ZooKeeper instance is not currently serving req
 const byName = new Map<string, AdminCommand>(
   COMMANDS.flatMap((command) => command.names.map((name) => [name, command] as const)),
 );
+
+/** A command that reports or resets, by any of its names. */
+export const findCommand = (name: string): AdminCommand | undefined => byName.get(name);
 
 /** The one command that asks other nodes, so that its answer takes a moment. */
 export const CLUSTER = 'cluster';
@@ -46,12 +50,13 @@ export function runAdminCommand(
   name: string,
   query: URLSearchParams,
   inspection: Inspection,
+  reader?: Reader,
 ): AdminAnswer {
   const command = byName.get(name);
   if (command === undefined) return answer(200, name, `Unknown command: ${name}`);
   const isServing = command.when === 'always' || inspection.mode !== undefined;
   if (!isServing) return answer(200, name, NOT_SERVING);
-  return answer(200, command.names[0], null, command.run(inspection, query));
+  return answer(200, command.names[0], null, command.run(inspection, query, reader));
 }
 
 function answer(

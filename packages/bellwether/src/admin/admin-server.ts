@@ -16,10 +16,18 @@ import type { Backups } from '../server/backups/backups.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { clusterHealth } from '../health/cluster-health.ts';
 import { ADMIN_LIMITS } from './limits.ts';
-import { BACKUP_COMMANDS, CLUSTER, COMMAND_NAMES, runAdminCommand } from './admin-commands.ts';
+import {
+  BACKUP_COMMANDS,
+  CLUSTER,
+  COMMAND_NAMES,
+  findCommand,
+  runAdminCommand,
+} from './admin-commands.ts';
 import { runBackupCommand } from './backup-commands.ts';
+import { callerOf, isLoopback, readerOf, type Caller } from './caller.ts';
 import { CHANGE_NAMES, controlOf, refusalOf, runTransfer, type NodeControl } from './control.ts';
 import { GROUPS, serveGroups } from './groups-command.ts';
+import { hasOtherOrigin, refusalOfOrigin, refusalOfUnintended, type Route } from './origin-rule.ts';
 import { send, sendJson, TEXT } from './respond.ts';
 import { serveShed, SHED_NAMES } from './shed-command.ts';
 
@@ -62,7 +70,7 @@ export class AdminServer {
         headersTimeout: ADMIN_LIMITS.requestMsMax,
         keepAliveTimeout: ADMIN_LIMITS.idleMsMax,
       },
-      (request, response) => this.#onRequest(request, response),
+      (request, response) => void this.#admit(request, response),
     );
     this.#port = parts.door === undefined ? this.#server : this.#securePort(parts.door);
     this.#port.maxConnections = ADMIN_LIMITS.connectionsMax;
@@ -110,6 +118,22 @@ export class AdminServer {
     });
   }
 
+  async #admit(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { config, dashboard, inspection } = this.#parts;
+    const isFromOwnPage = hasOtherOrigin(request) && (await dashboard?.isOwnPage(request)) === true;
+    const route = { names: namesFor(request, config), isFromOwnPage };
+    const refusal = refusalOfOrigin(request, inspection, route);
+    if (refusal !== undefined) {
+      limitBody(request.resume());
+      return sendJson(response, refusal.httpStatus, { error: refusal.message });
+    }
+    if (isFromOwnPage) {
+      response.setHeader('Access-Control-Allow-Origin', request.headers.origin ?? '');
+      response.setHeader('Vary', 'Origin');
+    }
+    this.#onRequest(request, response);
+  }
+
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
     const { config, dashboard, groups } = this.#parts;
     const { commandPath } = config;
@@ -140,7 +164,7 @@ export class AdminServer {
       return void serveGroups(this.#top, { request, query, groups }, response);
     }
     if (name === CLUSTER) return void this.#cluster(response);
-    this.#answer(name, query, request.method ?? 'GET', response);
+    this.#answer(name, query, request, response);
   }
 
   /** The same commands for the group that `name` lies below; undefined when it is not open here. */
@@ -156,12 +180,28 @@ export class AdminServer {
     return new AdminServer({ config, inspection, control, backups, log, audit, groups }, this.#top);
   }
 
-  #answer(name: string, query: URLSearchParams, method: string, response: ServerResponse): void {
+  #answer(
+    name: string,
+    query: URLSearchParams,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): void {
+    const { inspection, audit } = this.#parts;
+    const { method = 'GET' } = request;
     if (method !== 'GET' && method !== 'HEAD' && method !== 'POST') {
       response.setHeader('Allow', 'GET, HEAD, POST');
       return send(response, 405, TEXT, `${method} is not for commands\n`);
     }
-    const { httpStatus, body } = runAdminCommand(name, query, this.#parts.inspection);
+    const caller = callerOf(request, inspection.settings);
+    const { kind, names: [command] = [name] } = findCommand(name) ?? {};
+    const refusal = kind === 'change' ? refusalOfUnintended(request) : undefined;
+    const { httpStatus, body } =
+      refusal === undefined
+        ? runAdminCommand(name, query, inspection, readerOf(request, inspection.settings))
+        : { httpStatus: refusal.httpStatus, body: { command, error: refusal.message } };
+    if (kind === 'change') {
+      audit?.onAdminCommand(caller, command, body['error'] === null ? 'success' : 'failure');
+    }
     sendJson(response, httpStatus, body);
   }
 
@@ -171,18 +211,22 @@ export class AdminServer {
       return send(response, 405, TEXT, 'a change is asked for with POST\n');
     }
     const reason = refusalOf(request, this.#parts.inspection.settings);
-    const { remoteAddress: by = 'unknown' } = request.socket;
+    const caller = callerOf(request, this.#parts.inspection.settings);
     if (reason !== undefined) {
-      this.#parts.audit?.onAdminCommand(by, 'transfer', 'failure');
+      this.#parts.audit?.onAdminCommand(caller, 'transfer', 'failure');
       return sendJson(response, 403, { command: 'transfer', error: reason });
     }
-    this.#parts.log.event('handOverAsked', 'asked to hand over', { by });
-    void this.#transfer(query, by, response);
+    this.#parts.log.event('handOverAsked', 'asked to hand over', { by: caller.address });
+    void this.#transfer(query, caller, response);
   }
 
-  async #transfer(query: URLSearchParams, by: string, response: ServerResponse): Promise<void> {
+  async #transfer(query: URLSearchParams, caller: Caller, response: ServerResponse): Promise<void> {
     const { httpStatus, body } = await runTransfer(this.#parts.control, query);
-    this.#parts.audit?.onAdminCommand(by, 'transfer', httpStatus === 200 ? 'success' : 'failure');
+    this.#parts.audit?.onAdminCommand(
+      caller,
+      'transfer',
+      httpStatus === 200 ? 'success' : 'failure',
+    );
     sendJson(response, httpStatus, body);
   }
 
@@ -207,6 +251,19 @@ export class AdminServer {
       (name) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`,
     ).join('');
   }
+}
+
+/** Under which names a route of the admin server answers programs. */
+function namesFor({ url = '/', method }: IncomingMessage, config: AdminConfig): Route['names'] {
+  const { path } = targetOf(url);
+  if (!path.startsWith(`${config.commandPath}/`)) return 'known';
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  if (findCommand(name)?.kind !== undefined) return 'known';
+  // For these, `admin.changes`, `admin.snapshot` and `admin.restore` say where a caller may be.
+  const isChange = method === 'POST' && [...CHANGE_NAMES, ...SHED_NAMES, GROUPS].includes(name);
+  if (isChange || BACKUP_COMMANDS.has(name)) return 'any';
+  // No load balancer or remote agent reaches loopback.
+  return config.address === 'localhost' || isLoopback(config.address) ? 'known' : 'any';
 }
 
 /** Cuts off who takes too long for the rest of a request. */

@@ -12,10 +12,12 @@ import { MovingError } from '../moving/moving-error.ts';
 import type { NodeConfig } from '../node-config.ts';
 import type { AuditLog } from '../security/audit/audit-log.ts';
 import { nodeIdOf } from '../server-id.ts';
-import type { Backups, RestoreWishes } from '../server/backups/backups.ts';
+import type { Backups } from '../server/backups/backups.ts';
+import type { RestoreWishes } from '../server/backups/running-restore.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import type { BackupCommandName } from './admin-commands.ts';
 import { checkMayUse } from './backup-rights.ts';
+import { callerOf, type Caller } from './caller.ts';
 import { sendJson } from './respond.ts';
 
 /** What the commands work with. */
@@ -49,18 +51,18 @@ export async function runBackupCommand(
 ): Promise<void> {
   const { request, query, response } = exchange;
   const { method, run } = COMMANDS[command];
-  const { remoteAddress: by = 'unknown' } = request.socket;
+  const caller = callerOf(request, parts.inspection.settings);
   const operation = command === 'restore' && query.has('check') ? 'restoreCheck' : command;
   try {
     response.setHeader('Allow', method);
     if (request.method !== method) throw new Refusal(405, `${command} is asked for with ${method}`);
     checkMayUse(command, request, parts.inspection);
-    await run(exchange, parts);
-    parts.audit?.onAdminCommand(by, operation, 'success');
+    await run(exchange, caller, parts);
+    parts.audit?.onAdminCommand(caller, operation, 'success');
   } catch (error) {
     const { message } = error as Error;
-    parts.audit?.onAdminCommand(by, operation, 'failure');
-    parts.log.event('backupFailed', `${command} failed`, { by, reason: message });
+    parts.audit?.onAdminCommand(caller, operation, 'failure');
+    parts.log.event('backupFailed', `${command} failed`, { by: caller.address, reason: message });
     if (response.headersSent) response.destroy();
     else sendJson(response, statusOf(command, error), { command, error: message });
   }
@@ -72,9 +74,13 @@ function statusOf(command: BackupCommandName, error: unknown): number {
   return command === 'restore' && isAboutFile ? 400 : 500;
 }
 
-function snapshot({ request, query, response }: Exchange, parts: BackupParts): Promise<void> {
-  const { remoteAddress: by } = request.socket;
-  return parts.backups.backUp(async (content) => {
+function snapshot(
+  { query, response }: Exchange,
+  caller: Caller,
+  parts: BackupParts,
+): Promise<void> {
+  const { address: by, identities } = caller;
+  return parts.backups.backUp(identities, async (content) => {
     const zxid = zxidText(content.zxid);
     response.setHeader('last_zxid', zxid).setHeader('snapshot_size', content.bytes);
     if ((query.get('streaming') ?? 'true').toLowerCase() === 'true') {
@@ -111,10 +117,14 @@ async function keep(content: BackupContent, { dataDir, groupName }: NodeConfig):
   return file;
 }
 
-async function restore(exchange: Exchange, { backups }: BackupParts): Promise<void> {
+async function restore(
+  exchange: Exchange,
+  caller: Caller,
+  { backups }: BackupParts,
+): Promise<void> {
   const { request, query, response } = exchange;
   const done = { command: 'restore', error: null };
-  const wishes = wishesIn(query);
+  const wishes = { ...wishesIn(query), caller: caller.identities };
   if (query.has('check')) {
     await backups.checkRestore(wishes);
     return sendJson(response, 200, done);
@@ -132,7 +142,7 @@ async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   socket.setTimeout(0);
 }
 
-function wishesIn(query: URLSearchParams): RestoreWishes {
+function wishesIn(query: URLSearchParams): Omit<RestoreWishes, 'caller'> {
   const aboveZxid = zxidOfText(query.get('above') ?? '0');
   if (aboveZxid === undefined) throw new Refusal(400, 'above must be a zxid, like 0x500000a1f');
   const ids = query.getAll('absent').flatMap((text) => text.split(','));

@@ -10,6 +10,7 @@ import type { NodeConfig } from '../node-config.ts';
 import { certifiedIdentities } from '../security/certified.ts';
 import { Credentials } from '../server/connections/credentials.ts';
 import { DigestScheme } from '../server/connections/digest-scheme.ts';
+import type { Reader } from '../server/reports/visible-paths.ts';
 import { SASL_HEADER } from './headers.ts';
 
 export interface Caller {
@@ -68,6 +69,15 @@ export function whyNoAccess(caller: Caller, settings: NodeConfig): string | unde
 export function checkAccess(caller: Caller, settings: NodeConfig): void {
   const reason = whyNoAccess(caller, settings);
   if (reason !== undefined) throw new Refusal(403, reason);
+}
+
+/** The caller as the reader of a report. A password that has crossed a network in plaintext does not count. */
+export function readerOf(request: IncomingMessage, settings: NodeConfig): Reader {
+  const caller = callerOf(request, settings);
+  const identities = caller.identities.filter(
+    ({ scheme }) => isConfidential(request) || scheme === 'ip',
+  );
+  return whyNoAccess({ ...caller, identities }, settings) === undefined ? identities : undefined;
 }
 
 /** Each `user:password` of a request: `digest ...` is ZooKeeper's form, `Basic` is curl's `--user`. */

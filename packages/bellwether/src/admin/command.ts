@@ -1,4 +1,5 @@
 import type { Inspection } from '../server/reports/inspection.ts';
+import type { Reader } from '../server/reports/visible-paths.ts';
 
 /** Values as they go out in JSON. */
 export type Json =
@@ -12,5 +13,7 @@ export interface AdminCommand {
   readonly names: readonly [string, ...string[]];
   /** serving: only while this node serves requests, as in ZooKeeper. */
   readonly when: 'always' | 'serving';
-  readonly run: (inspection: Inspection, query: URLSearchParams) => JsonFields;
+  /** paths: it shows names of znodes. change: it resets counters or sets a value. */
+  readonly kind?: 'paths' | 'change';
+  readonly run: (inspection: Inspection, query: URLSearchParams, reader: Reader) => JsonFields;
 }

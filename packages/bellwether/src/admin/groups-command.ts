@@ -8,6 +8,7 @@ import type { GroupConfig } from '../node-config.ts';
 import { nodeIdOf, serverIdOf, withServerIds } from '../server-id.ts';
 import type { AdminServerParts } from './admin-server.ts';
 import { checkMayUse } from './backup-rights.ts';
+import { callerOf, type Caller } from './caller.ts';
 import { refusalOf } from './control.ts';
 import { sendJson } from './respond.ts';
 
@@ -26,41 +27,41 @@ export async function serveGroups(
   asked: Asked,
   response: ServerResponse,
 ): Promise<void> {
-  const { remoteAddress: by = 'unknown' } = asked.request.socket;
+  const caller = callerOf(asked.request, parts.inspection.settings);
   const change = CHANGES.find((name) => asked.query.has(name));
+  const name = asked.query.get(change ?? '') ?? '';
+  const audit = parts.audit?.ofGroup(name);
   try {
     if (change !== undefined) {
-      const name = await runChange(change, asked, parts);
-      parts.log.event('groupsChanged', `asked to ${change} group ${name}`, { by });
-      parts.audit?.ofGroup(name).onAdminCommand(by, `${change}Group`, 'success');
+      await runChange(change, asked, parts, caller);
+      parts.log.event('groupsChanged', `asked to ${change} group ${name}`, { by: caller.address });
+      audit?.onAdminCommand(caller, `${change}Group`, 'success');
     }
     const node = serverIdOf(parts.inspection.settings.nodeId);
     sendJson(response, 200, { command: GROUPS, error: null, node, groups: asked.groups.report() });
   } catch (error) {
-    parts.audit?.onAdminCommand(by, `${change}Group`, 'failure');
+    audit?.onAdminCommand(caller, `${change}Group`, 'failure');
     const status = error instanceof Refusal ? error.httpStatus : isClusterError(error) ? 400 : 500;
     response.setHeader('Allow', 'GET, POST');
     sendJson(response, status, { command: GROUPS, error: withServerIds((error as Error).message) });
   }
 }
 
-/** @returns the group's name */
 async function runChange(
   change: (typeof CHANGES)[number],
   { request, query, groups }: Asked,
   { inspection }: AdminServerParts,
-): Promise<string> {
+  { identities }: Caller,
+): Promise<void> {
   if (request.method !== 'POST') throw new Refusal(405, 'a change is asked for with POST');
   const reason = refusalOf(request, inspection.settings);
   if (reason !== undefined) throw new Refusal(403, reason);
   if (groups.changes === undefined) throw new Refusal(503, 'the node is starting');
   const wish = wishIn(query, query.get(change) ?? '');
-  if (change === 'remove') {
-    // It destroys a tree, as a restore does. The cluster's own / says who its operators are.
-    checkMayUse('restore', request, inspection);
-  }
-  await groups.changes[change](wish);
-  return wish.name;
+  if (change !== 'remove') return await groups.changes[change](wish);
+  // It destroys a tree, as a restore does. The cluster's own / says who its operators are.
+  checkMayUse('restore', request, inspection);
+  await groups.changes.remove(wish, () => groups.removalRights.check(wish.name, identities));
 }
 
 function wishIn(query: URLSearchParams, name: string): GroupConfig {

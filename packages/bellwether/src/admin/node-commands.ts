@@ -7,6 +7,7 @@ import { newestSnapshot } from '../server/reports/newest-snapshot.ts';
 import { monitorValues } from '../server/reports/monitor-values.ts';
 import type { ServerReport } from '../server/reports/server-report.ts';
 import { setsByExpiry } from '../server/reports/session-dump.ts';
+import { visiblePaths, type Reader } from '../server/reports/visible-paths.ts';
 import type { SizeStats } from '../server/connections/size-stats.ts';
 import type { AdminCommand, Json, JsonFields } from './command.ts';
 import { connectionJson, idJson } from './connection-json.ts';
@@ -17,10 +18,15 @@ const TRACE_MASK_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
 export const NODE_COMMANDS: readonly AdminCommand[] = [
   { names: ['configuration', 'conf', 'config'], when: 'serving', run: configurationJson },
-  { names: ['connection_stat_reset', 'crst'], when: 'serving', run: resetConnections },
+  {
+    names: ['connection_stat_reset', 'crst'],
+    when: 'serving',
+    kind: 'change',
+    run: resetConnections,
+  },
   { names: ['connections', 'cons'], when: 'serving', run: connections },
   { names: ['dirs'], when: 'serving', run: directories },
-  { names: ['dump'], when: 'serving', run: dump },
+  { names: ['dump'], when: 'serving', kind: 'paths', run: dump },
   {
     names: ['environment', 'env', 'envi'],
     when: 'always',
@@ -37,13 +43,13 @@ export const NODE_COMMANDS: readonly AdminCommand[] = [
   { names: ['monitor', 'mntr'], when: 'always', run: monitor },
   { names: ['ruok'], when: 'serving', run: () => ({}) },
   { names: ['server_stats', 'srvr'], when: 'serving', run: serverStats },
-  { names: ['set_trace_mask', 'stmk'], when: 'always', run: setTraceMask },
-  { names: ['stat_reset', 'srst'], when: 'serving', run: resetStats },
+  { names: ['set_trace_mask', 'stmk'], when: 'always', kind: 'change', run: setTraceMask },
+  { names: ['stat_reset', 'srst'], when: 'serving', kind: 'change', run: resetStats },
   { names: ['stats', 'stat'], when: 'serving', run: stats },
   { names: ['system_properties', 'sysp'], when: 'always', run: () => runtimeProperties() },
   { names: ['watch_summary', 'wchs'], when: 'serving', run: watchSummary },
-  { names: ['watches', 'wchc'], when: 'serving', run: watches },
-  { names: ['watches_by_path', 'wchp'], when: 'serving', run: watchesByPath },
+  { names: ['watches', 'wchc'], when: 'serving', kind: 'paths', run: watches },
+  { names: ['watches_by_path', 'wchp'], when: 'serving', kind: 'paths', run: watchesByPath },
 ];
 
 /** `clientPort` becomes `client_port`. */
@@ -78,7 +84,7 @@ function directories(inspection: Inspection): JsonFields {
   return { datadir_size: dataBytes, logdir_size: logBytes };
 }
 
-function dump(inspection: Inspection): JsonFields {
+function dump(inspection: Inspection, _query: URLSearchParams, reader: Reader): JsonFields {
   const sets = setsByExpiry(inspection.sessionExpiryMs() ?? new Map<number, number>());
   const nameOf = (id: number): number | bigint => clientSessionId(inspection.coordinator, id);
   return {
@@ -86,7 +92,9 @@ function dump(inspection: Inspection): JsonFields {
       sets.map(([atMs, ids]) => [atMs, ids.map((id) => idJson(nameOf(id)))]),
     ),
     session_id_to_ephemeral_paths: Object.fromEntries(
-      [...inspection.ephemerals()].map(([id, paths]) => [String(nameOf(id)), paths]),
+      [...visiblePaths(inspection.ephemerals(), inspection.coordinator, reader)].map(
+        ([id, paths]) => [String(nameOf(id)), paths],
+      ),
     ),
   };
 }
@@ -182,13 +190,19 @@ function watchSummary({ coordinator: { watches: table } }: Inspection): JsonFiel
   };
 }
 
-function watches(inspection: Inspection): JsonFields {
-  const watches = [...inspection.watches()].map(([id, paths]) => [String(id), paths] as const);
+function watches(inspection: Inspection, _query: URLSearchParams, reader: Reader): JsonFields {
+  const watches = [...visiblePaths(inspection.watches(), inspection.coordinator, reader)].map(
+    ([id, paths]) => [String(id), paths] as const,
+  );
   return { session_id_to_watched_paths: Object.fromEntries(watches) };
 }
 
-function watchesByPath(inspection: Inspection): JsonFields {
-  const sessions = [...byPath(inspection.watches())];
+function watchesByPath(
+  inspection: Inspection,
+  _query: URLSearchParams,
+  reader: Reader,
+): JsonFields {
+  const sessions = [...byPath(visiblePaths(inspection.watches(), inspection.coordinator, reader))];
   return {
     path_to_session_ids: Object.fromEntries(sessions.map(([path, ids]) => [path, ids.map(idJson)])),
   };

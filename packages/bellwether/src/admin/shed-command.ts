@@ -18,7 +18,8 @@ export async function serveShed(
   response: ServerResponse,
 ): Promise<void> {
   const { control, inspection, log, audit } = parts;
-  const { remoteAddress: by = 'unknown' } = request.socket;
+  const caller = callerOf(request, inspection.settings);
+  const by = caller.address;
   try {
     admit(request, parts);
     const percentage = percentageIn(await jsonIn(request, ADMIN_LIMITS.shedBytesMax));
@@ -26,11 +27,11 @@ export async function serveShed(
     if (inspection.mode === undefined) throw new Refusal(200, NOT_SERVING);
     const sentAway = control.shed(percentage);
     log.event('connectionsShed', 'asked to shed connections', { by, percentage, sentAway });
-    audit?.onAdminCommand(by, SHED, 'success');
+    audit?.onAdminCommand(caller, SHED, 'success');
     const fields = { connections_shed: sentAway, percentage_requested: percentage };
     sendJson(response, 200, { command: SHED, error: null, ...fields });
   } catch (error) {
-    audit?.onAdminCommand(by, SHED, 'failure');
+    audit?.onAdminCommand(caller, SHED, 'failure');
     response.setHeader('Allow', 'POST');
     const status = error instanceof Refusal ? error.httpStatus : 500;
     sendJson(response, status, { command: SHED, error: (error as Error).message });

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { refusalOfOrigin } from '../admin/origin-rule.ts';
 import { send, TEXT } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { ListenConfig } from '../node-config.ts';
@@ -89,6 +90,10 @@ export class HealthServer {
     if (this.#connections > HEALTH_LIMITS.connectionsKeptMax) {
       response.setHeader('Connection', 'close');
     }
+    const inspection = 'inspection' in this.#node ? this.#node.inspection : undefined;
+    const refusal = refusalOfOrigin(request, inspection, { names: 'any' });
+    if (refusal !== undefined)
+      return send(response, refusal.httpStatus, TEXT, `${refusal.message}\n`);
     if (!METHODS.includes(method)) {
       response.setHeader('Allow', METHODS.join(', '));
       return send(response, 405, TEXT, `${method} is not for checks\n`);

@@ -1,5 +1,6 @@
 /* What the pages can have changed: the same functions as those of the command line. */
 import { isClientError } from '@bellwether/client';
+import { mayDelete } from '@bellwether/coordination';
 import { z } from 'zod';
 import { refusalOf, runTransfer, type NodeControl } from '../admin/control.ts';
 import {
@@ -71,6 +72,12 @@ export const CHANGES: Readonly<Record<string, Change>> = {
   session: async ({ inspection }, visit, body) => {
     checkMayChange(visit);
     const { id } = parsed(SESSION, body);
+    const { coordinator } = inspection;
+    const ephemerals = coordinator.sessions.has(id) ? coordinator.ephemeralsOf(id) : [];
+    const { identities } = ephemerals.length === 0 ? { identities: [] } : visit.person;
+    if (!ephemerals.every((path) => mayDelete(coordinator, path, identities))) {
+      throw new Refusal(403, `session ${id} has ephemeral znodes that you may not delete: log in`);
+    }
     if (!inspection.closeSession(id)) throw new Refusal(404, `there is no session ${id}`);
     return { id };
   },

@@ -1,18 +1,20 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import { callerOf } from '../admin/caller.ts';
 import type { NodeControl } from '../admin/control.ts';
 import { CHANGE_HEADER } from '../admin/headers.ts';
+import { refusalOfUnintended } from '../admin/origin-rule.ts';
 import { send, sendJson, TEXT } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { AuditLog } from '../security/audit/audit-log.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { ClusterWatch } from './cluster-watch.ts';
-import { answerPreflight, Doorman } from './doorman.ts';
 import type { AcceptClient } from './inner-client.ts';
 import { jsonBody } from './json-body.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import { LiveStream } from './live-stream.ts';
 import { LoadHistory } from './load-history.ts';
 import { Outlook } from './outlook.ts';
+import { answerPreflight, OwnPages } from './own-pages.ts';
 import { Pages } from './pages.ts';
 import { QUESTIONS } from './questions.ts';
 import { Refusal, refusalFrom } from './refusal.ts';
@@ -40,7 +42,7 @@ export class Dashboard {
   readonly #load: LoadHistory;
   readonly #outlook: Outlook;
   readonly #live: LiveStream;
-  readonly #doorman: Doorman;
+  readonly #ownPages: OwnPages;
 
   constructor(parts: DashboardParts) {
     const { inspection } = parts;
@@ -49,7 +51,7 @@ export class Dashboard {
     this.#load = new LoadHistory(inspection, () => performance.now());
     this.#outlook = new Outlook(inspection);
     this.#live = new LiveStream(inspection, this.#load, cluster);
-    this.#doorman = new Doorman(inspection, cluster);
+    this.#ownPages = new OwnPages(inspection, cluster);
   }
 
   /**
@@ -59,6 +61,11 @@ export class Dashboard {
   has(path: string, { accept = '' }: IncomingHttpHeaders): boolean {
     if (path === '/') return accept.includes('text/html');
     return path.startsWith(API) || this.#pages.has(path);
+  }
+
+  /** Whether the Origin of a request is the dashboard of a node of this cluster. */
+  isOwnPage(request: IncomingMessage): Promise<boolean> {
+    return this.#ownPages.hasSent(request);
   }
 
   async serve(
@@ -71,7 +78,7 @@ export class Dashboard {
       if (path.startsWith(API))
         await this.#answer(path.slice(API.length), query, request, response);
       else if (request.method !== 'GET' && request.method !== 'HEAD') refuseMethod(response, 'GET');
-      else await this.#pages.serve(path, this.#doorman.policy(request.headers), request, response);
+      else await this.#pages.serve(path, this.#ownPages.policy(request.headers), request, response);
     } catch (error) {
       const { httpStatus, message } = refusalFrom(error);
       if (httpStatus === 500)
@@ -95,8 +102,12 @@ export class Dashboard {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    await this.#doorman.admit(request, response);
     const { method } = request;
+    // The origin rule admits links, and one could start a search of the whole tree.
+    if (request.headers['sec-fetch-mode'] === 'navigate') {
+      const refusal = refusalOfUnintended(request);
+      if (refusal !== undefined) throw refusal;
+    }
     if (method === 'OPTIONS') return answerPreflight(response);
     const { inspection } = this.#parts;
     const visit = new Visit(request, query, inspection.settings);
@@ -115,7 +126,7 @@ export class Dashboard {
 
   async #change(name: string, visit: Visit, response: ServerResponse): Promise<void> {
     const { request, settings } = visit;
-    const { remoteAddress: address = '' } = request.socket;
+    const caller = callerOf(request, settings);
     if (request.method !== 'POST') return refuseMethod(response, 'POST');
     if (request.headers[CHANGE_HEADER] === undefined) {
       throw new Refusal(403, `the header ${CHANGE_HEADER} is missing`);
@@ -127,11 +138,11 @@ export class Dashboard {
     const { CHANGES, refusalOfChange } = await loadChanges();
     try {
       const answer = await CHANGES[name]!(this.#parts, visit, body);
-      audit?.onAdminCommand(address, name, 'success');
-      log.event('dashboardChange', 'changed by the dashboard', { what: name, by: address });
+      audit?.onAdminCommand(caller, name, 'success');
+      log.event('dashboardChange', 'changed by the dashboard', { what: name, by: caller.address });
       sendJson(response, 200, answer);
     } catch (error) {
-      audit?.onAdminCommand(address, name, 'failure');
+      audit?.onAdminCommand(caller, name, 'failure');
       throw refusalOfChange(error);
     }
   }

@@ -49,8 +49,10 @@ export class GroupChanges {
     await this.#unnamed.catalogueLog.change({ type: 'move', name, nodes, all });
   }
 
-  async remove({ name }: GroupConfig): Promise<void> {
+  /** @param checkRights is called for a group that exists, and rejects to keep it */
+  async remove({ name }: GroupConfig, checkRights: () => Promise<void>): Promise<void> {
     await this.#expect(name);
+    await checkRights();
     await this.#unnamed.catalogueLog.change({ type: 'remove', name });
   }
 

@@ -6,6 +6,7 @@ import { GroupChanges } from './group-changes.ts';
 import { serversOfGroup } from './group-ports.ts';
 import { figuresOf, reportOf, type GroupReport } from './group-report.ts';
 import { GroupServer, type NodeParts } from './group-server.ts';
+import { RemovalRights } from './removal-rights.ts';
 import type { UnnamedServer } from './unnamed-server.ts';
 
 export interface NodeGroupsParts extends NodeParts {
@@ -18,6 +19,7 @@ export interface NodeGroupsParts extends NodeParts {
 export class NodeGroups {
   /** Undefined until the node accepts clients. */
   changes: GroupChanges | undefined;
+  readonly removalRights: RemovalRights;
   readonly #parts: NodeGroupsParts;
   readonly #keeper: GroupKeeper<GroupServer>;
   readonly #servers = new Map<string, GroupServer>();
@@ -28,6 +30,11 @@ export class NodeGroups {
   constructor(parts: NodeGroupsParts) {
     const { catalogueLog } = parts.unnamed;
     this.#parts = parts;
+    this.removalRights = new RemovalRights(
+      parts.consensus,
+      (name) => this.#servers.get(name)?.service.backups,
+    );
+    parts.unnamed.onGroupsMessage = (from, bytes) => this.removalRights.onMessage(from, bytes);
     parts.unnamed.inspection.groups = () =>
       [...catalogueLog.catalogue.groups.values()]
         .filter((group) => livesOn(group, parts.consensus.nodeId))

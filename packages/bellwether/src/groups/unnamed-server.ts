@@ -7,6 +7,8 @@ import { CatalogueLog } from './catalogue-log.ts';
 /** The server of the group without a name: a tree like any other, and the catalogue of groups. */
 export class UnnamedServer extends ZookeeperServer {
   readonly catalogueLog: CatalogueLog;
+  /** Offered each message of a peer; returns whether it was one for the named groups. */
+  onGroupsMessage: (from: NodeId, bytes: Uint8Array) => boolean = () => false;
 
   constructor(options: ZookeeperServerOptions) {
     const catalogueLog = new CatalogueLog(options.consensus);
@@ -19,7 +21,8 @@ export class UnnamedServer extends ZookeeperServer {
   }
 
   override onMessage(from: NodeId, bytes: Uint8Array): void {
-    if (!this.catalogueLog.onMessage(from, bytes)) super.onMessage(from, bytes);
+    if (this.catalogueLog.onMessage(from, bytes) || this.onGroupsMessage(from, bytes)) return;
+    super.onMessage(from, bytes);
   }
 
   override beginSnapshot(): Iterator<Uint8Array> {

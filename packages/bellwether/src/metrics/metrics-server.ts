@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Summary } from '@bellwether/basics';
+import { refusalOfOrigin } from '../admin/origin-rule.ts';
 import type { Logger } from '../logger.ts';
 import type { MetricsConfig } from '../node-config.ts';
 import { SERVER_LIMITS } from '../server/limits.ts';
@@ -37,7 +38,10 @@ export class MetricsServer {
     const ofProcess = config.process === 'told' ? processMetrics(this.#collections) : [];
     this.#all = [...OWN_METRICS, scrapeMetric(this.#scrapeMs), ...ofProcess];
     const limits = { requestTimeout: REQUEST_MS_MAX, headersTimeout: REQUEST_MS_MAX };
-    this.#server = createServer(limits, ({ url = '' }, response) => {
+    this.#server = createServer(limits, (request, response) => {
+      const { url = '' } = request;
+      const refusal = refusalOfOrigin(request, inspection, { names: 'any' });
+      if (refusal !== undefined) return send(response, refusal.httpStatus, `${refusal.message}\n`);
       if (url.split('?', 1)[0] !== PATH) return send(response, 404, `see ${PATH}\n`);
       send(response, 200, this.#measuredText());
     });

@@ -313,10 +313,14 @@ export class ClientSide implements ConnectionEvents {
     connection.traffic.received++;
     const { inspection, settings } = this.#parts;
     if (!settings.fourLetterWords.includes(word)) return connection.end(refusalOf(word));
-    if (word !== SET_TRACE_MASK) return connection.end(answerWord(word, inspection));
+    const { credentials } = connection;
+    const { requiredSchemes = [] } = settings;
+    const isAdmitted = requiredSchemes.length === 0 || credentials.hasAnyOf(requiredSchemes);
+    const reader = isAdmitted ? credentials.identities : undefined;
+    if (word !== SET_TRACE_MASK) return connection.end(answerWord(word, inspection, reader));
     connection.takeRaw(TRACE_MASK_BYTES, rest, (bytes) => {
       inspection.traceMask = bytes.readBigInt64BE();
-      connection.end(answerWord(word, inspection));
+      connection.end(answerWord(word, inspection, reader));
     });
   }
 }

@@ -11,4 +11,6 @@ export const MessageKind = {
   censusAnswer: -31,
   groupsQuestion: -40,
   groupsAnswer: -41,
+  rightsQuestion: -42,
+  rightsAnswer: -43,
 } as const;

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '@bellwether/client';
+import { Client, CREATOR_ALL_ACL } from '@bellwether/client';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import type { GroupReport } from '../../src/groups/group-report.ts';
@@ -36,6 +36,7 @@ async function startNodes(ids: readonly number[]) {
       admin: { port: port('admin', id) },
       metrics: { address: host, port: port('metrics', id) },
       peers,
+      audit: { file: join(directory, `audit-${id}`), events: ['admin'] },
       groups: [{ name: 'kafka', port: port('kafka', id) }],
     };
     writeFileSync(file, JSON.stringify(settings));
@@ -125,5 +126,29 @@ describe.skipIf(SERVER === 'zookeeper')('a named group', { timeout: 120_000 }, (
     expect([unmeant.status, (await groups('remove', 'solr')).code]).toEqual([403, 2]);
     expect((await groups('remove', 'solr', '--yes')).out).toBe('group solr is removed\n');
     expect((await groups('remove', 'solr', '--yes')).err).toContain('there is no group solr');
+  });
+
+  it('is removed only by a user whom its ACLs allow it, also through a node without it', async () => {
+    const { directory, at, port } = await startNodes([1, 2]);
+    const groups = (...args: string[]) => outcomeOf('groups', ...args, '--admin', at('admin'));
+    await groups('add', 'solr', '--port', String(port('solr')), '--nodes', '2');
+    for (const address of [at('kafka'), at('solr', 2)]) {
+      const auth = [{ scheme: 'digest', auth: 'ann:secret' }];
+      const ann = await Client.connect(address, { auth });
+      await ann.create('/own', '', { acls: CREATOR_ALL_ACL });
+      await ann.close();
+    }
+    const backup = await outcomeOf('backup', join(directory, 'file'), '--server', at('kafka'));
+    expect(backup.err).toContain('1 znode that this user may not read');
+    for (const name of ['kafka', 'solr']) {
+      const refused = await groups('remove', name, '--yes', '--auth', 'bob:secret');
+      expect(refused.err).toContain(`group ${name}: the tree has 1 znode that this user may not`);
+      expect((await groups('remove', name, '--yes', '--auth', 'ann:secret')).code).toBe(0);
+    }
+    const lineOf = (user: string, result: string): string =>
+      `user=127.0.0.1,${user}\tip=127.0.0.1\toperation=adminCommand:removeGroup\tresult=${result}\tgroup=solr`;
+    const audit = (): string => readFileSync(join(directory, 'audit-1'), 'utf8');
+    await expect.poll(audit, PATIENTLY).toContain(lineOf('ann', 'success'));
+    expect(audit()).toContain(lineOf('bob', 'failure'));
   });
 });

@@ -16,6 +16,12 @@ export interface AuditedClient {
   readonly identities: readonly Identity[];
 }
 
+/** The sender of an HTTP request. */
+interface AuditedCaller {
+  readonly address: string;
+  readonly identities: readonly Identity[];
+}
+
 interface Within {
   readonly group: string;
   readonly file: AuditFile;
@@ -112,10 +118,15 @@ export class AuditLog {
     this.#write({ ...aboutClient(client), operation: 'sessionOpened', result: 'success' });
   }
 
-  /** Somebody asked the admin server to change something. */
-  onAdminCommand(ip: string, command: string, result: 'success' | 'failure'): void {
+  /** A caller asked the admin server for a change or a backup. */
+  onAdminCommand(
+    { address, identities }: AuditedCaller,
+    command: string,
+    result: 'success' | 'failure',
+  ): void {
     if (!this.#events.has('admin')) return;
-    this.#write({ ip: plainAddress(ip), operation: `adminCommand:${command}`, result });
+    const about = { user: usersOf(identities), ip: plainAddress(address) };
+    this.#write({ ...about, operation: `adminCommand:${command}`, result });
   }
 
   #write(record: AuditRecord): void {
@@ -125,12 +136,16 @@ export class AuditLog {
 
 function aboutClient(client: AuditedClient): AuditRecordAbout {
   const { clientSessionId: session, remoteAddress, identities } = client;
+  return { session, user: usersOf(identities), ip: plainAddress(remoteAddress) };
+}
+
+function usersOf(identities: readonly Identity[]): string {
   const users = identities.flatMap(({ scheme, id }) => {
     if (scheme === 'super') return [];
     // The rest is the hash of a password.
     return scheme === 'digest' ? [id.split(':', 1)[0]!] : [id];
   });
-  return { session, user: users.join(','), ip: plainAddress(remoteAddress) };
+  return users.join(',');
 }
 
 type AuditRecordAbout = Pick<AuditRecord, 'session' | 'user' | 'ip'>;

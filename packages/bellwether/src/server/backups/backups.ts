@@ -6,6 +6,7 @@ import {
   type Coordinator,
   type StepResult,
 } from '@bellwether/coordination';
+import type { Identity } from '@bellwether/protocol';
 import type { LogIndex, NodeId, RequestId } from '@bellwether/raft';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { Refusal } from '../../dashboard/refusal.ts';
@@ -14,16 +15,9 @@ import { BACKUP_LIMITS } from '../../moving/backup/limits.ts';
 import type { KnownMembers } from '../members/known-members.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import { RollCall } from './roll-call.ts';
-import { RunningRestore, type Restored } from './running-restore.ts';
+import { RunningRestore, type Restored, type RestoreWishes } from './running-restore.ts';
+import { checkMayDestroyAll, checkMayReadAll } from './tree-rights.ts';
 import { Waits } from './waits.ts';
-
-/** What an operator may say of a restore. */
-export interface RestoreWishes {
-  /** Zxids go on above this one, too. */
-  readonly aboveZxid: number;
-  /** Members that are down, and have a release that understands a restore. */
-  readonly absent: readonly NodeId[];
-}
 
 const ID_BYTES = 6;
 
@@ -52,8 +46,9 @@ export class Backups {
    *
    * @throws Refusal; what `use` throws
    */
-  backUp<T>(use: (content: BackupContent) => Promise<T>): Promise<T> {
+  backUp<T>(caller: readonly Identity[], use: (content: BackupContent) => Promise<T>): Promise<T> {
     return this.#alone(async () => {
+      checkMayReadAll(this.#coordinator, caller);
       const state = freeze(this.#coordinator);
       try {
         return await use(await backupOf(state));
@@ -64,20 +59,25 @@ export class Backups {
   }
 
   /** Whether a restore could begin. @throws Refusal */
-  async checkRestore({ absent }: RestoreWishes): Promise<void> {
-    await this.#alone(() => this.#callRoll(absent));
+  async checkRestore(wishes: RestoreWishes): Promise<void> {
+    await this.#alone(() => this.#prepareRestore(wishes));
+  }
+
+  /** Whether the current ACLs allow a caller to destroy the whole tree. @throws Refusal */
+  checkMayDestroy(caller: readonly Identity[]): Promise<void> {
+    return this.#alone(() => Promise.resolve(checkMayDestroyAll(this.#coordinator, caller)));
   }
 
   /** Replaces the tree of the whole cluster. @throws as `RunningRestore.run` */
   restore(backup: AsyncIterable<Uint8Array>, wishes: RestoreWishes): Promise<Restored> {
     return this.#alone(async () => {
-      this.#restore = new RunningRestore(await this.#callRoll(wishes.absent), {
+      this.#restore = new RunningRestore(await this.#prepareRestore(wishes), {
         consensus: this.#options.consensus,
         coordinator: this.#coordinator,
         rollCall: this.#rollCall,
         waits: this.#waits,
       });
-      return await this.#restore.run(backup, wishes.aboveZxid);
+      return await this.#restore.run(backup, wishes);
     });
   }
 
@@ -126,7 +126,8 @@ export class Backups {
   }
 
   /** @returns the id of the restore that all have agreed to */
-  async #callRoll(absent: readonly NodeId[]): Promise<number> {
+  async #prepareRestore({ caller, absent }: RestoreWishes): Promise<number> {
+    checkMayDestroyAll(this.#coordinator, caller);
     const id = Buffer.from(this.#options.randomBytes(ID_BYTES)).readUIntBE(0, ID_BYTES);
     this.#rollCall.begin(id, absent);
     await this.#rollCall.complete();

@@ -7,6 +7,8 @@ import {
   type Coordinator,
   type StepResult,
 } from '@bellwether/coordination';
+import type { Identity } from '@bellwether/protocol';
+import type { NodeId } from '@bellwether/raft';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { Refusal } from '../../dashboard/refusal.ts';
 import { BackupReader, zxidAfterRestore } from '../../moving/backup/backup-reader.ts';
@@ -14,7 +16,17 @@ import { BACKUP_LIMITS } from '../../moving/backup/limits.ts';
 import { serverIdOf } from '../../server-id.ts';
 import type { RollCall } from './roll-call.ts';
 import { lackOf } from './room.ts';
+import { checkMayDestroyAll } from './tree-rights.ts';
 import type { Waits } from './waits.ts';
+
+/** Who asks for a restore, and with which options. */
+export interface RestoreWishes {
+  readonly caller: readonly Identity[];
+  /** Zxids go on above this one, too. */
+  readonly aboveZxid: number;
+  /** Members that are down, and have a release that understands a restore. */
+  readonly absent: readonly NodeId[];
+}
 
 /** A restore that has happened. */
 export interface Restored {
@@ -55,12 +67,17 @@ export class RunningRestore {
   }
 
   /** @throws Refusal; ZookeeperFileError; MovingError; what `backup` throws */
-  async run(backup: AsyncIterable<Uint8Array>, aboveZxid: number): Promise<Restored> {
+  async run(
+    backup: AsyncIterable<Uint8Array>,
+    { caller, aboveZxid }: RestoreWishes,
+  ): Promise<Restored> {
     const { consensus, coordinator, rollCall } = this.#parts;
     try {
       const backupZxid = await this.#stage(backup);
       // Somebody may have joined between the first call and the first entry. Later changes end the restore.
       await rollCall.complete();
+      // Clients may have protected znodes while the file arrived.
+      checkMayDestroyAll(coordinator, caller);
       const zxidMin = zxidAfterRestore(backupZxid, Math.max(lastZxid(coordinator), aboveZxid));
       return { backupZxid, ...(await this.#commit(zxidMin)) };
     } catch (error) {

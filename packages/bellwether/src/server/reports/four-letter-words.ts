@@ -13,12 +13,13 @@ import { monitorValues } from './monitor-values.ts';
 import { nodeView, type NodeView } from './node-view.ts';
 import type { ServerReport } from './server-report.ts';
 import { dumpLines } from './session-dump.ts';
+import { visiblePaths, type Reader } from './visible-paths.ts';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 const hex = (value: number | bigint): string => `0x${value.toString(16)}`;
 const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join('');
 
-type Answer = (inspection: Inspection) => string;
+type Answer = (inspection: Inspection, reader: Reader) => string;
 
 /** Answers that do not depend on whether anything is served. */
 const ALWAYS: Readonly<Record<string, Answer>> = {
@@ -40,7 +41,7 @@ const WHILE_SERVING: Readonly<Record<string, Answer>> = {
     lines([...inspection.connections().map((one) => connectionLine(one, 'full')), '']),
   crst: resetConnections,
   dirs: directoryLines,
-  dump: (inspection) => lines(dumpLines(inspection)),
+  dump: (inspection, reader) => lines(dumpLines(inspection, reader)),
   hash: hashLine,
   mntr: monitor,
   srst: resetServer,
@@ -82,11 +83,11 @@ export function refusalOf(word: string): string {
 }
 
 /** The whole answer to a word, one of FOUR_LETTER_WORDS. */
-export function answerWord(word: string, inspection: Inspection): string {
+export function answerWord(word: string, inspection: Inspection, reader: Reader): string {
   const always = ALWAYS[word];
-  if (always !== undefined) return always(inspection);
+  if (always !== undefined) return always(inspection, reader);
   if (inspection.mode === undefined) return `${NOT_SERVING}\n`;
-  return WHILE_SERVING[word]?.(inspection) ?? '';
+  return WHILE_SERVING[word]?.(inspection, reader) ?? '';
 }
 
 /**
@@ -186,16 +187,16 @@ function proposalSizes({ stats: { proposalBytes } }: ServerReport): string {
   return `${proposalBytes.last}/${proposalBytes.min}/${proposalBytes.max}`;
 }
 
-function watchesBySession(inspection: Inspection): string {
-  const watches = [...inspection.watches()];
+function watchesBySession(inspection: Inspection, reader: Reader): string {
+  const watches = [...visiblePaths(inspection.watches(), inspection.coordinator, reader)];
   return lines([
     ...watches.flatMap(([id, paths]) => [hex(id), ...paths.map((path) => `\t${path}`)]),
     '',
   ]);
 }
 
-function watchesByPath(inspection: Inspection): string {
-  const watches = [...byPath(inspection.watches())];
+function watchesByPath(inspection: Inspection, reader: Reader): string {
+  const watches = [...byPath(visiblePaths(inspection.watches(), inspection.coordinator, reader))];
   return lines([
     ...watches.flatMap(([path, ids]) => [path, ...ids.map((id) => `\t${hex(id)}`)]),
     '',

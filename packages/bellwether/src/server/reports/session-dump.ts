@@ -2,6 +2,7 @@ import type { Connection } from '../connections/connection.ts';
 import { clientSessionId } from '../sessions/client-session-id.ts';
 import type { Inspection } from './inspection.ts';
 import { javaDate } from './java-date.ts';
+import { visiblePaths, type Reader } from './visible-paths.ts';
 
 /** Things that expire are listed together for each of these. */
 const STEP_MS = 1_000;
@@ -9,12 +10,12 @@ const STEP_MS = 1_000;
 const hex = (value: number | bigint): string => `0x${value.toString(16)}`;
 
 /** What `dump` tells: sessions, their ephemerals, and connections. */
-export function dumpLines(inspection: Inspection): readonly string[] {
+export function dumpLines(inspection: Inspection, reader: Reader): readonly string[] {
   return [
     'SessionTracker dump:',
     ...sessionLines(inspection),
     'ephemeral nodes dump:',
-    ...ephemeralLines(inspection),
+    ...ephemeralLines(inspection, reader),
     'Connections dump:',
     ...connectionLines(inspection),
   ];
@@ -31,8 +32,8 @@ function sessionLines(inspection: Inspection): readonly string[] {
   return [`Global Sessions(${sessions.length}):`, ...each];
 }
 
-function ephemeralLines(inspection: Inspection): readonly string[] {
-  const owners = [...inspection.ephemerals()];
+function ephemeralLines(inspection: Inspection, reader: Reader): readonly string[] {
+  const owners = [...visiblePaths(inspection.ephemerals(), inspection.coordinator, reader)];
   const each = owners.flatMap(([id, paths]) => [
     `${hex(clientSessionId(inspection.coordinator, id))}:`,
     ...paths.map((path) => `\t${path}`),

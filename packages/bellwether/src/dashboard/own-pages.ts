@@ -1,53 +1,17 @@
-/*
- * Which pages may speak with a node. A browser lends its way into this network to any page that somebody opens, so
- * a page has to be one of this cluster's, reached under a name that nobody else can have.
- */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { isIP } from 'node:net';
-import { hostname } from 'node:os';
-import { isSecure } from '../admin/caller.ts';
 import { CHANGE_HEADER } from '../admin/headers.ts';
+import { nameIn } from '../admin/origin-rule.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import type { ClusterWatch, PagesPlace } from './cluster-watch.ts';
-import { Refusal } from './refusal.ts';
 
-/** Nobody can buy a name below these. */
-const PRIVATE_NAME = /(^|\.)(localhost|local|internal|test|lan|home\.arpa)$/;
-
-export class Doorman {
+/** The dashboards of this cluster's nodes: the only pages that may call another origin here. */
+export class OwnPages {
   readonly #inspection: Inspection;
   readonly #cluster: ClusterWatch;
 
   constructor(inspection: Inspection, cluster: ClusterWatch) {
     this.#inspection = inspection;
     this.#cluster = cluster;
-  }
-
-  /**
-   * Lets the pages of all nodes read the answer, and no others.
-   *
-   * @throws Refusal for a page from elsewhere, and for a name that anybody could point at this node
-   */
-  async admit(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { host = '', origin } = request.headers;
-    const name = nameIn(host);
-    // By TLS the certificate proves the name.
-    if (!isSecure(request.socket) && !this.#knows(name)) {
-      throw new Refusal(421, `"${name}" may be anybody's name: add it to admin.names`);
-    }
-    if (origin === undefined) {
-      // An image or a link of any page could have the node search for nothing.
-      if (request.headers['sec-fetch-site'] === 'cross-site') {
-        throw new Refusal(403, 'another page sent you here: open the dashboard itself');
-      }
-      return;
-    }
-    if (origin.replace(/^https?:\/\//, '') === host) return;
-    if (!(await this.#isFriend(origin, name))) {
-      throw new Refusal(403, `the page comes from ${origin}, which is no node of this cluster`);
-    }
-    response.setHeader('Access-Control-Allow-Origin', origin);
-    response.setHeader('Vary', 'Origin');
   }
 
   /** Where the pages may connect: to this node, and to the others if this one is gone. */
@@ -69,7 +33,9 @@ export class Doorman {
   }
 
   /** Pages that have been open for longer than this node runs are unknown until the others are asked. */
-  async #isFriend(origin: string, ownName: string): Promise<boolean> {
+  async hasSent({ headers }: IncomingMessage): Promise<boolean> {
+    const { origin = '' } = headers;
+    const ownName = nameIn(headers.host ?? '');
     if (!URL.canParse(origin)) return false;
     const { host, port, protocol } = new URL(origin);
     const fromPort = Number(port) || (protocol === 'https:' ? 443 : 80);
@@ -78,14 +44,6 @@ export class Doorman {
     if (isAmong(this.#cluster.pages)) return true;
     await this.#cluster.look();
     return isAmong(this.#cluster.pages);
-  }
-
-  #knows(name: string): boolean {
-    if (isIP(name) !== 0 || !name.includes('.') || PRIVATE_NAME.test(name)) return true;
-    const { members, settings } = this.#inspection;
-    const { address = '', names = [] } = settings.admin ?? {};
-    const own = [hostname(), address, ...names, ...members.map(({ host }) => host)];
-    return own.some((one) => one.toLowerCase() === name);
   }
 }
 
@@ -97,14 +55,6 @@ export function answerPreflight(response: ServerResponse): void {
     'Access-Control-Max-Age': '600',
   });
   response.end();
-}
-
-/** The name in `name:port`, in lower case; an IPv6 address without its brackets. */
-function nameIn(host: string): string {
-  return host
-    .replace(/:\d+$/, '')
-    .replace(/^\[(.*)\]$/, '$1')
-    .toLowerCase();
 }
 
 /** Whether a page's host is the one that the cluster knows, or the one under which this node was reached. */
