@@ -30,9 +30,10 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
     ...(isServing || isStarting ? [] : [leaderless(nodes, quorum)]),
     ...(leaders.length > 1 ? [severalClusters(leaders)] : []),
     ...nodes.flatMap((node) => [
-      ...(isServing ? [...silence(node), ...isolation(node)] : []),
+      ...(isServing || isStarting ? [...silence(node), ...isolation(node)] : []),
       ...unfinishedStart(node),
       ...strangeness(node),
+      ...unimported(node),
       ...lag(node),
       ...waitingGroups(node.health),
       ...strain(node),
@@ -127,6 +128,19 @@ function strangeness({ health }: ExaminedNode): readonly Problem[] {
     {
       what: `${nodeName(health)} at ${health.clients} is no member of this cluster`,
       advice: 'add it with "bellwether members add", or stop it, or leave it out of --server',
+    },
+  ];
+}
+
+function unimported({ health, answer }: ExaminedNode): readonly Problem[] {
+  const directory = answer?.view?.unimportedData;
+  if (directory === undefined || health.state !== 'serving') return [];
+  return [
+    {
+      what: `${nodeName(health)} does not serve ZooKeeper's data in ${directory}, which was not imported`,
+      advice:
+        'to serve it, stop all nodes, move their own data away and use "bellwether import"; ' +
+        'if it is not needed, rename or remove that directory',
     },
   ];
 }

@@ -10,6 +10,7 @@ import { serverLine } from '../members/member-note.ts';
 import { membershipLines } from './configuration-report.ts';
 import type { Inspection } from './inspection.ts';
 import type { ServerMode } from './server-report.ts';
+import { unimportedData } from './unimported-data.ts';
 
 /** Where a node's admin server is. */
 export interface AdminPlace {
@@ -82,6 +83,8 @@ export interface NodeView {
   readonly layout?: ZoneLayout;
   /** Named groups that live on this node and do not serve here; absent when there is none. */
   readonly groupsWaiting?: number;
+  /** A directory with data of ZooKeeper that is not served; absent when there is none. */
+  readonly unimportedData?: string;
   /** Present only while the node waits in discovery, and so belongs to no cluster. */
   readonly waitsFor?: string;
 }
@@ -92,6 +95,7 @@ export function nodeView(inspection: Inspection): NodeView {
   const { leaderId = NO_NODE, term = 0 } = status?.leadership ?? {};
   const groupsWaiting = inspection.groups().filter(({ isServing }) => !isServing).length;
   const expiring = expiringIn(inspection.certificates());
+  const unimported = unimportedData(settings, lastZxid(coordinator));
   return {
     node: serverIdOf(nodeId),
     mode: mode ?? null,
@@ -112,6 +116,7 @@ export function nodeView(inspection: Inspection): NodeView {
     ...(expiring.length > 0 && { expiring }),
     layout: layoutOf(inspection),
     ...(groupsWaiting > 0 && { groupsWaiting }),
+    ...(unimported !== undefined && { unimportedData: unimported }),
   };
 }
 
