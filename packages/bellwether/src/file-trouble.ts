@@ -6,6 +6,8 @@ const WORDS: Readonly<Record<string, string>> = {
   EACCES: 'this user may not do that',
   EPERM: 'this user may not do that',
   ENOSPC: 'no space is left',
+  EPIPE: 'the reader has closed the pipe',
+  ELOOP: 'its links form a loop',
   EROFS: 'the file system is read-only',
 };
 

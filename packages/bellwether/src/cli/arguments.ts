@@ -58,3 +58,8 @@ export function peerAddressArgument(text: string): string {
   serversArgument(text);
   return text;
 }
+
+export function directoryArgument(text: string): string {
+  if (text !== '-' && text !== '') return text;
+  throw new InvalidArgumentError('It must name a directory.');
+}

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { CLUSTER_ID_DEFAULT } from '../config/defaults.ts';
+import { directoryArgument } from './arguments.ts';
 import type { ImportCommandOptions } from './import.ts';
 
 const IMPORT_HELP = `
@@ -16,7 +17,7 @@ export function addImport(program: Command, onExitCode: (code: number) => void):
   program
     .command('import <PATH...>')
     .description('make a data directory of what an ensemble of ZooKeeper has left')
-    .option('--to <dir>', 'the data directory to make')
+    .option('--to <dir>', 'the data directory to fill: new, or empty', directoryArgument)
     .option('--check', 'only say what would be imported', false)
     .addOption(
       new Option('--sessions <which>', 'recent: if the last write is less than an hour old')

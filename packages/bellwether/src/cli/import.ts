@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { EXIT_DONE } from '../exit-codes.ts';
 import { importEnsemble, type ImportOptions, type ImportReport } from '../moving/import.ts';
 import { unfinishedDirectory } from '../moving/initial-directory.ts';
+import { withStreamsRead } from '../moving/input-file.ts';
 import { ProgressLine } from '../moving/progress.ts';
 import { findSources } from '../moving/sources.ts';
 import { textTable } from '../report/text-table.ts';
@@ -30,7 +31,8 @@ export async function runImport(
   const progress = new ProgressLine();
   const damage = skipDamaged ? 'skip' : 'refuse';
   const asked = { progress, to, clusterId, damage, sessions, nowMs: Date.now() } as const;
-  const work = (): Promise<ImportReport> => importEnsemble(findSources(paths), asked);
+  const work = async (): Promise<ImportReport> =>
+    importEnsemble(findSources(await withStreamsRead(paths)), asked);
   const report = await explainingFiles(() =>
     to === undefined ? work() : removingOnSignal(unfinishedDirectory(to), work),
   ).finally(() => progress.end());

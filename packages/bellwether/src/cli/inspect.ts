@@ -1,5 +1,6 @@
 import { EXIT_DONE } from '../exit-codes.ts';
 import { inspect, type InspectionReport } from '../moving/inspect.ts';
+import { withStreamsRead } from '../moving/input-file.ts';
 import type { PathEvent } from '../moving/path-history.ts';
 import { ProgressLine } from '../moving/progress.ts';
 import { findSources } from '../moving/sources.ts';
@@ -24,7 +25,7 @@ export async function showInspection(
 ): Promise<number> {
   const progress = new ProgressLine();
   const report = await explainingFiles(async () => {
-    const [source, other] = findSources(paths);
+    const [source, other] = findSources(await withStreamsRead(paths));
     if (source === undefined || other !== undefined) {
       throw new UserError(`${paths.join(' and ')} are of two servers: inspect one at a time`, 2);
     }

@@ -23,9 +23,12 @@ export async function explainingFiles<T>(work: () => Promise<T>): Promise<T> {
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** A signal ends the command as always, after what `work` has begun at `path` is removed. */
-export async function removingOnSignal<T>(path: string, work: () => Promise<T>): Promise<T> {
+export async function removingOnSignal<T>(
+  path: string | undefined,
+  work: () => Promise<T>,
+): Promise<T> {
   const onSignal = (signal: NodeJS.Signals): void => {
-    rmSync(path, { recursive: true, force: true });
+    if (path !== undefined) rmSync(path, { recursive: true, force: true });
     process.kill(process.pid, signal);
   };
   for (const signal of SIGNALS) process.once(signal, onSignal);

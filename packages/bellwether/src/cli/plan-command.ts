@@ -27,7 +27,7 @@ export function addPlan(program: Command, onExitCode: (code: number) => void): v
     .option('--placement <zones>', 'the zone of each voter, as in a,a,b,b,c')
     .option('--check-zones', 'exit with 1 unless any one zone may fail', false)
     .option('--json', 'for programs', false)
-    .option('--html <file>', 'write a report with plots, as a single file')
+    .option('--html <file>', 'write a report with plots, as a single file; "-": standard output')
     .option('--plots <dir>', 'write the plots as SVG files');
   for (const { name, kind, what } of KNOBS) command.option(`--${name} <${VALUES[kind]}>`, what);
   for (const option of tlsOptions()) command.addOption(option);

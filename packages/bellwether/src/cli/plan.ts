@@ -24,6 +24,7 @@ import {
   writtenLayout,
 } from '../plan/plan-zones.ts';
 import { textbookText } from '../plan/textbook-text.ts';
+import { isStandardOutput } from '../user-paths.ts';
 import type { TlsFlags } from './tls-flags.ts';
 import { UserError } from './user-error.ts';
 
@@ -57,8 +58,12 @@ export async function plan(options: PlanOptions): Promise<number> {
     return 0;
   }
   const report = planReport(await scenarioOf(options));
-  process.stdout.write(options.json ? planJson(report) : planText(report));
-  if (options.html !== undefined) {
+  const isHtmlPiped = options.html !== undefined && isStandardOutput(options.html);
+  (isHtmlPiped ? process.stderr : process.stdout).write(
+    options.json ? planJson(report) : planText(report),
+  );
+  if (isHtmlPiped) process.stdout.write(planHtml(report));
+  else if (options.html !== undefined) {
     writeReport(options.html, planHtml(report));
     if (!options.json) process.stdout.write(`\nthe report with plots is in ${options.html}\n`);
   }

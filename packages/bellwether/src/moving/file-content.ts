@@ -1,10 +1,20 @@
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { SnappyReader, ZookeeperFileError } from '@bellwether/zookeeper-files';
 
 const CHUNK_BYTES = 1024 * 1024;
-const SAMPLE_BYTES = 16;
+/** This many bytes decide the kind of a file. */
+export const SAMPLE_BYTES = 16;
+
+/** A file to read, or what a pipe has delivered. */
+export interface InputFile {
+  /** With `content` it is only a name for messages. */
+  readonly path: string;
+  readonly bytes: number;
+  readonly content?: Buffer;
+}
 
 /** What a file begins with, whatever it is called. */
 export type FileKind = 'snapshot' | 'log' | 'gzip' | 'snappy' | 'bellwether' | 'empty' | 'other';
@@ -23,14 +33,21 @@ export function kindOfFile(path: string): FileKind {
   const sample = Buffer.alloc(SAMPLE_BYTES);
   const file = openSync(path, 'r');
   try {
-    const text = sample.toString('latin1', 0, readSync(file, sample, 0, SAMPLE_BYTES, 0));
-    // Made in advance, and never written to.
-    if (/^\0*$/.test(text)) return 'empty';
-    return BEGINNINGS.find(([, magic]) => text.startsWith(magic))?.[0] ?? 'other';
+    return kindOfBytes(sample.subarray(0, readSync(file, sample, 0, SAMPLE_BYTES, 0)));
   } finally {
     closeSync(file);
   }
 }
+
+export function kindOfBytes(start: Buffer): FileKind {
+  const text = start.toString('latin1', 0, SAMPLE_BYTES);
+  // Made in advance, and never written to.
+  if (/^\0*$/.test(text)) return 'empty';
+  return BEGINNINGS.find(([, magic]) => text.startsWith(magic))?.[0] ?? 'other';
+}
+
+export const kindOfInput = ({ path, content }: InputFile): FileKind =>
+  content === undefined ? kindOfFile(path) : kindOfBytes(content);
 
 /** Takes the bytes of a file as they come; they are overwritten afterwards. */
 type Feed = (chunk: Uint8Array) => void;
@@ -42,8 +59,8 @@ type OnRead = (bytes: number) => void;
  * @param onRead is told how many bytes of the file itself have been read since the last call
  * @throws ZookeeperFileError when it is damaged where it is packed; the system's error
  */
-export async function feedFile(path: string, feed: Feed, onRead: OnRead): Promise<void> {
-  for await (const chunk of unpacked(path, onRead)) {
+export async function feedFile(file: InputFile, feed: Feed, onRead: OnRead): Promise<void> {
+  for await (const chunk of unpacked(file, onRead)) {
     feed(chunk);
     // So that a signal is heard.
     await nextTurn();
@@ -51,12 +68,12 @@ export async function feedFile(path: string, feed: Feed, onRead: OnRead): Promis
 }
 
 /** The same at the pace of who takes it; a chunk is overwritten when the next is asked for. */
-export async function* unpacked(path: string, onRead: OnRead): AsyncGenerator<Uint8Array> {
-  const kind = kindOfFile(path);
-  if (kind === 'gzip') return yield* gzipChunks(path, onRead);
-  if (kind !== 'snappy') return yield* plainChunks(path, onRead);
-  const snappy = new SnappyReader(path);
-  for (const chunk of plainChunks(path, onRead)) {
+export async function* unpacked(file: InputFile, onRead: OnRead): AsyncGenerator<Uint8Array> {
+  const kind = kindOfInput(file);
+  if (kind === 'gzip') return yield* gzipChunks(file, onRead);
+  if (kind !== 'snappy') return yield* plainChunks(file, onRead);
+  const snappy = new SnappyReader(file.path);
+  for (const chunk of plainChunks(file, onRead)) {
     const blocks: Uint8Array[] = [];
     snappy.feed(chunk, (block) => void blocks.push(new Uint8Array(block)));
     yield* blocks;
@@ -64,7 +81,19 @@ export async function* unpacked(path: string, onRead: OnRead): AsyncGenerator<Ui
   snappy.end();
 }
 
-function* plainChunks(path: string, onRead: OnRead): Generator<Uint8Array> {
+function* plainChunks({ path, content }: InputFile, onRead: OnRead): Generator<Uint8Array> {
+  for (const chunk of content === undefined ? fileChunks(path) : slicesOf(content)) {
+    yield chunk;
+    onRead(chunk.length);
+  }
+}
+
+function* slicesOf(content: Buffer): Generator<Uint8Array> {
+  for (let at = 0; at < content.length; at += CHUNK_BYTES)
+    yield content.subarray(at, at + CHUNK_BYTES);
+}
+
+function* fileChunks(path: string): Generator<Uint8Array> {
   const file = openSync(path, 'r');
   try {
     const chunk = new Uint8Array(CHUNK_BYTES);
@@ -72,17 +101,22 @@ function* plainChunks(path: string, onRead: OnRead): Generator<Uint8Array> {
       const length = readSync(file, chunk, 0, CHUNK_BYTES, null);
       if (length === 0) return;
       yield chunk.subarray(0, length);
-      onRead(length);
     }
   } finally {
     closeSync(file);
   }
 }
 
-async function* gzipChunks(path: string, onRead: OnRead): AsyncGenerator<Uint8Array> {
-  const packed = createReadStream(path, { highWaterMark: CHUNK_BYTES });
+async function* gzipChunks(
+  { path, content }: InputFile,
+  onRead: OnRead,
+): AsyncGenerator<Uint8Array> {
+  const packed: Readable =
+    content === undefined
+      ? createReadStream(path, { highWaterMark: CHUNK_BYTES })
+      : Readable.from(slicesOf(content));
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
-  packed.on('data', (chunk) => onRead(chunk.length));
+  packed.on('data', (chunk: Uint8Array) => onRead(chunk.length));
   packed.on('error', (error) => gunzip.destroy(error));
   packed.pipe(gunzip);
   let offset = 0;

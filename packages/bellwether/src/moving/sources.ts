@@ -5,13 +5,11 @@ import { Findings } from '../config/findings.ts';
 import { readProperties } from '../config/properties.ts';
 import { readSettingsFile } from '../config/settings-file.ts';
 import { fileTrouble } from '../file-trouble.ts';
-import { kindOfFile } from './file-content.ts';
+import { kindOfInput, type InputFile } from './file-content.ts';
 import { MovingError } from './moving-error.ts';
 
 /** A snapshot or a log of ZooKeeper. */
-export interface StoredFile {
-  readonly path: string;
-  readonly bytes: number;
+export interface StoredFile extends InputFile {
   /** By its name; undefined when that says nothing. */
   readonly zxid: number | undefined;
 }
@@ -45,10 +43,11 @@ const OWN_SUBDIRECTORY = 'bellwether';
  *
  * @throws MovingError
  */
-export function findSources(paths: readonly string[]): readonly Source[] {
+export function findSources(paths: readonly (string | InputFile)[]): readonly Source[] {
   const sources: Source[] = [];
   for (const path of paths) {
-    const next = findSource(resolve(path));
+    const next =
+      typeof path === 'string' ? findSource(resolve(path)) : ofFile({ ...path, zxid: undefined });
     const last = sources.at(-1);
     if (next.kind === 'zookeeper' && next.snapshots.length === 0 && last?.kind === 'zookeeper') {
       if (last.logs.length === 0) {
@@ -65,7 +64,7 @@ function findSource(path: string): Source {
   try {
     if (statSync(path).isDirectory()) return inDirectory(path, [path]);
     if (SETTINGS.includes(extname(path).toLowerCase())) return bySettings(path);
-    return ofFile(path);
+    return ofFile(storedFile(path));
   } catch (error) {
     if (error instanceof MovingError) throw error;
     throw new MovingError(`${path}: ${fileTrouble(error)}`);
@@ -73,11 +72,14 @@ function findSource(path: string): Source {
 }
 
 /** One snapshot or log, whatever it is called. */
-function ofFile(path: string): Source {
-  const kind = kindOfFile(path);
+function ofFile(file: StoredFile): Source {
+  const { path } = file;
+  const kind = kindOfInput(file);
+  if (kind === 'bellwether' && file.content !== undefined) {
+    throw new MovingError(`${path}: this is one file of a node: name its data directory`);
+  }
   if (kind === 'bellwether') return { kind: 'bellwether', name: dirname(path) };
   const isLog = kind === 'log' || dataFileOf(basename(path))?.kind === 'log';
-  const file = storedFile(path);
   const files = isLog ? { snapshots: [], logs: [file] } : { snapshots: [file], logs: [] };
   return { kind: 'zookeeper', name: path, ...files, currentEpoch: undefined };
 }

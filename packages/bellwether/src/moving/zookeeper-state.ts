@@ -101,12 +101,13 @@ async function newestWhole(
 }
 
 async function readSnapshot(
-  { path, zxid: named }: StoredFile,
+  file: StoredFile,
   replay: Replay,
   onRead: (bytes: number) => void,
 ): Promise<number> {
+  const { path, zxid: named } = file;
   const reader = new SnapshotReader(path, named, replay);
-  await feedFile(path, (chunk) => reader.feed(chunk), onRead);
+  await feedFile(file, (chunk) => reader.feed(chunk), onRead);
   const end = reader.end();
   const zxid = named ?? end.lastZxid ?? end.digest?.zxid ?? reader.newestZxid;
   replay.onSnapshotEnd(zxid, end);
@@ -121,16 +122,17 @@ function logsBehind(logs: readonly StoredFile[], zxid: number): readonly StoredF
 
 /** @returns what was left out, as sentences */
 export async function readLog(
-  { path, bytes }: StoredFile,
+  file: StoredFile,
   { progress, damage }: LoadOptions,
   onTransaction: (transaction: Transaction) => void,
 ): Promise<readonly string[]> {
+  const { path, bytes } = file;
   const name = basename(path);
   const reader = new LogReader({ file: path, damage, onTransaction });
   try {
     // What was made in advance is read in no time.
     await feedFile(
-      path,
+      file,
       (chunk) => reader.feed(chunk),
       (read) => progress.add(read),
     );

@@ -1,6 +1,7 @@
 import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeUserFile } from '../user-paths.ts';
 import { endMsOf } from '@bellwether/basics';
 import { fileTrouble } from '../file-trouble.ts';
 import { canSign, type Issuer, issueCa, issueCertificate } from './issue-certificate.ts';
@@ -138,10 +139,8 @@ function makeDirectory(directory: string): void {
 
 /** A node that reads it meanwhile finds the old file or the new one. */
 function writeWhole(file: string, text: string, mode: number): void {
-  const part = `${file}.${process.pid}.new`;
   try {
-    writeFileSync(part, text, { mode, flag: 'wx' });
-    renameSync(part, file);
+    writeUserFile(file, text, mode);
   } catch (error) {
     const what = `it can't be written (${fileTrouble(error)})`;
     throw new KeyFileError(file, what, 'choose a directory where this user may write');

@@ -14,12 +14,26 @@ describe('commands on znodes', () => {
   let where: readonly string[];
 
   beforeAll(async () => {
-    server = await TestServer.start();
+    server = await TestServer.start({ saslUsers: new Map([['ann', 'p:w']]) });
     where = ['--server', `127.0.0.1:${server.port}`];
   });
   afterAll(() => server.stop());
 
   const run = (...args: readonly string[]) => outcomeOf(...args, ...where);
+
+  test('log in by SASL, and list a child that the user may not read', async () => {
+    const sasl = { username: 'ann', password: 'p:w' };
+    const ann = await Client.connect(`127.0.0.1:${server.port}`, { sasl });
+    onTestFinished(() => ann.close());
+    await ann.create('/anns', 'x', { acls: CREATOR_ALL_ACL, kind: 'ephemeral' });
+    expect((await run('get', '/anns', '--sasl', 'ann:p:w')).out).toBe('x');
+    expect((await run('get', '/anns', '--sasl', 'ann:no')).err).toContain('login of "ann" failed');
+    const malformed = await run('get', '/anns', '--sasl', 'hunter2');
+    expect([malformed.code, malformed.err.includes('hunter2')]).toEqual([2, false]);
+    expect((await run('ls', '-l', '/')).out).toMatch(/^\? +\? +\? +\? +anns\n.* zookeeper\n$/);
+    const { out } = await run('ls', '-l', '/', '--json');
+    expect(JSON.parse(out)).toContainEqual({ name: 'anns', stat: null });
+  });
 
   test('make, show, change and delete what is there', async () => {
     expect(await run('create', '--parents', '/app/settings', 'one')).toMatchObject({

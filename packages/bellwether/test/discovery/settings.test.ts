@@ -26,6 +26,13 @@ describe('one file for all nodes', () => {
     expect(load('').nodeId).toBe(nodeIdOf(0));
   });
 
+  it('listens for discovered peers at peerListenAddress, without a warning', () => {
+    const text = 'nodeId: 1\ndataDir: d\ndiscovery: { name: zk }\npeerListenAddress: 10.0.0.1';
+    const { config, warnings } = loadConfig(join(scratchDirectory({ 'a.yaml': text }), 'a.yaml'));
+    expect(config.peerListen?.address).toBe('10.0.0.1');
+    expect(JSON.stringify(warnings)).not.toContain('peerListenAddress');
+  });
+
   it('listens for the peers that it discovers, by TLS where it has keys', () => {
     const { peerListen, security } = load('discovery: { name: zk }\ntls: { key: k, ca: c }');
     expect(peerListen).toEqual({ address: undefined, port: 2888 });

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { findFreePortsFrom } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { AdminServer } from '../../src/admin/admin-server.ts';
 import { createLogger } from '../../src/logger.ts';
@@ -11,12 +12,12 @@ import { TestServer } from '../server/support/test-server.ts';
 type Answers = Readonly<Record<string, unknown>>;
 
 /** An admin server that says what it is told to. */
-async function saying(answers: Answers): Promise<string> {
+async function saying(answers: Answers, port = 0): Promise<string> {
   const server = createServer((request, response) => {
     const name = request.url?.split('/').at(-1) ?? '';
     response.end(JSON.stringify(answers[name] ?? { error: `Unknown command: ${name}` }));
   });
-  server.listen(0, '127.0.0.1');
+  server.listen(port, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => void server.close());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -40,6 +41,14 @@ const failover = (confirm: number): unknown => ({
 });
 
 describe('the figures of a live cluster', () => {
+  it('are read from a port that fetch refuses', async () => {
+    // The Fetch standard blocks 6665 to 6669.
+    const [port] = await findFreePortsFrom(6665, 1);
+    const answers = { figures: FIGURES, monitor: MONITOR, failovers: { failovers: [] } };
+    const { scenario } = await withLiveCluster(assumedScenario(), await saying(answers, port));
+    expect(scenario.members.voters).toBe(5);
+  });
+
   it('become those of the plan', async () => {
     const url = await saying({ figures: FIGURES, monitor: MONITOR, failovers: { failovers: [] } });
     const { scenario, origins, notes } = await withLiveCluster(assumedScenario(), url);

@@ -1,10 +1,9 @@
 /* The one HTTP client of the command line. Unlike `fetch`, `node:http` reaches every port. */
 import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
-import { isIP } from 'node:net';
 import { Readable } from 'node:stream';
 import { checkServerIdentity } from 'node:tls';
-import { AddressBook, explainTls, names, TlsError } from '@bellwether/basics';
+import { AddressBook, explainTls, names, serverNameFor, TlsError } from '@bellwether/basics';
 import { CHANGE_HEADER, SASL_HEADER } from '../../admin/headers.ts';
 import { nameOf } from '../ask-word.ts';
 import { whyUnanswered } from '../dial-server.ts';
@@ -136,11 +135,12 @@ function headersOf(endpoint: AdminEndpoint, request: AdminRequest): Record<strin
 }
 
 /** The certificate may be for the node's name where the endpoint is an address of that node. */
-function identityCheckOf({ host, nodeName = host }: AdminEndpoint): RequestOptions {
+function identityCheckOf({ host, tls, nodeName = host }: AdminEndpoint): RequestOptions {
+  const check = tls?.options.checkServerIdentity ?? checkServerIdentity;
   return {
-    servername: isIP(nodeName) === 0 ? nodeName : '',
+    servername: serverNameFor(nodeName).servername ?? '',
     checkServerIdentity: (_host, certificate) =>
-      checkServerIdentity(host, certificate) && checkServerIdentity(nodeName, certificate),
+      check(host, certificate) && check(nodeName, certificate),
   };
 }
 

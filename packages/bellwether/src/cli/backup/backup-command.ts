@@ -2,19 +2,21 @@ import { zxidOfText } from '@bellwether/zookeeper-files';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
 import { withCluster } from '../admin/admin-options.ts';
-import { memberIdArgument } from '../arguments.ts';
+import { directoryArgument, memberIdArgument } from '../arguments.ts';
 import type { BackupOptions } from './backup.ts';
 import type { RestoreOptions } from './restore.ts';
 
 const BACKUP_HELP = `
 FILE becomes a snapshot in ZooKeeper's format, exact at one zxid; the cluster serves meanwhile. A name that
 ends with .gz is packed. In a directory (DIR/) the file is called snapshot.<zxid>, as ZooKeeper wants it.
+"-" is standard output; the report then goes to standard error.
 
 A node is asked at its admin server, which takes this from its own machine only unless admin.snapshot says
-otherwise. You need all five permissions on /. See docs/backup.md.`;
+otherwise. You need all five permissions on / and read on every znode, or a super user. See docs/backup.md.`;
 
 const RESTORE_HELP = `
 FILE is a backup, or a snapshot of ZooKeeper 3.4 to 3.9. Its sessions and ephemerals are left out.
+"-" is standard input.
 
 Without --to, it replaces all znodes of the running cluster in one step, and all sessions end. The command
 first says what will be lost, asks, and writes a backup of what is there. See docs/backup.md.`;
@@ -41,15 +43,16 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
     .description('bring a backup into the running cluster, or into new nodes')
     .option('--check', 'only say what would happen', false)
     .option('--yes', 'do not ask', false)
-    .option('--save <file>', 'for the backup of what is there (default: beside FILE)')
+    .option(
+      '--save <file>',
+      'for the backup of what is there (default: beside FILE; for a pipe, in the current directory)',
+    )
     .option('--absent <id,...>', 'members that are down, and have this release', idsArgument)
     .option('--above <zxid>', 'a zxid that clients have seen: new ones are higher', zxidArgument)
     .addOption(
-      new Option('--to <dir>', 'make a data directory for new nodes instead').conflicts([
-        'save',
-        'absent',
-        'admin',
-      ]),
+      new Option('--to <dir>', 'make a data directory for new nodes instead')
+        .argParser(directoryArgument)
+        .conflicts(['save', 'absent', 'admin']),
     )
     .option('--cluster-id <id>', 'with --to: as in their settings', CLUSTER_ID_DEFAULT);
   withCluster(restore)

@@ -1,15 +1,12 @@
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_DONE, EXIT_USAGE } from '../../exit-codes.ts';
 import type { BackupContent } from '../../moving/backup/backup-content.ts';
-import {
-  backupPath,
-  saveBackup,
-  unfinishedPath,
-  type SavedBackup,
-} from '../../moving/backup/backup-file.ts';
+import { backupPath, saveBackup, type SavedBackup } from '../../moving/backup/backup-file.ts';
+import { unfinishedPath } from '../../moving/backup/backup-output.ts';
 import { backupOfNodes } from '../../moving/backup/stopped-nodes.ts';
 import { ProgressLine, type Progress } from '../../moving/progress.ts';
 import { textTable } from '../../report/text-table.ts';
+import { isStandardOutput } from '../../user-paths.ts';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
 import { UserError } from '../user-error.ts';
 import { AdminLink } from '../admin/admin-link.ts';
@@ -29,7 +26,7 @@ interface BackupReport extends SavedBackup {
 
 /** @throws UserError; the file is as it was then */
 export async function runBackup(wanted: string, options: BackupOptions): Promise<number> {
-  if (wanted === '-' || wanted === '') throw new UserError('name a file to write', EXIT_USAGE);
+  if (wanted === '') throw new UserError('name a file to write', EXIT_USAGE);
   const progress = new ProgressLine();
   const report = await explainingFiles(() => backUp(wanted, options, progress)).finally(() =>
     progress.end(),
@@ -37,7 +34,7 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
   const text = options.json
     ? JSON.stringify({ ...report, zxid: zxidText(report.zxid) }, undefined, 2)
     : textOf(report);
-  process.stdout.write(`${text}\n`);
+  (isStandardOutput(wanted) ? process.stderr : process.stdout).write(`${text}\n`);
   return EXIT_DONE;
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { zxidText } from '@bellwether/zookeeper-files';
@@ -7,10 +7,12 @@ import { backupPath } from '../../moving/backup/backup-file.ts';
 import { zxidAfterRestore, type BackupSummary } from '../../moving/backup/backup-reader.ts';
 import { loadBackup } from '../../moving/backup/loaded-backup.ts';
 import { lossesOf, type Losses } from '../../moving/backup/losses.ts';
-import { unpacked } from '../../moving/file-content.ts';
+import { unpacked, type InputFile } from '../../moving/file-content.ts';
+import { openInput } from '../../moving/input-file.ts';
 import { MovingError } from '../../moving/moving-error.ts';
 import type { Progress } from '../../moving/progress.ts';
 import { INDETERMINATE } from '../../server/backups/running-restore.ts';
+import { followLinks, isOpenAs } from '../../user-paths.ts';
 import { UserError } from '../user-error.ts';
 import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
 import { save } from './backup.ts';
@@ -41,10 +43,11 @@ const UNCHANGED = 'Nothing was changed.';
  * @returns what programs are told
  */
 export async function restoreCluster(
-  file: string,
+  path: string,
   options: LiveRestoreOptions,
   { progress, say }: Telling,
 ): Promise<object> {
+  const file = await openInput(path);
   const { link, summary, losses } = await plan(file, options, progress);
   const zxidMin = zxidAfterRestore(summary.zxid, Math.max(losses.present.zxid, options.above ?? 0));
   say(planText(summary, losses));
@@ -55,7 +58,7 @@ export async function restoreCluster(
   say(`The present state is saved in ${saved}.`);
   let isSent = false;
   async function* body(): AsyncGenerator<Uint8Array> {
-    progress.begin('restoring', statSync(file).size);
+    progress.begin('restoring', file.bytes);
     for await (const chunk of unpacked(file, (bytes) => progress.add(bytes))) {
       yield new Uint8Array(chunk);
     }
@@ -75,7 +78,7 @@ export async function restoreCluster(
 
 /** The backup's tree is in memory only for so long. */
 async function plan(
-  file: string,
+  file: InputFile,
   options: LiveRestoreOptions,
   progress: Progress,
 ): Promise<{ link: AdminLink; summary: BackupSummary; losses: Losses }> {
@@ -109,7 +112,7 @@ async function confirm({ json }: LiveRestoreOptions): Promise<void> {
 /** @returns the file */
 function savePresent(
   link: AdminLink,
-  file: string,
+  file: InputFile,
   options: LiveRestoreOptions,
   progress: Progress,
 ): Promise<string> {
@@ -117,8 +120,10 @@ function savePresent(
     const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
     const name = `before-restore-${time}-${content.zxid.toString(16)}.snapshot`;
     try {
-      const path = backupPath(options.save ?? join(dirname(file), name), content.zxid);
-      if (existsSync(path) && realpathSync(path) === realpathSync(file)) {
+      const isFile = file.content === undefined;
+      const beside = isFile && !isOpenAs(file.path, 0) ? dirname(file.path) : '.';
+      const path = backupPath(options.save ?? join(beside, name), content.zxid);
+      if (isFile && existsSync(path) && followLinks(path) === followLinks(file.path)) {
         throw new MovingError(`${path} is the backup that is to be restored`);
       }
       return (await save(content, path, progress)).file;

@@ -8,7 +8,9 @@ import {
   unfinishedDirectory,
   writeInitialDirectory,
 } from '../../moving/initial-directory.ts';
+import { openInput } from '../../moving/input-file.ts';
 import { ProgressLine } from '../../moving/progress.ts';
+import { isStandardOutput } from '../../user-paths.ts';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
 import { restoreCluster, type LiveRestoreOptions, type Telling } from './restore-cluster.ts';
 import { planFields, planText } from './restore-text.ts';
@@ -22,9 +24,10 @@ export interface RestoreOptions extends LiveRestoreOptions {
 export async function runRestore(file: string, options: RestoreOptions): Promise<number> {
   const { to, json, check } = options;
   const progress = new ProgressLine();
+  const out = isStandardOutput(options.save ?? '') ? process.stderr : process.stdout;
   const say = (text: string): void => {
     progress.end();
-    if (!json) process.stdout.write(`${text}\n`);
+    if (!json) out.write(`${text}\n`);
   };
   const fields = await explainingFiles(() =>
     to === undefined
@@ -33,7 +36,7 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
   ).finally(() => progress.end());
   if (check) say('Nothing was changed.');
   const report = { restored: !check, ...fields };
-  if (json) process.stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
+  if (json) out.write(`${JSON.stringify(report, undefined, 2)}\n`);
   return EXIT_DONE;
 }
 
@@ -44,7 +47,7 @@ async function restoreDirectory(
   { progress, say }: Telling,
 ): Promise<object> {
   checkIsFree(to);
-  const backup = await loadBackup(file, progress);
+  const backup = await loadBackup(await openInput(file), progress);
   const { summary } = backup;
   const zxid = zxidAfterRestore(summary.zxid, above);
   say(planText(summary));

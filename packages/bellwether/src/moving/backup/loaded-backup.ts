@@ -1,6 +1,5 @@
-import { statSync } from 'node:fs';
 import { beginWith, Coordinator, ImportedState } from '@bellwether/coordination';
-import { feedFile, kindOfFile, type FileKind } from '../file-content.ts';
+import { feedFile, kindOfInput, type FileKind, type InputFile } from '../file-content.ts';
 import { MovingError } from '../moving-error.ts';
 import type { Progress } from '../progress.ts';
 import { BackupReader, type BackupSummary } from './backup-reader.ts';
@@ -19,23 +18,21 @@ const NO_BACKUP: Partial<Record<FileKind, string>> = {
 };
 
 /** @throws MovingError; ZookeeperFileError; the system's error */
-export async function loadBackup(file: string, progress: Progress): Promise<LoadedBackup> {
-  const stats = statSync(file);
-  const why = stats.isFile()
-    ? NO_BACKUP[kindOfFile(file)]
-    : 'this is no file: name the backup itself, or give a directory of ZooKeeper to "bellwether import"';
-  if (why !== undefined) throw new MovingError(`${file}: ${why}`);
+export async function loadBackup(file: InputFile, progress: Progress): Promise<LoadedBackup> {
+  const { path, bytes } = file;
+  const why = NO_BACKUP[kindOfInput(file)];
+  if (why !== undefined) throw new MovingError(`${path}: ${why}`);
   const state = new ImportedState();
-  const reader = new BackupReader(file, (znode) => state.write(znode));
-  progress.begin(`reading ${file}`, stats.size);
+  const reader = new BackupReader(path, (znode) => state.write(znode));
+  progress.begin(`reading ${path}`, bytes);
   await feedFile(
     file,
     (chunk) => reader.feed(chunk),
-    (bytes) => progress.add(bytes),
+    (read) => progress.add(read),
   );
   const summary = reader.end();
   const [orphan] = state.finish([]);
-  if (orphan !== undefined) throw new MovingError(`${file}: ${orphan} has no parent`);
+  if (orphan !== undefined) throw new MovingError(`${path}: ${orphan} has no parent`);
   return { summary, state };
 }
 

@@ -1,12 +1,7 @@
-import {
-  createWriteStream,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  type WriteStream,
-} from 'node:fs';
+import { createWriteStream, fstatSync, mkdirSync, openSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Writable } from 'node:stream';
+import { copyOwner, followLinks, isOpenAs } from '../../user-paths.ts';
 import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 
 export interface AuditFileOptions {
@@ -26,7 +21,9 @@ const RETRY_MS = 10_000;
 export class AuditFile {
   readonly #options: AuditFileOptions;
   readonly #onTrouble: (message: string, error?: unknown) => void;
-  #stream: WriteStream | undefined;
+  #stream: Writable | undefined;
+  /** The regular file behind any links; undefined for a pipe or a device, which is not rotated. */
+  #file: string | undefined;
   #bytes = 0;
   /** Of the previous file, so that a mode which an operator has set survives a rotation. */
   #mode: number = PRIVATE_FILE.mode;
@@ -50,7 +47,8 @@ export class AuditFile {
     this.#lost = 0;
     stream.write(line);
     this.#bytes += Buffer.byteLength(line);
-    if (this.#bytes >= this.#options.fileBytesMax) this.#putAside();
+    if (this.#file !== undefined && this.#bytes >= this.#options.fileBytesMax)
+      this.#putAside(this.#file);
   }
 
   /** Resolves when all is written. */
@@ -59,6 +57,7 @@ export class AuditFile {
     this.#stream = undefined;
     return new Promise((resolve) => {
       if (stream === undefined) resolve();
+      else if (isStandard(stream)) stream.write('', () => resolve());
       else stream.end(() => resolve());
     });
   }
@@ -68,14 +67,11 @@ export class AuditFile {
     this.#lost++;
   }
 
-  #open(): WriteStream {
+  #open(): Writable {
     const { file } = this.#options;
-    mkdirSync(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
-    const fd = openSync(file, 'a', this.#mode);
-    const { size, mode } = fstatSync(fd);
-    this.#bytes = size;
-    this.#mode = mode & 0o777;
-    const stream = createWriteStream(file, { fd });
+    // Under systemd, /dev/stdout is a socket, which cannot be opened by its path.
+    const standard = [process.stdout, process.stderr].find(({ fd }) => isOpenAs(file, fd));
+    const stream = standard ?? this.#openFile(file);
     stream.on('error', (error) => {
       if (this.#stream === stream) this.#stream = undefined;
       this.#triedMs = performance.now();
@@ -85,7 +81,17 @@ export class AuditFile {
     return stream;
   }
 
-  #reopen(): WriteStream | undefined {
+  #openFile(file: string): Writable {
+    mkdirSync(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
+    const fd = openSync(file, 'a', this.#mode);
+    const stats = fstatSync(fd);
+    this.#bytes = stats.size;
+    this.#mode = stats.mode & 0o777;
+    this.#file = stats.isFile() ? followLinks(file) : undefined;
+    return createWriteStream(file, { fd });
+  }
+
+  #reopen(): Writable | undefined {
     const nowMs = performance.now();
     if (nowMs - this.#triedMs < RETRY_MS) return undefined;
     this.#triedMs = nowMs;
@@ -97,8 +103,8 @@ export class AuditFile {
   }
 
   /** What is still under way to the old file gets there: it is open, whatever its name. */
-  #putAside(): void {
-    const { file, filesKept } = this.#options;
+  #putAside(file: string): void {
+    const { filesKept } = this.#options;
     try {
       for (let number = filesKept - 1; number >= 1; number--) {
         moveIfThere(`${file}.${number}`, `${file}.${number + 1}`);
@@ -106,6 +112,7 @@ export class AuditFile {
       renameSync(file, `${file}.1`);
       this.#stream?.end();
       this.#open();
+      copyOwner(`${file}.1`, file);
     } catch (error) {
       this.#onTrouble('the audit log can’t be put aside', error);
       // Not for each line again.
@@ -113,6 +120,9 @@ export class AuditFile {
     }
   }
 }
+
+const isStandard = (stream: Writable): boolean =>
+  stream === process.stdout || stream === process.stderr;
 
 function moveIfThere(from: string, to: string): void {
   try {

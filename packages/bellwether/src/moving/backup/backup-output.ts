@@ -1,0 +1,119 @@
+/* Writes the bytes of a backup to whatever the user's path leads to, and never replaces a link. */
+import { accessSync, chmodSync, closeSync, constants, existsSync, fsyncSync } from 'node:fs';
+import { ftruncateSync, openSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { mkdir, open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
+import { fileTrouble } from '../../file-trouble.ts';
+import {
+  followLinks,
+  isStandardOutput,
+  isStream,
+  OWNER_AND_GROUP,
+  renameOver,
+} from '../../user-paths.ts';
+import { MovingError } from '../moving-error.ts';
+
+type Chunks = AsyncIterable<Uint8Array>;
+
+const COPY_BYTES = 2 ** 20;
+
+/**
+ * Where a backup is until it is complete; undefined for a stream. ZooKeeper would take
+ * `snapshot.1f.tmp` for a snapshot, hence the dot.
+ */
+export function unfinishedPath(path: string): string | undefined {
+  if (isStandardOutput(path) || isStream(path)) return undefined;
+  const file = followLinks(path);
+  const directory = !existsSync(file) || isWritable(dirname(file)) ? dirname(file) : tmpdir();
+  return join(directory, `.${basename(file)}.${process.pid}.tmp`);
+}
+
+/**
+ * A file is changed only after `chunks` has ended without an error, and is on disk afterwards.
+ *
+ * @throws MovingError; the system's error; what `chunks` throws
+ */
+export async function writeOutput(path: string, chunks: Chunks): Promise<void> {
+  const unfinished = unfinishedPath(path);
+  if (unfinished === undefined) return await writeStream(path, chunks);
+  const file = followLinks(path);
+  const discard = (): Promise<void> => rm(unfinished, { force: true }).catch(() => undefined);
+  try {
+    await mkdir(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
+    // In a container every run has the same pid, also one that was killed.
+    await discard();
+    await writeNewFile(unfinished, chunks);
+    if (moveIntoPlace(unfinished, file)) return;
+    accessSync(file, constants.W_OK);
+  } catch (error) {
+    await discard();
+    throw error;
+  }
+  copyInto(unfinished, file);
+  await discard();
+}
+
+async function writeStream(path: string, chunks: Chunks): Promise<void> {
+  if (!isStandardOutput(path)) {
+    return await pipeline(chunks, (await open(path, 'w')).createWriteStream());
+  }
+  // The callback of each write reports the error.
+  process.stdout.on('error', () => undefined);
+  for await (const chunk of chunks) {
+    await new Promise<void>((resolve, reject) => {
+      process.stdout.write(chunk, (error) => (error ? reject(error) : resolve()));
+    });
+  }
+}
+
+async function writeNewFile(path: string, chunks: Chunks): Promise<void> {
+  const handle = await open(path, 'wx', PRIVATE_FILE.mode);
+  try {
+    for await (const chunk of chunks) await handle.appendFile(chunk);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+/** false for a file that has to be written into, such as an empty one that was prepared. */
+function moveIntoPlace(from: string, file: string): boolean {
+  if (!existsSync(file)) renameSync(from, file);
+  else if (statSync(file).size === 0 || dirname(from) !== dirname(file)) return false;
+  else if (!renameOver(from, file, OWNER_AND_GROUP)) return false;
+  new RealFileSystem().syncDirectory(dirname(file));
+  return true;
+}
+
+/** Synchronous, so that no signal handler removes the only complete copy meanwhile. */
+function copyInto(from: string, file: string): void {
+  const [source, target] = [openSync(from, 'r'), openSync(file, constants.O_WRONLY)];
+  try {
+    const { uid, mode } = statSync(file);
+    if ([0, uid].includes(process.getuid?.() ?? -1)) chmodSync(file, mode & OWNER_AND_GROUP);
+    const chunk = Buffer.alloc(COPY_BYTES);
+    for (let bytes; (bytes = readSync(source, chunk)) > 0;) {
+      writeFileSync(target, chunk.subarray(0, bytes));
+    }
+    ftruncateSync(target, statSync(from).size);
+    fsyncSync(target);
+  } catch (error) {
+    throw new MovingError(
+      `${file} is incomplete (${fileTrouble(error)}): the backup is in ${from}`,
+    );
+  } finally {
+    for (const fd of [source, target]) closeSync(fd);
+  }
+}
+
+function isWritable(directory: string): boolean {
+  try {
+    accessSync(directory, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
