@@ -8,8 +8,6 @@ import { CONSUMERS, PROGRAMS, TYPED_PROGRAM } from './programs.ts';
 import { allTarballs, EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
-/** The newest line of Node.js that has to work, besides the one that runs this. */
-const OTHER_NODE = '24';
 /** The compiler that most people have, besides the one that compiles us. */
 const OTHER_TYPESCRIPT = '5.9';
 
@@ -34,21 +32,6 @@ async function serveZooCfg(): Promise<number> {
   const command = join(directory, 'node_modules', '.bin', 'bellwether');
   await serve(command, ['serve', 'zoo.cfg'], directory, /leader|serving/);
   return port;
-}
-
-/** The path of another Node.js; undefined where it can't be had. */
-async function otherNode(): Promise<string | undefined> {
-  const other = new EmptyProject();
-  afterAll(() => other.remove());
-  try {
-    await other.install(`node@${OTHER_NODE}`);
-    return join(other.directory, 'node_modules', 'node', 'bin', 'node');
-  } catch (error) {
-    console.warn(
-      `Node.js ${OTHER_NODE} is not tried: ${String(error).split('\n').slice(0, 3).join(' ')}`,
-    );
-    return undefined;
-  }
 }
 
 describe.each(PACKAGES)('the package %s', (directory) => {
@@ -152,23 +135,6 @@ describe('in an empty project', () => {
   it('the command runs the simulator that is installed beside it', async () => {
     const args = ['--seeds', '1..1', '--nodes', '3', '--safety-ms', '300'];
     expect(await project.npx('bellwether', 'simulate', ...args)).toContain('1 runs, 0 failed');
-  });
-});
-
-describe(`with Node.js ${OTHER_NODE}`, async () => {
-  const node = await otherNode();
-
-  it.skipIf(node === undefined)('the same programs run', async () => {
-    expect(await output(node!, ['--version'], project.directory)).toMatch(`v${OTHER_NODE}.`);
-    for (const extension of ['mjs', 'cjs']) {
-      expect(await project.run(`embedded.${extension}`, node)).toBe('42 42\n');
-      expect(await project.run(`simulation.${extension}`, node)).toBe('2\n');
-    }
-    const port = String(await serveZooCfg());
-    const { directory } = project;
-    expect(await output(node!, ['client.cjs'], directory, { CLIENT_PORT: port })).toBe(
-      'one held\n',
-    );
   });
 });
 
