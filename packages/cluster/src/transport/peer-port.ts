@@ -1,4 +1,4 @@
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isUnknownName, type Lookup } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
@@ -75,6 +75,7 @@ export class PeerPort {
 
   /** Asks the name servers that peers ask. A failure of theirs must not end a start at once. */
   async #addressOf(host: string): Promise<string> {
+    if (isIP(host) !== 0) return host;
     for (let attempt = 1; ; attempt += 1) {
       try {
         const [address = host] = await this.#options.lookup(host);
