@@ -57,6 +57,7 @@ describe.skipIf(reason !== undefined)(`the certificate of a caller ${reason ?? '
     const [listed, numbered] = [issue(['node-a.example']), issue(['db4.example'])];
     expect(refusal(listed, [], { peerNames })).toBeUndefined();
     expect(refusal(numbered, [], { peerNames })).toBeDefined();
+    expect(refusal(issue(['fd00::4']), [], { peerNames: ['fd00::*'] })).toBeUndefined();
     expect(refusal(issue(['node-a.b.example']), [], { peerNames })).toBeDefined();
     expect(refusal(listed, ['db2.example'], { peerNames })).toContain('not for db2.example');
     expect(refusal(listed, ['db2.example'], { peerNames, checkNames: false })).toBeUndefined();

@@ -1,11 +1,14 @@
 import type { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
+import { isIP, SocketAddress } from 'node:net';
 
 /** A certificate may have hundreds of names; a message shows this many. */
 const NAMES_SHOWN = 8;
 
-/** Host names are compared without regard to letter case and to a trailing dot. */
-export const canonicalHost = (host: string): string => host.replace(/\.$/, '').toLowerCase();
+/** Letter case, a trailing dot and the spelling of an IPv6 address make no difference. */
+export function canonicalHost(host: string): string {
+  if (isIP(host) !== 6) return host.replace(/\.$/, '').toLowerCase();
+  return new SocketAddress({ address: host.replace(/%.*/, ''), family: 'ipv6' }).address;
+}
 
 /** The `servername` option for a host. SNI allows no address and no trailing dot (RFC 6066). */
 export function serverNameFor(host: string): { readonly servername?: string } {
@@ -45,7 +48,7 @@ export function namesOf(certificate: X509Certificate): readonly string[] {
 
 /** Whether the certificate is valid for a host name or address. Nothing is looked up in DNS. */
 export function coversHost(certificate: X509Certificate, host: string): boolean {
-  if (isIP(host) !== 0) return certificate.checkIP(host.replace(/%.*/, '')) !== undefined;
+  if (isIP(host) !== 0) return certificate.checkIP(canonicalHost(host)) !== undefined;
   const wanted = canonicalHost(host);
   if (certificate.checkHost(wanted) !== undefined) return true;
   // OpenSSL matches no name with a trailing dot, and no wildcard with a label that has a "_".

@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import { describeNames } from './certificate-names.ts';
 import { endMsOf, startMsOf } from './chain.ts';
 import { readRevocationList } from './revocation-list.ts';
 import { subjectOf } from './subject.ts';
@@ -41,7 +42,8 @@ export function datedCertificate(
   certificate: X509Certificate,
   file: string,
 ): DatedCertificate {
-  const subject = subjectOf(certificate.raw);
+  // Some issuers leave the subject empty, and state only alternative names.
+  const subject = subjectOf(certificate.raw) || describeNames(certificate);
   return { use, file, subject, startMs: startMsOf(certificate), endMs: endMsOf(certificate) };
 }
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { withNodeRules } from '@bellwether/basics';
+import { decodeSettings } from '../config/settings-file.ts';
 import { PASSPHRASE_VARIABLE, TLS_VARIABLE } from './server-option.ts';
 import { ServerTls, type ServerTlsOptions } from './server-tls.ts';
 
@@ -49,7 +50,7 @@ const isOn = (text = ''): boolean => !/^(|0|no|off|false)$/i.test(text);
 function readPem(flag: string, file: string, what: string): string {
   let text: string;
   try {
-    text = readFileSync(file, 'utf8');
+    text = decodeSettings(readFileSync(file));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const why = code === 'ENOENT' ? 'there is no such file' : code;

@@ -55,7 +55,26 @@ async function checkUse(use: PeerTlsConfig | TlsConfig, config: NodeConfig) {
   if (material.cert === undefined || found.some(({ severity }) => severity === 'error'))
     return found;
   const own = 'callers' in use ? checkServer(material, use) : checkPeer(material, use, config);
-  return [...found, ...(await own)];
+  const asksItself = use === config.security?.clients && config.client.port === undefined;
+  return [
+    ...found,
+    ...(await own),
+    ...(asksItself ? await checkAsOwnClient(material, config) : []),
+  ];
+}
+
+/** Without a plaintext port, discovery and the dashboard query the nodes with the node's own keys. */
+async function checkAsOwnClient(material: KeyMaterial, { security, discovery }: NodeConfig) {
+  if (security?.clients === undefined) return [];
+  const { files, ciphers, callers } = security.clients;
+  const trial = await trialHandshake(material, { ciphers });
+  if ('failure' in trial) return [];
+  const refusal = trial.asServer ?? (callers === 'none' ? undefined : trial.asClient);
+  if (refusal === undefined) return [];
+  const [who, severity] = discovery
+    ? ['discovery', 'error' as const]
+    : ['the dashboard', 'warning' as const];
+  return [finding(severity, files, `${who} cannot query the nodes, because ${refusal.reason}`)];
 }
 
 /** Settings are often checked on a machine that does not have the keys, or may not read them. */
@@ -140,8 +159,9 @@ async function checkPeer(material: KeyMaterial, peers: PeerTlsConfig, config: No
   const trial = await trialHandshake(material, { ciphers });
   if ('failure' in trial) return [finding('error', files, noHandshake(trial.failure))];
   const refusal = trial.asServer ?? trial.asClient;
-  // Nodes with self-signed certificates list each other in their trust stores, but not themselves.
-  const mayBePinned = refusal?.isUnknownAuthority === true && isSelfSigned(own);
+  // Nodes that trust each other's own certificates need not list themselves.
+  const pinsNodes = isSelfSigned(own) || material.ca.flatMap(certificatesIn).some(({ ca }) => !ca);
+  const mayBePinned = refusal?.isUnknownAuthority === true && pinsNodes;
   const host = checkNames ? hostForPeers(config) : undefined;
   const otherName = host && refusalOfNames(own, [host], 'this node');
   return [

@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
-import { watchExpiry, type DatedCertificate, type KeyMaterial } from '@bellwether/basics';
+import type { DatedCertificate, KeyMaterial } from '@bellwether/basics';
 import type { PeerTls } from '@bellwether/cluster';
 import type { Logger } from '../logger.ts';
 import type { KeyFiles } from './load-keys.ts';
+import { logExpiry } from './log-expiry.ts';
 import { RenewedKeys } from './renewed-keys.ts';
 import type { SecurityConfig, TlsConfig } from './security-config.ts';
 import { TlsDoor } from './tls-door.ts';
@@ -32,11 +33,7 @@ export class NodeSecurity {
       const keys = this.#open('peers', files, (material) => this.onPeersRenewed(material));
       this.peers = { ...how, material: keys.material };
     }
-    this.#endWatch = watchExpiry(
-      () => this.certificates,
-      ({ level, text }) =>
-        log.event(level === 'error' ? 'certificateEnded' : 'certificateEnds', text),
-    );
+    this.#endWatch = logExpiry(() => this.certificates, log);
   }
 
   /** Certificates and revocation lists of all ports, and overdue certificates of clients, each once. */

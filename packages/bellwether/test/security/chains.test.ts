@@ -68,6 +68,8 @@ describe.skipIf(missing !== undefined)(`chains of real issuers ${missing ?? ''}`
     const { port } = await serverWith({ ca, ...issuing.issue([HOST]) });
     const { key, cert } = issuing.issue(['ann']);
     const directory = writeFiles({ ca, key, cert: ca + cert });
+    // As Windows PowerShell redirects text.
+    writeFileSync(join(directory, 'ca.pem'), `\uFEFF${ca}`, 'utf16le');
     const flags = ['--ca', join(directory, 'ca.pem'), '--cert', join(directory, 'node.pem')];
     for (const command of [['ls', '/'], ['status']]) {
       const outcome = await outcomeOf(...command, '--server', `${HOST}:${port}`, ...flags);
@@ -90,6 +92,17 @@ describe.skipIf(missing !== undefined)(`chains of real issuers ${missing ?? ''}`
     const server = await serverWith({ ca, ...root.issue([HOST]) });
     await expect(identitiesAt(server, { ca, ...issuing.issue(['ann']) })).rejects.toThrow();
     expect(server.lines.join()).toMatch(/missing intermediate CA .*its issuer is CN=issuing/);
+  });
+
+  it('are refused with the true cause when revocation lists lack their root', async () => {
+    const ca = issuing.certificate;
+    const server = await serverWith({
+      ca,
+      ...issuing.issue([HOST]),
+      crl: issuing.revocationList(),
+    });
+    await expect(identitiesAt(server, { ca, ...issuing.issue(['ann']) })).rejects.toThrow();
+    expect(server.lines.join()).toMatch(/Unsuccessful handshake.*(trusted root|trust the root)/);
   });
 
   it.each(['PEM', 'DER'])('are read from PKCS7 in %s', (form) => {

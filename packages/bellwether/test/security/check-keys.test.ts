@@ -54,7 +54,15 @@ describe.skipIf(missing !== undefined)(`serve --check ${missing ?? ''}`, () => {
   it('has no findings for files that work', async () => {
     expect(await findings(files())).toEqual([]);
     expect(await findings(withLists(files()))).toEqual([]);
-    expect(await findings(files({ onlyFor: 'serverAuth' }), { peers: 'off' })).toEqual([]);
+    const serverOnly = { peers: 'off', clients: { plainPort: 'both' } };
+    expect(await findings(files({ onlyFor: 'serverAuth' }), serverOnly)).toEqual([]);
+  });
+
+  it('warns when a node with only a TLS port cannot be its own client', async () => {
+    const found = await findings(files({ onlyFor: 'serverAuth' }), { peers: 'off' });
+    expect(found).toEqual([
+      expect.stringMatching(/^warning.*the dashboard cannot query the nodes/),
+    ]);
   });
 
   function revoked(): IssuedFiles {

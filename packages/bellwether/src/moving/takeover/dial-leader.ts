@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls } from 'node:tls';
 import { contextOptions, names, serverNameFor } from '@bellwether/basics';
+import { logExpiry } from '../../security/log-expiry.ts';
 import { RenewedKeys } from '../../security/renewed-keys.ts';
 import type { PeerTlsConfig } from '../../security/security-config.ts';
 import type { Logger } from '../../logger.ts';
@@ -10,6 +11,7 @@ import type { OldServer } from './old-servers.ts';
 export class LeaderDialer {
   readonly #tls: PeerTlsConfig | undefined;
   readonly #keys: RenewedKeys | undefined;
+  readonly #endWatch: (() => void) | undefined;
 
   /** @throws KeyFileError */
   constructor(tls: PeerTlsConfig | undefined, log: Logger) {
@@ -17,6 +19,7 @@ export class LeaderDialer {
     const onTrouble = (text: string): void => log.event('certificatesRefused', text);
     this.#keys =
       tls && new RenewedKeys({ files: tls.files, onRenewed: () => undefined, onTrouble });
+    this.#endWatch = tls && logExpiry(() => this.#keys?.certificates ?? [], log);
   }
 
   /** Why a leader may hang up without a word. */
@@ -42,6 +45,7 @@ export class LeaderDialer {
   }
 
   close(): void {
+    this.#endWatch?.();
     this.#keys?.close();
   }
 }
