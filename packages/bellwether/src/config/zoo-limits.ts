@@ -58,6 +58,7 @@ export function readZooAdmin(settings: ZooSettings, findings: Findings): AdminCo
     const what = `admin.commandURL is "${path.value}"`;
     findings.error(path.place, what, 'it must be a path like /commands');
   }
+  const names = readAdminNames(settings, findings);
   const snapshot = settings.switch('admin.snapshot.enabled');
   const restore = settings.switch('admin.restore.enabled');
   return {
@@ -65,7 +66,20 @@ export function readZooAdmin(settings: ZooSettings, findings: Findings): AdminCo
     port: port ?? ADMIN_PORT_DEFAULT,
     commandPath: path?.value ?? ADMIN_PATH_DEFAULT,
     changes: 'local',
+    ...(names !== undefined && { names }),
     ...(snapshot !== undefined && { snapshot: snapshot ? 'anywhere' : 'nowhere' }),
     ...(restore !== undefined && { restore: restore ? 'anywhere' : 'nowhere' }),
   };
+}
+
+/** `admin.names` is Bellwether's own key; ZooKeeper ignores it. */
+function readAdminNames(settings: ZooSettings, findings: Findings): readonly string[] | undefined {
+  const text = settings.text('admin.names');
+  if (text === undefined) return undefined;
+  const names = text.value.split(/[\s,]+/).filter((name) => name !== '');
+  if (!names.every((name) => isHost(name))) {
+    const advice = 'it must be host names without ports, separated by commas';
+    findings.error(text.place, `admin.names is "${text.value}"`, advice);
+  }
+  return names;
 }

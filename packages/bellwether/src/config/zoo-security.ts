@@ -22,6 +22,7 @@ export const SECURITY_KEYS: Readonly<Record<string, SecurityVerdict>> = {
   '4lw.commands.whitelist': 'works',
   'admin.enableServer': 'works',
   'admin.forceHttps': 'works',
+  'admin.names': 'works',
   'admin.needClientAuth': 'works',
   'admin.portUnification': 'works',
   'admin.restore.enabled': 'works',

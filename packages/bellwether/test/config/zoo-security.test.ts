@@ -98,6 +98,11 @@ authProvider.2=com.example.Own`;
     });
   });
 
+  test('is the names of the admin server', () => {
+    const { admin } = load('admin.serverPort=8080\nadmin.names=zk.example.com, zk.example.org');
+    expect(admin?.names).toEqual(['zk.example.com', 'zk.example.org']);
+  });
+
   test('is HTTPS of the admin server', () => {
     const lines = `admin.serverPort=8080\nadmin.forceHttps=true\nadmin.needClientAuth=true`;
     const { admin } = load(`${lines}\n${QUORUM_STORES}`).security ?? {};

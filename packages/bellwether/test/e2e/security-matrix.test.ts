@@ -46,7 +46,6 @@ function yaml(more: (node: Node) => object): Pick<Setup, 'file' | 'settings'> {
       nodeId: node.id,
       dataDir: `data-${node.id}`,
       peers: IDS.map((id, at) => ({ id, host: hostOf(id), port: node.peers[at] })),
-      peerListenAddress: '127.0.0.1',
       client: { reconfig: true },
       admin: { port: node.admin },
       digest: { superUser: digestId(SUPER, 'SHA1') },
@@ -63,7 +62,6 @@ function zooCfg(...more: readonly string[]): Pick<Setup, 'file' | 'settings'> {
       `admin.serverPort=${admin}`,
       'reconfigEnabled=true',
       'sslQuorum=true',
-      'quorumListenOnAllIPs=true',
       `DigestAuthenticationProvider.superDigest=${digestId(SUPER, 'SHA1')}`,
       ...IDS.map((one, at) => `server.${one}=${hostOf(one)}:${peers[at]}:${at + 1}`),
       ...['ssl', 'ssl.quorum'].flatMap((prefix) => [
@@ -106,6 +104,14 @@ const SETUPS: Readonly<Record<string, Setup>> = {
     login: ['--auth', SUPER],
     browser: { scheme: 'http', login: SUPER },
   },
+  'optional client certificates, on one port with plaintext': {
+    ...yaml((node) => ({
+      tls: { ...keys(node), clients: { plainPort: 'both', certificates: 'want' } },
+      client: { port: node.client, reconfig: true },
+    })),
+    tls: CA,
+    browser: { scheme: 'http' },
+  },
   'SASL required, no client certificates': {
     ...yaml((node) => ({
       ...tls(node, {}, { certificates: 'none' }),
@@ -128,6 +134,11 @@ const SETUPS: Readonly<Record<string, Setup>> = {
   },
   'zoo.cfg with secureClientPort': {
     ...zooCfg(),
+    tls: APP,
+    browser: { scheme: 'https', cert: '@client-app' },
+  },
+  'zoo.cfg with admin.needClientAuth': {
+    ...zooCfg('admin.portUnification=true', 'admin.needClientAuth=true'),
     tls: APP,
     browser: { scheme: 'https', cert: '@client-app' },
   },
