@@ -7,6 +7,9 @@ const DNS_VARIABLE = 'BELLWETHER_DNS';
 /** The resolver's own limits let a dead name server hold a question for more than a minute. */
 const PATIENCE = { timeout: 2_000, tries: 2 };
 
+/** Attempts of a question that is answered with SERVFAIL, as an overloaded name server does. */
+const ATTEMPTS_MAX = 3;
+
 /** What one SRV record says (RFC 2782). */
 export interface ServiceRecord {
   readonly host: string;
@@ -32,7 +35,10 @@ export async function lookUpAddresses(host: string): Promise<readonly string[]> 
   if (resolver === undefined) {
     return (await dns.lookup(host, { all: true })).map(({ address }) => address);
   }
-  const [v4, v6] = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
+  const [v4, v6] = await Promise.allSettled([
+    retried(() => resolver.resolve4(host)),
+    retried(() => resolver.resolve6(host)),
+  ]);
   const found = [v4, v6].flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
   if (found.length === 0 && v4.status === 'rejected') throw v4.reason;
   return found;
@@ -41,9 +47,11 @@ export async function lookUpAddresses(host: string): Promise<readonly string[]> 
 /** The servers of a service, at least one, by priority and name. Rejects with the resolver's `code`. */
 export async function lookUpService(name: string): Promise<readonly ServiceRecord[]> {
   const resolver = chosenResolver() ?? new Resolver(PATIENCE);
-  const records = await resolver.resolveSrv(name).catch((error: NodeJS.ErrnoException) => {
-    throw noService(name, error.code);
-  });
+  const records = await retried(() => resolver.resolveSrv(name)).catch(
+    (error: NodeJS.ErrnoException) => {
+      throw noService(name, error.code);
+    },
+  );
   const found = new Map<string, ServiceRecord>();
   for (const { name: target, port, priority } of records) {
     const host = target.replace(/\.$/, '').toLowerCase();
@@ -60,12 +68,25 @@ export async function lookUpService(name: string): Promise<readonly ServiceRecor
 export async function lookUpNames(address: string): Promise<readonly string[]> {
   const resolver = chosenResolver() ?? new Resolver(PATIENCE);
   try {
-    if (isIP(address) === 6) return await resolver.reverse(address);
+    if (isIP(address) === 6) return await retried(() => resolver.reverse(address));
     // `reverse` reads the hosts file first, where a container has a name that nobody else knows.
-    return await resolver.resolvePtr(`${address.split('.').reverse().join('.')}.in-addr.arpa`);
+    const name = `${address.split('.').reverse().join('.')}.in-addr.arpa`;
+    return await retried(() => resolver.resolvePtr(name));
   } catch (error) {
     if (isUnknownName(error)) return [];
     throw error;
+  }
+}
+
+/** The system's resolver retries such a failure by itself; that of Node.js does not. */
+async function retried<T>(ask: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await ask();
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code !== 'ESERVFAIL' || attempt === ATTEMPTS_MAX) throw error;
+    }
   }
 }
 

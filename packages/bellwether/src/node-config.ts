@@ -1,4 +1,4 @@
-import type { Placement } from '@bellwether/cluster';
+import type { LogRetention, Placement } from '@bellwether/cluster';
 import type { NodeId } from '@bellwether/raft';
 import type { LogSettings } from './logger.ts';
 import type { SecurityConfig } from './security/security-config.ts';
@@ -177,6 +177,8 @@ export interface NodeConfig {
   readonly removeDeadAfterMs: number | undefined;
   /** After so long a dead voter changes roles with a learner of its zone; undefined: never. */
   readonly replaceDeadAfterMs?: number | undefined;
+  /** When snapshots are taken, and how much log is kept; DEFAULT_RETENTION for what is absent. */
+  readonly retention?: { readonly [Key in keyof LogRetention]?: number | undefined } | undefined;
   /** What this node fails together with; undefined: that of its entry in `members`, if any. */
   readonly zone?: string | undefined;
   /** Whether clients who may write /zookeeper/config can change the members by reconfig. */

@@ -7,6 +7,7 @@ import { FOUR_LETTER_WORDS } from '../server/reports/four-letter-words.ts';
 import { nodeIdOf } from '../server-id.ts';
 import { SERVER_LIMITS } from '../server/limits.ts';
 import { isHost, PORT_MAX } from './addresses.ts';
+import { RETENTION_RANGES } from './retention.ts';
 import {
   AUTH_SCHEMES,
   CONTAINER_CHECK_MS_MIN,
@@ -220,6 +221,12 @@ const limitsSchema = group({
   containerNeverUsedMsMax: whole(0, 365 * DAY_MS, ' (milliseconds)').optional(),
 });
 
+const retentionSchema = group({
+  snapshotAfterBytes: whole(...RETENTION_RANGES.snapshotAfterBytes, ' (bytes)').optional(),
+  entriesKept: whole(...RETENTION_RANGES.entriesKept).optional(),
+  segmentBytes: whole(...RETENTION_RANGES.segmentBytes, ' (bytes)').optional(),
+});
+
 const logSchema = group({
   level: oneOf(LOG_LEVELS).optional(),
   format: oneOf(LOG_FORMATS).optional(),
@@ -255,6 +262,7 @@ export const settingsSchema = group({
   session: sessionSchema.optional(),
   limits: limitsSchema.optional(),
   timing: timingSchema.optional(),
+  retention: retentionSchema.optional(),
   fourLetterWords: z
     .array(
       z

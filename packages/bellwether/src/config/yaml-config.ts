@@ -205,6 +205,7 @@ function resolveSettings(settings: Settings, file: string): NodeConfig {
     firstElection: settings.firstElection,
     removeDeadAfterMs: settings.removeDeadAfterMs,
     replaceDeadAfterMs: settings.replaceDeadAfterMs,
+    retention: settings.retention,
     zone: settings.zone,
     reconfig: settings.client?.reconfig === true ? 'allowed' : 'refused',
     readOnly,

@@ -28,6 +28,7 @@ import { readZooReads } from './zoo-reads.ts';
 import { readRequiredSchemes } from './zoo-required-schemes.ts';
 import { refuseMissingProtection } from './zoo-security.ts';
 import { ZooSettings } from './zoo-settings.ts';
+import { readZooRetention } from './retention.ts';
 import { readZooZone } from './zone-settings.ts';
 import { readZooSpread } from './zoo-spread.ts';
 import { readZooTiming } from './zoo-timing.ts';
@@ -70,6 +71,7 @@ export function readZooConfig(
   const session = readSession(settings, tickTimeMs, findings);
   const timing = readZooTiming(settings, tickTimeMs);
   const limits = readZooLimits(settings);
+  const retention = readZooRetention(settings);
   const readOnly = readZooReadOnly(settings);
   const reads = readZooReads(settings, findings);
   const reconfig = settings.switch('reconfigEnabled') === true ? 'allowed' : 'refused';
@@ -112,6 +114,7 @@ export function readZooConfig(
     session,
     limits,
     timing,
+    retention,
     fourLetterWords,
   });
 }

@@ -42,6 +42,9 @@ export const USED: readonly string[] = [
   'bellwether.reads',
   'bellwether.removeDeadAfterMs',
   'bellwether.replaceDeadAfterMs',
+  'bellwether.retention.entriesKept',
+  'bellwether.retention.segmentBytes',
+  'bellwether.retention.snapshotAfterBytes',
   'bellwether.spread',
   'bellwether.zone',
 ];

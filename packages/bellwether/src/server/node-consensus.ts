@@ -1,7 +1,8 @@
-import type { PeerTls } from '@bellwether/cluster';
+import { DEFAULT_RETENTION, type PeerTls } from '@bellwether/cluster';
 import { ConsensusClient, GroupChannels, newIncarnation } from '@bellwether/cluster/internal';
 import { ProcessChannel, WorkerChannel } from '@bellwether/cluster/internal';
 import type { ConsensusOptions, ListenAddress } from '@bellwether/cluster/internal';
+import { withDefaults } from '../config/complete-config.ts';
 import { consensusLines } from '../log/consensus-lines.ts';
 import { createLogger } from '../logger.ts';
 import type { NodeConfig, PeerListenConfig } from '../node-config.ts';
@@ -43,6 +44,7 @@ export function consensusOf(
     logDirectory: config.dataLogDir,
     incarnation: newIncarnation(),
     timing,
+    retention: withDefaults(DEFAULT_RETENTION, config.retention),
     tls,
     snapshotsWhenQuiet: true,
   };

@@ -5,7 +5,8 @@ const POLL_MS = 20;
 
 /**
  * Retries `listen` while its port is taken. The previous run of this node may hold the port for a
- * moment: when its consensus is killed, the service has yet to notice.
+ * moment: when its consensus is killed, the service has yet to notice. A host name whose look-up
+ * failed temporarily is retried too.
  */
 export async function onceFree<T>(listen: () => T): Promise<Awaited<T>> {
   const untilMs = performance.now() + SERVER_LIMITS.portFreeMsMax;
@@ -13,8 +14,9 @@ export async function onceFree<T>(listen: () => T): Promise<Awaited<T>> {
     try {
       return await listen();
     } catch (error) {
-      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
-      if (!isTaken || performance.now() > untilMs) throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      const mayPass = code === 'EADDRINUSE' || code === 'EAI_AGAIN';
+      if (!mayPass || performance.now() > untilMs) throw error;
       await sleep(POLL_MS);
     }
   }

@@ -7,6 +7,7 @@ import type {
   Service,
   TransferOutcome,
 } from '@bellwether/cluster/internal';
+import { commitAllowanceMs } from '@bellwether/cluster/internal';
 import { Coordinator, type CloseCause, type Session } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
 import { NO_NODE, type LogIndex, type NodeId, type RequestId } from '@bellwether/raft';
@@ -223,7 +224,9 @@ export class ZookeeperServer implements Service {
   async close(): Promise<void> {
     const closed = this.#listener.close();
     this.#connections.holdAll();
-    await until(() => this.#order.outstanding === 0, SERVER_LIMITS.drainMsMax);
+    const vitals = this.inspection.status?.vitals;
+    const drainMs = SERVER_LIMITS.drainMsMax + (vitals ? commitAllowanceMs(vitals) : 0);
+    await until(() => this.#order.outstanding === 0, drainMs);
     this.#stopTicking();
     this.#connections.endAll();
     await until(() => this.#connections.size === 0, SERVER_LIMITS.drainMsMax);
