@@ -26,7 +26,7 @@ export function layOutEnsemble(
   return Array.from({ length: count }, (_, i) => {
     const id = firstId + i;
     const dataDirectory = join(directory, String(id));
-    mkdirSync(dataDirectory);
+    mkdirSync(dataDirectory, { recursive: true });
     writeFileSync(join(dataDirectory, 'myid'), `${id}\n`);
     return {
       id,

@@ -1,13 +1,14 @@
 /*
  * Loaded before a node's own code, into each of its threads (NODE_OPTIONS=--import, see
  * NodeFaults): makes it fail while a file of that name lies in the directory
- * BELLWETHER_TEST_FAULTS. Nothing of it is in what people install.
+ * BELLWETHER_TEST_FAULTS, and slows its flushes as BELLWETHER_TEST_FLUSHES says. Nothing of it is in
+ * what people install. It imports no other file of this package, so that it can be copied.
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
-import type { NodeFault } from './node-faults.ts';
+import type { FlushTimes, NodeFault } from './node-faults.ts';
 
 type Callback = (error: NodeJS.ErrnoException | null) => void;
 
@@ -16,12 +17,28 @@ const directory = process.env['BELLWETHER_TEST_FAULTS'] ?? '/nonexistent';
 const fileOf = (fault: NodeFault): string => join(directory, fault);
 const isOn = (fault: NodeFault): boolean => fs.existsSync(fileOf(fault));
 
+const flushes = JSON.parse(process.env['BELLWETHER_TEST_FLUSHES'] ?? 'null') as FlushTimes | null;
+
+function usualFlushMs(): number {
+  if (flushes === null) return 0;
+  const msMax = Math.random() < flushes.longShare ? flushes.longMsMax : flushes.msMax;
+  return flushes.msMin + Math.random() * (msMax - flushes.msMin);
+}
+
 function slownessMs(): number {
   try {
-    return Number(fs.readFileSync(fileOf('diskSlow'), 'utf8'));
+    return isOn('diskSlow') ? Number(fs.readFileSync(fileOf('diskSlow'), 'utf8')) : usualFlushMs();
   } catch {
     return 0;
   }
+}
+
+/** A synchronous flush blocks its thread for as long. */
+function blocking(flush: (descriptor: number) => void): (descriptor: number) => void {
+  return (descriptor) => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, slownessMs());
+    flush(descriptor);
+  };
 }
 
 /** What writes or flushes, by the consensus thread, which has the disk: the callback comes last. */
@@ -53,8 +70,9 @@ if (!isConsensus) {
   }, LOOK_MS);
   timer.unref();
 } else {
-  const { write, fsync, fdatasync } = fs;
+  const { write, fsync, fdatasync, fsyncSync } = fs;
   Object.assign(fs, {
+    fsyncSync: blocking(fsyncSync),
     write: disturbed(write as (...args: unknown[]) => void),
     fsync: disturbed(fsync as (...args: unknown[]) => void),
     fdatasync: disturbed(fdatasync as (...args: unknown[]) => void),

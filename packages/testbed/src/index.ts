@@ -24,3 +24,17 @@ export { Ensemble, type EnsembleOptions } from './ensemble.ts';
 export { layOutEnsemble, PORTS_PER_SERVER, type ServerPlace } from './ensemble-layout.ts';
 export { ServerProcess } from './server-process.ts';
 export { TestServer } from './test-server.ts';
+export { CertificateFiles, OPERATOR_SUBJECT } from './certificate-files.ts';
+export { Deployment, FREQUENT_SNAPSHOTS } from './deployment.ts';
+export {
+  BARE,
+  describeEnvironment,
+  environmentWith,
+  PRODUCTION,
+  TRAIT_NAMES,
+  TRAITS,
+  whyNot,
+  type Environment,
+  type Trait,
+} from './environment.ts';
+export { installCommit, installPackage, type InstalledPackage } from './installed-package.ts';

@@ -17,6 +17,14 @@ const CODES = { ok: 0, serverFailure: 2, noSuchName: 3 } as const;
 const ASKED_NAME = 0xc000 + HEADER_BYTES;
 const INTERNET = 1;
 
+/** How a name server under load behaves. */
+export interface Unreliability {
+  readonly delayMsMin: number;
+  readonly delayMsMax: number;
+  /** The share of questions that are answered with SERVFAIL. */
+  readonly failureShare: number;
+}
+
 /** A DNS server by UDP, whose records a test changes. It asks nobody else. */
 export class NameServer {
   /** IPv4 addresses by name. */
@@ -25,11 +33,21 @@ export class NameServer {
   /** Names by address. */
   readonly reverse = new Map<string, string>();
   state: 'answers' | 'fails' | 'silent' = 'answers';
+  /** Answers at once and correctly when undefined. */
+  unreliability: Unreliability | undefined;
   readonly #socket = createSocket('udp4');
+  readonly #delayed = new Set<NodeJS.Timeout>();
 
   private constructor() {
     this.#socket.on('message', (query, { address, port }) => {
-      if (this.state !== 'silent') this.#socket.send(this.#answer(query), port, address);
+      if (this.state === 'silent') return;
+      const { delayMsMin = 0, delayMsMax = 0, failureShare = 0 } = this.unreliability ?? {};
+      const fails = this.state === 'fails' || Math.random() < failureShare;
+      const answer = this.#answer(query, fails);
+      // The asker's network may be down.
+      const send = (): void => this.#socket.send(answer, port, address, () => undefined);
+      if (delayMsMax === 0) send();
+      else this.#after(delayMsMin + Math.random() * (delayMsMax - delayMsMin), send);
     });
   }
 
@@ -47,10 +65,19 @@ export class NameServer {
   }
 
   close(): void {
+    for (const timer of this.#delayed) clearTimeout(timer);
     this.#socket.close();
   }
 
-  #answer(query: Buffer): Buffer {
+  #after(delayMs: number, action: () => void): void {
+    const timer = setTimeout(() => {
+      this.#delayed.delete(timer);
+      action();
+    }, delayMs);
+    this.#delayed.add(timer);
+  }
+
+  #answer(query: Buffer, fails: boolean): Buffer {
     const labels: string[] = [];
     let at = HEADER_BYTES;
     for (let length = query[at]; length; length = query[at]) {
@@ -60,7 +87,7 @@ export class NameServer {
     const type = query.readUInt16BE(at + 1);
     const known = this.#recordsOf(labels.join('.').toLowerCase());
     const isKnown = [...known.values()].some((records) => records.length > 0);
-    const code = this.state === 'fails' ? 'serverFailure' : isKnown ? 'ok' : 'noSuchName';
+    const code = fails ? 'serverFailure' : isKnown ? 'ok' : 'noSuchName';
     const records = code === 'ok' ? (known.get(type) ?? []) : [];
     return Buffer.concat([
       words(query.readUInt16BE(0), ANSWER_FLAGS + CODES[code], 1, records.length, 0, 0),

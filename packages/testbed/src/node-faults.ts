@@ -1,5 +1,6 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /**
  * What can be wrong inside a node:
@@ -12,7 +13,16 @@ import { join } from 'node:path';
 export type NodeFault = 'diskStuck' | 'diskSlow' | 'diskFails' | 'serviceBusy';
 
 const FAULTS: readonly NodeFault[] = ['diskStuck', 'diskSlow', 'diskFails', 'serviceBusy'];
-const PRELOAD = new URL('./faults-preload.js', import.meta.url).href;
+const PRELOAD = fileURLToPath(new URL('./faults-preload.js', import.meta.url));
+
+/** How long every flush of a healthy disk takes. */
+export interface FlushTimes {
+  readonly msMin: number;
+  readonly msMax: number;
+  /** The share of flushes that take up to `longMsMax` instead. */
+  readonly longShare: number;
+  readonly longMsMax: number;
+}
 
 /**
  * Makes nodes fail from inside. They have to be started with `environmentOf`, which has Node.js
@@ -21,18 +31,25 @@ const PRELOAD = new URL('./faults-preload.js', import.meta.url).href;
  */
 export class NodeFaults {
   readonly #directory: string;
+  readonly #preload: string;
 
   /**
    * @param directory for a subdirectory of each node, which looks there for what is wrong with it
+   * @param preload a copy of the module that injects them, for a user who can't read the checkout
    */
-  constructor(directory: string) {
+  constructor(directory: string, preload = PRELOAD) {
+    this.#preload = pathToFileURL(preload).href;
     this.#directory = directory;
   }
 
   /** Variables for the process of a node. */
-  environmentOf(id: number): Readonly<Record<string, string>> {
+  environmentOf(id: number, flushes?: FlushTimes): Readonly<Record<string, string>> {
     mkdirSync(this.#of(id), { recursive: true });
-    return { NODE_OPTIONS: `--import ${PRELOAD}`, BELLWETHER_TEST_FAULTS: this.#of(id) };
+    return {
+      NODE_OPTIONS: `--import ${this.#preload}`,
+      BELLWETHER_TEST_FAULTS: this.#of(id),
+      ...(flushes && { BELLWETHER_TEST_FLUSHES: JSON.stringify(flushes) }),
+    };
   }
 
   /** @param delayMs of diskSlow: how much longer everything takes */

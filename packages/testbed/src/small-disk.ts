@@ -1,4 +1,5 @@
-import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from './commands.ts';
 import { newName, unmount } from './leftovers.ts';
@@ -43,6 +44,27 @@ export class SmallDisk {
 
   remove(): void {
     if (mounted.delete(this)) unmount(this.#directory);
+  }
+}
+
+let answer: { readonly reason: string | undefined } | undefined;
+
+/** Why no SmallDisk can be made here; undefined when one can. Found out by making one, once. */
+export function whyNoMounts(): string | undefined {
+  answer ??= { reason: tryToMount() };
+  return answer.reason;
+}
+
+function tryToMount(): string | undefined {
+  if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'mounts need Linux and root';
+  const directory = mkdtempSync(join(tmpdir(), 'bellwether-mount-'));
+  try {
+    new SmallDisk(directory, CHUNK_BYTES).remove();
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
+  } finally {
+    rmSync(directory, { recursive: true });
   }
 }
 

@@ -1,43 +1,28 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePorts, layOutEnsemble, PORTS_PER_SERVER, type Network } from '@bellwether/testbed';
+import { Deployment, runLater } from '@bellwether/testbed';
+import { configureNodes, environmentOf, GROUP, type TestClusterOptions } from './cluster-config.ts';
 import { poll } from './poll.ts';
-import { extraConfig } from './server-command.ts';
-import { TestNode, THIS_MACHINE, type TestHost, type TreeDigest } from './test-node.ts';
+import type { TestNode, TreeDigest } from './test-node.ts';
 
 const LEADER_DEADLINE_MS = 30_000;
 const SAME_TREE_DEADLINE_MS = 30_000;
 const LOG_TAIL_CHARACTERS = 4000;
 
-export interface TestClusterOptions {
-  /** 3 when absent. */
-  readonly nodes?: number;
-  /** The id of the first node; 1 when absent. */
-  readonly firstId?: 0 | 1;
-  /** Clients' session timeouts are held between 2 and 20 times this; 2000 when absent. */
-  readonly tickTimeMs?: number;
-  /** Variables of a node's process besides this one's. */
-  readonly environmentOf?: (id: number) => NodeJS.ProcessEnv;
-  /** Where the nodes run: one on each host of this network. On loopback when absent. */
-  readonly network?: Network;
-  /** Another build of Bellwether than that of this checkout. */
-  readonly program?: string;
-  /** More lines of zoo.cfg. */
-  readonly config?: readonly string[];
-  /** The same for one node. */
-  readonly configOf?: (id: number) => readonly string[];
-}
+export type { TestClusterOptions };
 
 /**
  * A real cluster: one process per node, started as operators start it, on free ports, with its data in
- * a temporary directory. Use `withCluster`, which cleans up.
+ * a temporary directory, in testbed's production-like environment. Use `withCluster`, which cleans up.
  */
 export class TestCluster {
   readonly nodes: readonly TestNode[];
+  readonly deployment: Deployment;
   readonly #directory: string;
 
-  private constructor(nodes: readonly TestNode[], directory: string) {
+  private constructor(nodes: readonly TestNode[], deployment: Deployment, directory: string) {
+    this.deployment = deployment;
     this.nodes = nodes;
     this.#directory = directory;
   }
@@ -45,11 +30,15 @@ export class TestCluster {
   /** Resolves once one node leads and all others follow. */
   static async start(options: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = mkdtempSync(join(tmpdir(), 'bellwether-test-'));
-    const nodes = await configureNodes(directory, options);
+    const { network } = options;
+    const environment = environmentOf(options);
+    const deployment = await Deployment.create({ directory, environment, network });
+    const { nodes, groupPort } = await configureNodes(directory, deployment, options);
     for (const node of nodes) node.program = options.program;
-    const cluster = new TestCluster(nodes, directory);
+    const cluster = new TestCluster(nodes, deployment, directory);
     try {
       await cluster.startAll();
+      if (deployment.environment.group) await cluster.#addGroup(groupPort);
       return cluster;
     } catch (error) {
       console.error(cluster.logs());
@@ -126,62 +115,23 @@ export class TestCluster {
   /** Kills what runs and removes the data. */
   async destroy(): Promise<void> {
     await this.killAll();
+    this.deployment.destroy();
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  async #addGroup(port: number): Promise<void> {
+    const { id, address } = this.nodes[0]!;
+    const args = ['groups', 'add', GROUP, `--port=${port}`, `--server=${address}`];
+    const [program, ...rest] = this.deployment.commandOn(id, [
+      ...this.deployment.bellwether,
+      ...args,
+    ]);
+    await runLater(program, rest);
   }
 
   get #running(): readonly TestNode[] {
     return this.nodes.filter((node) => node.isRunning);
   }
-}
-
-async function configureNodes(
-  directory: string,
-  options: TestClusterOptions,
-): Promise<readonly TestNode[]> {
-  const ports = await findFreePorts((options.nodes ?? 3) * PORTS_PER_SERVER);
-  const places = layOutEnsemble(directory, ports, options.firstId);
-  const hostOf = (id: number): TestHost => hostIn(options.network, id);
-  const members = places.map(
-    ({ id, peerPort, electionPort }) =>
-      `server.${id}=${hostOf(id).address}:${peerPort}:${electionPort}`,
-  );
-  return places.map(({ id, dataDirectory, clientPort, configFile }) => {
-    const more = [...(options.configOf?.(id) ?? []), ...members];
-    writeFileSync(configFile, makeConfig(dataDirectory, hostOf(id), clientPort, more, options));
-    return new TestNode(id, clientPort, configFile, options.environmentOf?.(id), hostOf(id));
-  });
-}
-
-function hostIn(network: Network | undefined, id: number): TestHost {
-  if (network === undefined) return THIS_MACHINE;
-  return {
-    address: network.addressOf(id),
-    commandOn: (command) => network.commandOn(id, command),
-  };
-}
-
-function makeConfig(
-  dataDirectory: string,
-  host: TestHost,
-  clientPort: number,
-  more: readonly string[],
-  options: TestClusterOptions,
-): string {
-  const lines = [
-    `tickTime=${options.tickTimeMs ?? 2000}`,
-    'initLimit=10',
-    'syncLimit=5',
-    `dataDir=${dataDirectory}`,
-    `clientPort=${clientPort}`,
-    `clientPortAddress=${host.address}`,
-    'maxClientCnxns=0',
-    // Without it only srvr is answered, as in ZooKeeper.
-    '4lw.commands.whitelist=*',
-    ...extraConfig(),
-    ...(options.config ?? []),
-    ...more,
-  ];
-  return `${lines.join('\n')}\n`;
 }
 
 /**

@@ -12,11 +12,12 @@ export const SERVER: 'bellwether' | 'zookeeper' =
 /** Program and arguments that run one server from a zoo.cfg. */
 export function serverCommand(
   configFile: string,
-  program = BUILT_COMMAND,
+  bellwether: readonly [string, ...string[]] = [process.execPath, BUILT_COMMAND],
 ): readonly [string, ...string[]] {
   if (SERVER === 'zookeeper') return zooKeeperCommand(configFile);
+  const program = bellwether.at(-1) ?? '';
   if (!existsSync(program)) throw new Error(`${program} is not there: build first (npm run build)`);
-  return [process.execPath, program, 'serve', configFile];
+  return [...bellwether, 'serve', configFile];
 }
 
 function zooKeeperCommand(configFile: string): readonly [string, ...string[]] {

@@ -15,6 +15,10 @@ export interface TreeDigest {
 /** Where a node runs, when that is not simply this machine. */
 export interface TestHost {
   readonly address: string;
+  /** Node.js and the program of this checkout there; the built one when absent. */
+  readonly bellwether?: readonly [string, ...string[]];
+  /** Called before each start. */
+  prepare?(): void;
   /** What to run so that `command` runs there. */
   commandOn(command: readonly [string, ...string[]]): readonly [string, ...string[]];
 }
@@ -80,8 +84,12 @@ export class TestNode {
   start(): void {
     if (this.isRunning) throw new Error(`node ${this.id} runs already`);
     if (this.#process !== undefined) this.#earlierOutput = `${this.output}\n--- restart ---\n`;
+    const { program, configFile } = this;
+    const bellwether =
+      program === undefined ? this.#host.bellwether : ([process.execPath, program] as const);
+    this.#host.prepare?.();
     this.#process = new ServerProcess(
-      this.#host.commandOn(serverCommand(this.configFile, this.program)),
+      this.#host.commandOn(serverCommand(configFile, bellwether)),
       this.#environment,
     );
   }

@@ -1,0 +1,177 @@
+import { chmodSync, lchownSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { BUILT_COMMAND } from './built-command.ts';
+import { CertificateFiles } from './certificate-files.ts';
+import { environmentWith, whyNot, type Environment } from './environment.ts';
+import { findInstalledPackage, type InstalledPackage } from './installed-package.ts';
+import { NameServer } from './name-server.ts';
+import type { Network } from './network.ts';
+import { NodeFaults } from './node-faults.ts';
+import { SmallDisk } from './small-disk.ts';
+
+type Command = readonly [string, ...string[]];
+
+const DOMAIN = 'bellwether.test';
+const DNS_VARIABLE = 'BELLWETHER_DNS';
+const DNS_PORT = 53;
+/** The user "nobody". */
+const UNPRIVILEGED_ID = 65_534;
+const LOST_AND_FOUND = 'lost+found';
+const DISK_BYTES_DEFAULT = 2 ** 31;
+/** Below the time after which a leader counts as stalled. */
+const LONG_FLUSH_MS_DEFAULT = 100;
+
+/** A snapshot after about a hundred small writes, and a log that lets go of the entries before it. */
+export const FREQUENT_SNAPSHOTS = {
+  snapshotAfterBytes: 16 * 1024,
+  entriesKept: 200,
+  segmentBytes: 64 * 1024,
+} as const;
+
+export interface DeploymentOptions {
+  /** An existing directory for its files; the caller removes it after `destroy`. */
+  readonly directory: string;
+  /** Traits that this machine can't provide are left out. */
+  readonly environment: Environment;
+  /** Node N runs on host N of it. On loopback when absent. */
+  readonly network?: Network | undefined;
+  /** The longest of the occasional long flushes, in ms. */
+  readonly longFlushMs?: number;
+}
+
+const live: Deployment[] = [];
+const dnsOutside = process.env[DNS_VARIABLE];
+
+/**
+ * The machines of a cluster in a production-like environment: names, certificates, disks, a user
+ * and the installed package. The caller writes the settings of the nodes, and starts them with
+ * `commandOn` and `variablesOf`.
+ *
+ * On a network the nodes ask the name server through the system's resolver. On loopback they, and
+ * this process in either case, ask it through BELLWETHER_DNS.
+ */
+export class Deployment {
+  /** The traits that it has. */
+  readonly environment: Environment;
+  readonly faults: NodeFaults;
+  /** Undefined without the trait `names`. */
+  readonly nameServer: NameServer | undefined;
+  /** Undefined without the trait `tls`. */
+  readonly certificates: CertificateFiles | undefined;
+  readonly #options: DeploymentOptions;
+  readonly #installed: InstalledPackage | undefined;
+  readonly #switchesUser: boolean;
+  readonly #disks: SmallDisk[] = [];
+
+  private constructor(options: DeploymentOptions, nameServer: NameServer | undefined) {
+    const { directory, environment: wanted } = options;
+    const isRoot = process.getuid?.() === 0;
+    const installed = wanted.installed ? findInstalledPackage() : undefined;
+    // Another user may be unable to read the checkout.
+    const lacks = { installed: !installed, unprivileged: isRoot && !installed };
+    this.environment = environmentWith((trait) => {
+      const isLacking = (trait === 'installed' || trait === 'unprivileged') && lacks[trait];
+      return wanted[trait] && !isLacking && whyNot(trait) === undefined;
+    });
+    this.#options = options;
+    this.#installed = installed;
+    this.#switchesUser = isRoot && this.environment.unprivileged;
+    this.nameServer = nameServer;
+    chmodSync(directory, 0o755);
+    this.faults = new NodeFaults(join(directory, 'faults'), installed?.preload);
+    if (this.environment.tls) this.certificates = new CertificateFiles(join(directory, 'certs'));
+    live.push(this);
+    useNewestNameServer();
+  }
+
+  static async create(options: DeploymentOptions): Promise<Deployment> {
+    const { environment, network, directory } = options;
+    if (!environment.names) return new Deployment(options, undefined);
+    const address = network?.addressOf('clients');
+    const server = await (address ? NameServer.start(address, DNS_PORT) : NameServer.start());
+    server.unreliability = { delayMsMin: 5, delayMsMax: 50, failureShare: 0.02 };
+    if (address) writeFileSync(join(directory, 'resolv.conf'), `nameserver ${address}\n`);
+    return new Deployment(options, server);
+  }
+
+  /** Node.js and the command line program of this checkout, installed if the environment says so. */
+  get bellwether(): Command {
+    const installed = this.#installed;
+    return installed ? [installed.node, installed.program] : [process.execPath, BUILT_COMMAND];
+  }
+
+  addressOf(id: number): string {
+    return this.#options.network?.addressOf(id) ?? '127.0.0.1';
+  }
+
+  /** The name of a node, which is in DNS from then on; its address without the trait `names`. */
+  hostOf(id: number): string {
+    if (this.nameServer === undefined) return this.addressOf(id);
+    const name = `node-${id}.${DOMAIN}`;
+    this.nameServer.addresses.set(name, [this.addressOf(id)]);
+    return name;
+  }
+
+  /** The names in a node's certificate. Its clients may call it by address. */
+  namesOf(id: number): readonly [string, ...string[]] {
+    return this.nameServer ? [this.hostOf(id), this.addressOf(id)] : [this.addressOf(id)];
+  }
+
+  /** Makes an existing, empty directory a file system of its own, as a formatted volume is. */
+  mount(directory: string, bytes = DISK_BYTES_DEFAULT): SmallDisk {
+    const disk = new SmallDisk(directory, bytes);
+    this.#disks.push(disk);
+    mkdirSync(join(directory, LOST_AND_FOUND), { mode: 0o700 });
+    this.grant(directory);
+    return disk;
+  }
+
+  /** Gives a directory and its content to the nodes' user. `lost+found` stays root's. */
+  grant(directory: string): void {
+    if (!this.#switchesUser) return;
+    const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+    for (const name of ['.', ...names]) {
+      if (name.endsWith(LOST_AND_FOUND)) continue;
+      lchownSync(join(directory, name), UNPRIVILEGED_ID, UNPRIVILEGED_ID);
+    }
+  }
+
+  /** Runs `command` on the machine of a node as the nodes' user. It keeps the process id. */
+  commandOn(id: number, command: Command): Command {
+    const user = [`--reuid=${UNPRIVILEGED_ID}`, `--regid=${UNPRIVILEGED_ID}`, '--clear-groups'];
+    return this.ownCommandOn(id, this.#switchesUser ? ['setpriv', ...user, ...command] : command);
+  }
+
+  /** The same as this process's user, for a client on a host of the network. */
+  ownCommandOn(host: number, command: Command): Command {
+    const { network, directory } = this.#options;
+    if (network === undefined) return command;
+    if (this.nameServer === undefined) return network.commandOn(host, command);
+    // `ip netns exec` has made a mount namespace, so the machine's own file is not touched.
+    const script = `unset ${DNS_VARIABLE}; mount --bind "$0" /etc/resolv.conf && exec "$@"`;
+    const resolver = join(directory, 'resolv.conf');
+    return network.commandOn(host, ['sh', '-c', script, resolver, ...command]);
+  }
+
+  /** Variables for the process of a node. With them it obeys `faults`. */
+  variablesOf(id: number): Readonly<Record<string, string>> {
+    const { longFlushMs = LONG_FLUSH_MS_DEFAULT } = this.#options;
+    const flushes = { msMin: 1, msMax: 10, longShare: 0.005, longMsMax: longFlushMs };
+    return this.faults.environmentOf(id, this.environment.slowFlushes ? flushes : undefined);
+  }
+
+  /** After the nodes have ended. */
+  destroy(): void {
+    if (!live.includes(this)) return;
+    live.splice(live.indexOf(this), 1);
+    useNewestNameServer();
+    this.nameServer?.close();
+    for (const disk of this.#disks) disk.remove();
+  }
+}
+
+function useNewestNameServer(): void {
+  const place = live.findLast(({ nameServer }) => nameServer)?.nameServer?.place ?? dnsOutside;
+  if (place === undefined) Reflect.deleteProperty(process.env, DNS_VARIABLE);
+  else process.env[DNS_VARIABLE] = place;
+}
