@@ -49,7 +49,7 @@ export const isSuperUser = ({ identities }: Caller): boolean =>
   identities.some(({ scheme }) => scheme === 'super');
 
 /** Why the client ports would reject this caller; undefined if they would accept it. */
-export function whyNoAccess(caller: Caller, settings: NodeConfig): string | undefined {
+function whyNoAccess(caller: Caller, settings: NodeConfig): string | undefined {
   const { requiredSchemes = [], client, security } = settings;
   const hasAnyOf = (schemes: readonly string[]): boolean =>
     caller.identities.some(({ scheme }) => schemes.includes(scheme));

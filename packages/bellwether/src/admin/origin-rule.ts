@@ -85,7 +85,7 @@ const sentByPage = (): Refusal =>
 /** Some programs call themselves Mozilla, and some send Accept-Language; browsers do both. */
 function isFromBrowser({ headers }: IncomingMessage): boolean {
   if ((headers.origin ?? headers.referer ?? headers['sec-fetch-site']) !== undefined) return true;
-  return /^Mozilla\//.test(headers['user-agent'] ?? '') && 'accept-language' in headers;
+  return (headers['user-agent'] ?? '').startsWith('Mozilla/') && 'accept-language' in headers;
 }
 
 function isKnownName(name: string, node: NamedNode | undefined): boolean {

@@ -12,7 +12,7 @@ const HELD_BYTES_MAX = 2 ** 32;
  *
  * @throws MovingError; the system's error
  */
-export async function readIfStream(path: string): Promise<InputFile | undefined> {
+async function readIfStream(path: string): Promise<InputFile | undefined> {
   if (path !== STANDARD_STREAM && !isStream(path)) return undefined;
   const isStdin = path === STANDARD_STREAM || isOpenAs(path, 0);
   const name = path === STANDARD_STREAM ? 'standard input' : path;

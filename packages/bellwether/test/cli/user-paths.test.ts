@@ -1,5 +1,5 @@
 /* Commands write into the path that the user names, and never replace it. */
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -90,7 +90,7 @@ describe.skipIf(process.platform === 'win32')('a backup', () => {
 
   test('goes into a named pipe', async () => {
     const [at, { url }] = [workplace(), await startWithAdmin()];
-    execFileSync('mkfifo', [at('pipe')]);
+    await shell(at(), 'mkfifo pipe');
     const received = readFile(at('pipe'), 'latin1');
     await done('backup', at('pipe'), '--admin', url);
     expect([(await received).slice(0, 4), statSync(at('pipe')).isFIFO()]).toEqual(['ZKSN', true]);

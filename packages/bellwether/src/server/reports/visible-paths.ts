@@ -19,7 +19,8 @@ export function visiblePaths<Session>(
     return verdict;
   };
   const isVisible = (path: string): boolean => {
-    for (let at = 0; at >= 0 && path !== '/'; at = path.indexOf('/', at + 1)) {
+    if (path === '/') return true;
+    for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) {
       if (!mayList(path.slice(0, at) || '/')) return false;
     }
     return true;
