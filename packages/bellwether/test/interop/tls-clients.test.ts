@@ -46,7 +46,8 @@ const VISITS: readonly Visit[] = [
 const REASONS = [
   [
     "the client's certificate expired on",
-    "the client's certificate is not signed by a CA that this node trusts: add its CA here",
+    "the client's certificate is not signed by a CA that this node trusts: add its CA here, or add " +
+      'the missing intermediate CA to its certificate file (its issuer is CN=another)',
     'the client shows no certificate: give it key and certificate',
   ],
   [

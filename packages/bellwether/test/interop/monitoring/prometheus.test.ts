@@ -136,7 +136,10 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       const { groups } = parse(readFileSync(RULES, 'utf8')) as {
         readonly groups: readonly { readonly rules: readonly { readonly expr: string }[] }[];
       };
-      const conditions = groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));
+      const conditions = groups
+        .flatMap(({ rules }) => rules.map(({ expr }) => expr))
+        // These nodes have neither; expiry-alerts.test.ts evaluates the two rules.
+        .filter((expr) => !/bellwether_(revocation_list|client_certificate)_/.test(expr));
       const ofRules = conditions.map((condition) => ({ from: RULES, text: valueIn(condition) }));
       expect(ofRules.length).toBeGreaterThan(10);
       expect(await empty([...ownQueries(), ...ofRules])).toEqual([]);

@@ -1,0 +1,42 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { CERTIFICATE_METRICS } from '../../../src/metrics/certificate-metric.ts';
+import { scratchDirectory } from '../../support/scratch.ts';
+import { prometheus, titleOf } from '../requirements.ts';
+import { DEPLOY } from './queries.ts';
+
+const [, LIST, CLIENT] = CERTIFICATE_METRICS.map(({ name }) => name);
+const FIRING = 'count by (alertname) (ALERTS{alertstate="firing"})';
+
+/** Counts down from this many hours, one sample a minute. */
+const countdown = (series: string, hours: number) => ({
+  series,
+  values: `${hours * 3_600}-60x${hours * 60}`,
+});
+
+const firingAt = (time: string, ...alerts: readonly string[]) => ({
+  expr: FIRING,
+  eval_time: time,
+  exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+});
+
+it.skipIf(prometheus.missing !== undefined)(
+  `${titleOf(prometheus)} alerts on overdue revocation lists and client certificates`,
+  () => {
+    const tests = [
+      {
+        input_series: [countdown(`${LIST}{file="a.crl"}`, 24)],
+        promql_expr_test: [firingAt('17h'), firingAt('19h', 'BellwetherRevocationListExpires')],
+      },
+      {
+        input_series: [countdown(`${CLIENT}{subject="CN=app"}`, 1)],
+        promql_expr_test: [firingAt('1m', 'BellwetherClientCertificateExpires')],
+      },
+    ].map((each) => ({ interval: '1m', ...each }));
+    const plan = JSON.stringify({ rule_files: [join(DEPLOY, 'alerts.yaml')], tests });
+    const file = join(scratchDirectory({ 'tests.yaml': plan }), 'tests.yaml');
+    const outcome = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+    expect(outcome.status, outcome.stdout + outcome.stderr).toBe(0);
+  },
+);
