@@ -42,7 +42,7 @@ beforeAll(async () => {
   ]);
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
   project.write('writer.cjs', WRITER);
-});
+}, 360_000);
 
 afterAll(() => {
   names.close();

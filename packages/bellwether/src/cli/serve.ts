@@ -139,7 +139,7 @@ function advise(error: Error, config: NodeConfig): string {
   if (code === 'EADDRINUSE') return `${error.message}: another process has the port`;
   if (code === 'EADDRNOTAVAIL') return `${error.message}: this machine has no such address`;
   if (syscall === 'listen') return `${error.message}: is the port allowed to this user?`;
-  const isDirectory = isClusterError(error, 'DATA_DIR_FAILED');
+  const isDirectory = isClusterError(error, 'DATA_DIR_FAILED') || system.path === config.dataDir;
   if (!isDirectory) return error.message;
   return `${directoriesFor(system, config)}: ${fileTrouble(system)}${ownerAdvice(system)}`;
 }

@@ -1,5 +1,4 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import type { Socket } from 'node:net';
 import type { Logger } from '../logger.ts';
 import type { Condition } from './condition.ts';
 import { HEALTH_LIMITS } from './limits.ts';
@@ -110,8 +109,6 @@ export class Systemd {
     speaker.stdin.on('error', onError);
     speaker.on('exit', () => (this.#speaker = undefined));
     speaker.unref();
-    // An open pipe would keep a node alive that has failed to start.
-    (speaker.stdin as Socket).unref();
     return speaker;
   }
 }

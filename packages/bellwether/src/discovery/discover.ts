@@ -1,14 +1,15 @@
+import { accessSync, constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findDirectoryOwner, RealFileSystem } from '@bellwether/storage';
 import { nameOf } from '../cli/ask-word.ts';
+import type { Condition } from '../condition/condition.ts';
 import { askServer, type ServerAnswer } from '../health/server-answer.ts';
 import type { Logger } from '../logger.ts';
 import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
 import { serverIdOf } from '../server-id.ts';
 import { configuredPlace } from '../server/own-place.ts';
-import type { Condition } from '../condition/condition.ts';
 import type { StartingPorts } from '../server/starting-ports.ts';
-import { type Beginning, firstStart, type Waiting } from './first-start.ts';
+import { type Beginning, firstStart, type Surroundings, type Waiting } from './first-start.ts';
 import { namedNodes } from './named-nodes.ts';
 import { waitingView } from './waiting-view.ts';
 
@@ -46,6 +47,7 @@ async function discover(
   { log, condition, ports }: Reports,
 ): Promise<Beginning> {
   const id = serverIdOf(config.nodeId);
+  const hasData = checkDirectory(config.dataDir);
   /** The first proposal stands: two different ones could become two clusters. */
   let proposed: readonly MemberConfig[] | undefined;
   const report = (next: Waiting): void => {
@@ -55,7 +57,7 @@ async function discover(
   };
   report({ waitsFor: `${discovery.name} is being looked up` });
   for (; ; await sleep(AGAIN_MS)) {
-    const next = await askOnce(config, discovery);
+    const next = await askOnce(config, { id, discovery, hasData });
     if ('start' in next) {
       condition.waitsFor = undefined;
       ports.view = undefined;
@@ -67,11 +69,24 @@ async function discover(
   }
 }
 
+/**
+ * Returns whether the directory has data. A node that cannot use its directory must not answer
+ * that it has no cluster.
+ *
+ * @throws the system's error
+ */
+function checkDirectory(dataDir: string): boolean {
+  const files = new RealFileSystem();
+  files.makeDirectory(dataDir);
+  accessSync(dataDir, constants.R_OK | constants.W_OK | constants.X_OK);
+  return findDirectoryOwner(files, dataDir) !== undefined;
+}
+
 async function askOnce(
   config: NodeConfig,
-  discovery: DiscoveryConfig,
+  own: Pick<Surroundings, 'id' | 'discovery' | 'hasData'>,
 ): Promise<Beginning | Waiting> {
-  const id = serverIdOf(config.nodeId);
+  const { id, discovery } = own;
   const { port, tls } = configuredPlace(config);
   const named = await namedNodes(discovery.name, port).catch((error: Error) => error);
   if (named instanceof Error) return { waitsFor: named.message };
@@ -82,8 +97,7 @@ async function askOnce(
   );
   const views = answers.flatMap(({ view }) => view ?? []);
   const [unclear] = answers.flatMap((answer, at) => whyUnclear(answer, others[at]!.id) ?? []);
-  const hasData = findDirectoryOwner(new RealFileSystem(), config.dataDir) !== undefined;
-  return firstStart({ id, discovery, named, views, hasData, unclear });
+  return firstStart({ ...own, named, views, unclear });
 }
 
 /**

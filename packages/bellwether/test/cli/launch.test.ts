@@ -13,7 +13,7 @@ function launchWith(files: Readonly<Record<string, string>>, version = process.v
   cpSync(join(PACKAGE, 'bin'), join(home, 'bin'), { recursive: true });
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    ['--import', asVersion(version), join(home, 'bin', 'bellwether.cjs'), 'dev', '--nodes', '1'],
+    [`--import=${asVersion(version)}`, join(home, 'bin', 'bellwether.cjs'), 'dev', '--nodes', '1'],
     { encoding: 'utf8' },
   );
   return { status, stdout, stderr };

@@ -79,7 +79,8 @@ describe.skipIf(skipped !== undefined)(title, { timeout: 120_000 }, () => {
     for (const node of others) node.start();
     await Promise.all(nodes.map((node) => node.waitUntilServing()));
     const writer = await Client.connect(first.address);
-    await writer.create('/kept', 'yes').finally(() => writer.close());
+    await writer.create('/kept', 'yes');
+    await writer.close();
 
     // The lowest node loses its disk while the others are stopped and refuse connections.
     await Promise.all(nodes.map((node) => node.kill()));
@@ -90,7 +91,8 @@ describe.skipIf(skipped !== undefined)(title, { timeout: 120_000 }, () => {
     for (const node of others) node.start();
     await first.waitUntilServing();
     const reader = await Client.connect(first.address);
+    onTestFinished(() => reader.close());
     await reader.sync('/');
-    expect(await reader.exists('/kept').finally(() => reader.close())).toBeTruthy();
+    expect(await reader.exists('/kept')).toBeTruthy();
   });
 });

@@ -34,7 +34,8 @@ it.skipIf(process.platform === 'win32')(
     process.umask(umask);
     await node.waitUntilServing();
     const client = await Client.connect(`127.0.0.1:${groupPort}`);
-    await client.create('/secret', 'x').finally(() => client.close());
+    await client.create('/secret', 'x');
+    await client.close();
 
     expect(readdirSync(volume)).toEqual(expect.arrayContaining(['groups', 'lock']));
     expect(statSync(join(home, 'audit', 'audit.log')).isFile()).toBe(true);
