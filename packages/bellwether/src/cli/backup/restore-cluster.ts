@@ -12,7 +12,7 @@ import { openInput } from '../../moving/input-file.ts';
 import { MovingError } from '../../moving/moving-error.ts';
 import type { Progress } from '../../moving/progress.ts';
 import { INDETERMINATE } from '../../server/backups/running-restore.ts';
-import { followLinks, isOpenAs } from '../../user-paths.ts';
+import { followLinks, isOpenAs, STANDARD_STREAM } from '../../user-paths.ts';
 import { UserError } from '../user-error.ts';
 import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
 import { save } from './backup.ts';
@@ -55,7 +55,7 @@ export async function restoreCluster(
   if (!options.yes) await confirm(options);
   // Only now: a person may have thought for a long time.
   const saved = await savePresent(link, file, options, progress);
-  say(`The present state is saved in ${saved}.`);
+  say(`The present state is saved in ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
   let isSent = false;
   async function* body(): AsyncGenerator<Uint8Array> {
     progress.begin('restoring', file.bytes);
