@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HistoryRecord } from '@bellwether/simulator/oracle';
 import type { RoundResult } from './round.ts';
@@ -15,11 +15,20 @@ export class Artefacts {
 
   constructor(parent: string) {
     this.directory = mkdtempSync(join(parent, PREFIX));
+    // The nodes may run as another user.
+    chmodSync(this.directory, 0o755);
     process.on('exit', this.#onExit);
   }
 
   keep(): void {
     process.off('exit', this.#onExit);
+  }
+
+  /** @returns a directory for the cluster that begins with this round */
+  addCluster(firstRound: number): string {
+    const directory = join(this.directory, `cluster-from-round-${firstRound}`);
+    mkdirSync(directory);
+    return directory;
   }
 
   /** @returns the file with the history */

@@ -8,6 +8,8 @@ const REQUEST_MS_MAX = 5_000;
 
 /** What a register held when its round was over. */
 interface Settled {
+  /** Of its group. */
+  readonly port: number;
   readonly value: string;
   readonly version: number;
 }
@@ -23,10 +25,11 @@ export class Checker {
    */
   async settle(
     nodes: readonly ChaosNode[],
+    port: number,
     paths: Paths,
     untilMs: number,
   ): Promise<string | undefined> {
-    const client = open(nodes.map(({ clientAddress }) => clientAddress).join(','));
+    const client = open(nodes.map((node) => node.addressAt(port)).join(','));
     try {
       for (;;) {
         await client.sync();
@@ -39,7 +42,7 @@ export class Checker {
       }
       for (const path of paths.registers) {
         const { data, stat } = await client.getData(path);
-        this.#settled.set(path, { value: data.toString(), version: stat.version });
+        this.#settled.set(path, { port, value: data.toString(), version: stat.version });
       }
       return undefined;
     } finally {
@@ -48,13 +51,14 @@ export class Checker {
   }
 
   /** What has changed in registers of rounds that are over, as each node tells it. */
-  async findChanges(nodes: readonly ChaosNode[]): Promise<readonly string[]> {
+  async findChanges(nodes: readonly ChaosNode[], port: number): Promise<readonly string[]> {
     const changes: string[] = [];
     for (const node of nodes) {
-      const client = open(node.clientAddress);
+      const client = open(node.addressAt(port));
       try {
         await client.sync();
-        for (const [path, { value, version }] of this.#settled) {
+        for (const [path, { value, version, ...group }] of this.#settled) {
+          if (group.port !== port) continue;
           const { data, stat } = await client.getData(path);
           const is = `${data.toString()} version ${stat.version}`;
           const was = `${value} version ${version}`;

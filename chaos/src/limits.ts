@@ -41,6 +41,12 @@ export const EPHEMERALS_MAX = 4;
 
 /** A node's disk: small enough to be filled at once, large enough for hours of a run. */
 export const DISK_BYTES = 768 * 1024 * 1024;
+/** Rounds on one cluster; then the next one starts in another environment. */
+export const ROUNDS_PER_CLUSTER = 6;
+/** The chance that an environment has a trait. */
+export const TRAIT_CHANCE = 0.8;
+/** The longest of the occasional long flushes of a healthy disk. */
+export const LONG_FLUSH_MS = 1_000;
 /** A write to a slow disk takes so much longer. */
 export const SLOW_DISK_MS_MIN = 5;
 export const SLOW_DISK_MS_MAX = 400;

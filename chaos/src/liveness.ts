@@ -4,6 +4,7 @@ import type { Crowd } from './clients/crowd.ts';
 import type { Paths } from './clients/paths.ts';
 import { LIVENESS_MS, POLL_MS } from './limits.ts';
 import type { ChaosCluster } from './nodes/chaos-cluster.ts';
+import type { ChaosNode } from './nodes/chaos-node.ts';
 import { restoreMembers } from './nodes/members.ts';
 
 /** All faults are over: what has to come to pass. */
@@ -11,6 +12,8 @@ export interface Calm {
   readonly cluster: ChaosCluster;
   readonly crowd: Crowd;
   readonly checker: Checker;
+  /** Of the group that the clients use. */
+  readonly port: number;
   readonly paths: Paths;
 }
 
@@ -21,7 +24,7 @@ export interface Calm {
  * @returns who is stuck, in words; undefined when all is well
  */
 export async function checkLiveness(calm: Calm): Promise<string | undefined> {
-  const { cluster, crowd, checker, paths } = calm;
+  const { cluster, crowd, checker, port, paths } = calm;
   const untilMs = performance.now() + LIVENESS_MS;
   for (const node of cluster.nodes) {
     if (node.isPaused) node.resume();
@@ -32,16 +35,14 @@ export async function checkLiveness(calm: Calm): Promise<string | undefined> {
     (await waitFor(untilMs, async () => {
       // One whose disk had failed may end only now.
       cluster.nodes.forEach((node) => node.start());
-      const modes = await Promise.all(cluster.nodes.map((node) => node.mode()));
-      const silent = cluster.nodes.filter((_node, i) => modes[i] === undefined);
-      return silent.map(({ id }) => `node ${id} does not serve`);
+      return inEachGroup(cluster, silentIn);
     })) ??
     (await waitFor(untilMs, () => Promise.resolve(crowd.finish())));
   if (stuck !== undefined) return `${stuck}\n${await describe(cluster)}`;
   await crowd.end();
   const left =
-    (await checker.settle(cluster.nodes, paths, untilMs)) ??
-    (await waitFor(untilMs, () => differencesIn(cluster)));
+    (await checker.settle(cluster.nodes, port, paths, untilMs)) ??
+    (await waitFor(untilMs, () => inEachGroup(cluster, differencesIn)));
   return left === undefined ? undefined : `${left}\n${await describe(cluster)}`;
 }
 
@@ -58,21 +59,42 @@ async function waitFor(
   }
 }
 
+async function inEachGroup(
+  { nodes, ports }: ChaosCluster,
+  check: (nodes: readonly ChaosNode[], port: number) => Promise<readonly string[]>,
+): Promise<readonly string[]> {
+  const found = await Promise.all(ports.map((port) => check(nodes, port)));
+  return found.flatMap((texts, at) => texts.map((text) => `port ${ports[at]}: ${text}`));
+}
+
+async function silentIn(nodes: readonly ChaosNode[], port: number): Promise<readonly string[]> {
+  const modes = await Promise.all(nodes.map((node) => node.mode(port)));
+  const silent = nodes.filter((_node, i) => modes[i] === undefined);
+  return silent.map(({ id }) => `node ${id} does not serve`);
+}
+
 /** Trees that are not equal though nothing is written any more. */
-async function differencesIn({ nodes }: ChaosCluster): Promise<readonly string[]> {
-  const digests = await Promise.all(nodes.map((node) => node.treeDigest()));
+async function differencesIn(
+  nodes: readonly ChaosNode[],
+  port: number,
+): Promise<readonly string[]> {
+  const digests = await Promise.all(nodes.map((node) => node.treeDigest(port)));
   const texts = digests.map((digest) => `${digest?.digest} at ${digest?.zxid}`);
   if (new Set(texts).size === 1 && digests[0] !== undefined) return [];
   return [`the trees differ: ${texts.join(', ')}`];
 }
 
 /** How each node says that it and the others are. */
-async function describe({ nodes }: ChaosCluster): Promise<string> {
-  const texts = await Promise.all(
-    nodes.map(async (node) => {
-      const state = node.isDown ? 'has no process' : `is ${(await node.mode()) ?? 'not serving'}`;
-      return `node ${node.id} ${state}\n${(await node.ask('hlth')) ?? ''}`;
-    }),
+async function describe(cluster: ChaosCluster): Promise<string> {
+  const texts = await inEachGroup(cluster, (nodes, port) =>
+    Promise.all(
+      nodes.map(async (node) => {
+        const state = node.isDown
+          ? 'has no process'
+          : `is ${(await node.mode(port)) ?? 'not serving'}`;
+        return `node ${node.id} ${state}\n${(await node.ask('hlth', port)) ?? ''}`;
+      }),
+    ),
   );
   return texts.join('\n');
 }

@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { FAULTS_MS, NODES } from './limits.ts';
+import { TRAIT_NAMES, TRAITS, type Trait } from '@bellwether/testbed';
+import { FAULTS_MS, NODES, ROUNDS_PER_CLUSTER } from './limits.ts';
 import { FAULT_NAMES, FAULTS, type FaultName } from './nemesis/fault-names.ts';
 
 /** A mistake in the arguments: its message is all the user needs. */
@@ -15,6 +16,8 @@ export interface ChaosOptions {
   readonly seed: number;
   readonly nodes: number;
   readonly faults: readonly FaultName[];
+  /** Of every cluster's environment; drawn for each when undefined. */
+  readonly traits: readonly Trait[] | undefined;
   readonly jsonFile: string | undefined;
   /** Where the run's directory is made. */
   readonly directory: string;
@@ -34,9 +37,10 @@ held against what is promised. Needs Linux and root.
 usage: npm run proof:chaos -- [options]
   --minutes N       how long; the round under way is finished (default 10)
   --round SECONDS   how long faults strike before all has to heal (default ${FAULTS_MS / 1_000})
-  --seed N          of the schedule of faults and what clients do (default: drawn)
+  --seed N          of environments, faults and what clients do (default: drawn)
   --nodes N         from 3 to 9 (default ${NODES})
   --only FAULT,...  only these faults (below)
+  --with TRAIT,...  the environment (below), or all, or none (default: drawn every ${ROUNDS_PER_CLUSTER} rounds)
   --data DIR        where the run's directory is made (default ${tmpdir()})
   --keep            keep it, whatever the outcome; otherwise only when something is wrong
   --json FILE       write the summary to FILE too
@@ -49,7 +53,11 @@ Exit code: 0 nothing was found, 1 something was, 2 a mistake in the arguments, 7
 The same seed is the same schedule of strikes. It is not the same run: real processes and networks do not
 repeat themselves.
 
-${listOf(FAULT_NAMES)}`;
+Faults:
+${listOf(FAULT_NAMES)}
+
+Traits of the environment:
+${TRAIT_NAMES.map((name) => `  ${name.padEnd(12)} ${TRAITS[name]}`).join('\n')}`;
 
 const DEFINITIONS = {
   minutes: { type: 'string', default: '10' },
@@ -57,6 +65,7 @@ const DEFINITIONS = {
   seed: { type: 'string' },
   nodes: { type: 'string', default: String(NODES) },
   only: { type: 'string' },
+  with: { type: 'string' },
   data: { type: 'string' },
   keep: { type: 'boolean', default: false },
   json: { type: 'string' },
@@ -76,7 +85,8 @@ export function parseOptions(args: readonly string[]): ChaosOptions | 'help' {
     roundMs: 1_000 * parseNumber('--round', values.round, 1, 3_600),
     seed: parseSeed(values.seed),
     nodes: parseWhole('--nodes', values.nodes, 3, 9),
-    faults: selectFaults(values.only),
+    faults: values.only === undefined ? FAULT_NAMES : select('--only', values.only, FAULT_NAMES),
+    traits: selectTraits(values.with),
     jsonFile: values.json === undefined ? undefined : checkParent('--json', values.json),
     directory: checkThere('--data', values.data ?? tmpdir()),
     keep: values.keep,
@@ -109,12 +119,17 @@ function parseNumber(option: string, text: string, min: number, max: number): nu
   throw new UsageError(`${option} must be a number from ${min} to ${max}, not "${text}"`);
 }
 
-function selectFaults(only: string | undefined): readonly FaultName[] {
-  if (only === undefined) return FAULT_NAMES;
-  return only.split(',').map((name) => {
-    const found = FAULT_NAMES.find((each) => each === name.trim());
+function selectTraits(text: string | undefined): readonly Trait[] | undefined {
+  if (text === undefined) return undefined;
+  if (text === 'none') return [];
+  return text === 'all' ? TRAIT_NAMES : select('--with', text, TRAIT_NAMES);
+}
+
+function select<Name extends string>(option: string, text: string, names: readonly Name[]): Name[] {
+  return text.split(',').map((name) => {
+    const found = names.find((each) => each === name.trim());
     if (found !== undefined) return found;
-    throw new UsageError(`--only doesn't know "${name}"; there are ${FAULT_NAMES.join(', ')}`);
+    throw new UsageError(`${option} doesn't know "${name}"; there are ${names.join(', ')}`);
   });
 }
 

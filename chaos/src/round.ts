@@ -51,13 +51,14 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
   const schedule = scheduleOf(random.fork('schedule'), faults, cluster.network.hosts, roundMs);
   const history = new History(() => performance.now());
   const paths = pathsOf(round);
+  const port = random.fork('group').pick(cluster.ports);
   const crowd = new Crowd({
-    targets: cluster.targets,
+    targets: cluster.targetsAt(port),
     paths,
     history,
     random: random.fork('crowd'),
   });
-  const nemesis = new Nemesis(cluster, options.onStrike);
+  const nemesis = new Nemesis(cluster, port, options.onStrike);
   let stuck: string | undefined;
   let healedMs = 0;
   try {
@@ -66,7 +67,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
     await nemesis.run(schedule, roundMs);
     crowd.settle();
     const overMs = performance.now();
-    stuck = await checkLiveness({ cluster, crowd, checker, paths });
+    stuck = await checkLiveness({ cluster, crowd, checker, port, paths });
     healedMs = performance.now() - overMs;
   } finally {
     crowd.drop();

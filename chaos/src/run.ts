@@ -1,10 +1,17 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { RandomSource } from '@bellwether/simulator';
-import { whyNoNetworks } from '@bellwether/testbed';
+import {
+  describeEnvironment,
+  environmentWith,
+  installPackage,
+  whyNoNetworks,
+} from '@bellwether/testbed';
+import type { Environment } from '@bellwether/testbed';
 import { Artefacts, readHistory } from './artefacts.ts';
 import { Checker } from './checker.ts';
+import { ROUNDS_PER_CLUSTER, TRAIT_CHANCE } from './limits.ts';
+import type { FaultName } from './nemesis/fault-names.ts';
 import { missingFaults } from './nemesis/nemesis.ts';
 import type { Strike } from './nemesis/schedule.ts';
 import { ChaosCluster } from './nodes/chaos-cluster.ts';
@@ -14,12 +21,12 @@ import { brokenPromises, runRound, type RoundResult } from './round.ts';
 import { formatSummary, Tally } from './summary.ts';
 
 const EXIT = { fine: 0, found: 1, usage: 2, impossible: 77, interrupted: 130 } as const;
-const PACKAGES = fileURLToPath(new URL('../../packages', import.meta.url));
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** The command line program of the build that is put to the test. */
-function findCli({ packages = PACKAGES }: ChaosOptions): string {
+/** The command line program of another build than this checkout's, if one is named. */
+function findCli({ packages }: ChaosOptions): string | undefined {
+  if (packages === undefined) return undefined;
   const cli = join(packages, 'bellwether', 'dist', 'cli.js');
   if (existsSync(cli)) return cli;
   throw new UsageError(`${cli} is not there: build first (npm run build)`);
@@ -46,45 +53,82 @@ function judgeAgain(file: string): boolean {
   return failures.length === 0;
 }
 
-/** Round after round until the time is up, or one fails. */
-async function runRounds(
-  cluster: ChaosCluster,
-  options: ChaosOptions,
-  artefacts: Artefacts,
-  tally: Tally,
-): Promise<boolean> {
+/** What the clusters of a run have in common. */
+interface Run {
+  readonly options: ChaosOptions;
+  readonly artefacts: Artefacts;
+  readonly tally: Tally;
+  readonly random: RandomSource;
+  readonly untilMs: number;
+}
+
+/** Another build is not this checkout's package. */
+function drawEnvironment({ options, random }: Run, firstRound: number): Environment {
+  const dice = random.fork(`environment ${firstRound}`);
+  return environmentWith((trait) => {
+    const isWanted = options.traits?.includes(trait) ?? dice.chance(TRAIT_CHANCE);
+    return isWanted && (options.packages === undefined || trait !== 'installed');
+  });
+}
+
+function faultsOf(cluster: ChaosCluster, options: ChaosOptions): readonly FaultName[] {
   const missing = missingFaults(cluster);
   for (const [fault, reason] of missing) {
     if (options.faults.includes(fault)) say(`left out: ${fault}: ${reason}`);
   }
   const faults = options.faults.filter((fault) => !missing.has(fault));
   if (faults.length === 0) throw new UsageError('none of the faults can be had here');
-  const random = new RandomSource(options.seed, 'chaos');
+  return faults;
+}
+
+/** Round after round until the cluster has had its share, the time is up, or one fails. */
+async function runRounds(cluster: ChaosCluster, run: Run, firstRound: number): Promise<boolean> {
+  const { options, artefacts, tally, untilMs } = run;
+  const { roundMs } = options;
+  const faults = faultsOf(cluster, options);
   const checker = new Checker();
-  const untilMs = performance.now() + options.minutes * 60_000;
-  for (let round = 1; round === 1 || performance.now() < untilMs; round += 1) {
+  for (let round = firstRound; round < firstRound + ROUNDS_PER_CLUSTER; round += 1) {
+    if (round > firstRound && performance.now() >= untilMs) break;
     say(`round ${round}`);
-    const own = random.fork(`round ${round}`);
-    const result = await runRound({
-      round,
-      cluster,
-      checker,
-      random: own,
-      faults,
-      roundMs: options.roundMs,
-      onStrike: showStrike,
-    });
+    const random = run.random.fork(`round ${round}`);
+    const onStrike = showStrike;
+    const result = await runRound({ round, cluster, checker, random, faults, roundMs, onStrike });
     tally.add(result);
     showRound(result);
     if (options.keep || result.failures.length > 0) artefacts.addRound(result);
     if (result.failures.length > 0) return false;
   }
-  const changes = await checker.findChanges(cluster.nodes);
+  const asked = cluster.ports.map((port) => checker.findChanges(cluster.nodes, port));
+  const changes = (await Promise.all(asked)).flat();
   tally.fail(
     0,
     changes.map((what) => ({ kind: 'broken promise', what })),
   );
   return changes.length === 0;
+}
+
+/** One cluster in an environment of its own, from its start to its end. */
+async function runCluster(run: Run, firstRound: number): Promise<boolean> {
+  const { options, artefacts } = run;
+  const directory = artefacts.addCluster(firstRound);
+  const environment = drawEnvironment(run, firstRound);
+  const cli = findCli(options);
+  const cluster = await ChaosCluster.start({ nodes: options.nodes, directory, environment, cli });
+  try {
+    say(`environment: ${describeEnvironment(cluster.deployment.environment)}`);
+    const isFine = await runRounds(cluster, run, firstRound);
+    if (!isFine || options.keep) await cluster.save();
+    return isFine;
+  } finally {
+    cluster.destroy();
+  }
+}
+
+async function runClusters(run: Run): Promise<boolean> {
+  for (let round = 1; round === 1 || performance.now() < run.untilMs; round += ROUNDS_PER_CLUSTER) {
+    if (!(await runCluster(run, round))) return false;
+  }
+  return true;
 }
 
 async function prove(options: ChaosOptions): Promise<number> {
@@ -93,20 +137,15 @@ async function prove(options: ChaosOptions): Promise<number> {
     say(`proof:chaos is skipped: ${reason}`);
     return EXIT.impossible;
   }
-  const cli = findCli(options);
+  if (findCli(options) === undefined) installPackage();
   const artefacts = new Artefacts(options.directory);
   const tally = new Tally();
   let isFine = false;
   try {
     say(`seed ${options.seed}, ${options.nodes} nodes, in ${artefacts.directory}`);
-    const { directory } = artefacts;
-    const cluster = await ChaosCluster.start({ nodes: options.nodes, directory, cli });
-    try {
-      isFine = await runRounds(cluster, options, artefacts, tally);
-      if (!isFine || options.keep) await cluster.save();
-    } finally {
-      cluster.destroy();
-    }
+    const random = new RandomSource(options.seed, 'chaos');
+    const untilMs = performance.now() + options.minutes * 60_000;
+    isFine = await runClusters({ options, artefacts, tally, random, untilMs });
   } finally {
     if (!isFine || options.keep) {
       artefacts.keep();

@@ -30,6 +30,7 @@ describe('the options of proof:chaos', () => {
     [['--nodes', '2'], '--nodes must be a number from 3 to 9, not "2"'],
     [['--nodes', '3.5'], '--nodes must be a whole number from 3 to 9, not "3.5"'],
     [['--only', 'kill,flood'], '--only doesn\'t know "flood"; there are kill, '],
+    [['--with', 'tls,rain'], '--with doesn\'t know "rain"; there are names, '],
     [['--judge', '/nowhere'], '--judge: /nowhere is not there'],
     [['--json', '/nowhere/x'], '--json: /nowhere is not there'],
     [['extra'], 'extra'],

@@ -3,7 +3,7 @@ import { Client, isClientError } from '@bellwether/client';
 import type { RandomSource } from '@bellwether/simulator';
 import { ClientRecorder } from '../wire/client-recorder.ts';
 import type { History } from '../wire/history.ts';
-import type { RelayTarget } from '../wire/relay.ts';
+import type { Target } from '../wire/target.ts';
 import { RecordedRuntime } from '../wire/recorded-runtime.ts';
 import {
   ACT_INTERVAL_MS,
@@ -23,7 +23,7 @@ const FOUNDING_MS_MAX = 20_000;
 const RETRY_MS = 50;
 
 export interface CrowdOptions {
-  readonly targets: readonly RelayTarget[];
+  readonly targets: readonly Target[];
   readonly paths: Paths;
   readonly history: History;
   readonly random: RandomSource;
@@ -129,6 +129,7 @@ export class Crowd {
         ? new ForeignAsker(recorder, { targets: dice.shuffled(targets), sessionTimeoutMs })
         : new OwnAsker(recorder, {
             servers: this.#servers,
+            keys: targets[0]?.keys,
             sessionTimeoutMs,
             random: () => dice.next(),
           });

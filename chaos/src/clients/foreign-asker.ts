@@ -1,11 +1,12 @@
 import type { Change } from '@bellwether/simulator/oracle';
 import zookeeper, { type Client } from 'node-zookeeper-client';
 import type { ClientRecorder } from '../wire/client-recorder.ts';
-import { Relay, type RelayTarget } from '../wire/relay.ts';
+import { Relay } from '../wire/relay.ts';
+import type { Target } from '../wire/target.ts';
 import type { Asker } from './asker.ts';
 
 export interface ForeignAskerOptions {
-  readonly targets: readonly RelayTarget[];
+  readonly targets: readonly Target[];
   readonly sessionTimeoutMs: number;
 }
 

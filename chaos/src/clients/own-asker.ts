@@ -2,6 +2,7 @@ import { Client, isClientError, type Stat } from '@bellwether/client';
 import type { Change } from '@bellwether/simulator/oracle';
 import type { ClientRecorder } from '../wire/client-recorder.ts';
 import { RecordedRuntime } from '../wire/recorded-runtime.ts';
+import type { ClientKeys } from '../wire/target.ts';
 import type { Asker } from './asker.ts';
 
 /** Errors that say that somebody does not keep to the protocol, or that nobody knows. */
@@ -10,6 +11,7 @@ const NEVER = ['protocolViolation', 'unknown', 'tooMany', 'badArguments'] as con
 export interface OwnAskerOptions {
   /** host:port,host:port,... */
   readonly servers: string;
+  readonly keys: ClientKeys | undefined;
   readonly sessionTimeoutMs: number;
   /** In [0, 1). */
   readonly random: () => number;
@@ -29,7 +31,7 @@ export class OwnAsker implements Asker {
   constructor(recorder: ClientRecorder, options: OwnAskerOptions) {
     this.#recorder = recorder;
     this.#options = options;
-    this.#runtime = new RecordedRuntime(recorder, options.random);
+    this.#runtime = new RecordedRuntime(recorder, options.random, options.keys);
     this.#client = this.#makeClient();
   }
 

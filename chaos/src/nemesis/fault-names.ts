@@ -17,6 +17,7 @@ export const FAULTS = {
   lossy: { weight: 2, what: 'a share of the packets to and from a node is lost' },
   slowLink: { weight: 2, what: 'packets to a node are held up' },
   clients: { weight: 2, what: 'clients cannot reach a node, other nodes can' },
+  nameServer: { weight: 1, what: 'the name server fails or is silent' },
   diskFull: { weight: 1, what: 'the disk of a node is full' },
   diskSlow: { weight: 2, what: 'flushes of a node are slow' },
   diskStuck: { weight: 1, what: 'flushes of a node do not return' },

@@ -21,10 +21,12 @@ const BEGIN: Readonly<Record<FaultName, Begin>> = {
 export function missingFaults({
   clocks,
   network: net,
+  deployment,
 }: ChaosCluster): ReadonlyMap<FaultName, string> {
   const missing = new Map<FaultName, string>();
   if (clocks === undefined) missing.set('clock', 'libfaketime is not installed');
   if (net.slowing === undefined) missing.set('slowLink', 'the kernel has neither netem nor tbf');
+  if (deployment.nameServer === undefined) missing.set('nameServer', 'peers are addresses');
   return missing;
 }
 
@@ -37,12 +39,19 @@ export class Nemesis {
   /** What went wrong with the striking itself. */
   readonly problems: string[] = [];
   readonly #cluster: ChaosCluster;
+  readonly #port: number;
   readonly #onStrike: (strike: Strike, node: ChaosNode) => void;
   readonly #active = new Set<Promise<void>>();
   readonly #wakeUp = new AbortController();
 
-  constructor(cluster: ChaosCluster, onStrike: (strike: Strike, node: ChaosNode) => void) {
+  /** @param port of the group whose leader is the target of strikes */
+  constructor(
+    cluster: ChaosCluster,
+    port: number,
+    onStrike: (strike: Strike, node: ChaosNode) => void,
+  ) {
     this.#cluster = cluster;
+    this.#port = port;
     this.#onStrike = onStrike;
   }
 
@@ -87,7 +96,7 @@ export class Nemesis {
   /** A node whose process runs: the one that is meant, or the first of the others. */
   async #victimOf({ target, order }: Strike): Promise<ChaosNode | undefined> {
     const meant =
-      target === 'leader' ? await this.#cluster.findLeader() : this.#cluster.node(target);
+      target === 'leader' ? await this.#cluster.findLeader(this.#port) : this.#cluster.node(target);
     if (meant?.isRunning === true) return meant;
     return order.map((id) => this.#cluster.node(id)).find(({ isRunning }) => isRunning);
   }

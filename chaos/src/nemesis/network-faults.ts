@@ -51,3 +51,11 @@ export const slowLink: Begin = ({ cluster, strike, node }) => {
   const jitterMs = Math.round(delayMs / 3);
   return cluster.network.slow(node.id, { delayMs, jitterMs, kbitPerSecond });
 };
+
+export const nameServer: Begin = ({ cluster, strike }) => {
+  const set = (state: 'answers' | 'fails' | 'silent'): void => {
+    if (cluster.deployment.nameServer) cluster.deployment.nameServer.state = state;
+  };
+  set(strike.amount < 0.5 ? 'fails' : 'silent');
+  return Promise.resolve(() => Promise.resolve(set('answers')));
+};

@@ -1,19 +1,21 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Network, NodeFaults, SmallDisk, WallClocks, whyNoWallClocks } from '@bellwether/testbed';
-import type { RelayTarget } from '../wire/relay.ts';
-import { DISK_BYTES, POLL_MS, START_MS_MAX } from '../limits.ts';
+import { Deployment, Network, WallClocks, whyNoWallClocks } from '@bellwether/testbed';
+import type { Environment, NodeFaults } from '@bellwether/testbed';
+import type { Target } from '../wire/target.ts';
+import { DISK_BYTES, LONG_FLUSH_MS, POLL_MS, START_MS_MAX } from '../limits.ts';
 import { ChaosNode } from './chaos-node.ts';
-import { PORTS, type NodeAddress } from './node-config.ts';
+import { PORTS } from './node-config.ts';
 
 export interface ChaosClusterOptions {
   readonly nodes: number;
   /** For configuration, logs, data and what makes nodes fail; made by the caller. */
   readonly directory: string;
-  /** The command line program of the build that is put to the test. */
-  readonly cli: string;
+  readonly environment: Environment;
+  /** The command line program of another build than this checkout's. */
+  readonly cli: string | undefined;
 }
 
 /** What a command of the command line program has said. */
@@ -34,22 +36,30 @@ export class ChaosCluster {
   /** undefined where clocks can't be set wrong. */
   readonly clocks: WallClocks | undefined;
   readonly nodes: readonly ChaosNode[];
-  readonly #cli: string;
+  /** The client port of each group, the default one first. */
+  readonly ports: readonly number[];
+  readonly deployment: Deployment;
+  readonly #bellwether: readonly [string, ...string[]];
 
-  private constructor({ nodes, directory, cli }: ChaosClusterOptions) {
-    this.#cli = cli;
-    this.network = Network.create(nodes);
-    this.faults = new NodeFaults(join(directory, 'faults'));
+  private constructor(options: ChaosClusterOptions, network: Network, deployment: Deployment) {
+    const { directory, cli } = options;
+    this.#bellwether = cli === undefined ? deployment.bellwether : [process.execPath, cli];
+    this.network = network;
+    this.deployment = deployment;
+    this.faults = deployment.faults;
+    this.ports = deployment.environment.group ? [PORTS.client, PORTS.group] : [PORTS.client];
     const hasClocks = whyNoWallClocks() === undefined;
     this.clocks = hasClocks ? new WallClocks(join(directory, 'clocks')) : undefined;
     this.nodes = this.network.hosts.map((id) => this.#makeNode(id, join(directory, `node-${id}`)));
-    for (const node of this.nodes) node.configure(this.addresses, 'founder');
+    for (const node of this.nodes) node.configure(network.hosts, 'founder');
     living.add(this);
   }
 
   /** Resolves once all serve. */
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
-    const cluster = new ChaosCluster(options);
+    const network = Network.create(options.nodes);
+    const deployment = await Deployment.create({ ...options, network, longFlushMs: LONG_FLUSH_MS });
+    const cluster = new ChaosCluster(options, network, deployment);
     try {
       cluster.nodes.forEach((node) => node.start());
       await cluster.#waitForFirstLeader();
@@ -60,12 +70,16 @@ export class ChaosCluster {
     }
   }
 
-  get addresses(): readonly NodeAddress[] {
-    return this.network.hosts.map((id) => ({ id, address: this.network.addressOf(id) }));
-  }
-
-  get targets(): readonly RelayTarget[] {
-    return this.nodes.map(({ address }) => ({ host: address, port: PORTS.client }));
+  /** Where the clients of the group with this port connect. */
+  targetsAt(port: number): readonly Target[] {
+    const { certificates } = this.deployment;
+    const own = certificates && readFileSync(certificates.client('app'), 'utf8');
+    const keys = certificates && {
+      ca: readFileSync(certificates.ca, 'utf8'),
+      cert: own!,
+      key: own!,
+    };
+    return this.nodes.map(({ address }) => ({ host: address, port, keys }));
   }
 
   node(id: number): ChaosNode {
@@ -75,25 +89,25 @@ export class ChaosCluster {
   }
 
   /** The running node that says that it leads, and is reached; undefined when none does. */
-  async findLeader(): Promise<ChaosNode | undefined> {
+  async findLeader(port: number = PORTS.client): Promise<ChaosNode | undefined> {
     const running = this.nodes.filter(({ isRunning }) => isRunning);
-    const modes = await Promise.all(running.map((node) => node.mode()));
+    const modes = await Promise.all(running.map((node) => node.mode(port)));
     return running.find((_node, i) => modes[i] === 'leader');
   }
 
   /** `bellwether ...`, from where the clients are. */
   command(...args: readonly string[]): Promise<Said> {
-    return this.#run([process.execPath, this.#cli, ...args]);
+    return this.#run([...this.#bellwether, ...args]);
   }
 
   /** `bellwether ...`, on the machine of a node. */
   commandOn({ id }: ChaosNode, ...args: readonly string[]): Promise<Said> {
-    return this.#run(this.network.commandOn(id, [process.execPath, this.#cli, ...args]));
+    return this.#run(this.deployment.commandOn(id, [...this.#bellwether, ...args]));
   }
 
   /** host:port,... of all nodes. */
-  get servers(): string {
-    return this.nodes.map(({ clientAddress }) => clientAddress).join(',');
+  serversAt(port: number): string {
+    return this.nodes.map((node) => node.addressAt(port)).join(',');
   }
 
   /** Ends all nodes, and keeps what is on their disks. */
@@ -108,8 +122,8 @@ export class ChaosCluster {
     for (const node of this.nodes) {
       node.excuse();
       node.killNow();
-      node.disk.remove();
     }
+    this.deployment.destroy();
     this.network.destroy();
   }
 
@@ -125,24 +139,32 @@ export class ChaosCluster {
 
   #makeNode(id: number, directory: string): ChaosNode {
     const disk = join(directory, 'disk');
+    const { deployment } = this;
     mkdirSync(disk, { recursive: true });
+    const mounted = deployment.mount(disk, DISK_BYTES);
+    const dataDirectory = deployment.environment.mountPoint ? disk : join(disk, 'data');
+    // For the node alone: libfaketime does not survive a change of user.
+    const clock = Object.entries(this.clocks?.environmentOf(id) ?? {}).map((pair) =>
+      pair.join('='),
+    );
     return new ChaosNode({
       id,
-      address: this.network.addressOf(id),
-      dataDirectory: join(disk, 'data'),
+      deployment,
+      dataDirectory,
       configFile: join(directory, 'node.yaml'),
       logFile: join(directory, 'log'),
-      disk: new SmallDisk(disk, DISK_BYTES),
+      disk: mounted,
       command: (config) =>
-        this.network.commandOn(id, [process.execPath, this.#cli, 'serve', config]),
-      environment: { ...this.faults.environmentOf(id), ...this.clocks?.environmentOf(id) },
+        deployment.commandOn(id, ['env', ...clock, ...this.#bellwether, 'serve', config]),
+      environment: deployment.variablesOf(id),
     });
   }
 
   async #waitForFirstLeader(): Promise<void> {
     const untilMs = performance.now() + START_MS_MAX;
     for (;;) {
-      const modes = await Promise.all(this.nodes.map((node) => node.mode()));
+      const asked = this.ports.flatMap((port) => this.nodes.map((node) => node.mode(port)));
+      const modes = await Promise.all(asked);
       if (modes.includes('leader') && !modes.includes(undefined)) return;
       const ended = this.nodes.flatMap(({ unexpectedEnds }) => unexpectedEnds);
       if (ended.length > 0) throw new Error(ended.join('\n'));

@@ -1,6 +1,14 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, cpSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -9,10 +17,12 @@ import {
   nodeProcesses,
   signalNode,
   signalProcess,
+  WallClocks,
+  type Deployment,
   type SmallDisk,
 } from '@bellwether/testbed';
 import { DISK_TROUBLE_MS_MAX, STOP_MS_MAX } from '../limits.ts';
-import { nodeConfig, PORTS, type NodeAddress } from './node-config.ts';
+import { nodeConfig, PORTS } from './node-config.ts';
 
 type Command = readonly [string, ...string[]];
 
@@ -20,7 +30,9 @@ const LOG_TAIL_CHARACTERS = 2_000;
 /** What a node says that ends because of its disk. */
 const DISK_TROUBLE = /ENOSPC|EIO: i\/o error, injected/;
 
-export interface ChaosNodeOptions extends NodeAddress {
+export interface ChaosNodeOptions {
+  readonly id: number;
+  readonly deployment: Deployment;
   readonly dataDirectory: string;
   readonly configFile: string;
   readonly logFile: string;
@@ -56,7 +68,7 @@ export class ChaosNode {
   constructor(options: ChaosNodeOptions) {
     this.#options = options;
     this.id = options.id;
-    this.address = options.address;
+    this.address = options.deployment.addressOf(options.id);
     this.disk = options.disk;
   }
 
@@ -73,16 +85,19 @@ export class ChaosNode {
     return this.#child === undefined;
   }
 
-  /** host:port for clients. */
-  get clientAddress(): string {
-    return `${this.address}:${PORTS.client}`;
+  /** host:port for the clients of the group with this port. */
+  addressAt(port: number): string {
+    return `${this.address}:${port}`;
   }
 
   /** Writes its configuration anew; of a newcomer, its data is gone. */
-  configure(members: readonly NodeAddress[], as: 'founder' | 'newcomer'): void {
-    const { id, address, dataDirectory, configFile } = this.#options;
-    if (as === 'newcomer') rmSync(dataDirectory, { recursive: true, force: true });
-    writeFileSync(configFile, nodeConfig({ id, address, dataDirectory, members, as }));
+  configure(members: readonly number[], as: 'founder' | 'newcomer'): void {
+    const { id, deployment, dataDirectory, configFile } = this.#options;
+    for (const name of as === 'newcomer' ? readdirSync(dataDirectory) : []) {
+      if (name !== 'lost+found')
+        rmSync(join(dataDirectory, name), { recursive: true, force: true });
+    }
+    writeFileSync(configFile, nodeConfig({ id, deployment, dataDirectory, members, as }));
   }
 
   /** No-op while it runs, and while somebody keeps it down. */
@@ -125,6 +140,7 @@ export class ChaosNode {
   /** At once, for the end of this program. */
   killNow(): void {
     this.#signal('SIGKILL');
+    if (this.#child?.pid !== undefined) WallClocks.cleanUpAfter(this.#child.pid);
   }
 
   /** SIGTERM; resolves once the process is gone. One that does not go counts as a mistake. */
@@ -182,16 +198,16 @@ export class ChaosNode {
   }
 
   /** "leader" or "follower" as `srvr` has it; undefined while it does not serve. */
-  mode(): Promise<string | undefined> {
-    return askMode(this.clientAddress);
+  mode(port: number = PORTS.client): Promise<string | undefined> {
+    return askMode(this.addressAt(port));
   }
 
-  ask(word: string): Promise<string | undefined> {
-    return askFourLetterWord(this.clientAddress, word);
+  ask(word: string, port: number): Promise<string | undefined> {
+    return askFourLetterWord(this.addressAt(port), word);
   }
 
-  async treeDigest(): Promise<TreeDigest | undefined> {
-    const answer = (await this.ask('dgst')) ?? '';
+  async treeDigest(port: number): Promise<TreeDigest | undefined> {
+    const answer = (await this.ask('dgst', port)) ?? '';
     const zxid = /^zxid (\S+)/m.exec(answer)?.[1];
     const digest = /^digest (\S+)/m.exec(answer)?.[1];
     return zxid === undefined || digest === undefined ? undefined : { zxid, digest };
@@ -223,6 +239,7 @@ export class ChaosNode {
 
   #onExit(child: ChildProcess, code: number | null, signal: NodeJS.Signals | null): void {
     if (this.#child === child) this.#child = undefined;
+    if (child.pid !== undefined) WallClocks.cleanUpAfter(child.pid);
     this.#isPaused = false;
     if (this.#excuses > 0 || this.#hasEndedByItsDisk) return;
     const how = signal ?? `exit code ${code}`;

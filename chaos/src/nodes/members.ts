@@ -17,7 +17,7 @@ export async function removeMember(cluster: ChaosCluster, { id }: ChaosNode): Pr
 
 /**
  * Takes a node in that is no member any more: it begins with nothing. Its data is wiped only when
- * it is out for certain, and while it is stopped, so that it can't have been taken in meanwhile:
+ * it is out of every group for certain, and while it is stopped, so that it can't have been taken in meanwhile:
  * what a voter has promised must not be forgotten.
  *
  * @returns whether the cluster has said that it is a member
@@ -26,22 +26,23 @@ export async function replaceMember(cluster: ChaosCluster, node: ChaosNode): Pro
   if (node.isPaused) node.resume();
   const mayStart = node.keepDown();
   await node.stop();
-  const members = await currentMembers(cluster);
-  const isOut = members !== undefined && !members.includes(node.id);
-  if (isOut) node.configure(cluster.addresses, 'newcomer');
+  const lists = await Promise.all(cluster.ports.map((port) => currentMembers(cluster, port)));
+  const isOut = lists.every((members) => members?.includes(node.id) === false);
+  if (isOut) node.configure(cluster.network.hosts, 'newcomer');
   mayStart();
   node.start();
   return isOut && (await addMember(cluster, node));
 }
 
-async function addMember(cluster: ChaosCluster, { id, address }: ChaosNode): Promise<boolean> {
-  const client = ['--client', `${address}:${PORTS.client}`];
-  return (await command(cluster, 'add', String(id), `${address}:${PORTS.peer}`, ...client)) === 0;
+async function addMember(cluster: ChaosCluster, { id }: ChaosNode): Promise<boolean> {
+  const host = cluster.deployment.hostOf(id);
+  const client = ['--client', `${host}:${PORTS.client}`];
+  return (await command(cluster, 'add', String(id), `${host}:${PORTS.peer}`, ...client)) === 0;
 }
 
 /** `bellwether members ...` as the super user. @returns its exit code */
 async function command(cluster: ChaosCluster, ...args: readonly string[]): Promise<number> {
-  const who = ['--auth', SUPER_USER, '--server', cluster.servers];
+  const who = ['--auth', SUPER_USER, '--server', cluster.serversAt(PORTS.client)];
   const { code } = await cluster.command(
     'members',
     ...args,
@@ -56,8 +57,11 @@ async function command(cluster: ChaosCluster, ...args: readonly string[]): Promi
  * Ids of the members, behind a sync: none that was decided before is missing. undefined: nobody
  * says.
  */
-async function currentMembers({ servers }: ChaosCluster): Promise<readonly number[] | undefined> {
-  const client = new Client(servers, { requestTimeoutMs: ANSWER_MS_MAX });
+async function currentMembers(
+  cluster: ChaosCluster,
+  port: number,
+): Promise<readonly number[] | undefined> {
+  const client = new Client(cluster.serversAt(port), { requestTimeoutMs: ANSWER_MS_MAX });
   try {
     await client.sync();
     const { data } = await client.getConfig();
@@ -81,7 +85,7 @@ export async function restoreMembers(
   const replaced = new Set<ChaosNode>();
   let members: readonly number[] | undefined;
   while (performance.now() < untilMs) {
-    members = await currentMembers(cluster);
+    members = await currentMembers(cluster, PORTS.client);
     const missing = cluster.nodes.filter(({ id }) => members?.includes(id) === false);
     if (members !== undefined && missing.length === 0) return undefined;
     for (const node of missing) {

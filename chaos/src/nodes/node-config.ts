@@ -1,37 +1,36 @@
+import { FREQUENT_SNAPSHOTS, type Deployment } from '@bellwether/testbed';
+
 /** Ports of a node; each has a network of its own, so all have the same. */
-export const PORTS = { client: 2181, peer: 2888, admin: 8080 } as const;
+export const PORTS = { client: 2181, group: 2191, peer: 2888, admin: 8080 } as const;
 
 /** Who may change the members. */
 export const SUPER_USER = 'super:test';
 const SUPER_USER_HASHED = 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=';
 
-/** Where a node is found. */
-export interface NodeAddress {
+export interface NodeConfigOptions {
   readonly id: number;
-  readonly address: string;
-}
-
-export interface NodeConfigOptions extends NodeAddress {
+  readonly deployment: Deployment;
   readonly dataDirectory: string;
   /** All members that it is told of, itself among them. */
-  readonly members: readonly NodeAddress[];
+  readonly members: readonly number[];
   /** founder: one of the first. newcomer: begins with nothing, in a cluster that runs. */
   readonly as: 'founder' | 'newcomer';
 }
 
 /** The configuration file of a node. JSON is YAML. */
 export function nodeConfig(options: NodeConfigOptions): string {
-  const { id, address, dataDirectory, members } = options;
+  const { id, deployment, dataDirectory, members } = options;
+  const { environment, certificates } = deployment;
   const settings = {
     clusterId: 'chaos',
     nodeId: id,
     dataDir: dataDirectory,
-    client: { address, port: PORTS.client, reconfig: true },
+    client: { address: deployment.addressOf(id), port: PORTS.client, reconfig: true },
     admin: { address: '127.0.0.1', port: PORTS.admin },
     join: options.as === 'newcomer',
     peers: members.map((member) => ({
-      id: member.id,
-      host: member.address,
+      id: member,
+      host: deployment.hostOf(member),
       port: PORTS.peer,
       clientPort: PORTS.client,
     })),
@@ -39,6 +38,14 @@ export function nodeConfig(options: NodeConfigOptions): string {
     limits: { connectionsPerAddressMax: 0 },
     digest: { superUser: SUPER_USER_HASHED },
     fourLetterWords: ['*'],
+    // The clients use TLS; the checks of this program use the same port in plaintext.
+    tls: certificates && {
+      key: certificates.node(id, deployment.namesOf(id)),
+      ca: certificates.ca,
+      clients: { plainPort: 'both' },
+    },
+    groups: environment.group ? [{ name: 'chaos', port: PORTS.group }] : undefined,
+    retention: environment.snapshots ? FREQUENT_SNAPSHOTS : undefined,
   };
   return `${JSON.stringify(settings, undefined, 2)}\n`;
 }

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { DialTarget, Runtime, Transport, TransportHandlers } from '@bellwether/client';
 import type { ClientRecorder } from './client-recorder.ts';
+import { dial, type ClientKeys } from './target.ts';
 
 const NOWHERE: Transport = { write: () => undefined, destroy: () => undefined };
 
@@ -11,11 +12,16 @@ const NOWHERE: Transport = { write: () => undefined, destroy: () => undefined };
 export class RecordedRuntime implements Runtime {
   readonly random: () => number;
   readonly #recorder: ClientRecorder;
+  readonly #keys: ClientKeys | undefined;
   readonly #sockets = new Set<Socket>();
   #isAbandoned = false;
 
-  /** @param random in [0, 1) */
-  constructor(recorder: ClientRecorder, random: () => number) {
+  /**
+   * @param random in [0, 1)
+   * @param keys for TLS; plaintext when absent
+   */
+  constructor(recorder: ClientRecorder, random: () => number, keys?: ClientKeys) {
+    this.#keys = keys;
     this.#recorder = recorder;
     this.random = random;
   }
@@ -63,9 +69,10 @@ export class RecordedRuntime implements Runtime {
   dial({ host, port }: DialTarget, handlers: TransportHandlers): Transport {
     if (this.#isAbandoned) return NOWHERE;
     const connection = this.#recorder.connect();
-    const socket = connect({ host, port, noDelay: true });
-    this.#sockets.add(socket);
     let isOver = false;
+    const onConnected = (): void => (isOver ? undefined : handlers.onConnected());
+    const socket = dial({ host, port, keys: this.#keys }, onConnected);
+    this.#sockets.add(socket);
     const close = (reason: Error): void => {
       if (isOver) return;
       destroy();
@@ -76,7 +83,6 @@ export class RecordedRuntime implements Runtime {
       connection.onClosed();
       socket.destroy();
     };
-    socket.once('connect', () => (isOver ? undefined : handlers.onConnected()));
     socket.on('data', (bytes: Buffer) => {
       if (isOver || this.#isAbandoned) return;
       connection.onReceived(bytes);

@@ -1,10 +1,6 @@
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { ClientRecorder } from './client-recorder.ts';
-
-export interface RelayTarget {
-  readonly host: string;
-  readonly port: number;
-}
+import { dial, type Target } from './target.ts';
 
 /**
  * Between a client that other people wrote and one server each: listens on loopback, passes
@@ -23,7 +19,7 @@ export class Relay {
   }
 
   /** @returns where the client finds each of the servers: host:port */
-  listen(targets: readonly RelayTarget[]): Promise<readonly string[]> {
+  listen(targets: readonly Target[]): Promise<readonly string[]> {
     return Promise.all(targets.map((target) => this.#listenFor(target)));
   }
 
@@ -34,7 +30,7 @@ export class Relay {
     this.#recorder.end();
   }
 
-  #listenFor(target: RelayTarget): Promise<string> {
+  #listenFor(target: Target): Promise<string> {
     const server = createServer((client) => this.#onClient(client, target));
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
@@ -47,9 +43,9 @@ export class Relay {
     });
   }
 
-  #onClient(client: Socket, target: RelayTarget): void {
+  #onClient(client: Socket, target: Target): void {
     const recorded = this.#recorder.connect();
-    const server = connect({ ...target, noDelay: true });
+    const server = dial(target);
     client.setNoDelay(true);
     const end = (): void => {
       recorded.onClosed();

@@ -5,6 +5,8 @@ import { CertificateAuthority } from './certificate-authority.ts';
 /** The subject of the operator's certificate. */
 export const OPERATOR_SUBJECT = 'CN=operator';
 
+const VALID_MS = 90 * 86_400_000;
+
 interface Authorities {
   readonly root: CertificateAuthority;
   readonly issuing: CertificateAuthority;
@@ -24,7 +26,13 @@ function authoritiesOfProcess(): Authorities {
 function issue(name: string, hosts: readonly string[]): string {
   const { issuing } = authoritiesOfProcess();
   const usage = hosts.length === 0 ? 'clientAuth' : 'serverAuth,clientAuth';
-  const { key, cert } = issuing.issue(hosts, { name, extensions: [`extendedKeyUsage = ${usage}`] });
+  // Later than the first warning of its expiry.
+  const to = new Date(Date.now() + VALID_MS);
+  const { key, cert } = issuing.issue(hosts, {
+    name,
+    to,
+    extensions: [`extendedKeyUsage = ${usage}`],
+  });
   return `${key}${cert}${issuing.certificate}`;
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Where distributions put libfaketime. */
@@ -46,6 +46,16 @@ export class WallClocks {
       FAKETIME_CACHE_DURATION: '1',
       DONT_FAKE_MONOTONIC: '1',
     };
+  }
+
+  /**
+   * Removes what the library leaves behind when its process is killed. A later process of another
+   * user with the same id could not start.
+   */
+  static cleanUpAfter(pid: number): void {
+    for (const name of [`sem.faketime_sem_${pid}`, `faketime_shm_${pid}`]) {
+      rmSync(join('/dev/shm', name), { force: true });
+    }
   }
 
   /** From within a second on, the node's clock is so far from the right time. */
