@@ -58,8 +58,8 @@ export function copyOwner(model: string, path: string): boolean {
 }
 
 /**
- * Renames `from` over the existing `file` in one step, and keeps the owner and those bits of the mode
- * that `mask` has. false if the caller has to write into the file: it is a mount point, or another user's.
+ * Renames `from` over the existing `file`, and keeps its owner and the bits of its mode in `mask`.
+ * Returns false for a file that has to be written into: a mount point, or another user's.
  */
 export function renameOver(from: string, file: string, mask: number): boolean {
   if (!copyOwner(file, from)) return false;

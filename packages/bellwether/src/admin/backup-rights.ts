@@ -11,8 +11,8 @@ import { isLocalOrSuperUser } from './control.ts';
 const AUTHORIZATION = /^(?:(digest) +\S|(ip|x509)(?: |$))/i;
 
 /**
- * ZooKeeper's rule, with its codes: name a scheme, and have all five permissions on the root. Most roots are
- * open, so it also matters where the caller is. `Backups` checks the other ACLs, on a current tree.
+ * ZooKeeper's rule, with its codes: name a scheme, and have all five permissions on the root. Most
+ * roots are open, so it also matters where the caller is. `Backups` checks the other ACLs.
  *
  * @throws Refusal
  */

@@ -71,7 +71,7 @@ export function checkAccess(caller: Caller, settings: NodeConfig): void {
   if (reason !== undefined) throw new Refusal(403, reason);
 }
 
-/** The caller as the reader of a report. A password that has crossed a network in plaintext does not count. */
+/** The caller as a report's reader. A password that crossed a network in plaintext is ignored. */
 export function readerOf(request: IncomingMessage, settings: NodeConfig): Reader {
   const caller = callerOf(request, settings);
   const identities = caller.identities.filter(
@@ -80,7 +80,7 @@ export function readerOf(request: IncomingMessage, settings: NodeConfig): Reader
   return whyNoAccess({ ...caller, identities }, settings) === undefined ? identities : undefined;
 }
 
-/** Each `user:password` of a request: `digest ...` is ZooKeeper's form, `Basic` is curl's `--user`. */
+/** Each `user:password` of a request: `digest ...` is ZooKeeper's form, `Basic` is curl's. */
 export function passwordsIn({ headers }: IncomingMessage): readonly Buffer[] {
   return [headers.authorization, headers[SASL_HEADER]].flatMap((header) => {
     const [, scheme = '', proof = ''] = /^(\S+) +(\S.*)$/.exec(String(header ?? '')) ?? [];

@@ -9,8 +9,8 @@ import { until } from '../server/until.ts';
 import { SERVER_GROUP_LIMITS } from './limits.ts';
 
 /*
- * Between services: an int for the kind, then JSON as a string. An older release reads both as lists
- * of no sessions, and does not answer.
+ * Between services: an int for the kind, then JSON as a string. An older release reads both as
+ * lists of no sessions, and does not answer.
  */
 interface Question {
   readonly id: string;

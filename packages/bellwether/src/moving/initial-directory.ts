@@ -43,8 +43,8 @@ export function unfinishedDirectory(directory: string): string {
 }
 
 /**
- * Makes the data that every founder of a cluster can begin with, as a whole or not at all. An existing
- * directory, which may be a mount point, stays as it is, and its owner gets the files.
+ * Makes the data that every founder of a cluster can begin with, as a whole or not at all. An
+ * existing directory, which may be a mount point, stays as it is, and its owner gets the files.
  *
  * @throws MovingError; the system's error
  */

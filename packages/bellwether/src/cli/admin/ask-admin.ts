@@ -144,7 +144,7 @@ function identityCheckOf({ host, tls, nodeName = host }: AdminEndpoint): Request
   };
 }
 
-/** A port for HTTPS only closes a plaintext connection without a response: a handshake finds out. */
+/** An HTTPS-only port closes a plaintext connection silently: a handshake reveals the cause. */
 function causeOf(error: Error, endpoint: AdminEndpoint, { body }: AdminRequest): Promise<Error> {
   const { tls } = endpoint;
   if (tls !== undefined) {

@@ -12,7 +12,8 @@ ends with .gz is packed. In a directory (DIR/) the file is called snapshot.<zxid
 "-" is standard output; the report then goes to standard error.
 
 A node is asked at its admin server, which takes this from its own machine only unless admin.snapshot says
-otherwise. You need all five permissions on / and read on every znode, or a super user. See docs/backup.md.`;
+otherwise. You need all five permissions on / and read on every znode, or a super user.
+See docs/backup.md.`;
 
 const RESTORE_HELP = `
 FILE is a backup, or a snapshot of ZooKeeper 3.4 to 3.9. Its sessions and ephemerals are left out.
