@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { findFreePorts, whyNoLoopbackAliases } from '@bellwether/testbed';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
@@ -228,6 +229,32 @@ describe('the transport between two nodes', () => {
     await signal.until(() => one.recorder.connections.at(-1) === '-2');
     const again = await start(2);
     await signal.until(() => again.transport.isConnected(1) && one.transport.isConnected(2));
+  });
+
+  it('keeps one connection when two nodes dial each other at once', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { start, signal, members } = await fixture();
+    // The call of node 1 is held up until node 2 has connected.
+    const [relayPort = 0] = await findFreePorts(1);
+    const relay = createServer({ pauseOnConnect: true }).listen(relayPort, '127.0.0.1');
+    onTestFinished(() => void relay.close());
+    const one = await start(1);
+    one.transport.setPeers([members[0]!, { id: 2, host: '127.0.0.1', port: relayPort }]);
+    vi.advanceTimersByTime(LIMITS.linkCheckMs * (LIMITS.linkChecksUndialledMax + 1));
+    const [call] = (await once(relay, 'connection')) as [Socket];
+    const two = await start(2);
+    await signal.until(() => one.transport.isConnected(2) && two.transport.isConnected(1));
+    const passed = connect(members[1]!.port, '127.0.0.1').on('error', () => undefined);
+    call
+      .on('error', () => undefined)
+      .pipe(passed)
+      .pipe(call);
+    await new Promise((resolve) => passed.once('close', resolve));
+    two.transport.send(command(5, 1));
+    two.transport.flush();
+    await signal.until(() => one.recorder.messages.length === 1);
+    expect([one.recorder.connections, two.recorder.connections]).toEqual([['+2'], ['+1']]);
   });
 
   it('tries all addresses that a peer may have', async () => {

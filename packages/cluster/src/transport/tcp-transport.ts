@@ -267,6 +267,9 @@ export class TcpTransport implements Transport {
 
   #onPeer(from: NodeId, socket: FrameSocket, speaker: Speaker): void {
     const link = this.#links.get(from) ?? this.#addLink(from, []);
+    // The two dialled each other at once. Both keep the connection that the higher id made.
+    const isSameRun = speaker.run !== undefined && link.speaker?.run === speaker.run;
+    if (link.isDialled && isSameRun) return socket.destroy();
     link.attach(socket, speaker, (error) => {
       this.#onLost(link, error);
       // It was a guest, and is a peer now.
