@@ -67,3 +67,4 @@ export type { ListenAddress } from './transport/transport.ts';
 export type * from './transport/transport.ts';
 export type { ConsensusWork, MeasuredPeer } from './work/consensus-work.ts';
 export type { ForwardCommands, PeerMessage, ServiceMessage } from './wire/peer-message.ts';
+export { participants } from './membership/members.ts';

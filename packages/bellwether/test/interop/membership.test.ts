@@ -6,6 +6,7 @@ import { ErrorCode } from '@bellwether/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TestClient } from '../server/support/test-client.ts';
 import { outcomeOf } from '../support/outcome.ts';
+import { scratchDirectory } from '../support/scratch.ts';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
 import { SERVER } from './server-command.ts';
@@ -36,12 +37,15 @@ async function newcomer(cluster: TestCluster, id: number): Promise<Newcomer> {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-test-'));
   const [clientPort = 0, peerPort = 0] = await findFreePorts(2);
   const file = join(directory, 'node.yaml');
+  const host = cluster.deployment.hostOf(id);
+  const { certificates } = cluster.deployment;
   const settings = {
     nodeId: id,
     dataDir: join(directory, 'data'),
     client: { address: '127.0.0.1', port: clientPort },
     join: true,
-    peers: [...(await peersOf(cluster)), { id, host: '127.0.0.1', port: peerPort }],
+    peers: [...(await peersOf(cluster)), { id, host, port: peerPort }],
+    tls: certificates && { key: certificates.node(id, [host]), ca: certificates.ca },
     fourLetterWords: ['*'],
   };
   writeFileSync(file, JSON.stringify(settings));
@@ -50,7 +54,7 @@ async function newcomer(cluster: TestCluster, id: number): Promise<Newcomer> {
     await node.kill();
     rmSync(directory, { recursive: true, force: true });
   });
-  return { node, peerAddress: `127.0.0.1:${peerPort}` };
+  return { node, peerAddress: `${host}:${peerPort}` };
 }
 
 function members(cluster: TestCluster, ...args: readonly string[]) {
@@ -106,7 +110,7 @@ describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
           if (leader === four) four.start();
           await expect
             .poll(async () => (await members(cluster, 'list')).out)
-            .toMatch(/4 +127\.0\.0\.1:\d+ +127\.0\.0\.1:\d+ +voter +serving/);
+            .toMatch(/4 +node-4\.bellwether\.test:\d+ +127\.0\.0\.1:\d+ +voter +serving/);
         },
         { config: CONFIG },
       ),
@@ -114,7 +118,7 @@ describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
   );
 
   it(
-    'lets the node go that leads, which sends its clients away',
+    'lets the node go that leads, which sends its clients away, and restores without it',
     () =>
       withCluster(
         async (cluster) => {
@@ -130,6 +134,13 @@ describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
           await expect
             .poll(async (): Promise<unknown> => JSON.parse(await list()))
             .toMatchObject({ tolerance: 0 });
+
+          // A node that is no longer a member is not waited for.
+          await leader.kill();
+          const file = join(scratchDirectory(), 'backup.snapshot');
+          const where = ['--server', stays[0]!.address, ...SUPER];
+          expect(await outcomeOf('backup', file, ...where)).toMatchObject({ code: 0 });
+          expect(await outcomeOf('restore', file, '--yes', ...where)).toMatchObject({ code: 0 });
         },
         { config: CONFIG },
       ),

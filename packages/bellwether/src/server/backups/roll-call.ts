@@ -78,7 +78,7 @@ export class RollCall {
   }
 
   #silent(): readonly NodeId[] {
-    const all = [...this.#members.configs, ...(this.#members.newest?.leaving ?? [])];
+    const all = [...this.#members.configs, ...this.#members.stillLeaving(this.#consensus.status)];
     const isExcused = (id: NodeId): boolean => this.#absent.includes(id) && !this.#isConnected(id);
     return all.map(({ id }) => id).filter((id) => !this.rooms.has(id) && !isExcused(id));
   }

@@ -1,4 +1,5 @@
-import type { Members } from '@bellwether/cluster';
+import type { Member, Members, NodeStatus } from '@bellwether/cluster';
+import { participants } from '@bellwether/cluster/internal';
 import type { MemberConfig } from '../../node-config.ts';
 import { memberConfigOf, serverLine } from './member-note.ts';
 
@@ -27,6 +28,12 @@ export class KnownMembers {
     const reported = this.#reported();
     const decided = this.#decided;
     return (reported?.version ?? -1) > (decided?.version ?? -1) ? reported : decided;
+  }
+
+  /** The removed members that still take part. The list itself names them until the next change. */
+  stillLeaving({ raft }: NodeStatus): readonly Member[] {
+    const taking = participants(raft.membership);
+    return this.newest?.leaving.filter(({ id }) => taking.has(id)) ?? [];
   }
 
   /** In order of their ids. */

@@ -125,10 +125,8 @@ export class Inspection {
 
   /** The members that are leaving and still take part. */
   get leaving(): readonly MemberConfig[] {
-    const { voters = [], votersOutgoing = [], learners = [] } = this.status?.raft.membership ?? {};
-    const taking = new Set([...voters, ...votersOutgoing, ...learners]);
-    const leaving = this.#members.newest?.leaving ?? [];
-    return leaving.filter(({ id }) => taking.has(id)).map(memberConfigOf);
+    const { status } = this;
+    return status === undefined ? [] : this.#members.stillLeaving(status).map(memberConfigOf);
   }
 
   /** The version of those members; 0 at the founding. */
