@@ -1,11 +1,11 @@
 import { defineConfig } from 'vitest/config';
 import { COMMON } from './vitest.common.config.ts';
 
-/** The Helm chart, and two versions side by side: `npm run proof:chart`, `npm run proof:upgrade`. */
+/** The proofs of deployments: `npm run proof:chart`, `proof:upgrade` and `proof:lifecycle`. */
 export default defineConfig({
   test: {
     ...COMMON,
-    include: ['packages/bellwether/test/deploy/*.proof.ts'],
+    include: ['packages/bellwether/test/{deploy,lifecycle}/*.proof.ts'],
     maxWorkers: 1,
     // Each step of a proof begins where the one before has ended.
     bail: 1,
