@@ -71,7 +71,6 @@ export function readZooConfig(
   const session = readSession(settings, tickTimeMs, findings);
   const timing = readZooTiming(settings, tickTimeMs);
   const limits = readZooLimits(settings);
-  const retention = readZooRetention(settings);
   const readOnly = readZooReadOnly(settings);
   const reads = readZooReads(settings, findings);
   const reconfig = settings.switch('reconfigEnabled') === true ? 'allowed' : 'refused';
@@ -80,7 +79,7 @@ export function readZooConfig(
   const admin = readZooAdmin(settings, findings);
   const audit = dataDir && readZooAudit(settings, dataDir.value);
   const health = readZooHealth(settings, findings);
-  const placing = { ...readZooZone(settings, findings), spread: readZooSpread(settings, findings) };
+  const ownKeys = readOwnKeys(settings, findings);
   const metrics = readZooMetrics(settings, findings);
   const security = readZooSecurity(settings, own, admin !== undefined, findings);
   const hasPeerTls = security?.peers?.call === 'tls' && security.peers.accept === 'tls';
@@ -110,13 +109,22 @@ export function readZooConfig(
     audit,
     health,
     metrics,
-    ...placing,
+    ...ownKeys,
     session,
     limits,
     timing,
-    retention,
     fourLetterWords,
   });
+}
+
+/** Settings that ZooKeeper does not have. */
+function readOwnKeys(settings: ZooSettings, findings: Findings) {
+  const zone = readZooZone(settings, findings);
+  return {
+    ...zone,
+    spread: readZooSpread(settings, findings),
+    retention: readZooRetention(settings),
+  };
 }
 
 function saslConfigOf({ users, superUsers, onFailure }: ReturnType<typeof readZooSasl>) {

@@ -65,7 +65,7 @@ it.skipIf(noCertificates !== undefined)(
         expect(JSON.parse(stdout)).toMatchObject({ error: null });
         await expect.poll(() => leader.mode()).toBe('follower');
       },
-      { nodes: 2, configOf },
+      { nodes: 2, configOf, without: ['tls', 'unprivileged', 'group', 'names'] },
     );
   },
   TEST_TIMEOUT_MS,

@@ -155,7 +155,7 @@ it.skipIf(noCertificates !== undefined)(
         follower!.start();
         expect(await follower!.waitUntilServing()).toBe('follower');
       },
-      { config },
+      { config, without: ['tls', 'unprivileged', 'names'] },
     );
   },
   TIMEOUT_MS,

@@ -1,6 +1,5 @@
-import { NodeFaults, signalNode, type NodeFault } from '@bellwether/testbed';
+import { signalNode, type NodeFault, type NodeFaults } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
-import { scratchDirectory } from '../support/scratch.ts';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
 import { SERVER } from './server-command.ts';
@@ -70,17 +69,13 @@ describe.skipIf(SERVER === 'zookeeper')('a leader that is of no use', () => {
     'hands over, and clients of the others notice nothing: %s, %s',
     { timeout: 90_000 },
     (fault) => {
-      const faults = new NodeFaults(scratchDirectory());
-      return withCluster(
-        async (cluster) => {
-          const gapMs = await strike(cluster, injected(faults, fault));
-          console.log(`${fault}: longest gap at the others ${gapMs.toFixed(1)} ms`);
-          expect(gapMs).toBeLessThan(GAP_MS_MAX);
-          const digests = await cluster.digestsAtSameZxid();
-          expect(new Set(digests.map(({ digest }) => digest)).size).toBe(1);
-        },
-        { environmentOf: (id) => faults.environmentOf(id) },
-      );
+      return withCluster(async (cluster) => {
+        const gapMs = await strike(cluster, injected(cluster.deployment.faults, fault));
+        console.log(`${fault}: longest gap at the others ${gapMs.toFixed(1)} ms`);
+        expect(gapMs).toBeLessThan(GAP_MS_MAX);
+        const digests = await cluster.digestsAtSameZxid();
+        expect(new Set(digests.map(({ digest }) => digest)).size).toBe(1);
+      });
     },
   );
 

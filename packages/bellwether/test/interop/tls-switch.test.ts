@@ -40,23 +40,26 @@ const title = `an ensemble in clear${RUNS_ALL ? '' : ' (skipped: npm run test:in
 
 describe.skipIf(SERVER === 'zookeeper' || !RUNS_ALL)(title, () => {
   it('gets TLS by three rolling restarts, and no write fails', { timeout: 180_000 }, () =>
-    withCluster(async (cluster) => {
-      const { nodes } = cluster;
-      const stores = storesIn(dirname(nodes[0]!.configFile));
-      const settings = nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
-      for (const [step, { lines, inClear }] of STEPS.entries()) {
-        for (const [at, node] of nodes.entries()) {
-          writeFileSync(node.configFile, [settings[at], ...stores, ...lines].join('\n'));
-          await restartUnderWrites(cluster, node, `/step-${step}-${at}`);
+    withCluster(
+      async (cluster) => {
+        const { nodes } = cluster;
+        const stores = storesIn(dirname(nodes[0]!.configFile));
+        const settings = nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
+        for (const [step, { lines, inClear }] of STEPS.entries()) {
+          for (const [at, node] of nodes.entries()) {
+            writeFileSync(node.configFile, [settings[at], ...stores, ...lines].join('\n'));
+            await restartUnderWrites(cluster, node, `/step-${step}-${at}`);
+          }
+          for (const node of nodes) {
+            await poll(`node ${node.id} says ${inClear.source}`, 20_000, async () => {
+              return inClear.exec((await node.fourLetterWord('hlth')) ?? '') ?? undefined;
+            });
+          }
         }
-        for (const node of nodes) {
-          await poll(`node ${node.id} says ${inClear.source}`, 20_000, async () => {
-            return inClear.exec((await node.fourLetterWord('hlth')) ?? '') ?? undefined;
-          });
-        }
-      }
-      const digests = await cluster.digestsAtSameZxid();
-      expect(new Set(digests.map(({ digest }) => digest)).size).toBe(1);
-    }),
+        const digests = await cluster.digestsAtSameZxid();
+        expect(new Set(digests.map(({ digest }) => digest)).size).toBe(1);
+      },
+      { without: ['tls', 'unprivileged', 'names'] },
+    ),
   );
 });
