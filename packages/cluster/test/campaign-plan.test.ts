@@ -118,6 +118,16 @@ describe('who campaigns when the leader is lost', () => {
     expect(longer.campaigns).toBe(1);
   });
 
+  it('is not a node that has voted, when one with less of the log asks', () => {
+    const voter = new Fixture(1, [2, 3], [1]);
+    voter.plan.onDisconnected(OLD_LEADER);
+    const vote = { term: electionTermAfter(1), lastIndex: 1, lastTerm: 1, isTransfer: false };
+    voter.receive({ type: 'RequestVote', from: 2, to: 1, ...vote });
+    expect(voter.core.vote).toBe(2);
+    voter.receive(preVote(1, 0, electionTermAfter(vote.term)));
+    expect(voter.campaigns).toBe(0);
+  });
+
   it('is nobody while the leader is heard', () => {
     const longer = new Fixture(1, [2, 3], [1]);
     longer.receive(preVote(1, 0));

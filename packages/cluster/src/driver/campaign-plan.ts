@@ -109,7 +109,8 @@ export class CampaignPlan {
     const isGranted = core.vote === message.from && core.term === message.term;
     if (type === 'RequestVote' && isGranted && core.leaderId === NO_NODE) this.#joinElection();
     const last = { index: message.lastIndex, term: message.lastTerm };
-    if (core.role === 'follower' && !core.isUpToDate(last)) this.#campaign();
+    // A node that has voted waits for the outcome, also when a node that can't win asks.
+    if (this.#phaseNow() === 'follower' && !core.isUpToDate(last)) this.#campaign();
   }
 
   tick(): void {
