@@ -89,7 +89,8 @@ export class Network {
     this.#transports.delete(nodeId);
     const ends = transport?.abandonAll() ?? [];
     for (const transfer of Array.from(this.#transfers)) transfer.onProcessEnded(nodeId);
-    if (how === 'power') this.#orphans.set(nodeId, ends);
+    // A process may end before it listens, with the connections of the one before still orphaned.
+    if (how === 'power') this.#orphans.set(nodeId, [...(this.#orphans.get(nodeId) ?? []), ...ends]);
     else for (const end of ends) end.tellOther();
   }
 

@@ -22,6 +22,7 @@ export class SnapshotTransfer {
   #receiver: SimulatedThread | undefined;
   #sink: SnapshotSink | undefined;
   /** The sink has been told to commit: the receiver goes on without the sender. */
+  #isAllSent = false;
   #isComplete = false;
   #isSenderDone = false;
   #isReceiverDone = false;
@@ -73,14 +74,22 @@ export class SnapshotTransfer {
   #onOffer(sink: SnapshotSink | undefined): void {
     if (this.#isReceiverDone) return sink?.abort();
     this.#sink = sink;
-    if (sink !== undefined) return this.#answer(() => this.#sendNext());
+    if (sink !== undefined) return this.#answer(() => this.#fillWindow());
     this.#isReceiverDone = true;
     this.#note('refused');
     this.#answer(() => this.#endSender('failed'));
   }
 
+  /** As over TCP, a long link has many chunks in flight: one for each ms of its round trip. */
+  #fillWindow(): void {
+    const { roundTripMs } = this.#network.world.conditions;
+    for (let sent = 0; sent <= roundTripMs; sent += 1) this.#sendNext();
+  }
+
   #sendNext(): void {
+    if (this.#isAllSent) return;
     const chunk = this.#task.source.readChunk();
+    this.#isAllSent = chunk === undefined;
     const copy = chunk && new Uint8Array(chunk);
     this.#there.send(() => this.#receiver?.run(() => this.#onChunk(copy)));
   }
