@@ -84,8 +84,8 @@ async function retried<T>(ask: () => Promise<T>): Promise<T> {
     try {
       return await ask();
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if (code !== 'ESERVFAIL' || attempt === ATTEMPTS_MAX) throw error;
+      const isTransient = (error as NodeJS.ErrnoException).code === 'ESERVFAIL';
+      if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
     }
   }
 }

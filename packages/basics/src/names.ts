@@ -27,14 +27,6 @@ export class AddressBook {
     this.#lookup = lookup;
   }
 
-  /**
-   * Looks up what somebody is about to be asked for, who has a limited time then. Never rejects: what is
-   * wrong is said when it is dialled.
-   */
-  async prepare(hosts: readonly string[]): Promise<void> {
-    await Promise.allSettled(hosts.map((host) => this.find(host)));
-  }
-
   /** Rejects when the name servers know nothing, and never did. */
   find(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
@@ -96,6 +88,11 @@ export class AddressBook {
 
 /** The names that this process has looked up: a second look-up need not wait. */
 export const names = new AddressBook();
+
+/** Looks hosts up before a request with a time limit. Never rejects: a dial reports the failure. */
+export async function prepareNames(hosts: readonly string[]): Promise<void> {
+  await Promise.allSettled(hosts.map((host) => names.find(host)));
+}
 
 /**
  * Calls back when a socket takes longer than it may. The time begins when its name was looked up: how

@@ -72,7 +72,7 @@ export class SocketTransport implements Transport {
     const { tls } = this.#options;
     if (tls === undefined) {
       const { port } = this.#target;
-      return this.#use(connectTcp({ host: address, port, noDelay: true }), 'connect');
+      return this.#use(connectTcp({ host: address, port }), 'connect');
     }
     const ready = tls.next();
     if (ready instanceof Promise) ready.then((it) => this.#openTls(it), this.#onBadOptions);
@@ -84,14 +84,11 @@ export class SocketTransport implements Transport {
     this.#tls = tls;
     const { host, port } = this.#target;
     const options = { ...serverNameFor(host), ...tls.options, host: this.#address, port };
-    const socket = tls.sessions.open(this.#server, (resumed) =>
-      connectTls({ ...resumed, ...options }),
-    );
-    this.#use(socket, 'secureConnect');
+    this.#use(tls.sessions?.connect(this.#server, options) ?? connectTls(options), 'secureConnect');
   }
 
   readonly #onBadOptions = (cause: Error): void => {
-    const message = `the function for the option tls has failed: ${cause.message}`;
+    const message = `the function in tls has failed: ${cause.message}`;
     this.#close(new TlsError('badOptions', message, cause));
   };
 

@@ -19,9 +19,6 @@ export function checkTlsNames(given: object): void {
   const name = Object.keys(given).find((each) => !NAMES.includes(each));
   if (name === undefined) return;
   const meant = closest(name, NAMES);
-  const hint =
-    meant === undefined
-      ? 'it takes those of node:tls, such as ca, cert and key'
-      : `did you mean "${meant}"?`;
+  const hint = meant === undefined ? 'it takes those of node:tls' : `did you mean "${meant}"?`;
   refuse(`there is no option "${name}" in tls: ${hint}`);
 }

@@ -1,5 +1,5 @@
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
-import { kindOf, withNodeRules } from '@bellwether/basics';
+import { kindOf, trustingIntermediates } from '@bellwether/basics';
 import { ClientError } from './errors.ts';
 import { refuse } from './given.ts';
 import { checkTlsNames } from './tls-names.ts';
@@ -20,7 +20,8 @@ export interface ReadyTls {
   readonly options: TlsOptions;
   /** Whether the client can show one. */
   readonly certificate: 'present' | 'absent';
-  readonly sessions: TlsSessions;
+  /** Undefined with revocation lists, which a resumed session would not be checked against. */
+  readonly sessions: TlsSessions | undefined;
   /** Servers that have answered: what they do later is not for reasons of TLS. */
   readonly answered: Set<string>;
 }
@@ -56,7 +57,10 @@ export class TlsSettings {
     const { cert, pfx, secureContext } = given;
     const certificate = (cert ?? pfx ?? secureContext) === undefined ? 'absent' : 'present';
     const options = withContext(given);
-    const known = { sessions: new TlsSessions(given.crl), answered: new Set<string>() };
+    const known = {
+      sessions: given.crl === undefined ? new TlsSessions() : undefined,
+      answered: new Set<string>(),
+    };
     const ready = { options, certificate, ...known } as const;
     this.#given = { ...given };
     this.#ready = ready;
@@ -68,7 +72,10 @@ function withContext(tls: TlsOptions): TlsOptions {
   checkTlsNames(tls);
   checkAuthorities(tls.ca);
   try {
-    return { ...tls, secureContext: tls.secureContext ?? createSecureContext(withNodeRules(tls)) };
+    return {
+      ...tls,
+      secureContext: tls.secureContext ?? createSecureContext(trustingIntermediates(tls)),
+    };
   } catch (cause) {
     const message = `the options for TLS are refused: ${(cause as Error).message}`;
     throw new ClientError('badArguments', { message, cause });
@@ -79,7 +86,7 @@ function withContext(tls: TlsOptions): TlsOptions {
 function checkAuthorities(ca: TlsOptions['ca']): void {
   for (const one of ca === undefined ? [] : [ca].flat()) {
     if (String(one).includes('-----BEGIN ')) continue;
-    refuse('ca in tls has no certificate in PEM: give what is in the file, not its name');
+    refuse('ca in tls has no certificate in PEM: give its text, not a path');
   }
 }
 

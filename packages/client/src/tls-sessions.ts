@@ -1,5 +1,5 @@
-import type { DetailedPeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls';
-import { readRevocationList, splitLists } from '@bellwether/basics';
+import { connect } from 'node:tls';
+import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
 interface Resumable {
   readonly session: Buffer;
@@ -9,29 +9,22 @@ interface Resumable {
 
 /**
  * The newest TLS session with each server. Resuming one skips the verification of the server, so a
- * session is kept only until the first certificate or revocation list that vouched for it expires.
+ * session is kept only until the first certificate that vouched for it expires.
  */
 export class TlsSessions {
   readonly #byServer = new Map<string, Resumable>();
-  readonly #listsEndMs: number;
-
-  /** @param crl the client's revocation lists, which OpenSSL has accepted */
-  constructor(crl: SecureContextOptions['crl']) {
-    const lists = [crl ?? []].flat().flatMap((each) => splitLists(Buffer.from(each).toString()));
-    this.#listsEndMs = Math.min(...lists.map((each) => readRevocationList(each).endMs));
-  }
 
   /** Opens a connection with the session to resume, if any, and keeps the session that results. */
-  open(server: string, connect: (resumed: { session?: Buffer }) => TLSSocket): TLSSocket {
+  connect(server: string, options: ConnectionOptions): TLSSocket {
     const found = this.#byServer.get(server);
-    const offered = found !== undefined && Date.now() < found.endMs ? found : undefined;
+    const offered = found && Date.now() < found.endMs ? found : undefined;
     // A session that leads to no connection is not tried again.
     this.#byServer.delete(server);
-    const socket = connect(offered === undefined ? {} : { session: offered.session });
+    const socket = connect({ session: offered?.session, ...options });
     socket.once('secureConnect', () => {
-      const resumed = socket.isSessionReused() ? offered : undefined;
-      const endMs = resumed?.endMs ?? Math.min(this.#listsEndMs, chainEndMs(socket));
-      if (resumed !== undefined) this.#byServer.set(server, resumed);
+      const resumed = socket.isSessionReused() && offered;
+      const endMs = resumed ? resumed.endMs : chainEndMs(socket);
+      if (resumed) this.#byServer.set(server, resumed);
       // Node.js emits it after `secureConnect`, also for TLS 1.2.
       socket.on('session', (session: Buffer) => this.#byServer.set(server, { session, endMs }));
     });

@@ -1,21 +1,18 @@
 import { createPrivateKey } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import { certificatesIn } from './chain.ts';
-import { splitLists } from './revocation-list.ts';
 
-/**
- * Adapts a client's options so that it accepts the same files as a node: a trusted CA need not be a
- * root, a chain may be in any order, and one text may hold several revocation lists.
- */
+/** A trusted CA need not be a root, unless there are revocation lists: those need the whole chain. */
+export function trustingIntermediates<Options extends SecureContextOptions>(
+  given: Options,
+): Options {
+  return { allowPartialTrustChain: given.ca !== undefined && given.crl === undefined, ...given };
+}
+
+/** Lets a command take the same files as a node: a chain may also be in any order. */
 export function withNodeRules<Options extends SecureContextOptions>(given: Options): Options {
-  const { ca, crl, allowPartialTrustChain = crl === undefined } = given;
   const cert = ownCertificateFirst(given);
-  return {
-    ...given,
-    ...(ca !== undefined && { allowPartialTrustChain }),
-    ...(crl !== undefined && { crl: [crl].flat().flatMap((each) => splitLists(textOf(each))) }),
-    ...(cert !== undefined && { cert }),
-  };
+  return { ...trustingIntermediates(given), ...(cert !== undefined && { cert }) };
 }
 
 const textOf = (pem: string | Uint8Array): string => Buffer.from(pem).toString();

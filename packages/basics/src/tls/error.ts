@@ -47,8 +47,7 @@ export function isTlsAlert(bytes: Uint8Array): boolean {
 
 /** Why a client without TLS is not understood. */
 export function tlsIsWanted(cause?: unknown): TlsError {
-  const message =
-    'the server speaks TLS at this port: connect with the option tls, or to its port without TLS';
+  const message = 'the server speaks TLS at this port: set tls, or use its plaintext port';
   return new TlsError('tlsServer', message, cause);
 }
 
@@ -59,7 +58,7 @@ export function certificateRequired(cause: unknown): TlsError {
 }
 
 /** @param why what the server says of it, if anything */
-export function certificateRefused(cause: unknown, why = 'it does not say why'): TlsError {
+export function certificateRefused(cause: unknown, why = 'no reason given'): TlsError {
   const message = `the server does not accept this client's certificate: ${why}`;
   return new TlsError('certificateRefused', message, cause);
 }
@@ -68,7 +67,7 @@ export function certificateRefused(cause: unknown, why = 'it does not say why'):
 export function noTlsThere(cause?: unknown): TlsError {
   return new TlsError(
     'plainServer',
-    'the server speaks no TLS at this port: connect to its port for TLS, or without the option tls',
+    'the server speaks no TLS at this port: use its TLS port, or omit tls',
     cause,
   );
 }

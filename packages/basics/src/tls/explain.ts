@@ -1,5 +1,3 @@
-import { X509Certificate } from 'node:crypto';
-import { nearMiss } from './certificate-names.ts';
 import {
   certificateRefused,
   certificateRequired,
@@ -10,34 +8,22 @@ import {
 
 type Explanation = readonly [failure: TlsFailure, message: string];
 
-const CLOCK = 'or the clock of this machine is wrong';
+const CLOCK = "or this machine's clock is wrong";
 const UNKNOWN: Explanation = [
   'unknownAuthority',
-  "the server's certificate is signed by an authority that this client does not know: give its " +
-    'certificate as ca in tls',
-];
-const OPEN_CHAIN: Explanation = [
-  UNKNOWN[0],
-  `${UNKNOWN[1]}, or add the missing intermediate CA to the server's certificate file`,
+  "the server's certificate is signed by an authority that this client does not know: set ca in tls, or add the missing intermediate CA",
 ];
 
 /** What this client finds wrong with a server's certificate, by the codes of `node:tls`. */
 const REFUSALS: Readonly<Record<string, Explanation>> = {
   CERT_HAS_EXPIRED: [
     'expired',
-    `the server's certificate has expired, or that of its CA has, ${CLOCK}: renew it`,
+    `the server's certificate or its CA has expired, ${CLOCK}: renew it`,
   ],
   CERT_NOT_YET_VALID: ['notYetValid', `the server's certificate is not valid yet, ${CLOCK}`],
-  UNABLE_TO_GET_ISSUER_CERT: [
-    'unknownAuthority',
-    'ca in tls has an intermediate CA without its root, which crl and secureContext need: add the root',
-  ],
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: OPEN_CHAIN,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: OPEN_CHAIN,
-  CRL_HAS_EXPIRED: [
-    'untrusted',
-    'a revocation list in tls has expired: give the current one as crl',
-  ],
+  UNABLE_TO_GET_ISSUER_CERT: ['unknownAuthority', 'ca in tls lacks the root CA'],
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN,
   DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN,
   CERT_UNTRUSTED: UNKNOWN,
@@ -51,8 +37,8 @@ const OTHER_REFUSALS =
 const ALERTS: readonly (readonly [RegExp, string | undefined])[] = [
   [/alert certificate expired/, 'it has expired'],
   [/alert certificate revoked/, 'it is revoked'],
-  [/alert unknown ca/, 'it does not know the authority that has signed it'],
-  [/alert unsupported certificate/, 'it is not of a kind that it takes'],
+  [/alert unknown ca/, 'its CA is unknown'],
+  [/alert unsupported certificate/, 'its type is unsupported'],
   [/alert (bad certificate|certificate unknown|access denied|decrypt error)/, undefined],
 ];
 
@@ -93,19 +79,12 @@ function explainAlert(
   }
   // Before TLS 1.3, servers say no more than this when they miss a certificate.
   if (/alert handshake failure/.test(said)) {
-    const message =
-      certificate === 'absent'
-        ? 'the server refuses the handshake: it may want a certificate from its clients (cert and ' +
-          'key in tls), or knows none of the ciphers'
-        : 'the server refuses the handshake: it knows none of the ciphers, or not this certificate';
-    return new TlsError(
-      certificate === 'absent' ? 'certificateRequired' : 'nothingInCommon',
-      message,
-      error,
-    );
+    const message = 'the server refuses the handshake: check cert, key and ciphers in tls';
+    const failure = certificate === 'absent' ? 'certificateRequired' : 'nothingInCommon';
+    return new TlsError(failure, message, error);
   }
   if (/protocol version|unsupported protocol|insufficient security|no shared cipher/.test(said)) {
-    const message = `client and server have no version of TLS, or no cipher, in common: ${error.message}`;
+    const message = `no TLS version or cipher in common: ${error.message}`;
     return new TlsError('nothingInCommon', message, error);
   }
   return undefined;
@@ -115,7 +94,6 @@ function explainAlert(
 interface NameError extends Error {
   readonly host?: string;
   readonly cert?: {
-    readonly raw?: Buffer;
     readonly subjectaltname?: string;
     readonly subject?: { readonly CN?: string };
   };
@@ -123,11 +101,11 @@ interface NameError extends Error {
 
 function wrongName(error: NameError): TlsError {
   const { host = 'this server', cert } = error;
-  const names = (cert?.subjectaltname ?? cert?.subject?.CN ?? 'nobody')
-    .split(', ')
-    .map((name) => name.replace(/^(DNS|IP Address):/, ''))
-    .join(', ');
-  const hint = cert?.raw === undefined ? '' : nearMiss(new X509Certificate(cert.raw), host);
-  const message = `the server's certificate is not for ${host}, but for ${names}${hint}: connect by a name that it has, or say which one counts with servername in tls`;
+  // An address in a DNS entry matches nothing, so that entry keeps its label.
+  const names = (cert?.subjectaltname ?? cert?.subject?.CN ?? 'no name').replace(
+    /DNS:(?![\d.]+(,|$))|IP Address:/g,
+    '',
+  );
+  const message = `the server's certificate is not for ${host}, but for ${names}: use one of these, or set servername in tls`;
   return new TlsError('wrongName', message, error);
 }

@@ -1,4 +1,4 @@
-import { names, TlsError } from '@bellwether/basics';
+import { prepareNames, TlsError } from '@bellwether/basics';
 import { Client, isClientError } from '@bellwether/client';
 import { nameOf, type Server } from './ask-word.ts';
 import { clientLogins, type LoginOptions } from './login.ts';
@@ -26,7 +26,7 @@ export async function withClient<T>(
 ): Promise<T> {
   const { server, timeout } = options;
   const logins = clientLogins(options);
-  await names.prepare(server.map(({ host }) => host));
+  await prepareNames(server.map(({ host }) => host));
   const client = new Client(connectStringOf(server), {
     requestTimeoutMs: timeout,
     ...logins,

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { names } from '@bellwether/basics';
+import { prepareNames } from '@bellwether/basics';
 import { nameOf, type Server } from '../cli/ask-word.ts';
 import type { ServerTls } from '../cli/server-tls.ts';
 import {
@@ -32,7 +32,7 @@ const FIRST_SHARE = 0.75;
  * @param timeoutMs of all of it
  */
 export async function observe(servers: readonly Server[], timeoutMs: number): Promise<Observation> {
-  await names.prepare(servers.map(({ host }) => host));
+  await prepareNames(servers.map(({ host }) => host));
   const nowMs = performance.now();
   const untilMs = nowMs + timeoutMs;
   const survey = new Survey(nowMs + timeoutMs * FIRST_SHARE, servers[0]?.tls);

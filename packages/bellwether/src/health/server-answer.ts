@@ -1,4 +1,4 @@
-import { names } from '@bellwether/basics';
+import { prepareNames } from '@bellwether/basics';
 import { askWord, type Server } from '../cli/ask-word.ts';
 import { NoAnswer } from '../cli/no-answer.ts';
 import type { NodeView } from '../server/reports/node-view.ts';
@@ -41,7 +41,7 @@ export interface ServerAnswer {
  */
 export async function askServer(server: Server, timeUntilMs: number): Promise<ServerAnswer> {
   const beginMs = performance.now();
-  await names.prepare([server.host]);
+  await prepareNames([server.host]);
   const untilMs = timeUntilMs + performance.now() - beginMs;
   try {
     const askedMs = performance.now();

@@ -37,13 +37,15 @@ describe.skipIf(missing !== undefined)(`chains of real issuers ${missing ?? ''}`
       'an unrelated CA is in the file',
       () => [root.certificate, other.certificate, issuing.certificate],
     ],
-  ])('work for server and client when %s', async (_what, parts) => {
+  ])('work for server and commands when %s', async (_what, parts) => {
     const [ca, before, after] = parts();
     const filesOf = (host: string) => {
       const { key, cert } = issuing.issue([host]);
       return { ca, key, cert: `${before}${cert}${after}` };
     };
-    expect(await identitiesAt(await serverWith(filesOf(HOST)), filesOf('ann'))).toContain('CN=ann');
+    // As the commands read them.
+    const own = withNodeRules(filesOf('ann'));
+    expect(await identitiesAt(await serverWith(filesOf(HOST)), own)).toContain('CN=ann');
   });
 
   it.each<[string, () => string]>([

@@ -94,19 +94,12 @@ function createFlags(
   if (ttlMs !== undefined && kind !== 'persistent') {
     return refuse(`a ${kind} znode has no TTL`, path);
   }
-  switch (kind) {
-    case 'persistent':
-      if (ttlMs !== undefined) {
-        return sequential ? CreateMode.persistentSequentialWithTtl : CreateMode.persistentWithTtl;
-      }
-      return sequential ? CreateMode.persistentSequential : CreateMode.persistent;
-    case 'ephemeral':
-      return sequential ? CreateMode.ephemeralSequential : CreateMode.ephemeral;
-    case 'container':
-      if (!sequential) return CreateMode.container;
-      return refuse('no container is sequential', path);
-    default:
-      kind satisfies never;
-      return refuse(`there is no kind ${String(kind)}`, path);
+  if (kind === 'container') {
+    return sequential ? refuse('no container is sequential', path) : CreateMode.container;
   }
+  if (kind === 'ephemeral')
+    return sequential ? CreateMode.ephemeralSequential : CreateMode.ephemeral;
+  if (ttlMs === undefined)
+    return sequential ? CreateMode.persistentSequential : CreateMode.persistent;
+  return sequential ? CreateMode.persistentSequentialWithTtl : CreateMode.persistentWithTtl;
 }

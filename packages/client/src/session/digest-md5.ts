@@ -59,8 +59,7 @@ function hashed(name: string, charset: Charset): Buffer {
   const latin1 = Buffer.from(name, 'latin1');
   if (latin1.toString('latin1') === name) return latin1;
   if (charset === 'utf8') return Buffer.from(name, 'utf8');
-  const message =
-    'the server takes names and passwords in ISO 8859-1 only, which lacks some letters';
+  const message = 'the server takes credentials in ISO 8859-1 only';
   throw new ClientError('authFailed', { operation: 'sasl', message });
 }
 

@@ -6,8 +6,11 @@ import type { WatchRegistry } from '../watches/registry.ts';
 import type { Connection } from './connection.ts';
 import type { Connector } from './connector.ts';
 import type { RequestQueue } from './request-queue.ts';
-import { probeServing } from './serving-probe.ts';
+import { askWord } from './ask-word.ts';
 import { cleared } from './timer.ts';
+
+/** In the answer of a server that has room for this client, and has a leader. */
+const SERVING = /^Mode: (leader|follower|observer)/m;
 
 /** What a move works with. */
 export interface MoveParts {
@@ -91,8 +94,8 @@ export class Move {
   #probeFirst([target, ...rest]: readonly HostPort[]): void {
     if (target === undefined) return this.#stay();
     this.#probe?.destroy();
-    this.#probe = probeServing(this.#parts.runtime, target, (isServing) => {
-      if (!isServing) return this.#probeFirst(rest);
+    this.#probe = askWord(this.#parts.runtime, target, 'srvr', (answer) => {
+      if (!SERVING.test(answer)) return this.#probeFirst(rest);
       this.#target = target;
       this.#phase = 'draining';
       this.#limitStep(() => this.#stay());
@@ -109,7 +112,7 @@ export class Move {
     this.#phase = 'switching';
     this.#limitStep(() => {
       this.stop();
-      onLate(new Error(`the move to another server takes more than ${this.#stepMs} ms`));
+      onLate(new Error(`changing servers takes over ${this.#stepMs} ms`));
     });
     connector.moveTo(this.#target);
   }

@@ -1,10 +1,8 @@
 import { ATTEMPT_MS_MAX, READ_WRITE_SEARCH_MS_MAX, READ_WRITE_SEARCH_MS_MIN } from '../limits.ts';
 import type { Runtime, Transport } from '../runtime.ts';
+import { askWord } from './ask-word.ts';
 import type { HostList } from './host-list.ts';
 import { cleared } from './timer.ts';
-
-const QUESTION = Buffer.from('isro');
-const READ_WRITE = 'rw';
 
 /**
  * While the client is with a read-only server: asks one server after the other, with the
@@ -38,8 +36,7 @@ export class ReadWriteSearch {
   }
 
   #askLater(): void {
-    this.#transport?.destroy();
-    this.#transport = undefined;
+    this.stop();
     this.#setTimer(() => this.#ask(), this.#pauseMs);
     this.#pauseMs = Math.min(this.#pauseMs * 2, READ_WRITE_SEARCH_MS_MAX);
   }
@@ -47,18 +44,11 @@ export class ReadWriteSearch {
   #ask(): void {
     const { targets } = this.#hosts;
     const target = targets[this.#next++ % targets.length]!;
-    let answer = '';
     this.#setTimer(() => this.#askLater(), ATTEMPT_MS_MAX);
-    this.#transport = this.#runtime.dial(target, {
-      onConnected: () => this.#transport?.write(QUESTION, () => undefined),
-      onData: (bytes) => {
-        answer += String.fromCharCode(...bytes.subarray(0, READ_WRITE.length));
-        if (answer.length < READ_WRITE.length) return;
-        if (!answer.startsWith(READ_WRITE)) return this.#askLater();
-        this.stop();
-        this.#onFound();
-      },
-      onClosed: () => this.#askLater(),
+    this.#transport = askWord(this.#runtime, target, 'isro', (answer) => {
+      if (!answer.startsWith('rw')) return this.#askLater();
+      this.stop();
+      this.#onFound();
     });
   }
 

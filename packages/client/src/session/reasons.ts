@@ -10,7 +10,7 @@ export function connectionLost(
   isRefusal: boolean,
 ): ClientError {
   const why = isRefusal
-    ? ' without an answer: it has no quorum, too many clients, or less data than this client has seen'
+    ? ' without an answer: it has no quorum, too many clients, or outdated data'
     : '';
   const at = target.address === undefined ? '' : ` at ${target.address}`;
   const message = `${target.host}:${target.port}${at}: ${cause.message}${why}`;
@@ -21,15 +21,14 @@ export function connectionLost(
 /** The servers do not know the session any more. */
 export function sessionExpired(key: SessionKey, timeoutMs: number): ClientError {
   const message =
-    `session ${formatSessionId(key)} is over: the servers did not hear from this client for its ` +
-    `timeout of ${timeoutMs} ms, or their data was deleted. A new session begins`;
+    `session ${formatSessionId(key)} expired after ${timeoutMs} ms, or the ` +
+    "servers' data was deleted. A new session begins";
   return new ClientError('sessionExpired', { message });
 }
 
 /** Known for certain: see HistoryCheck. */
 export function otherHistory(): ClientError {
   const message =
-    'the data of the servers is older than what this client has seen: it was deleted, or restored ' +
-    'from a backup. A new session begins';
+    "the servers' data is older than this client has seen: it was deleted or restored. A new session begins";
   return new ClientError('sessionExpired', { message });
 }

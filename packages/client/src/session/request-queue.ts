@@ -132,8 +132,8 @@ export class RequestQueue {
       return;
     }
     const why =
-      `the server closed the connection when this request of ${request.bytes} bytes came, longer than ` +
-      'all before it: its jute.maxbuffer is probably less';
+      `the server disconnected after this request of ${request.bytes} bytes, the longest so far: ` +
+      'its jute.maxbuffer is probably less';
     request.failWith('tooLarge', undefined, why);
   }
 

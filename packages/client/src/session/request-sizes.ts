@@ -40,14 +40,14 @@ export class RequestSizes {
   refusalOf(bytes: number, nowMs: number): string | undefined {
     if (bytes > this.#bytesMax) {
       return (
-        `the request has ${bytes} bytes, and ${this.#bytesMax} are allowed. Store less in one znode, ` +
-        "or raise both the servers' jute.maxbuffer and this client's requestBytesMax"
+        `the request has ${bytes} bytes, and ${this.#bytesMax} are allowed: store less, ` +
+        "or raise the servers' jute.maxbuffer and requestBytesMax"
       );
     }
     if (bytes < this.#suspectBytes || !this.isSure(nowMs)) return undefined;
     return (
-      `the request has ${bytes} bytes, and the servers closed the connection behind one of ` +
-      `${this.#suspectBytes}: their jute.maxbuffer is less than that`
+      `the request has ${bytes} bytes, and the servers disconnected after one of ` +
+      `${this.#suspectBytes}: their jute.maxbuffer is less`
     );
   }
 

@@ -1,0 +1,26 @@
+import type { HostPort } from '../connect-string.ts';
+import type { Runtime, Transport } from '../runtime.ts';
+
+const ANSWER_BYTES_MAX = 4_096;
+
+/**
+ * Asks a server a four-letter word. The answer is complete when the server closes the connection.
+ *
+ * @returns what the caller destroys, at the latest when it has the answer
+ */
+export function askWord(
+  runtime: Runtime,
+  target: HostPort,
+  word: 'srvr' | 'isro',
+  onAnswer: (answer: string) => void,
+): Transport {
+  let answer = '';
+  const transport = runtime.dial(target, {
+    onConnected: () => transport.write(Buffer.from(word), () => undefined),
+    onData: (bytes) => {
+      answer += String.fromCharCode(...bytes.subarray(0, ANSWER_BYTES_MAX - answer.length));
+    },
+    onClosed: () => onAnswer(answer),
+  });
+  return transport;
+}
