@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { withNodeRules } from '@bellwether/basics';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Authority } from '../../src/security/authority.ts';

@@ -1,0 +1,29 @@
+import { lookUpAddresses } from '@bellwether/basics';
+import { NameServer } from '@bellwether/testbed';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+/** A name server that fails its first questions. A look-up asks two at a time, for A and AAAA. */
+async function failingFor(questions: number): Promise<void> {
+  const server = await NameServer.start();
+  server.addresses.set('db.test', ['127.0.0.1']);
+  let asked = 0;
+  const get = (): NameServer['unreliability'] => {
+    return { delayMsMin: 0, delayMsMax: 0, failureShare: ++asked <= questions ? 1 : 0 };
+  };
+  Object.defineProperty(server, 'unreliability', { get });
+  vi.stubEnv('BELLWETHER_DNS', server.place);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    server.close();
+  });
+}
+
+it('a look-up is retried after SERVFAIL', async () => {
+  await failingFor(2);
+  expect(await lookUpAddresses('db.test')).toEqual(['127.0.0.1']);
+});
+
+it('a look-up fails when the name server keeps failing', async () => {
+  await failingFor(Infinity);
+  await expect(lookUpAddresses('db.test')).rejects.toMatchObject({ code: 'ESERVFAIL' });
+});
