@@ -126,6 +126,8 @@ export const LIMITS = {
   reconnectMsMin: 10,
   reconnectMsMax: 500,
   handshakeMsMax: 2_000,
+  /** A starting node retries the look-up of its own name for this long while name servers fail. */
+  ownLookupMsMax: 30_000,
   /** How often it is looked whether connections still carry something. */
   linkCheckMs: 1_000,
   /** Looks in a row that find nothing, after which a connection is given up. */

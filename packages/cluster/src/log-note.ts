@@ -21,6 +21,7 @@ export type LogNoteEvent =
   | 'snapshotMoved'
   | 'stalled'
   | 'waitingForLock'
+  | 'waitingForName'
   | 'zoneRecorded';
 
 /** The same in a form that a program can use, so that a server can write its own line. */

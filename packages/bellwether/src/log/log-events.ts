@@ -167,6 +167,7 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
     advice: 'start that node, or give this one a copy of the import',
   },
   waitingForLock: NOTE,
+  waitingForName: NOTE,
   zoneRecorded: STEP,
 };
 

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isUnknownName, type Lookup } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
+import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import {
   readHello,
@@ -21,8 +22,9 @@ import type { ListenAddress, SnapshotSink } from './transport.ts';
 
 const DEAF = { onFrame: () => undefined, onClose: () => undefined };
 
-const LOOKUP_ATTEMPTS_MAX = 6;
-const LOOKUP_PAUSE_MS = 100;
+const LOOKUP_PAUSE_MS = 200;
+/** The codes of name servers that fail or don't answer. */
+const OUTAGES = ['EAI_AGAIN', 'ESERVFAIL', 'ETIMEOUT', 'ECONNREFUSED'];
 
 export interface PeerPortOptions {
   readonly lookup: Lookup;
@@ -73,9 +75,10 @@ export class PeerPort {
     }
   }
 
-  /** Asks the name servers that peers ask. A failure of theirs must not end a start at once. */
+  /** Asks the name servers that peers ask. A start waits out a short outage of theirs. */
   async #addressOf(host: string): Promise<string> {
     if (isIP(host) !== 0) return host;
+    const untilMs = performance.now() + LIMITS.ownLookupMsMax;
     for (let attempt = 1; ; attempt += 1) {
       try {
         const [address = host] = await this.#options.lookup(host);
@@ -83,8 +86,11 @@ export class PeerPort {
       } catch (error) {
         // With other name servers chosen, the hosts file may still have the name.
         if (isUnknownName(error)) return host;
-        if (attempt === LOOKUP_ATTEMPTS_MAX || this.#isClosed) throw error;
-        await sleep(attempt * LOOKUP_PAUSE_MS);
+        const { code = '' } = error as NodeJS.ErrnoException;
+        if (!OUTAGES.includes(code) || performance.now() > untilMs || this.#isClosed) throw error;
+        const text = `waiting for the name servers to resolve ${host} (${code})`;
+        if (attempt === 2) this.#options.onEvent(text, { event: 'waitingForName' });
+        await sleep(LOOKUP_PAUSE_MS);
       }
     }
   }
