@@ -6,7 +6,7 @@ import { certificatesIn } from './chain.ts';
 export function trustingIntermediates<Options extends SecureContextOptions>(
   given: Options,
 ): Options {
-  return { allowPartialTrustChain: given.ca !== undefined && given.crl === undefined, ...given };
+  return given.ca && !given.crl ? { allowPartialTrustChain: true, ...given } : given;
 }
 
 /** Lets a command take the same files as a node: a chain may also be in any order. */

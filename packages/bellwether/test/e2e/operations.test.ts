@@ -44,7 +44,7 @@ async function handOver(dev: DevProcess): Promise<void> {
 async function changeMembers(dev: DevProcess): Promise<void> {
   const [clients, peers] = [dev.port + 9, dev.port + 10];
   const add = ['members', 'add', '4', `127.0.0.1:${peers}`, '--client', `127.0.0.1:${clients}`];
-  expect((await on(dev, ...add)).err).toContain('say who you are with --auth');
+  expect((await on(dev, ...add)).err).toContain('log in with --auth');
   expect((await on(dev, ...add, '--auth', 'super:x')).err).toContain('wrong user or password');
   expect((await on(dev, ...add, ...AUTH)).out).toMatch(/^node 4 is a member.*\n.*: 1, 2, 3, 4$/m);
   const file = join(dev.directory, 'node-4', 'node.yaml');

@@ -74,7 +74,8 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       ];
       const targets = ports.map((port) => `127.0.0.1:${port}`);
       [cluster, prometheus] = await Promise.all([
-        TestCluster.start({ nodes: NODES, configOf }),
+        // It has its own certificates, and expects no snapshots.
+        TestCluster.start({ nodes: NODES, configOf, without: ['unprivileged', 'snapshots'] }),
         Prometheus.start(join(directory, 'prometheus'), targets),
       ]);
       await failOver();
