@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   askFourLetterWord,
   askMode,
-  nodeProcesses,
+  consensusProcess,
   signalNode,
   signalProcess,
   WallClocks,
@@ -129,11 +129,10 @@ export class ChaosNode {
     return this.#end(() => this.#signal('SIGKILL'));
   }
 
-  /** kill -9 of one of its processes: the other one ends by itself then. */
+  /** kill -9 of one of its processes, or of the only one so far. The other must end by itself. */
   killOne(which: 'service' | 'consensus'): Promise<void> {
-    return this.#end(({ pid = NaN }) => {
-      const [service = pid, consensus = pid] = nodeProcesses(pid);
-      signalProcess(which === 'service' ? service : consensus, 'SIGKILL');
+    return this.#endInTime(`the kill of its ${which} process`, ({ pid = NaN }) => {
+      signalProcess(which === 'service' ? pid : (consensusProcess(pid) ?? pid), 'SIGKILL');
     });
   }
 
@@ -144,16 +143,8 @@ export class ChaosNode {
   }
 
   /** SIGTERM; resolves once the process is gone. One that does not go counts as a mistake. */
-  async stop(): Promise<void> {
-    const patience = new AbortController();
-    const late = sleep(STOP_MS_MAX, 'late', { signal: patience.signal }).catch(() => 'over');
-    const ended = this.#end((child) => void child.kill('SIGTERM'));
-    const outcome = await Promise.race([ended, late]);
-    patience.abort();
-    if (outcome !== 'late') return;
-    const what = `node ${this.id} did not stop within ${STOP_MS_MAX / 1000} s of SIGTERM`;
-    this.unexpectedEnds.push(what);
-    await this.kill();
+  stop(): Promise<void> {
+    return this.#endInTime('SIGTERM', (child) => void child.kill('SIGTERM'));
   }
 
   pause(): void {
@@ -230,6 +221,18 @@ export class ChaosNode {
     strike(child);
     await exit;
     excuseOver();
+  }
+
+  /** A node that outlives the strike is reported and killed, so that the round goes on. */
+  async #endInTime(cause: string, strike: (child: ChildProcess) => void): Promise<void> {
+    const patience = new AbortController();
+    const late = sleep(STOP_MS_MAX, 'late', { signal: patience.signal }).catch(() => 'over');
+    const outcome = await Promise.race([this.#end(strike), late]);
+    patience.abort();
+    if (outcome !== 'late') return;
+    const what = `node ${this.id} did not stop within ${STOP_MS_MAX / 1000} s of ${cause}`;
+    this.unexpectedEnds.push(what);
+    await this.kill();
   }
 
   get #hasEndedByItsDisk(): boolean {

@@ -17,7 +17,13 @@ export { NodeFaults, type NodeFault } from './node-faults.ts';
 export { isInstalled, whyNoNetworks } from './requirements.ts';
 export { SmallDisk } from './small-disk.ts';
 export { WallClocks, whyNoWallClocks } from './wall-clocks.ts';
-export { isAlive, nodeProcesses, signalNode, signalProcess } from './node-processes.ts';
+export {
+  consensusProcess,
+  isAlive,
+  nodeProcesses,
+  signalNode,
+  signalProcess,
+} from './node-processes.ts';
 export { findFreePortBlock, findFreePorts, findFreePortsFrom } from './ports.ts';
 export { TlsFront } from './tls-front.ts';
 export { Ensemble, type EnsembleOptions } from './ensemble.ts';

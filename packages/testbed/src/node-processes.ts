@@ -20,6 +20,16 @@ export function nodeProcesses(pid: number): readonly number[] {
 }
 
 /**
+ * The process of a node's consensus. Undefined until the node has started it: other descendants,
+ * such as those of a shell that prepares the node's namespace, are not mistaken for it.
+ */
+export function consensusProcess(pid: number): number | undefined {
+  return nodeProcesses(pid)
+    .slice(1)
+    .find((each) => readProc(each, 'cmdline').includes('consensus-process'));
+}
+
+/**
  * Whether a process with this id runs. One that has ended and waits for its parent to notice does
  * not.
  */
@@ -68,11 +78,16 @@ function parentOf(pid: number): number {
 
 /** None when the process is gone, or outside Linux. */
 function statOf(pid: number): readonly string[] {
+  const stat = readProc(pid, 'stat');
+  // The name may hold spaces and brackets itself, so the last bracket counts.
+  return stat === '' ? [] : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+/** Empty when the process is gone, or outside Linux. */
+function readProc(pid: number, file: string): string {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The name may hold spaces and brackets itself, so the last bracket counts.
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
   } catch {
-    return [];
+    return '';
   }
 }

@@ -1,4 +1,4 @@
-import { isAlive, NodeFaults, nodeProcesses, signalProcess } from '@bellwether/testbed';
+import { consensusProcess, isAlive, NodeFaults, signalProcess } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
 import { withCluster } from './cluster-fixture.ts';
@@ -12,8 +12,8 @@ const END_DEADLINE_MS = 15_000;
 const EXIT_FATAL = 70;
 
 /** The process that was started, with the clients and the tree, and the one that it has started. */
-function processesOf({ pid }: TestNode): { readonly service: number; readonly consensus: number } {
-  const [service, consensus] = nodeProcesses(pid ?? NaN);
+function processesOf({ pid: service }: TestNode): { readonly service: number; readonly consensus: number } {
+  const consensus = consensusProcess(service ?? NaN);
   if (service === undefined || consensus === undefined) throw new Error('the node has one process');
   return { service, consensus };
 }

@@ -1,0 +1,34 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { consensusProcess, nodeProcesses, signalNode } from '../src/node-processes.ts';
+
+/** Starts one idle child for each of its arguments, and reports when all run. */
+const PARENT = `
+  const { spawn } = require('node:child_process');
+  for (const name of process.argv.slice(1)) {
+    spawn(process.execPath, ['-e', 'process.stdin.resume()', name]);
+  }
+  console.log('started');
+`;
+
+async function parentOf(...children: readonly string[]): Promise<number> {
+  const parent = spawn(process.execPath, ['-e', PARENT, ...children]);
+  const pid = parent.pid!;
+  onTestFinished(() => signalNode(pid, 'SIGKILL'));
+  await once(parent.stdout, 'data');
+  return pid;
+}
+
+describe.skipIf(process.platform !== 'linux')('the consensus process of a node', () => {
+  it('is absent while the node has only other children', async () => {
+    const pid = await parentOf('mount');
+    expect(nodeProcesses(pid)).toHaveLength(2);
+    expect(consensusProcess(pid)).toBeUndefined();
+  });
+
+  it('is found among them', async () => {
+    const pid = await parentOf('mount', 'consensus-process.js');
+    expect(nodeProcesses(pid).slice(1)).toContain(consensusProcess(pid));
+  });
+});
