@@ -97,6 +97,8 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
         'if (this.#waiting.length === 0 && !this.#isOpen) return;',
       ),
     ],
+    // A node must be elected while it restores a snapshot, with a clock that is behind the log.
+    faults: ['rollingRestart', 'snapshot', 'powerAll', 'transfer', 'wallClock'],
     seedsMax: 400,
   },
   {
