@@ -36,7 +36,7 @@ export function statOf(changes: Partial<Stat>): Stat {
   return { ...times, ...counts, ...owner, ...changes };
 }
 
-function frame(write: (writer: JuteWriter) => void): Uint8Array {
+export function frame(write: (writer: JuteWriter) => void): Uint8Array {
   const writer = new JuteWriter();
   const start = writer.beginFrame();
   write(writer);

@@ -1,10 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { DialTarget, Runtime, Transport, TransportHandlers } from '@bellwether/client';
+import { JuteReader, readConnectRequest } from '@bellwether/protocol';
 import type { ClientRecorder } from './client-recorder.ts';
+import type { ConnectionRecorder } from './connection-recorder.ts';
 import { dial, type ClientKeys } from './target.ts';
 
 const NOWHERE: Transport = { write: () => undefined, destroy: () => undefined };
+/** Of a frame's length, and of a four-letter word. */
+const PREFIX_BYTES = 4;
 
 /**
  * The world of one client of our own: sockets and timers of Node.js, with somebody who listens in.
@@ -15,6 +19,7 @@ export class RecordedRuntime implements Runtime {
   readonly #keys: ClientKeys | undefined;
   readonly #sockets = new Set<Socket>();
   #isAbandoned = false;
+  #hasSeenZxid = false;
 
   /**
    * @param random in [0, 1)
@@ -68,7 +73,8 @@ export class RecordedRuntime implements Runtime {
 
   dial({ host, port }: DialTarget, handlers: TransportHandlers): Transport {
     if (this.#isAbandoned) return NOWHERE;
-    const connection = this.#recorder.connect();
+    let connection: ConnectionRecorder | undefined;
+    let hasWritten = false;
     let isOver = false;
     const onConnected = (): void => (isOver ? undefined : handlers.onConnected());
     const socket = dial({ host, port, keys: this.#keys }, onConnected);
@@ -80,12 +86,12 @@ export class RecordedRuntime implements Runtime {
     };
     const destroy = (): void => {
       isOver = true;
-      connection.onClosed();
+      connection?.onClosed();
       socket.destroy();
     };
     socket.on('data', (bytes: Buffer) => {
       if (isOver || this.#isAbandoned) return;
-      connection.onReceived(bytes);
+      connection?.onReceived(bytes);
       handlers.onData(bytes);
     });
     socket.on('error', close);
@@ -96,10 +102,24 @@ export class RecordedRuntime implements Runtime {
     return {
       write: (bytes, onWritten) => {
         if (this.#isAbandoned) return;
-        connection.onSent(bytes);
+        if (!hasWritten && !this.#isSideConnection(bytes)) connection = this.#recorder.connect();
+        hasWritten = true;
+        connection?.onSent(bytes);
         socket.write(bytes, (error) => (error ? undefined : onWritten()));
       },
       destroy,
     };
+  }
+
+  /**
+   * Besides its session's connection the client opens others, which are no part of its history: for
+   * a four-letter word, and for a throwaway session that checks whether the servers were restored.
+   * Only that session's handshake claims no zxid after the client has seen one.
+   */
+  #isSideConnection(firstBytes: Uint8Array): boolean {
+    if (firstBytes.length === PREFIX_BYTES) return true;
+    const handshake = readConnectRequest(new JuteReader(firstBytes.subarray(PREFIX_BYTES)));
+    this.#hasSeenZxid ||= handshake.lastZxidSeen > 0;
+    return this.#hasSeenZxid && handshake.lastZxidSeen === 0 && handshake.sessionId === 0;
   }
 }
