@@ -15,7 +15,9 @@ function handshake(sessionId: number, lastZxidSeen: number): Uint8Array {
 }
 
 /** Opens one connection after the other with these bytes. @returns which of them are recorded */
-async function recordedOf(...openings: readonly Uint8Array[]): Promise<readonly boolean[]> {
+async function recordedOf(
+  ...openings: readonly (Uint8Array | 'new client')[]
+): Promise<readonly boolean[]> {
   const server = createServer((socket) => socket.once('data', () => socket.end()));
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -25,6 +27,10 @@ async function recordedOf(...openings: readonly Uint8Array[]): Promise<readonly 
   const runtime = new RecordedRuntime(recorder, () => 0);
   const recorded: boolean[] = [];
   for (const bytes of openings) {
+    if (bytes === 'new client') {
+      runtime.onNewClient();
+      continue;
+    }
     connect.mockClear();
     await new Promise((onClosed) => {
       const onConnected = (): void => transport.write(bytes, () => undefined);
@@ -39,6 +45,10 @@ describe("the history of our own client's connections", () => {
   it('has its first session, its resumption, and the session after an expiry', async () => {
     const recorded = await recordedOf(handshake(0, 0), handshake(7, 9), handshake(0, 9));
     expect(recorded).toEqual([true, true, true]);
+  });
+
+  it('has the first session of the client that replaces a closed one', async () => {
+    expect(await recordedOf(handshake(7, 9), 'new client', handshake(0, 0))).toEqual([true, true]);
   });
 
   it('leaves out four-letter words and the check for restored servers', async () => {

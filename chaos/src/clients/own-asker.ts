@@ -90,6 +90,7 @@ export class OwnAsker implements Asker {
 
   #makeClient(): Client {
     const { servers, sessionTimeoutMs } = this.#options;
+    this.#runtime.onNewClient();
     return new Client(servers, { sessionTimeoutMs, runtime: this.#runtime });
   }
 

@@ -47,6 +47,11 @@ export class RecordedRuntime implements Runtime {
     }
   }
 
+  /** The program has closed its client and makes a new one, which has seen nothing. */
+  onNewClient(): void {
+    this.#hasSeenZxid = false;
+  }
+
   nowMs(): number {
     return performance.now();
   }
