@@ -28,6 +28,7 @@ const ASKS: ReadonlySet<string> = new Set(['create', 'get', 'health', 'status', 
 /** What runs in a shell, as a whole: nothing that a page says may reach another host than the test's. */
 const IN_SHELL = [
   /^curl -f?sS? (?:-[Hd] '[^']*' |(?:-o |--data-binary @)\w+\.\w+ )*('?)http:\/\/127\.0\.0\.1:8080\/commands\/[\w?=]+\1$/,
+  /^curl http:\/\/127\.0\.0\.1:2171\/heartbeat$/,
   /^printf '[^']*' \| openssl dgst -sha256 -binary \| base64$/,
 ];
 
@@ -123,7 +124,7 @@ function tryPaths(args: readonly string[]): void {
 }
 
 async function tryInShell(command: string, { admin, directory }: TestServer): Promise<string> {
-  const ours = command.replaceAll('127.0.0.1:8080', admin);
+  const ours = command.replaceAll(/127\.0\.0\.1:(?:8080|2171)/g, admin);
   const { stdout } = await promisify(execFile)('sh', ['-c', ours], { cwd: directory });
   const file = / -o (\S+)/.exec(command)?.[1];
   const answer = file === undefined ? stdout : readFileSync(join(directory, file), 'latin1');
