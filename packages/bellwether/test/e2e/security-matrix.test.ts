@@ -257,9 +257,12 @@ async function useGroups(site: Site, admin: Flags): Promise<void> {
 async function moveLeadership(site: Site, admin: Flags): Promise<void> {
   const { nodes, setup } = site;
   await site.eventually('transfer', '--to', '1', ...admin);
-  await site.eventually('transfer', '--to', '2', ...admin);
   const server = `${hostOf(2)}:${nodes[1]!.client}`;
-  const prepareStop = (): Promise<string> => site.run('prepare-stop', '--server', server, ...admin);
+  // Retried as a pair: on a busy machine node 2 may hand over by itself in between.
+  const prepareStop = async (): Promise<string> => {
+    await site.run('transfer', '--to', '2', ...admin);
+    return site.run('prepare-stop', '--server', server, ...admin);
+  };
   await expect.poll(prepareStop, WAIT).toContain('to node 1');
   const url = `${setup.browser.scheme}://${hostOf(1)}:${nodes[0]!.admin}`;
   await site.run('plan', '--measured', url, ...CA);

@@ -28,8 +28,9 @@ describe.skipIf(SERVER === 'zookeeper' || reason !== undefined)(title, { timeout
 
   beforeAll(async () => {
     network = Network.create(3);
-    cluster = await TestCluster.start({ network });
-  });
+    // A leader whose flush stalls hands over, which would begin a term that no link has caused.
+    cluster = await TestCluster.start({ network, without: ['slowFlushes'] });
+  }, 60_000);
   afterAll(async () => {
     await cluster.destroy();
     network.destroy();
