@@ -28,7 +28,7 @@ type Command = readonly [string, ...string[]];
 
 const LOG_TAIL_CHARACTERS = 2_000;
 /** What a node says that ends because of its disk. */
-const DISK_TROUBLE = /ENOSPC|EIO: i\/o error, injected/;
+const DISK_TROUBLE = /ENOSPC|no space is left|EIO: i\/o error, injected/;
 
 export interface ChaosNodeOptions {
   readonly id: number;
