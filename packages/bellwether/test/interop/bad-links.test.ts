@@ -28,8 +28,8 @@ describe.skipIf(SERVER === 'zookeeper' || reason !== undefined)(title, { timeout
 
   beforeAll(async () => {
     network = Network.create(3);
-    // A leader whose flush stalls hands over, which would begin a term that no link has caused.
-    cluster = await TestCluster.start({ network, without: ['slowFlushes'] });
+    // With a short log a cut-off follower may be sent a snapshot, which ends its connections.
+    cluster = await TestCluster.start({ network, without: ['snapshots'] });
   }, 60_000);
   afterAll(async () => {
     await cluster.destroy();

@@ -12,7 +12,10 @@ const END_DEADLINE_MS = 15_000;
 const EXIT_FATAL = 70;
 
 /** The process that was started, with the clients and the tree, and the one that it has started. */
-function processesOf({ pid: service }: TestNode): { readonly service: number; readonly consensus: number } {
+function processesOf({ pid: service }: TestNode): {
+  readonly service: number;
+  readonly consensus: number;
+} {
   const consensus = consensusProcess(service ?? NaN);
   if (service === undefined || consensus === undefined) throw new Error('the node has one process');
   return { service, consensus };
