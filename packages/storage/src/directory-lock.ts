@@ -7,8 +7,8 @@
  * start, so the id alone would take a dead holder for a living one. It is made by linking a
  * complete file into place, which fails when the name exists. The lock of a process that is gone is
  * taken over: it is renamed away first, and put back if it turns out to be somebody else's
- * meanwhile. A zombie is gone too: its parent may never ask for it, as a supervisor in a container
- * that reaps nobody. Where there is no boot id, a lock file that is older than the boot is stale.
+ * meanwhile. A zombie counts as gone, because a supervisor in a container may never reap it.
+ * Where there is no boot id, a lock file that is older than the boot is stale.
  *
  * It protects against a mistake on one machine. Two machines, or two containers with process ids of
  * their own, that mount the same directory are not told from each other's dead.

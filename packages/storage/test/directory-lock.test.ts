@@ -64,7 +64,7 @@ describe('the lock of a directory', () => {
     expect(lockFile()).toBe('11 - boot\n');
   });
 
-  it('is stale without a boot id if it is older than the boot, whoever has its process id', () => {
+  it('is stale without a boot id if it is older than the boot, even if its pid is in use', () => {
     const withoutProc = { ...SYSTEM_PROCESSES, bootId: '-', startedAt: () => '-' };
     lockDirectory(directory, { ...withoutProc, ownPid: 10 });
     const second = (): unknown => lockDirectory(directory, { ...withoutProc, ownPid: 11 });

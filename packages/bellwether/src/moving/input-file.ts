@@ -41,7 +41,7 @@ export async function openInput(path: string): Promise<InputFile> {
   const stats = statSync(path);
   if (stats.isFile()) return { path, bytes: stats.size };
   throw new MovingError(
-    `${path}: this is no file: name the backup itself, or give a directory of ZooKeeper to "bellwether import"`,
+    `${path}: not a regular file. Specify a backup file, or use "bellwether import" for a ZooKeeper data directory`,
   );
 }
 

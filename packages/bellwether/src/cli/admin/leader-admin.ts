@@ -11,7 +11,7 @@ export interface LeaderAdmin {
   readonly endpoint: AdminEndpoint;
 }
 
-/** @throws UserError when there is no leader, or no way to its admin server from here */
+/** @throws UserError when there is no leader, or its admin server is unreachable */
 export async function findLeaderAdmin(options: AdminOptions): Promise<LeaderAdmin> {
   const observation = await observe(options.server, options.timeout);
   const health = await healthIn(observation);
