@@ -1,5 +1,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { isMainThread } from 'node:worker_threads';
 import { LIMITS } from '../limits.ts';
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
@@ -15,6 +16,7 @@ export class YoungCollector {
 
   /** To be called now and then, when there is a moment. */
   look(): void {
+    if (this.#collect === undefined) return;
     const bytes = getHeapStatistics().external_memory;
     if (bytes - this.#bytesAfterLast < LIMITS.youngBytesMax) {
       this.#bytesAfterLast = Math.min(this.#bytesAfterLast, bytes);
@@ -61,8 +63,12 @@ export function expectGrowth(growth: 'steep' | 'usual'): void {
 let exposed: Collect | undefined;
 const collector = (): Collect | undefined => (exposed ??= exposeCollect());
 
-/** V8 shows it to contexts that are made while the flag is set. */
+/**
+ * V8 exposes it to contexts that are created while the flag is set. Flags apply to the whole
+ * process, and a consensus in a worker thread runs in its user's process, so it does without.
+ */
 function exposeCollect(): Collect | undefined {
+  if (!isMainThread) return undefined;
   setFlagsFromString('--expose-gc');
   const collect: unknown = runInNewContext("typeof gc === 'function' ? gc : undefined");
   setFlagsFromString('--no-expose-gc');

@@ -67,7 +67,8 @@ export class PeerPort {
       const address = host === undefined ? {} : { host: await this.#addressOf(host) };
       if (this.#isClosed) return;
       await new Promise<void>((resolve, reject) => {
-        this.#server.once('error', reject).listen({ port, ...address }, resolve);
+        // Exclusive: the workers of `node:cluster` would otherwise share one port.
+        this.#server.once('error', reject).listen({ port, ...address, exclusive: true }, resolve);
       });
     } catch (cause) {
       const message = `cannot listen for peers on ${host ?? '*'}:${port}: ${(cause as Error).message}`;
