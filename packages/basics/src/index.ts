@@ -20,6 +20,7 @@ export { closest, suggestion } from './nearest.ts';
 export { kindOf, mistakeInOptions, NO_OPTIONS, withDefaults } from './options.ts';
 export type { Given, KnownOptions, OptionRule } from './options.ts';
 export { LoopDelay } from './loop-delay.ts';
+export { realTime, sleep, type RealTime } from './real-time.ts';
 export { quantileIn, Summary, type Measured } from './summary.ts';
 export { clearTimer, setTimer, type Timer } from './timers.ts';
 export { isTlsAlert, TlsError, tlsIsWanted, type TlsFailure } from './tls/error.ts';

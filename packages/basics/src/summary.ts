@@ -1,3 +1,5 @@
+import { realTime } from './real-time.ts';
+
 /**
  * What is told of measurements: plain, so that it can be sent. Quantiles are those of the last ten
  * minutes, and NaN where nothing was measured.
@@ -51,7 +53,7 @@ export class Summary {
   #past: readonly Past[] = [NOTHING];
 
   /** @param nowMs a clock that only goes forward */
-  constructor(nowMs: () => number = () => performance.now()) {
+  constructor(nowMs: () => number = () => realTime.nowMs()) {
     this.#nowMs = nowMs;
   }
 

@@ -1,3 +1,5 @@
+import { realTime } from './real-time.ts';
+
 /** A timer of Node.js that is set to more goes off at once; these are 24.8 days. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -11,13 +13,15 @@ export type Timer = NodeJS.Timeout | LongTimer | undefined;
  */
 export function setTimer(onTime: () => void, delayMs: number): Timer {
   if (delayMs === Infinity) return undefined;
-  return delayMs > TIMER_MS_MAX ? new LongTimer(onTime, delayMs) : setTimeout(onTime, delayMs);
+  return delayMs > TIMER_MS_MAX
+    ? new LongTimer(onTime, delayMs)
+    : realTime.setTimeout(onTime, delayMs);
 }
 
 /** Nothing happens when it has gone off, or was cleared before. */
 export function clearTimer(timer: Timer): void {
   if (timer instanceof LongTimer) timer.clear();
-  else clearTimeout(timer);
+  else realTime.clearTimeout(timer);
 }
 
 /** Timers of Node.js, one after the other. */
@@ -29,7 +33,7 @@ class LongTimer {
   }
 
   clear(): void {
-    clearTimeout(this.#timer);
+    realTime.clearTimeout(this.#timer);
   }
 
   #wait(onTime: () => void, leftMs: number): void {
@@ -38,6 +42,6 @@ class LongTimer {
       if (partMs === leftMs) onTime();
       else this.#wait(onTime, leftMs - partMs);
     };
-    this.#timer = setTimeout(onPart, partMs);
+    this.#timer = realTime.setTimeout(onPart, partMs);
   }
 }

@@ -1,3 +1,5 @@
+import { realTime } from '@bellwether/basics';
+
 /**
  * Calls somebody else's function: what it throws is their uncaught error, and stops nothing here.
  */
@@ -8,7 +10,7 @@ export function callSafely<Args extends readonly unknown[]>(
   try {
     call(...args);
   } catch (error) {
-    queueMicrotask(() => {
+    realTime.nextTick(() => {
       throw error;
     });
   }

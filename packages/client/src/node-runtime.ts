@@ -6,6 +6,7 @@ import {
   isServiceName,
   lookUpService,
   names,
+  realTime,
   setTimer,
   type Lookup,
   type Timer,
@@ -33,11 +34,11 @@ export class NodeRuntime implements Runtime {
   }
 
   nowMs(): number {
-    return performance.now();
+    return realTime.nowMs();
   }
 
   wallMs(): number {
-    return Date.now();
+    return realTime.wallMs();
   }
 
   setTimer(onTime: () => void, delayMs: number): Timer {
@@ -49,7 +50,7 @@ export class NodeRuntime implements Runtime {
   }
 
   defer(work: () => void): void {
-    process.nextTick(work);
+    realTime.nextTick(work);
   }
 
   random(): number {

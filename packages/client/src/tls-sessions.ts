@@ -1,5 +1,6 @@
 import { connect } from 'node:tls';
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { realTime } from '@bellwether/basics';
 
 interface Resumable {
   readonly session: Buffer;
@@ -17,7 +18,7 @@ export class TlsSessions {
   /** Opens a connection with the session to resume, if any, and keeps the session that results. */
   connect(server: string, options: ConnectionOptions): TLSSocket {
     const found = this.#byServer.get(server);
-    const offered = found && Date.now() < found.endMs ? found : undefined;
+    const offered = found && realTime.wallMs() < found.endMs ? found : undefined;
     // A session that leads to no connection is not tried again.
     this.#byServer.delete(server);
     const socket = connect({ session: offered?.session, ...options });

@@ -1,5 +1,5 @@
 import { uptime } from 'node:os';
-import { performance } from 'node:perf_hooks';
+import { realTime } from '@bellwether/basics';
 
 /** Time as the runtime sees it; the simulator brings its own. */
 export interface Clock {
@@ -25,9 +25,9 @@ export function readerOf(source: { now(): number }): () => number {
 
 /** The machine's clocks and Node.js' timers, which never keep a process alive by themselves. */
 export const systemClock: Clock = {
-  nowMs: readerOf(performance),
-  wallMs: () => Date.now(),
+  nowMs: readerOf({ now: realTime.nowMs }),
+  wallMs: () => realTime.wallMs(),
   upMs: () => uptime() * 1000,
-  after: (delayMs, action) => void setTimeout(action, delayMs).unref(),
-  soon: (action) => void setImmediate(action),
+  after: (delayMs, action) => void realTime.setTimeout(action, delayMs).unref(),
+  soon: (action) => void realTime.setImmediate(action),
 };

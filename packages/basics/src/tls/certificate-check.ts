@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
+import { realTime } from '../real-time.ts';
 import { coversHost, describeNames, issuerLine, nearMiss } from './certificate-names.ts';
 import { certificateMistake } from './words.ts';
 
@@ -27,7 +28,7 @@ export function refusalOfCertificate(
   if (socket.authorized) return undefined;
   const code = String(socket.authorizationError);
   const endMs = Date.parse(certificate.validTo);
-  if (code === 'CERT_HAS_EXPIRED' && endMs < Date.now()) {
+  if (code === 'CERT_HAS_EXPIRED' && endMs < realTime.wallMs()) {
     return `${who}'s certificate expired on ${dayOf(endMs)}: renew it`;
   }
   return `${who}'s certificate ${certificateMistake(code, issuerLine(certificate))}`;

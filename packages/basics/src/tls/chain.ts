@@ -1,4 +1,5 @@
 import { X509Certificate, type KeyObject } from 'node:crypto';
+import { realTime } from '../real-time.ts';
 
 type Certificates = readonly X509Certificate[];
 
@@ -60,7 +61,7 @@ export const isSelfSigned = (certificate: X509Certificate): boolean =>
   certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey);
 
 const isValid = (certificate: X509Certificate): boolean =>
-  startMsOf(certificate) <= Date.now() && Date.now() < endMsOf(certificate);
+  startMsOf(certificate) <= realTime.wallMs() && realTime.wallMs() < endMsOf(certificate);
 
 /** When a certificate becomes valid, in ms since 1970. */
 export const startMsOf = ({ validFrom }: X509Certificate): number => Date.parse(validFrom);

@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import { realTime } from '../real-time.ts';
 import { describeNames } from './certificate-names.ts';
 import { endMsOf, startMsOf } from './chain.ts';
 import { readRevocationList } from './revocation-list.ts';
@@ -139,7 +140,7 @@ export function watchExpiry(
   let known = new Set<string>();
   let checkedMs = 0;
   const check = (): void => {
-    const nowMs = Date.now();
+    const nowMs = realTime.wallMs();
     const all = inUse();
     for (const each of all) {
       const isLate = !known.has(keyOf(each)) && overdueMs(each) <= nowMs;
@@ -149,6 +150,6 @@ export function watchExpiry(
     checkedMs = nowMs;
   };
   check();
-  const timer = setInterval(check, CHECK_EVERY_MS).unref();
-  return () => clearInterval(timer);
+  const timer = realTime.setInterval(check, CHECK_EVERY_MS).unref();
+  return () => realTime.clearTimeout(timer);
 }

@@ -1,3 +1,4 @@
+import { realTime } from '@bellwether/basics';
 import { systemClock } from '../clock.ts';
 import type { ConsensusChannel } from './consensus-channel.ts';
 
@@ -8,7 +9,7 @@ export abstract class EventLoop implements Pick<ConsensusChannel, 'soon' | 'ever
   }
 
   every(intervalMs: number, action: () => void): () => void {
-    const timer = setInterval(action, intervalMs);
-    return () => clearInterval(timer);
+    const timer = realTime.setInterval(action, intervalMs);
+    return () => realTime.clearTimeout(timer);
   }
 }

@@ -11,6 +11,7 @@ import {
   endMsOf,
   kindOf,
   mistakeInOptions,
+  realTime,
   splitLists,
   type DatedCertificate,
   type Given,
@@ -57,7 +58,7 @@ export function checkRenewal(tls: PeerTls | undefined, material: Given<KeyMateri
   if (tls === undefined) throw badOptions(['this node was started without `tls`']);
   checkMaterial(material, tls.ciphers);
   const endMs = expiryMsOf(material);
-  if (endMs < Date.now()) throw badOptions([`material.cert: it expired on ${dayOf(endMs)}`]);
+  if (endMs < realTime.wallMs()) throw badOptions([`material.cert: it expired on ${dayOf(endMs)}`]);
   const own = ownCertificate(material);
   const missing = (['serverAuth', 'clientAuth'] as const).find((each) => !allowsUsage(own, each));
   if (missing === undefined) return;
@@ -77,7 +78,8 @@ const badOptions = (mistakes: Mistakes): ClusterError =>
 export function describeTls({ call = 'tls', accept = 'tls', material }: PeerTls): string {
   const endMs = expiryMsOf(material);
   const day = dayOf(endMs);
-  const state = endMs < Date.now() ? `expired on ${day}: peers refuse it` : `is valid until ${day}`;
+  const state =
+    endMs < realTime.wallMs() ? `expired on ${day}: peers refuse it` : `is valid until ${day}`;
   return `TLS between nodes: call=${call} accept=${accept}; the certificate of this node ${state}`;
 }
 
