@@ -3,6 +3,7 @@ import { defineConfig } from 'vite';
 import { nodeInBrowser } from './node-in-browser.ts';
 
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+const NODE_PARTS = at('src/playground/browser/node-parts.ts');
 const PAGES = { dashboard: at('index.html'), playground: at('playground.html') };
 
 // vite reads the default export. `npm run build` runs it; `npm run docs:playground` does in mode 'plain'.
@@ -12,7 +13,8 @@ export default defineConfig(({ mode }) => ({
   base: './',
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact', development: false } },
   define: { HAS_DASHBOARD: mode !== 'plain' },
-  plugins: [nodeInBrowser(at('src/playground/browser/node-parts.ts'))],
+  plugins: [nodeInBrowser(NODE_PARTS)],
+  resolve: { alias: [{ find: /^.*\/real-time\.js$/, replacement: NODE_PARTS }] },
   build: {
     outDir: at('../bellwether/pages'),
     emptyOutDir: true,

@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { realTime } from '@bellwether/basics';
+import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { frameCommand, readFramedCommand } from '../../src/embedding/command-frame.ts';
 import { LeaderTermKeeper, type HeldTerm } from '../../src/embedding/leader-term.ts';
 import { frameSnapshot, SnapshotPieces } from '../../src/embedding/snapshot-frames.ts';
@@ -117,6 +119,7 @@ describe('the hash of a result', () => {
 
 describe('the keeper of leader terms', () => {
   function fixture(isOverloaded = () => false) {
+    followFakeTimers(realTime);
     vi.useFakeTimers();
     const questions: Waiter<number>[] = [];
     const keeper = new LeaderTermKeeper({

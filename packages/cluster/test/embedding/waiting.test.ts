@@ -1,4 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { realTime } from '@bellwether/basics';
+import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { patiently } from '../../src/embedding/patience.ts';
 import { Proposals } from '../../src/embedding/proposals.ts';
 import { Reads } from '../../src/embedding/reads.ts';
@@ -20,6 +22,7 @@ describe('patience', () => {
   const asked = { what: 'it', afterwards: 'mayHappen' } as const;
 
   it('leaves neither timers nor listeners behind', async () => {
+    followFakeTimers(realTime);
     vi.useFakeTimers();
     const { signal } = new AbortController();
     const waiters: Waiter<number>[] = [];
@@ -45,6 +48,7 @@ describe('patience', () => {
   });
 
   it('may be endless, or longer than any timer', async () => {
+    followFakeTimers(realTime);
     vi.useFakeTimers();
     const told: unknown[] = [];
     const wait = (timeoutMs: number): void => {

@@ -15,3 +15,14 @@ export function crc32(bytes: Uint8Array, seed = 0): number {
 /** The directory of a path of the simulated disk. */
 export const dirname = (path: string): string =>
   path.slice(0, Math.max(0, path.lastIndexOf('/'))) || '/';
+
+/** Replaces `real-time.ts` of `basics`. */
+export const realTime = {
+  nowMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  setTimeout: (action: () => void, delayMs: number) => setTimeout(action, delayMs),
+  clearTimeout: (timer: number | undefined) => clearTimeout(timer),
+  queueMicrotask: (action: () => void) => queueMicrotask(action),
+};
+export const sleep = (delayMs: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, delayMs));
