@@ -11,6 +11,9 @@ export {
   jsonCodec,
   jsonRestore,
   jsonSnapshot,
+  valueCodec,
+  valueRestore,
+  valueSnapshot,
 } from '@bellwether/cluster';
 export type {
   CallOptions,

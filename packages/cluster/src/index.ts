@@ -11,6 +11,9 @@ export {
   jsonCodec,
   jsonRestore,
   jsonSnapshot,
+  valueCodec,
+  valueRestore,
+  valueSnapshot,
 } from './internal.ts';
 export type {
   CallOptions,

@@ -7,7 +7,14 @@
 export { Cluster } from './cluster.ts';
 export type { ClusterEvents, PendingWork, ReadOptions } from './cluster.ts';
 export { newIncarnation, type MakeConsensus } from './embedding/assembly.ts';
-export { jsonCodec, jsonRestore, jsonSnapshot } from './embedding/codecs.ts';
+export {
+  jsonCodec,
+  jsonRestore,
+  jsonSnapshot,
+  valueCodec,
+  valueRestore,
+  valueSnapshot,
+} from './embedding/codecs.ts';
 export type { LeaderTerm } from './embedding/leader-term.ts';
 export type { CallOptions } from './embedding/patience.ts';
 export type { NodeOptions, ReportedMembers } from './embedding/server-names.ts';
