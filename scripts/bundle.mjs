@@ -55,7 +55,7 @@ export async function bundleCommand(packages) {
 }
 
 /** A plugin that leads to other programs and to files from where the bundle is. */
-function filesBeside(programs, home, directory) {
+export function filesBeside(programs, home, directory) {
   function placeOf(file) {
     if (programs.includes(file)) return `./${basename(file)}`;
     if (!relative(home, file).startsWith('..') && existsSync(file))

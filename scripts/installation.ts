@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { directoriesIn, readJson } from './files.ts';
 
-type Entry = string | Readonly<Record<string, string>>;
+type Entry = string | { readonly [condition: string]: Entry };
 
 interface Manifest {
   readonly name?: string;
   readonly version?: string;
   readonly exports?: Readonly<Record<string, Entry>>;
+  readonly typesVersions?: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
   readonly files?: readonly string[];
   readonly bin?: Readonly<Record<string, string>>;
   readonly dependencies?: Readonly<Record<string, string>>;
@@ -66,16 +67,18 @@ function checkRepository(root: string): readonly string[] {
 
 function asSeenFromRoot(product: Manifest): Readonly<Record<string, unknown>> {
   const { name, version, exports = {}, files = [], bin = {} } = product;
-  const { dependencies, bundleDependencies } = product;
+  const { dependencies, bundleDependencies, typesVersions } = product;
   return {
     name,
     version,
     dependencies,
     bundleDependencies,
-    exports: mapValues(exports, (entry, key) => {
-      if (key === './package.json') return entry;
-      return typeof entry === 'string' ? below(entry) : mapValues(entry, below);
-    }),
+    exports: mapValues(exports, (entry, key) =>
+      key === './package.json' ? entry : entryBelow(entry),
+    ),
+    typesVersions:
+      typesVersions &&
+      mapValues(typesVersions, (paths) => mapValues(paths, (targets) => targets.map(below))),
     bin: mapValues(bin, below),
     files: [...files.map(below), `${PRODUCT}/package.json`],
   };
@@ -83,6 +86,9 @@ function asSeenFromRoot(product: Manifest): Readonly<Record<string, unknown>> {
 
 /** `./dist` is `./packages/bellwether/dist`, and `!dist` is `!packages/bellwether/dist`. */
 const below = (path: string): string => path.replace(/^(!?(?:\.\/)?)/, `$1${PRODUCT}/`);
+
+const entryBelow = (entry: Entry): Entry =>
+  typeof entry === 'string' ? below(entry) : mapValues(entry, entryBelow);
 
 function mapValues<From, To>(
   record: Readonly<Record<string, From>>,

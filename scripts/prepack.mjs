@@ -1,11 +1,11 @@
-// Before something is packed: the build is current, what is left of sources that are gone goes,
-// each package has the license and finds the dependencies that it brings, and the command is one
-// piece.
+// Prepares a package for packing: installs the tools if they are missing, builds, removes the
+// output of deleted sources, adds the license, links the bundled dependencies, and generates the
+// thread's source, the CommonJS build and the command's bundle.
 //
-// Run by `npm pack` and `npm publish`, and by `npm install`: somebody who installs the repository
-// by its address has npm clone it, run that there, and pack what it finds. It stands under
-// "postprepare" in package.json, because npm warns people of packages that have a "prepare". Plain
-// JavaScript, as prepare.mjs.
+// Run by `npm pack` and `npm publish`, and by `npm install`: to install a git URL, npm clones the
+// repository, runs `npm install` there, and packs the result. The script is "postprepare" in
+// package.json, because npm warns about packages that have a "prepare". Plain JavaScript, as
+// prepare.mjs.
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
@@ -18,11 +18,13 @@ import {
   rmSync,
   symlinkSync,
 } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const packages = join(root, 'packages');
 const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 
 /**
@@ -74,16 +76,41 @@ function linkBundled(directory) {
 
 const manifestOf = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
 
+/** The package that is being packed, and those of ours that it may bundle. */
+function packedDirectories() {
+  const home = process.cwd() === root ? join(packages, 'bellwether') : process.cwd();
+  const ours = Object.keys(manifestOf(home).dependencies ?? {}).filter((name) =>
+    name.startsWith('@bellwether/'),
+  );
+  return [home, ...ours.map((name) => join(packages, basename(name)))];
+}
+
+/** The scripts are imported late, because they need the installed tools. */
+async function generate(directories) {
+  const { bundleCommand } = await import('./bundle.mjs');
+  const { buildCommonJs } = await import('./commonjs.mjs');
+  const { writeThreadModule } = await import('./thread-source.mjs');
+  if (directories.includes(join(packages, 'cluster'))) await writeThreadModule(packages);
+  for (const home of directories) await buildCommonJs(home, manifestOf(home).exports);
+  if (directories.includes(join(packages, 'bellwether'))) {
+    buildPages();
+    await bundleCommand(packages);
+  }
+}
+
 if (onlyInstalls()) process.exit();
-build();
-for (const name of readdirSync(join(root, 'packages'))) {
-  const directory = join(root, 'packages', name);
+try {
+  if (!existsSync(tsc)) install(root);
+  build();
+} catch (error) {
+  // The tool that failed has printed the details.
+  console.error(`bellwether: cannot pack: ${error.message}`);
+  process.exit(1);
+}
+for (const name of readdirSync(packages)) {
+  const directory = join(packages, name);
   removeOrphans(directory);
   copyFileSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
   linkBundled(directory);
 }
-if ([root, join(root, 'packages', 'bellwether')].includes(process.cwd())) {
-  buildPages();
-  const { bundleCommand } = await import('./bundle.mjs');
-  await bundleCommand(join(root, 'packages'));
-}
+await generate(packedDirectories());

@@ -2,9 +2,9 @@
 // last install, then builds what is out of date. This one file is plain JavaScript, because nothing
 // that could compile it is there yet on a fresh machine.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
 
 const NODE_MIN = [20, 19];
@@ -17,20 +17,6 @@ function checkNode() {
     `bellwether: Node.js ${NODE_MIN.join('.')} or newer is needed, this is ${process.version}`,
   );
   process.exit(1);
-}
-
-function install() {
-  const lock = readFileSync(join(root, 'package-lock.json'), 'utf8');
-  const stamp = join(root, 'node_modules', '.bellwether-lock');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lock) return;
-  console.error('bellwether: installing dependencies (npm ci)');
-  const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm';
-  execFileSync(npm, ['ci', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'], {
-    cwd: root,
-    stdio: ['ignore', 2, 2],
-    shell: process.platform === 'win32',
-  });
-  writeFileSync(stamp, lock);
 }
 
 function build() {
@@ -49,7 +35,7 @@ async function makeOnePiece() {
 
 checkNode();
 try {
-  install();
+  install(root);
   if (!process.argv.includes('--install-only')) {
     build();
     buildPages();

@@ -127,6 +127,8 @@ function checkImport(
 ): string | undefined {
   const { specifier } = imported;
   if (specifier.startsWith('.')) return checkRelative(imported, checked);
+  // Subpath imports stay within their package.
+  if (specifier.startsWith('#')) return undefined;
   if (specifier.startsWith('node:')) return checkBuiltin(imported, checked);
   if (builtinModules.includes(specifier))
     return `is a module of Node.js: write "node:${specifier}"`;

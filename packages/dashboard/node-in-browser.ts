@@ -20,7 +20,7 @@ export function nodeInBrowser(parts: string): Plugin {
       id === NODE_MODULE ? `module.exports = require(${JSON.stringify(parts)});` : undefined,
     transform(code, id) {
       // The scripts of a node's own threads and processes are none of the page.
-      if (!/cluster\/dist\/channel\/[\w-]+\.js$/.test(id)) return undefined;
+      if (!/cluster\/dist\/channel\/[\w/-]+\.js$/.test(id)) return undefined;
       return { code: code.replaceAll('import.meta.url', "'file:///'"), map: null };
     },
   };

@@ -6,6 +6,9 @@ import { promisify } from 'node:util';
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
+/** A file, or files by subpath or condition. */
+export type Exports = string | { readonly [key: string]: Exports };
+
 export interface Manifest {
   readonly name: string;
   readonly description?: string;
@@ -16,9 +19,7 @@ export interface Manifest {
   readonly sideEffects?: unknown;
   readonly engines?: { readonly node?: string };
   readonly bin?: Readonly<Record<string, string>>;
-  readonly exports: Readonly<
-    Record<string, string | { readonly types: string; readonly default: string }>
-  >;
+  readonly exports: Exports;
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { filesBelow } from '../files.ts';
-import { manifestOf, output, PACKAGES, ROOT, type Manifest } from './manifests.ts';
+import { manifestOf, output, PACKAGES, ROOT, type Exports, type Manifest } from './manifests.ts';
 import { CONSUMERS, PROGRAMS, TYPED_PROGRAM } from './programs.ts';
 import { allTarballs, EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
@@ -53,8 +53,9 @@ describe.each(PACKAGES)('the package %s', (directory) => {
     const ofTopLevel = files.filter((file) => !file.includes('/'));
     const commands = manifest.bin === undefined ? [] : ['bin'];
     if (manifest.name === 'bellwether') commands.push('bundle', 'pages');
+    if (manifest.name === '@bellwether/cluster') commands.push('bundle');
     expect(ofTopLevel.sort()).toEqual(
-      ['LICENSE', 'README.md', ...commands, 'dist', 'package.json', 'src'].sort(),
+      ['LICENSE', 'README.md', ...commands, 'cjs', 'dist', 'package.json', 'src'].sort(),
     );
     expect(files.filter((file) => /\.tsbuildinfo$|tsconfig|\.test\./.test(file))).toEqual([]);
     for (const file of promisedBy(manifest)) expect(files).toContain(file.replace('./', ''));
@@ -85,11 +86,11 @@ function importsOfPages(): readonly (readonly [string, readonly string[]])[] {
   });
 }
 
+const targetsOf = (entry: Exports): readonly string[] =>
+  typeof entry === 'string' ? [entry] : Object.values(entry).flatMap(targetsOf);
+
 function promisedBy({ exports, bin = {} }: Manifest): readonly string[] {
-  const exported = Object.values(exports).flatMap((entry) =>
-    typeof entry === 'string' ? [entry] : [entry.types, entry.default],
-  );
-  return [...exported, ...Object.values(bin)];
+  return [...targetsOf(exports), ...Object.values(bin)];
 }
 
 describe('in an empty project', () => {

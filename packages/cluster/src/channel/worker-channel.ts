@@ -1,6 +1,7 @@
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { assert } from '../assert.ts';
 import { EventLoop } from './event-loop.ts';
+import { startThread } from './thread/index.ts';
 import { threadOptions } from './thread-options.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import type { ToConsensus, ToService } from '../messages.ts';
@@ -35,7 +36,6 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
 }
 
 function startWorker(options: ConsensusOptions): Worker {
-  const script = new URL('./consensus-thread.js', import.meta.url);
   const name = `consensus-${options.id}`;
-  return new Worker(script, { ...threadOptions(), workerData: options, name });
+  return startThread({ ...threadOptions(), workerData: options, name });
 }
