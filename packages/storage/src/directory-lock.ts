@@ -1,7 +1,7 @@
 /**
  * # The lock file
  *
- * `lock` in the directory names the process that has it open: `<pid> <started> <boot>`, where
+ * `lock` in the directory names its holder: `<pid> <started> <boot> <descriptor> <thread>`, where
  * `started` is the process's start time in clock ticks since boot and `boot` the kernel's boot id
  * (both from /proc, `-` where there is none). Process ids are used again, in containers at every
  * start, so the id alone would take a dead holder for a living one. It is made by linking a
@@ -10,11 +10,29 @@
  * meanwhile. A zombie counts as gone, because a supervisor in a container may never reap it.
  * Where there is no boot id, a lock file that is older than the boot is stale.
  *
+ * A worker thread may be terminated while its process lives. So the holder keeps the file open as
+ * `descriptor`, which Node.js closes when the thread's last write has ended, and a lock whose
+ * descriptor is closed is stale. Other processes see that only through /proc. `thread` distinguishes
+ * a holder from the previous one, whose descriptor may have had the same number. Older releases
+ * write and read only the first three fields.
+ *
  * It protects against a mistake on one machine. Two machines, or two containers with process ids of
  * their own, that mount the same directory are not told from each other's dead.
  */
-import { linkSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fstatSync,
+  linkSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { uptime } from 'node:os';
+import { threadId } from 'node:worker_threads';
 import { lockedError } from './errors.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 
@@ -29,6 +47,8 @@ export interface ProcessTable {
    * zombie.
    */
   startedAt(pid: number): string | undefined;
+  /** Whether a living process no longer has `path` open as `descriptor`; false if unknown. */
+  hasClosed(pid: number, descriptor: number, path: string): boolean;
 }
 
 export const SYSTEM_PROCESSES: ProcessTable = {
@@ -36,6 +56,7 @@ export const SYSTEM_PROCESSES: ProcessTable = {
   bootId: readOr('/proc/sys/kernel/random/boot_id', '-').trim(),
   bootedMs: () => Date.now() - uptime() * 1_000,
   startedAt,
+  hasClosed,
 };
 
 const ATTEMPTS_MAX = 10;
@@ -46,26 +67,49 @@ const [STATE, THREADS, START] = [0, 17, 19];
 /** States of a zombie, and of a process that is being removed. */
 const ENDED: ReadonlySet<string> = new Set(['Z', 'X', 'x']);
 
-/** Takes the lock file `<directory>/lock`; returns how to release it. Throws `locked`. */
+/**
+ * Takes the lock file `<directory>/lock` for this thread; returns how to release it. Throws
+ * `locked`.
+ */
 export function lockDirectory(directory: string, processes = SYSTEM_PROCESSES): () => void {
   const path = `${directory}/lock`;
   const { ownPid, bootId } = processes;
-  const content = `${ownPid} ${processes.startedAt(ownPid) ?? '-'} ${bootId}\n`;
-  const own = `${path}.${ownPid}.own`;
-  writeFileSync(own, content, PRIVATE_FILE);
+  const own = `${path}.${ownPid}.${threadId}.own`;
+  const descriptor = openSync(own, 'w', PRIVATE_FILE.mode);
   try {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-      if (linkedAs(own, path)) return () => rmSync(path, { force: true });
-      const holder = readHolder(path);
-      if (holder !== '' && isAlive(holder, processes) && !isBeforeBoot(path, processes)) {
-        throw lockedError(path, `process ${holder.split(' ')[0]}`);
-      }
-      putAway(path, holder, ownPid);
-    }
-    throw lockedError(path, 'processes that take it again and again');
+    const started = processes.startedAt(ownPid) ?? '-';
+    writeFileSync(descriptor, `${ownPid} ${started} ${bootId} ${descriptor} ${threadId}\n`);
+    putInPlace(own, path, processes);
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
   } finally {
     rmSync(own, { force: true });
   }
+  let isHeld = true;
+  return () => {
+    if (!isHeld) return;
+    isHeld = false;
+    try {
+      rmSync(path, { force: true });
+    } finally {
+      closeSync(descriptor);
+    }
+  };
+}
+
+function putInPlace(own: string, path: string, processes: ProcessTable): void {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+    if (linkedAs(own, path)) return;
+    const holder = readHolder(path);
+    if (holder !== '' && isAlive(holder, path, processes) && !isBeforeBoot(path, processes)) {
+      const [pid] = holder.split(' ');
+      const hint = Number(pid) === processes.ownPid ? ' (another node in this process)' : '';
+      throw lockedError(path, `process ${pid}${hint}`);
+    }
+    putAway(path, holder, processes.ownPid);
+  }
+  throw lockedError(path, 'processes that take it again and again');
 }
 
 function linkedAs(own: string, path: string): boolean {
@@ -80,7 +124,7 @@ function linkedAs(own: string, path: string): boolean {
 
 /** Removes the dead holder's file, unless it is another one by now. */
 function putAway(path: string, holder: string, ownPid: number): void {
-  const stale = `${path}.${ownPid}.stale`;
+  const stale = `${path}.${ownPid}.${threadId}.stale`;
   try {
     renameSync(path, stale);
   } catch (error) {
@@ -91,11 +135,29 @@ function putAway(path: string, holder: string, ownPid: number): void {
   rmSync(stale, { force: true });
 }
 
-function isAlive(holder: string, processes: ProcessTable): boolean {
-  const [pid, started, boot] = holder.trim().split(' ');
+function isAlive(holder: string, path: string, processes: ProcessTable): boolean {
+  const [pid, started, boot, descriptor] = holder.trim().split(' ');
   if (boot !== processes.bootId) return false;
   const now = processes.startedAt(Number(pid));
-  return now !== undefined && (now === started || now === '-' || started === '-');
+  if (now === undefined || (now !== started && now !== '-' && started !== '-')) return false;
+  return descriptor === undefined || !processes.hasClosed(Number(pid), Number(descriptor), path);
+}
+
+function hasClosed(pid: number, descriptor: number, path: string): boolean {
+  const descriptors = `/proc/${pid}/fd`;
+  const options = { bigint: true, throwIfNoEntry: false } as const;
+  try {
+    const isOwn = pid === process.pid;
+    const open = isOwn
+      ? fstatSync(descriptor, { bigint: true })
+      : statSync(`${descriptors}/${descriptor}`, options);
+    const file = statSync(path, options);
+    if (open !== undefined) return open.ino !== file?.ino || open.dev !== file.dev;
+    // A process that is being killed lists no descriptors, while its threads may still write.
+    return readdirSync(descriptors).length > 0;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EBADF';
+  }
 }
 
 /** A lock that this user may not read is not a stale one. @throws the system's error */

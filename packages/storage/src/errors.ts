@@ -64,7 +64,7 @@ export function lockedError(file: string, holder: string): StorageError {
     'locked',
     file,
     0,
-    `${file} is held by ${holder}: two processes must not use one directory. Stop the other one, ` +
+    `${file} is held by ${holder}: two nodes must not use one directory. Stop the other one, ` +
       'or give this node a directory of its own.',
   );
 }

@@ -13,12 +13,14 @@ import {
 
 /** A process table in which the given processes live, by id and start time. */
 function processes(ownPid: number, alive: Record<number, string>, bootId = 'boot'): ProcessTable {
-  return { ownPid, bootId, startedAt: (pid) => alive[pid] };
+  return { ownPid, bootId, startedAt: (pid) => alive[pid], hasClosed: () => false };
 }
 
 describe('the lock of a directory', () => {
   let directory: string;
-  const lockFile = (): string => readFileSync(`${directory}/lock`, 'utf8');
+  /** Without the descriptor and the thread. */
+  const lockFile = (): string =>
+    readFileSync(`${directory}/lock`, 'utf8').replace(/ \d+ \d+$/m, '');
 
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'bellwether-lock-'));
@@ -108,6 +110,25 @@ describe('the lock of a directory', () => {
     expect(startIn(statOf('Z', 2))).toBe('500');
     expect(startIn(statOf('Z', 1))).toBeUndefined();
     expect(startIn('')).toBe('-');
+  });
+
+  it('is taken over from a living process that has closed its descriptor', () => {
+    const { ownPid, bootId, startedAt } = SYSTEM_PROCESSES;
+    const pids = process.platform === 'linux' ? [ownPid, process.ppid] : [ownPid];
+    // A descriptor that is another file's by now, and one that is not in use.
+    for (const descriptor of [1, 99_999]) {
+      for (const pid of pids) {
+        writeFileSync(`${directory}/lock`, `${pid} ${startedAt(pid)} ${bootId} ${descriptor} 1\n`);
+        lockDirectory(directory)();
+      }
+    }
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
+  it('is held by a living process of an older release, which names no descriptor', () => {
+    const { bootId, startedAt } = SYSTEM_PROCESSES;
+    writeFileSync(`${directory}/lock`, `${process.ppid} ${startedAt(process.ppid)} ${bootId}\n`);
+    expect(() => lockDirectory(directory)).toThrow(`process ${process.ppid}`);
   });
 
   it('knows about the processes of this machine', () => {
