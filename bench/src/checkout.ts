@@ -19,6 +19,11 @@ export function checkoutIn(directory: string): Checkout {
   return { name: basename(resolve(directory)), directory };
 }
 
+/** This checkout, and that of `--against` if there is one. */
+export function checkoutsWith(against: string | undefined): Checkout[] {
+  return [THIS_CHECKOUT, ...(against === undefined ? [] : [checkoutIn(against)])];
+}
+
 /** Throws with advice when it is missing. */
 export function builtFile({ directory }: Checkout, path: string): string {
   const file = resolve(directory, path);
@@ -35,8 +40,7 @@ export interface Build {
 
 /** That of this checkout, and that of `--against` if there is one. */
 export function buildsOf(program: string, against: string | undefined): Build[] {
-  const checkouts = [THIS_CHECKOUT, ...(against === undefined ? [] : [checkoutIn(against)])];
-  return checkouts.map((checkout) => ({
+  return checkoutsWith(against).map((checkout) => ({
     name: checkout.name,
     script: builtFile(checkout, `bench/dist/${program}`),
   }));
