@@ -41,10 +41,12 @@ export const LIMITS = {
   idleYoungBytesMax: 2 * MIB,
   shrinkIntervalMs: 3_000,
   /**
-   * What the consensus thread's heap, with what belongs to it, grows to before all of it is
-   * collected.
+   * The heap of the server's consensus process, with its external memory, grows to this size before
+   * the first full collection.
    */
   consensusHeapMibMin: 64,
+  /** Shared with a log's I/O thread; only the part that is used is resident. Larger writes grow it. */
+  ioBufferBytes: 8 * MIB,
   /**
    * Largest frame between peers: the largest proposal and its companions in one batch. Builds of
    * before take 16 MiB, which longer requests need that they do not allow.

@@ -5,6 +5,7 @@
  * @internal
  */
 
+export type { BackgroundIo, DurableWrite } from './background-io.ts';
 export { crcOfRange } from './crc.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';

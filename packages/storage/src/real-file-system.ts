@@ -2,9 +2,7 @@ import {
   close,
   closeSync,
   constants,
-  fdatasync,
   fstatSync,
-  fsync,
   fsyncSync,
   ftruncateSync,
   mkdirSync,
@@ -14,11 +12,11 @@ import {
   renameSync,
   rmSync,
   statSync,
-  write,
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { assert } from './assert.ts';
+import { THREAD_POOL, type BackgroundIo } from './background-io.ts';
 import { lockDirectory } from './directory-lock.ts';
 import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
 import { FREED_BYTES } from './limits.ts';
@@ -42,9 +40,14 @@ const inodesInUse = new Map<number, number>();
 /** The system's own file system. Paths use `/`, which node:fs takes everywhere. */
 export class RealFileSystem implements FileSystem {
   readonly #callBack: CallBack;
+  readonly #io: BackgroundIo;
 
-  /** @param callBack tells of the end of each write and flush that did not block */
-  constructor(callBack: CallBack = (onDone, error) => onDone(error)) {
+  /**
+   * @param callBack reports the end of each non-blocking write and flush
+   * @param io runs them
+   */
+  constructor(callBack: CallBack = (onDone, error) => onDone(error), io = THREAD_POOL) {
+    this.#io = io;
     this.#callBack = callBack;
   }
 
@@ -71,7 +74,7 @@ export class RealFileSystem implements FileSystem {
   }
 
   open(path: string, mode: OpenMode): File {
-    return new RealFile(path, mode, this.#callBack);
+    return new RealFile(path, mode, this.#callBack, this.#io);
   }
 
   rename(from: string, to: string): void {
@@ -80,7 +83,7 @@ export class RealFileSystem implements FileSystem {
 
   /**
    * The name is gone at once. Pages and blocks are freed by whoever closes the file last, which takes long for a
-   * large one: that is left to the thread pool. Another process that has it open may see it shrink.
+   * large one: that is left to the thread pool, and nothing waits for it. Another process that has it open may see it shrink.
    */
   remove(path: string): void {
     const descriptor = keepOpen(path);
@@ -107,7 +110,7 @@ export class RealFileSystem implements FileSystem {
 }
 
 /**
- * A write-through is one job of the thread pool where the system has O_DSYNC (Linux): a second
+ * A write-through is one system call where the system has O_DSYNC (Linux): a second
  * descriptor with that flag, so that plain writes don't wait for the disk. Elsewhere it is a write
  * and a flush.
  */
@@ -115,11 +118,13 @@ class RealFile implements File {
   readonly #path: string;
   readonly #descriptor: number;
   readonly #callBack: CallBack;
+  readonly #io: BackgroundIo;
   #throughDescriptor: number | undefined;
   #jobs = 0;
   #isClosed = false;
 
-  constructor(path: string, mode: OpenMode, callBack: CallBack) {
+  constructor(path: string, mode: OpenMode, callBack: CallBack, io: BackgroundIo) {
+    this.#io = io;
     this.#callBack = callBack;
     this.#path = path;
     this.#descriptor = openSync(path, FLAGS[mode], PRIVATE_FILE.mode);
@@ -156,13 +161,9 @@ class RealFile implements File {
       this.#throughDescriptor ??= openSync(this.#path, constants.O_WRONLY | constants.O_DSYNC);
     }
     const descriptor = this.#throughDescriptor ?? this.#descriptor;
+    const request = { descriptor, bytes, position, needsFlush: !isDataSync };
+    this.#io.write(request, (error) => this.#endJob(error, onDone));
     this.#jobs += 1;
-    const end = (error: Error | null): void => this.#endJob(error, onDone);
-    const onWritten = (error: Error | null): void => {
-      if (error !== null || isDataSync) end(error);
-      else fdatasync(descriptor, end);
-    };
-    writeAll(descriptor, bytes, 0, position, onWritten);
   }
 
   truncate(size: number): void {
@@ -175,8 +176,8 @@ class RealFile implements File {
 
   syncLater(onDone: OnDone): void {
     assert(!this.#isClosed, 'a closed file is not flushed');
+    this.#io.flush(this.#descriptor, (error) => this.#endJob(error, onDone));
     this.#jobs += 1;
-    fsync(this.#descriptor, (error) => this.#endJob(error, onDone));
   }
 
   /** The descriptors stay until jobs under way are done: their numbers would go to other files. */
@@ -186,10 +187,10 @@ class RealFile implements File {
     if (this.#jobs === 0) this.#closeDescriptors();
   }
 
-  #endJob(error: Error | null, onDone: OnDone): void {
+  #endJob(error: Error | undefined, onDone: OnDone): void {
     this.#jobs -= 1;
     if (this.#isClosed && this.#jobs === 0) this.#closeDescriptors();
-    this.#callBack(onDone, error ?? undefined);
+    this.#callBack(onDone, error);
   }
 
   #closeDescriptors(): void {
@@ -223,18 +224,4 @@ function flushDirectory(path: string): void {
   } finally {
     closeSync(descriptor);
   }
-}
-
-/** The system may write less than it is asked to. */
-function writeAll(
-  descriptor: number,
-  bytes: Uint8Array,
-  from: number,
-  position: number,
-  onWritten: (error: Error | null) => void,
-): void {
-  write(descriptor, bytes, from, bytes.length - from, position + from, (error, count) => {
-    if (error !== null || from + count === bytes.length) return onWritten(error);
-    writeAll(descriptor, bytes, from + count, position, onWritten);
-  });
 }

@@ -6,7 +6,7 @@ import { LIMITS } from '../limits.ts';
 /** Where that process finds its end of the channel. */
 export const SERVICE_FD = 3;
 
-/** Its heap is let grow for a while before it is collected as a whole (see WorkerChannel). */
+/** Network buffers would otherwise trigger a full collection several times a second. */
 const HEAP_SETTING = `--initial-old-space-size=${LIMITS.consensusHeapMibMin}`;
 
 let spare: ConsensusChild | undefined;

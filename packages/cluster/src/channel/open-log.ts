@@ -1,10 +1,12 @@
 import { existsSync, realpathSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
 import { LogStore, RealFileSystem, SharedLog } from '@bellwether/storage';
 import type { LogStoreOptions, SharedLogOptions } from '@bellwether/storage';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { ClusterError } from '../errors.ts';
 import { asInput } from '../transport/input.ts';
+import { DedicatedIo } from './io-thread.ts';
 
 const GROUPS_FOLDER = '/groups';
 
@@ -37,9 +39,11 @@ function openIn<Opened>(
   open: (place: LogStoreOptions) => Opened,
 ): Opened {
   const { dataDirectory, logDirectory = dataDirectory, retention = DEFAULT_RETENTION } = options;
+  // The server's consensus process has libuv's pool to itself; a consensus thread does not.
+  const io = isMainThread ? undefined : new DedicatedIo();
   try {
     return open({
-      fileSystem: new RealFileSystem(asInput),
+      fileSystem: new RealFileSystem(asInput, io),
       directory: dataDirectory + folder,
       logDirectory: isSame(dataDirectory, logDirectory) ? undefined : logDirectory + folder,
       clusterId: options.clusterId,
