@@ -1,4 +1,5 @@
 import { statfs } from 'node:fs/promises';
+import { realTime } from '@bellwether/basics';
 import type { Logger } from '../logger.ts';
 
 const LOOK_MS = 60_000;
@@ -27,7 +28,7 @@ export class DiskWatch {
   start(directories: readonly string[]): void {
     const lookAll = (): void => directories.forEach((directory) => void this.look(directory));
     lookAll();
-    setInterval(lookAll, LOOK_MS).unref();
+    realTime.setInterval(lookAll, LOOK_MS).unref();
   }
 
   async look(directory: string): Promise<void> {

@@ -1,3 +1,5 @@
+import { realTime } from '@bellwether/basics';
+
 /** How often something was said since it was last written: the very same, or others like it. */
 export type Repeats = { readonly repeated: number } | { readonly others: number };
 
@@ -57,7 +59,7 @@ export class RepeatedLines {
   /** Writes all that is counted, and begins anew. */
   flush(): void {
     for (const kind of this.#kinds.values()) {
-      clearTimeout(kind.timer);
+      realTime.clearTimeout(kind.timer);
       tell(kind);
     }
     this.#kinds.clear();
@@ -76,7 +78,7 @@ export class RepeatedLines {
   }
 
   #endLater(name: string, windowMs: number): NodeJS.Timeout {
-    return setTimeout(() => this.#onWindowEnd(name), windowMs).unref();
+    return realTime.setTimeout(() => this.#onWindowEnd(name), windowMs).unref();
   }
 
   #onWindowEnd(name: string): void {

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { realTime, sleep } from '@bellwether/basics';
 import { SERVER_LIMITS } from './limits.ts';
 
 const POLL_MS = 20;
@@ -9,14 +9,14 @@ const POLL_MS = 20;
  * failed temporarily is retried too.
  */
 export async function onceFree<T>(listen: () => T): Promise<Awaited<T>> {
-  const untilMs = performance.now() + SERVER_LIMITS.portFreeMsMax;
+  const untilMs = realTime.nowMs() + SERVER_LIMITS.portFreeMsMax;
   for (;;) {
     try {
       return await listen();
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       const mayPass = code === 'EADDRINUSE' || code === 'EAI_AGAIN';
-      if (!mayPass || performance.now() > untilMs) throw error;
+      if (!mayPass || realTime.nowMs() > untilMs) throw error;
       await sleep(POLL_MS);
     }
   }

@@ -1,3 +1,4 @@
+import { realTime } from '@bellwether/basics';
 import type { Condition } from '../condition/condition.ts';
 import type { Logger } from '../logger.ts';
 import type { NodeConfig } from '../node-config.ts';
@@ -32,7 +33,7 @@ export class StartingPorts {
     this.#condition = condition;
     this.#log = log;
     // A port that cannot be opened is reported when the node needs it.
-    this.#timer = setTimeout(() => void this.open().catch(() => undefined), SLOW_START_MS);
+    this.#timer = realTime.setTimeout(() => void this.open().catch(() => undefined), SLOW_START_MS);
   }
 
   /** Idempotent. @throws the system's error, e.g. EADDRINUSE */
@@ -42,7 +43,7 @@ export class StartingPorts {
 
   /** Frees the ports. */
   async close(): Promise<void> {
-    clearTimeout(this.#timer);
+    realTime.clearTimeout(this.#timer);
     const close = await this.#opened?.catch(() => undefined);
     close?.();
   }
@@ -68,9 +69,11 @@ export class StartingPorts {
   }
 
   #onConnection(socket: ClientSocket): void {
-    const deadline = setTimeout(() => socket.destroy(), SERVER_LIMITS.transientMsMax).unref();
+    const deadline = realTime
+      .setTimeout(() => socket.destroy(), SERVER_LIMITS.transientMsMax)
+      .unref();
     let received = Buffer.alloc(0);
-    socket.on('close', () => clearTimeout(deadline));
+    socket.on('close', () => realTime.clearTimeout(deadline));
     socket.on('error', () => undefined);
     socket.on('data', (chunk) => {
       received = Buffer.concat([received, chunk]);

@@ -1,4 +1,6 @@
+import { realTime } from '@bellwether/basics';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { KINDS_MAX, LINES_MAX } from '../../src/log/repeated-lines.ts';
 import { createLogger, type Logger, type LogSettings } from '../../src/logger.ts';
 
@@ -94,7 +96,10 @@ describe('what users write, in a log', () => {
 });
 
 describe('a line that repeats', () => {
-  beforeEach(() => vi.useFakeTimers());
+  beforeEach(() => {
+    followFakeTimers(realTime);
+    vi.useFakeTimers();
+  });
   afterEach(() => vi.useRealTimers());
 
   const refuse = (log: Logger, port: number, host = '10.0.0.1'): void =>

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { realTime } from '@bellwether/basics';
 import type { Consensus } from '@bellwether/cluster/internal';
 import {
   abandonReplacement,
@@ -104,7 +104,7 @@ export class RunningRestore {
       for (let at = 0; at < chunk.length; at += sliceBytes) {
         reader.feed(chunk.subarray(at, at + sliceBytes));
         await this.#proposePieces(piecesInFlightMax - 1);
-        await nextTurn();
+        await new Promise<void>((resolve) => void realTime.setImmediate(resolve));
       }
     }
     const { zxid } = reader.end();

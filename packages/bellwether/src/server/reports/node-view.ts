@@ -1,5 +1,5 @@
 import { statfsSync } from 'node:fs';
-import { daysLeft, overdueMs, type DatedCertificate } from '@bellwether/basics';
+import { daysLeft, overdueMs, realTime, type DatedCertificate } from '@bellwether/basics';
 import { type PeerStatus } from '@bellwether/cluster';
 import { type Stall, stallOf } from '@bellwether/cluster/internal';
 import { lastZxid } from '@bellwether/coordination';
@@ -121,7 +121,7 @@ export function nodeView(inspection: Inspection): NodeView {
 }
 
 function expiringIn(certificates: readonly DatedCertificate[]): Expiry[] {
-  const nowMs = Date.now();
+  const nowMs = realTime.wallMs();
   const soon = certificates
     .toSorted((a, b) => a.endMs - b.endMs)
     .map((each) => {
