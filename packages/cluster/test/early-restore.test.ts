@@ -45,7 +45,7 @@ describe('a service that reads the snapshot by itself', () => {
 
   it('gives up at a damaged chunk', async () => {
     const { options, told, post } = await node();
-    const name = readdirSync(options.dataDirectory).find((each) => each.endsWith('.snap'))!;
+    const name = readdirSync(options.dataDirectory).find((each) => each.endsWith('.state'))!;
     const path = join(options.dataDirectory, name);
     writeFileSync(path, readFileSync(path, 'latin1').replace('second', 'sekond'), 'latin1');
     expect(await new Promise((resolve) => EarlyRestore.open(options)!.run(post, resolve))).toBe(

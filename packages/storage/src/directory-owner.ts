@@ -1,10 +1,9 @@
 import type { FileSystem } from './file-system.ts';
 import {
-  indexOfSnapshotName,
+  isSnapshotName,
   SEGMENT_HEADER_BYTES,
   segmentName,
   sequenceOfName,
-  snapshotName,
   viewOf,
 } from './format.ts';
 import { CLUSTER_ID_BYTES_MAX } from './limits.ts';
@@ -39,10 +38,9 @@ export function findDirectoryOwner(
       logDirectory,
     };
   }
-  const indexes = fileSystem.list(directory).map(indexOfSnapshotName);
-  const index = indexes.findLast((found) => found !== undefined);
-  if (index === undefined) return undefined;
-  const path = `${directory}/${snapshotName(index)}`;
+  const name = fileSystem.list(directory).findLast(isSnapshotName);
+  if (name === undefined) return undefined;
+  const path = `${directory}/${name}`;
   const bytes = beginningOf(fileSystem, path, CLUSTER_ID_AT + CLUSTER_ID_BYTES_MAX);
   // Whether it is whole is looked at when it is read.
   const length =

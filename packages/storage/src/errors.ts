@@ -133,7 +133,7 @@ export function logElsewhereError(
   { directory, logDirectory }: { readonly directory: string; readonly logDirectory: string },
   former: string,
 ): StorageError {
-  const marker = directory === logDirectory ? ` ${directory}/log-elsewhere.snap` : '';
+  const marker = directory === logDirectory ? ` ${directory}/log-elsewhere*` : '';
   return new StorageError(
     'misplacedLog',
     logDirectory,

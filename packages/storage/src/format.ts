@@ -6,9 +6,10 @@
  *
  *     lock                            who has the directory open (see directory-lock.ts)
  *     log-<sequence>.seg              segments of the log, numbered from 1 without a gap
- *     snapshot-<index>.snap           the state after applying `index` (see snapshot-format.ts)
+ *     snapshot-<index>.state          the state after applying `index` (see snapshot-format.ts)
  *     log-new                         the state came from elsewhere (see initial-snapshot.ts)
- *     log-elsewhere.snap              the segments are in the directory that it names (see log-place.ts)
+ *     log-elsewhere                   the segments are in the directory that it names (see log-place.ts)
+ *     *.snap                          names of earlier releases (see legacy-names.ts)
  *     *.tmp                           unfinished; removed at the next start
  *
  * ## Segment
@@ -183,7 +184,7 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 const SEGMENT_NAME = /^log-(\d{16})\.seg$/;
-const SNAPSHOT_NAME = /^snapshot-(\d{16})\.snap$/;
+const SNAPSHOT_NAME = /^snapshot-(\d{16})\.(?:state|snap)$/;
 const TEMPORARY_NAME = /^(log|snapshot)-[\d.a-z]+\.tmp$/;
 
 export function segmentName(sequence: number): string {
@@ -191,7 +192,7 @@ export function segmentName(sequence: number): string {
 }
 
 export function snapshotName(index: number): string {
-  return `snapshot-${String(index).padStart(16, '0')}.snap`;
+  return `snapshot-${String(index).padStart(16, '0')}.state`;
 }
 
 export function sequenceOfName(name: string): number | undefined {
@@ -202,6 +203,10 @@ export function sequenceOfName(name: string): number | undefined {
 export function indexOfSnapshotName(name: string): number | undefined {
   const digits = SNAPSHOT_NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
+}
+
+export function isSnapshotName(name: string): boolean {
+  return SNAPSHOT_NAME.test(name);
 }
 
 export function isTemporaryName(name: string): boolean {

@@ -4,7 +4,8 @@
  * A directory may begin with a snapshot that no log led to. It has no members: those who found a
  * cluster on it are they. A file `log-new` beside it says that segments were never there; without
  * it a node refuses a snapshot without segments, since they would have been lost. Nothing in the
- * directory names a node, so every founder can have a copy.
+ * directory names a node, so every founder can have a copy. The snapshot has its legacy name until
+ * the log refers to it (see legacy-names.ts).
  *
  * | on disk after a crash | at the next start |
  * |---|---|
@@ -12,6 +13,7 @@
  * | the same with a segment | `log-new` is removed |
  */
 import type { FileSystem } from './file-system.ts';
+import { legacySnapshotName } from './legacy-names.ts';
 import { NO_MEMBERS } from './snapshot-format.ts';
 import { storageLimits } from './limits.ts';
 import { SnapshotStore } from './snapshot-store.ts';
@@ -38,7 +40,7 @@ export function beginInitialSnapshot(initial: InitialSnapshot): SnapshotWriter {
     { fileSystem, directory, clusterId, limits: storageLimits({}) },
     [],
   );
-  return store.begin({ index, term, membership: NO_MEMBERS });
+  return store.begin({ index, term, membership: NO_MEMBERS }, legacySnapshotName(index));
 }
 
 /** To be called once there is a segment. */

@@ -2,24 +2,25 @@
  * # A log with a directory of its own
  *
  * Segments may lie in another directory than the rest, on a disk of their own. The data directory
- * then has a file `log-elsewhere.snap` with the path of that directory. It decides where the log
- * is: without it a node that has no snapshot yet would start empty, its votes forgotten, when the
- * log's disk is not mounted or its setting was taken out. Its name ends like a snapshot's so that
- * builds that know nothing of it refuse the directory, as they do wherever there are snapshots and
- * no segments.
+ * then has a file `log-elsewhere` with the path of that directory. It decides where the log is:
+ * without it a node that has no snapshot yet would start empty, its votes forgotten, when the log's
+ * disk is not mounted or its setting was taken out. ROLLBACK_GUARD does the same for releases that
+ * do not know this file.
  *
  * A log in the data directory is moved when the other one is named for the first time:
  *
  * | on disk after a crash | at the next start |
  * |---|---|
  * | `log-move.tmp` there, some of the segments behind it, all of them here | what is there is removed, and copied again |
- * | `log-elsewhere.snap` here, all of the segments there, some still here | those here are removed |
+ * | `log-elsewhere` here, all of the segments there, some still here | those here are removed |
  */
 import { logMissingError, logElsewhereError, twoLogsError } from './errors.ts';
 import type { FileSystem } from './file-system.ts';
 import { sequenceOfName } from './format.ts';
+import { ROLLBACK_GUARD, tryRename } from './legacy-names.ts';
 
-const ELSEWHERE = 'log-elsewhere.snap';
+const ELSEWHERE = 'log-elsewhere';
+const LEGACY_ELSEWHERE = 'log-elsewhere.snap';
 const ELSEWHERE_TEMPORARY = 'log-elsewhere.tmp';
 /** Beside a copy that is not whole; removed with all that is temporary. */
 const MOVING = 'log-move.tmp';
@@ -31,6 +32,8 @@ export interface LogPlace {
   /** Where the segments are; may be the same. */
   readonly logDirectory: string;
 }
+
+type DataDirectory = Pick<LogPlace, 'fileSystem' | 'directory'>;
 
 /** Sees to it that the log is where it is to be. Both directories are there, and locked. */
 export function settleLog(place: LogPlace): void {
@@ -57,24 +60,31 @@ export function settleLog(place: LogPlace): void {
 /** To be called as soon as there is a segment, and before anything is written to it. */
 export function noteLogDirectory(place: LogPlace): void {
   const { fileSystem, directory, logDirectory } = place;
-  if (directory === logDirectory || readElsewhere(place) === logDirectory) return;
+  if (directory === logDirectory) return;
+  fileSystem.makeDirectory(`${directory}/${ROLLBACK_GUARD}`);
+  const name = tryRename(fileSystem, directory, markerIn(place) ?? ELSEWHERE, ELSEWHERE);
+  if (readElsewhere(place) === logDirectory) return;
   const temporary = `${directory}/${ELSEWHERE_TEMPORARY}`;
   writeDurably(fileSystem, temporary, Buffer.from(logDirectory, 'utf8'));
-  fileSystem.rename(temporary, `${directory}/${ELSEWHERE}`);
+  fileSystem.rename(temporary, `${directory}/${name}`);
   fileSystem.syncDirectory(directory);
 }
 
 /** Where the log of a data directory is, by what is in that. */
-export function logDirectoryOf(place: Pick<LogPlace, 'fileSystem' | 'directory'>): string {
+export function logDirectoryOf(place: DataDirectory): string {
   return readElsewhere(place) ?? place.directory;
 }
 
-function readElsewhere({
-  fileSystem,
-  directory,
-}: Pick<LogPlace, 'fileSystem' | 'directory'>): string | undefined {
-  if (!fileSystem.list(directory).includes(ELSEWHERE)) return undefined;
-  return Buffer.from(contentOf(fileSystem, `${directory}/${ELSEWHERE}`)).toString('utf8');
+function readElsewhere(place: DataDirectory): string | undefined {
+  const name = markerIn(place);
+  if (name === undefined) return undefined;
+  return Buffer.from(contentOf(place.fileSystem, `${place.directory}/${name}`)).toString('utf8');
+}
+
+/** Where both exist, the legacy one was written last, after a rollback. */
+function markerIn({ fileSystem, directory }: DataDirectory): string | undefined {
+  const names = fileSystem.list(directory);
+  return [LEGACY_ELSEWHERE, ELSEWHERE].find((name) => names.includes(name));
 }
 
 const segmentsIn = (fileSystem: FileSystem, directory: string): readonly string[] =>

@@ -9,7 +9,7 @@ import type {
 import { assert } from './assert.ts';
 import { readEntries } from './entry-reader.ts';
 import type { FileSystem, OnDone } from './file-system.ts';
-import { isTemporaryName, sequenceOfName, segmentName } from './format.ts';
+import { isSnapshotName, isTemporaryName, sequenceOfName, segmentName } from './format.ts';
 import { forgetNewLog, NEW_LOG } from './initial-snapshot.ts';
 import { type StorageLimits, storageLimits } from './limits.ts';
 import type { LogMap } from './log-map.ts';
@@ -103,6 +103,7 @@ export class LogStore implements LogReader {
     this.recovery = this.#reconcile(recovered, logDirectory);
     this.#cache = new TailCache(this.lastIndex() + 1, limits);
     this.#writer.onPersisted = (index) => this.#cache.evict(index);
+    this.#renameLegacyFiles();
   }
 
   /** The last one set; commit <= lastIndex() when the log was opened. */
@@ -257,6 +258,17 @@ export class LogStore implements LogReader {
     this.#writer.close(onClosed);
   }
 
+  /** A restarted log refers to its snapshot only after the next batch: see legacy-names.ts. */
+  #renameLegacyFiles(): void {
+    if (!this.recovery.isRestarted) return this.#snapshots.renameLegacyFiles();
+    const { onPersisted } = this.#writer;
+    this.#writer.onPersisted = (index) => {
+      this.#writer.onPersisted = onPersisted;
+      this.#snapshots.renameLegacyFiles();
+      onPersisted(index);
+    };
+  }
+
   #reconcile(recovered: RecoveredLog, directory: string): RecoveryReport {
     const { index, term } = this.snapshot();
     const isRestarted = reconcile(this.#map, this.snapshot(), directory) === 'restart';
@@ -301,7 +313,7 @@ function createFirstSegment(
 ): void {
   if (segments.some((name) => sequenceOfName(name) !== undefined)) return;
   const isNew = snapshots.includes(NEW_LOG);
-  if (!isNew && snapshots.some((name) => name.endsWith('.snap'))) {
+  if (!isNew && snapshots.some(isSnapshotName)) {
     throw missingSegmentError(`${directory}/${segmentName(1)}`, undefined);
   }
   files.create(1).closeFile();

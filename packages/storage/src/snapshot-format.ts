@@ -1,7 +1,7 @@
 /**
  * # A snapshot file
  *
- * `snapshot-<index>.snap` has this name only when it is complete and durable: it is written and
+ * `snapshot-<index>.state` has this name only when it is complete and durable: it is written and
  * flushed as a `.tmp` file, then renamed, then the directory is flushed. Numbers as in format.ts.
  *
  *     header   "BWSNAPSH", u32 format version (1), u32 length of the header, u64 index, u64 term,

@@ -1,7 +1,8 @@
-import type { LogIndex, SnapshotMetadata } from '@bellwether/raft';
+import type { SnapshotMetadata } from '@bellwether/raft';
 import { assert } from './assert.ts';
 import type { FileSystem } from './file-system.ts';
-import { indexOfSnapshotName, snapshotName } from './format.ts';
+import { isSnapshotName, snapshotName } from './format.ts';
+import { renameLegacySnapshots } from './legacy-names.ts';
 import type { StorageLimits } from './limits.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
@@ -22,8 +23,8 @@ export interface SnapshotStoreOptions {
 /** The snapshot files of a directory: which is the newest, how the next one takes its place. */
 export class SnapshotStore {
   readonly #options: SnapshotStoreOptions;
-  /** The indexes of the files that are there, ascending. */
-  readonly #indexes: LogIndex[];
+  /** The files that are there, oldest first. */
+  #names: string[];
   readonly #open = new Set<SnapshotWriter>();
   #newest: SnapshotMetadata = NO_SNAPSHOT;
   #writers = 0;
@@ -31,8 +32,7 @@ export class SnapshotStore {
   /** `names` is what is in the directory. Throws when the newest snapshot is damaged. */
   constructor(options: SnapshotStoreOptions, names: readonly string[]) {
     this.#options = options;
-    this.#indexes = names.map(indexOfSnapshotName).filter((index) => index !== undefined);
-    this.#indexes.sort((a, b) => a - b);
+    this.#names = names.filter(isSnapshotName).sort();
     const reader = this.openNewest();
     if (reader === undefined) return;
     this.#newest = reader.metadata;
@@ -45,13 +45,18 @@ export class SnapshotStore {
   }
 
   openNewest(): SnapshotReader | undefined {
-    const index = this.#indexes.at(-1);
-    if (index === undefined) return undefined;
+    const name = this.#names.at(-1);
+    if (name === undefined) return undefined;
     const { fileSystem, clusterId } = this.#options;
-    return SnapshotReader.open(fileSystem, this.#path(index), clusterId);
+    return SnapshotReader.open(fileSystem, this.#path(name), clusterId);
   }
 
-  begin(metadata: SnapshotMetadata): SnapshotWriter {
+  renameLegacyFiles(): void {
+    const { fileSystem, directory } = this.#options;
+    this.#names = renameLegacySnapshots(fileSystem, directory, this.#names);
+  }
+
+  begin(metadata: SnapshotMetadata, name = snapshotName(metadata.index)): SnapshotWriter {
     assert(metadata.index > 0, 'a snapshot stands for at least one entry');
     const { fileSystem, directory, clusterId, limits } = this.#options;
     this.#writers += 1;
@@ -62,7 +67,7 @@ export class SnapshotStore {
       metadata,
       temporaryPath: `${directory}/snapshot-${metadata.index}.${this.#writers}.tmp`,
       chunkBytesMax: limits.snapshotChunkBytesMax,
-      onFlushed: (flushed) => this.#onFlushed(flushed),
+      onFlushed: (flushed) => this.#onFlushed(flushed, name),
     });
     this.#open.add(writer);
     return writer;
@@ -73,28 +78,28 @@ export class SnapshotStore {
     this.#open.clear();
   }
 
-  #onFlushed(writer: SnapshotWriter): void {
+  #onFlushed(writer: SnapshotWriter, name: string): void {
     this.#open.delete(writer);
     const { fileSystem, directory } = this.#options;
     const { index } = writer.metadata;
     // A received snapshot may have overtaken this one.
     if (index <= this.#newest.index) return fileSystem.remove(writer.temporaryPath);
-    fileSystem.rename(writer.temporaryPath, this.#path(index));
+    fileSystem.rename(writer.temporaryPath, this.#path(name));
     fileSystem.syncDirectory(directory);
-    this.#indexes.push(index);
+    this.#names.push(name);
     this.#newest = writer.metadata;
     this.#removeOld();
   }
 
   #removeOld(): void {
     const { fileSystem, limits } = this.#options;
-    while (this.#indexes.length > limits.snapshotsKept) {
-      fileSystem.remove(this.#path(this.#indexes[0] as LogIndex));
-      this.#indexes.shift();
+    while (this.#names.length > limits.snapshotsKept) {
+      fileSystem.remove(this.#path(this.#names[0] as string));
+      this.#names.shift();
     }
   }
 
-  #path(index: LogIndex): string {
-    return `${this.#options.directory}/${snapshotName(index)}`;
+  #path(name: string): string {
+    return `${this.#options.directory}/${name}`;
   }
 }

@@ -103,7 +103,7 @@ function expectClear(error: unknown, path: string, what: string): void {
   expect(message, what).toMatch(/Lost on this node/);
   expect(message, what).toMatch(/move this directory away and start this node with an empty one/);
   expect(offset, what).toBeLessThan(1e6);
-  if (path.endsWith('.snap')) expect(message, what).toMatch(/the state up to entry \d+/);
+  if (path.endsWith('.state')) expect(message, what).toMatch(/the state up to entry \d+/);
 }
 
 interface Tally {
@@ -159,7 +159,7 @@ function damageEverywhere(original: FaultyFileSystem): Tally {
 describe('a flipped bit anywhere in a data directory', () => {
   it('is in a directory of every kind of file', () => {
     const names = smallDirectory('confirmed').list(DIRECTORY);
-    expect(names.filter((name) => name.endsWith('.snap')).length).toBe(2);
+    expect(names.filter((name) => name.endsWith('.state')).length).toBe(2);
     expect(names.filter((name) => name.endsWith('.seg')).length).toBeGreaterThanOrEqual(4);
   });
 

@@ -55,7 +55,7 @@ describe('a log with a directory of its own', () => {
     store.truncatePrefix(20);
     queue.runAll();
     store.close();
-    expect(disk.list(DATA)).toEqual(['log-elsewhere.snap', 'snapshot-0000000000000020.snap']);
+    expect(disk.list(DATA)).toEqual(['log-elsewhere', 'snapshot-0000000000000020.state']);
     disk.crash('allLost');
     expect(openApart(disk).lastIndex()).toBe(ENTRIES);
   });

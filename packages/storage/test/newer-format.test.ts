@@ -45,7 +45,7 @@ describe('a file that a newer build has written', () => {
   it.each([
     ['a segment', '.seg', () => SEGMENT_HEADER_BYTES],
     // Magic and version come first, then the header's length.
-    ['a snapshot', '.snap', (content: Uint8Array) => Buffer.from(content).readUInt32LE(12)],
+    ['a snapshot', '.state', (content: Uint8Array) => Buffer.from(content).readUInt32LE(12)],
   ])('is refused with what to do, and left alone: %s', (_what, extension, headerBytesOf) => {
     const disk = left();
     const path = pathOf(disk, extension);

@@ -149,7 +149,7 @@ describe('a shared log', () => {
         expect([entriesOf(quiet), quiet.hardState()]).toEqual([QUIET, VOTE]);
         expect(again.lastIndex()).toBeGreaterThanOrEqual(busy.persistedIndex);
         expect(entriesOf(again).filter(({ index, data }) => data[299] !== index + 1)).toEqual([]);
-        if (cut === 350) expect(machine.fileSystem.list('/groups').join()).toContain('.snap');
+        if (cut === 350) expect(machine.fileSystem.list('/groups').join()).toContain('.state');
       }
     },
   );

@@ -35,7 +35,7 @@ function withSnapshot(index = 5, term = 1): Machine & { readonly store: LogStore
   return { disk, queue, store };
 }
 
-const fileOf = (index: number): string => `snapshot-${String(index).padStart(16, '0')}.snap`;
+const fileOf = (index: number): string => `snapshot-${String(index).padStart(16, '0')}.state`;
 
 describe('a snapshot', () => {
   it('gives back its metadata and chunks as they were written', () => {
@@ -85,7 +85,7 @@ describe('a snapshot', () => {
       flushed(store, queue);
       for (const index of [3, 5, 7]) snapshotAt(store, queue, index, 1);
       const kept = [3, 5, 7].slice(-snapshotsKept).map(fileOf);
-      const there = (): string[] => disk.list(DIRECTORY).filter((name) => name.endsWith('.snap'));
+      const there = (): string[] => disk.list(DIRECTORY).filter((name) => name.endsWith('.state'));
       expect(there()).toEqual(kept);
       store.close();
       expect(openOn(disk).snapshot().index).toBe(7);

@@ -33,7 +33,7 @@ export interface BellwetherSource {
 export type Source = ZookeeperSource | BellwetherSource;
 
 const SETTINGS = ['.cfg', '.conf', '.properties'];
-const OWN_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.snap)$/;
+const OWN_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.(state|snap))$/;
 /** Where a node that is started with a zoo.cfg has its data. */
 const OWN_SUBDIRECTORY = 'bellwether';
 

@@ -23,6 +23,7 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/client.md', 'js', /^/],
   ['docs/commands.md', 'sh', /^bellwether/],
   ['docs/deploy.md', 'haproxy', /^/],
+  ['docs/deploy.md', 'sh', /^find data/],
   ['docs/embedding.md', 'js', /^\/\/ \S+\.js\n/],
   ['docs/embedding.md', 'sh', /^(?:mkdir accounts|node node\.js 1)/],
   ['docs/membership.md', 'console', /^\$ zkCli\.sh/],

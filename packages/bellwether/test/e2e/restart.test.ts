@@ -16,7 +16,7 @@ test('a quiet node takes a snapshot, starts from it, and refuses it when it is d
     await node.end('SIGKILL');
   };
   const snapshot = () =>
-    readdirSync(`${directory}/data`).findLast((name) => name.endsWith('.snap'));
+    readdirSync(`${directory}/data`).findLast((name) => name.endsWith('.state'));
 
   await run(async (client) => {
     await Promise.all(Array.from({ length: 50 }, (_, n) => client.create(`/${n}`, DATA)));
@@ -32,7 +32,7 @@ test('a quiet node takes a snapshot, starts from it, and refuses it when it is d
   writeFileSync(path, readFileSync(path).fill('y', 3_000_000, 3_000_100));
   const node = start();
   await node.waitForEnd();
-  expect(node.output).toMatch(/\.snap.*does not match its checksum/);
+  expect(node.output).toMatch(/\.state.*does not match its checksum/);
   expect(node.output).not.toMatch(/serving=true/);
   expect(node.output).not.toMatch(/^ +at /m);
   // 1 when it is found before the node listens.

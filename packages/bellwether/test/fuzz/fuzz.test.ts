@@ -37,7 +37,7 @@ it('opens no damaged data directory with a wrong answer', () => {
   for (const what of [
     '.seg whole',
     '.seg refused: corruptSegment',
-    '.snap refused: corruptSnapshot',
+    '.state refused: corruptSnapshot',
   ]) {
     expect(counts.get(what), what).toBeGreaterThan(0);
   }

@@ -23,7 +23,7 @@ it.skipIf(missing !== undefined || SERVER !== 'bellwether')(
       for (const { dataDirectory } of cluster.nodes) {
         await expect
           .poll(() => readdirSync(dataDirectory).join())
-          .toMatch(/snapshot-\w+\.snap(,|$)/);
+          .toMatch(/snapshot-\w+\.state(,|$)/);
       }
       await writers.waitUntilEachWrites();
       await cluster.killAll();

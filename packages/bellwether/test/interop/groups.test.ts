@@ -110,7 +110,7 @@ describe.skipIf(SERVER === 'zookeeper')('a named group', { timeout: 120_000 }, (
 
     const unnamed = await connect(at('client'));
     await unnamed.create('/ballast', '');
-    const hasSnapshot = () => readdirSync(join(directory, '1')).some((it) => it.endsWith('.snap'));
+    const hasSnapshot = () => readdirSync(join(directory, '1')).some((it) => it.endsWith('.state'));
     while (!hasSnapshot()) await unnamed.setData('/ballast', Buffer.alloc(1_000_000));
     await unnamed.close();
     await nodes[0]!.stop();

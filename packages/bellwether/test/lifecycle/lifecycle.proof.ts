@@ -178,7 +178,7 @@ describe.skipIf(missing !== undefined)(title, () => {
 
     it('restarts all nodes, each from a snapshot and the log after it', async () => {
       const hasSnapshot = (id: number): boolean =>
-        readdirSync(site.dataOf(id)).some((name) => /^snapshot-.*\.snap$/.test(name));
+        readdirSync(site.dataOf(id)).some((name) => /^snapshot-.*\.state$/.test(name));
       await expect.poll(() => FOUNDERS.every(hasSnapshot), { timeout: DEADLINE_MS }).toBe(true);
       await Promise.all(FOUNDERS.map((id) => site.end(id, 'SIGKILL')));
       for (const id of FOUNDERS) site.start(id);

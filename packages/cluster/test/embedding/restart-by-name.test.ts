@@ -30,7 +30,7 @@ it('restores its snapshot before it applies the log, however long its own name t
   const retention = { snapshotAfterBytes: 10_000 };
   const first = await Cluster.start({ ...node, retention, stateMachine: new Accounts() });
   await first.propose({ kind: 'deposit', to: 'a', amount: 100, note: 'x'.repeat(10_000) });
-  await expect.poll(() => readdirSync(node.dataDir).join()).toMatch(/snapshot-\w+\.snap(,|$)/);
+  await expect.poll(() => readdirSync(node.dataDir).join()).toMatch(/snapshot-\w+\.state(,|$)/);
   for (let i = 0; i < 5; i += 1) await first.propose(deposit('a'));
   await first.stop();
 

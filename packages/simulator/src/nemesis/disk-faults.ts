@@ -164,7 +164,7 @@ interface Rot {
 function fileThatMayRot(fileSystem: FaultyFileSystem, random: RandomSource): string | undefined {
   const names = fileSystem.list(DATA_DIRECTORY);
   const segments = names.filter((name) => name.endsWith('.seg')).slice(0, -SEGMENTS_IN_USE);
-  const snapshots = names.filter((name) => name.endsWith('.snap'));
+  const snapshots = names.filter((name) => name.endsWith('.state'));
   const files = [...segments, ...snapshots];
   return files.length === 0 ? undefined : `${DATA_DIRECTORY}/${random.pick(files)}`;
 }

@@ -6,8 +6,8 @@
  * little-endian, and a position is the index of an entry of the journal.
  *
  *     groups/log-<sequence>.seg           the journal
- *     groups/snapshot-<position>.snap     its checkpoint (see checkpoint.ts)
- *     groups/<group>/snapshot-<index>.snap    the state of one group
+ *     groups/snapshot-<position>.state    its checkpoint (see checkpoint.ts)
+ *     groups/<group>/snapshot-<index>.state   the state of one group
  *
  * | first byte | record      | body |
  * |------------|-------------|------|

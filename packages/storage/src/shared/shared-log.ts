@@ -1,7 +1,9 @@
 import { missingSegmentError } from '../errors.ts';
 import type { OnDone } from '../file-system.ts';
-import { segmentName, sequenceOfName } from '../format.ts';
+import { isSnapshotName, segmentName, sequenceOfName } from '../format.ts';
+import { renameLegacySnapshots } from '../legacy-names.ts';
 import { storageLimits, type StorageLimits } from '../limits.ts';
+import { logDirectoryOf } from '../log-place.ts';
 import { LogStore, type LogStoreOptions } from '../log-store.ts';
 import type { Log } from '../log.ts';
 import { Compaction } from './compaction.ts';
@@ -33,6 +35,7 @@ export class SharedLog {
     const store = LogStore.open({ ...options, limits: this.#limits });
     try {
       this.#journal = new Journal(store, options.directory);
+      this.#renameLegacyFiles();
     } catch (error) {
       store.close();
       throw error;
@@ -112,11 +115,21 @@ export class SharedLog {
     return `${this.#options.directory}/${group}`;
   }
 
+  /** For all groups, since some are never opened. */
+  #renameLegacyFiles(): void {
+    const { fileSystem } = this.#options;
+    for (const directory of this.groups.map((group) => this.#directoryOf(group))) {
+      renameLegacySnapshots(fileSystem, directory, fileSystem.list(directory));
+    }
+  }
+
   /** Snapshots of groups without a journal: their votes and newest entries would be forgotten. */
   #refuseLostJournal(): void {
     const { fileSystem, directory, logDirectory = directory } = this.#options;
     const names = [...fileSystem.list(directory), ...fileSystem.list(logDirectory)];
-    if (names.some((name) => sequenceOfName(name) !== undefined || name.endsWith('.snap'))) return;
+    if (names.some((name) => sequenceOfName(name) !== undefined || isSnapshotName(name))) return;
+    // LogStore has the more precise error for a log whose disk is missing.
+    if (logDirectoryOf({ fileSystem, directory }) !== directory) return;
     if (!names.some((name) => /^\d+$/.test(name))) return;
     throw missingSegmentError(`${logDirectory}/${segmentName(1)}`, undefined);
   }
