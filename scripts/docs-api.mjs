@@ -17,6 +17,7 @@ const out = process.argv[2] ?? join(root, 'docs', 'api');
 /** What people import, and from where: a page of the reference for each. */
 const MODULES = {
   bellwether: ['packages/bellwether/src/index.ts', 'A program that is itself a cluster.'],
+  'bellwether/testing': ['packages/bellwether/src/testing.ts', 'Real nodes for your own tests.'],
   '@bellwether/client': ['packages/client/src/index.ts', 'The typed ZooKeeper client.'],
   '@bellwether/client/recipes': [
     'packages/client/src/recipes/index.ts',

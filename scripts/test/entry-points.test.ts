@@ -16,7 +16,8 @@ function publicEntryPoints(directory: string): readonly string[] {
   const manifest = readJson(join(directory, 'package.json')) as Manifest;
   if (manifest.private === true) return [];
   return Object.entries(manifest.exports).flatMap(([path, { types }]) => {
-    if (types === undefined || path === './internal' || path === './testing') return [];
+    const isForOwnTests = path === './testing' && manifest.name !== 'bellwether';
+    if (types === undefined || path === './internal' || isForOwnTests) return [];
     const source = join(directory, types.replace('dist', 'src').replace('.d.ts', '.ts'));
     const [firstComment = ''] = readFileSync(source, 'utf8').split('*/');
     return firstComment.includes('@internal') ? [] : [posix.join(manifest.name, path)];

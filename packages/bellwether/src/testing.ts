@@ -1,10 +1,11 @@
-/** The service of a node without its sockets and timers, for the simulator. */
-export type { LogFields, Logger } from './logger.ts';
-export { LOG_EVENTS } from './log/log-events.ts';
-export type { ClientSocket } from './server/connections/client-socket.ts';
-export { encodeExpiry, readExpiry, type Expiry } from './server/sessions/expiry-command.ts';
-export { SERVER_LIMITS } from './server/limits.ts';
-export { completeConfig, type GivenConfig } from './config/complete-config.ts';
-export type { NodeConfig, ReadGuarantee } from './node-config.ts';
-export { ZookeeperServer } from './server/zookeeper-server.ts';
-export type { ZookeeperServerOptions } from './server/zookeeper-server-options.ts';
+/** Real nodes inside a test's process, with faults on demand. See docs/testing.md. */
+export { startTestCluster } from './testing/test-cluster.ts';
+export type { TestCluster, TestClusterOptions } from './testing/test-cluster.ts';
+export type { NodeCount, NodeRef, TestNodes } from './testing/test-nodes.ts';
+export { startTestServer } from './testing/test-server.ts';
+export type {
+  SessionRef,
+  TestServer,
+  TestServerNode,
+  TestServerOptions,
+} from './testing/test-server.ts';

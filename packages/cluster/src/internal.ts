@@ -6,7 +6,7 @@
  */
 export { Cluster } from './cluster.ts';
 export type { ClusterEvents, PendingWork, ReadOptions } from './cluster.ts';
-export { newIncarnation, type MakeConsensus } from './embedding/assembly.ts';
+export { newIncarnation, withConsensus, type MakeConsensus } from './embedding/assembly.ts';
 export {
   jsonCodec,
   jsonRestore,
@@ -68,6 +68,7 @@ export type { ConsensusMember, ConsensusOptions, ConsensusTiming } from './conse
 export { exitWithoutTerminal } from './channel/lost-terminal.ts';
 export type { KeyMaterial } from '@bellwether/basics';
 export type { PeerTls } from './transport/peer-tls.ts';
+export { createPartitionTable, type PartitionTable } from './transport/partition-table.ts';
 export { asInput } from './transport/input.ts';
 export { DirectOutput, readDirectly, readIntoLent } from './transport/shortcuts.ts';
 export type { ListenAddress } from './transport/transport.ts';

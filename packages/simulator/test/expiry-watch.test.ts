@@ -1,6 +1,6 @@
 import type { CommittedBatch } from '@bellwether/cluster/internal';
 import { JuteWriter } from '@bellwether/protocol';
-import { encodeExpiry } from 'bellwether/testing';
+import { encodeExpiry } from 'bellwether/internal';
 import { describe, expect, it } from 'vitest';
 import { watchExpiries } from '../src/zookeeper/expiry-watch.ts';
 

@@ -29,8 +29,21 @@ export function consensusOf(
   tls: PeerTls | undefined,
 ): NodeConsensus {
   const log = createLogger(config.log, 'consensus');
+  const options = consensusOptionsOf(config, tls);
+  const channel =
+    consensusAs === 'thread' ? new WorkerChannel(options) : new ProcessChannel(options);
+  const channels = new GroupChannels(channel);
+  const consensus = new ConsensusClient(
+    options,
+    consensusLines(log, serverIdOf(config.nodeId)),
+    channels,
+  );
+  return { consensus, consensusOptions: options, channels };
+}
+
+export function consensusOptionsOf(config: NodeConfig, tls: PeerTls | undefined): ConsensusOptions {
   const { nodeId, clusterId, peerListen, timing, dataDir } = config;
-  const options: ConsensusOptions = {
+  return {
     id: nodeId,
     clusterId,
     start: config.start,
@@ -48,9 +61,4 @@ export function consensusOf(
     tls,
     snapshotsWhenQuiet: true,
   };
-  const channel =
-    consensusAs === 'thread' ? new WorkerChannel(options) : new ProcessChannel(options);
-  const channels = new GroupChannels(channel);
-  const consensus = new ConsensusClient(options, consensusLines(log, serverIdOf(nodeId)), channels);
-  return { consensus, consensusOptions: options, channels };
 }

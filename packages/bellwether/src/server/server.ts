@@ -25,6 +25,7 @@ import { consensusOf } from './node-consensus.ts';
 import { onceFree } from './once-free.ts';
 import { ownPlace } from './own-place.ts';
 import { StartingPorts } from './starting-ports.ts';
+import { SYSTEM } from './system.ts';
 import type { ZookeeperServerOptions } from './zookeeper-server-options.ts';
 import type { ZookeeperServer } from './zookeeper-server.ts';
 
@@ -118,7 +119,7 @@ async function startParts(
     log,
     audit,
     door: security?.clients,
-    ...THE_MACHINE,
+    ...SYSTEM,
     onFatal: (error) => {
       sayLastWords(log, error, config);
       if (!isClusterError(error) || error.code !== 'CONSENSUS_FAILED') process.exit(EXIT_FATAL);
@@ -182,19 +183,6 @@ function adminOf(
     dashboard,
     groups,
   });
-}
-
-const THE_MACHINE = {
-  nowMs: () => performance.now(),
-  wallMs: () => Date.now(),
-  randomBytes,
-  every,
-  soon: (action) => void setImmediate(action),
-} satisfies Partial<ZookeeperServerOptions>;
-
-function every(intervalMs: number, action: () => void): () => void {
-  const timer = setInterval(action, intervalMs);
-  return () => clearInterval(timer);
 }
 
 /** What runs beside the service, where the settings ask for it. */

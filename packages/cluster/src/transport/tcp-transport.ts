@@ -12,6 +12,7 @@ import type { FrameSocket } from './frame-socket.ts';
 import { checkMaterial, describeTls } from './key-material.ts';
 import { OpenSockets } from './open-sockets.ts';
 import type { KnownHosts } from './peer-identity.ts';
+import { areSeparated, type PartitionTable } from './partition-table.ts';
 import { PeerLink } from './peer-link.ts';
 import { PeerPort } from './peer-port.ts';
 import { PeerSecurity } from './peer-security.ts';
@@ -27,6 +28,8 @@ import type {
   TransportHandler,
 } from './transport.ts';
 
+const PARTITIONED = 'the test has partitioned the network';
+
 export interface TcpTransportOptions {
   readonly id: NodeId;
   readonly clusterId: string;
@@ -38,6 +41,8 @@ export interface TcpTransportOptions {
   readonly protocol?: PeerProtocol;
   /** Asks the name servers; as the machine is set up to when absent. */
   readonly lookup?: Lookup;
+  /** Only in tests of users' programs. */
+  readonly partitionTable?: PartitionTable | undefined;
   /** A line for the log: what happened with which peer. */
   readonly onEvent: OnEvent;
 }
@@ -128,7 +133,10 @@ export class TcpTransport implements Transport {
   }
 
   send(message: PeerMessage): void {
-    this.#links.get(message.to)?.send(message);
+    const link = this.#links.get(message.to);
+    // The connection has to end: forwarded commands are only resent over a new one.
+    if (this.#isSeparatedFrom(message.to)) return link?.breakOff(new Error(PARTITIONED));
+    link?.send(message);
     this.#hasQueued = true;
   }
 
@@ -226,6 +234,10 @@ export class TcpTransport implements Transport {
     return !this.#isClosed && this.#links.get(link.id) === link;
   }
 
+  #isSeparatedFrom(peer: NodeId): boolean {
+    return areSeparated(this.#options.partitionTable, this.#options.id, peer);
+  }
+
   #onLost(link: PeerLink, error: Error | undefined): void {
     if (!this.#isCurrent(link)) return;
     const text = `lost node ${link.id}: ${error?.message ?? 'connection closed'}`;
@@ -240,6 +252,7 @@ export class TcpTransport implements Transport {
       return `cluster '${hello.clusterId}', but this node belongs to '${clusterId}'`;
     }
     if (hello.to !== id) return `node ${hello.to} was meant, but this is node ${id}`;
+    if (this.#isSeparatedFrom(hello.from)) return PARTITIONED;
     const link = this.#links.get(hello.from);
     const otherName = this.#security.refusalOfCaller(speaker, this.#hostsFor(link));
     if (otherName !== undefined) return otherName;

@@ -1,5 +1,5 @@
 import { JuteReader, readConnectResponse } from '@bellwether/protocol';
-import type { ClientSocket } from 'bellwether/testing';
+import type { ClientSocket } from 'bellwether/internal';
 import type { Link } from '../network/link.ts';
 import { Pipe } from '../network/pipe.ts';
 import type { RandomSource } from '../random.ts';

@@ -1,5 +1,5 @@
 import type { CommittedBatch } from '@bellwether/cluster/internal';
-import { type Expiry, readExpiry } from 'bellwether/testing';
+import { type Expiry, readExpiry } from 'bellwether/internal';
 
 /** The sessions that there are, by their ids. */
 type Sessions = ReadonlyMap<number, { readonly timeoutMs: number }>;

@@ -1,6 +1,6 @@
 import type { Leadership } from '@bellwether/cluster';
 import { NO_NODE, type LogIndex, type NodeId, type Term } from '@bellwether/raft';
-import { type Expiry, SERVER_LIMITS } from 'bellwether/testing';
+import { type Expiry, SERVER_LIMITS } from 'bellwether/internal';
 import { Violation } from '../invariants/violation.ts';
 import type { Wellness } from '../invariants/stable-leader.ts';
 import type { World } from '../world.ts';

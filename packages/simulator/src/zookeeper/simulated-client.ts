@@ -1,4 +1,4 @@
-import type { ReadGuarantee } from 'bellwether/testing';
+import type { ReadGuarantee } from 'bellwether/internal';
 import type { WatcherEvent } from '@bellwether/protocol';
 import { WatchEventType } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';

@@ -1,4 +1,4 @@
-import type { ReadGuarantee } from 'bellwether/testing';
+import type { ReadGuarantee } from 'bellwether/internal';
 import { assert } from '../assert.ts';
 import type { Application } from '../application.ts';
 import { KeptSessions } from './kept-sessions.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '@bellwether/raft';
-import type { ReadGuarantee } from 'bellwether/testing';
+import type { ReadGuarantee } from 'bellwether/internal';
 import type { Clients, OperationCounts, Stage } from '../application.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { HistoryRecord } from '../oracle/history.ts';

@@ -14,7 +14,7 @@ import {
   readExpiry,
   type ReadGuarantee,
   ZookeeperServer,
-} from 'bellwether/testing';
+} from 'bellwether/internal';
 import type { RandomSource } from '../random.ts';
 import type { ServicePlace, SimulatedService } from '../application.ts';
 import type { ServerSocket } from './client-connection.ts';

@@ -1,0 +1,127 @@
+import type { Leadership } from '@bellwether/cluster';
+import { ConsensusClient } from '@bellwether/cluster/internal';
+import { completeConfig } from '../config/complete-config.ts';
+import { consensusLines } from '../log/consensus-lines.ts';
+import { createLogger } from '../logger.ts';
+import type { NodeConfig } from '../node-config.ts';
+import { consensusOptionsOf } from '../server/node-consensus.ts';
+import { SYSTEM } from '../server/system.ts';
+import { ZookeeperServer } from '../server/zookeeper-server.ts';
+import type { ClientPort } from './client-port.ts';
+import type { NodePlan, RunningNode } from './ensemble.ts';
+import { LOOPBACK } from './ports.ts';
+
+export interface ServerNodeOptions {
+  /** Of all nodes, in the order of their IDs. */
+  readonly ports: readonly ClientPort[];
+  readonly onLog: ((line: string) => void) | undefined;
+}
+
+/**
+ * A server node inside the test's process: the production service and consensus, without the parts
+ * of `startServer` that own a process, such as its exit on failure and its HTTP ports.
+ */
+export class ServerNode implements RunningNode {
+  readonly id: number;
+  readonly #port: ClientPort;
+  readonly #consensus: ConsensusClient;
+  readonly #service: ZookeeperServer;
+
+  private constructor(plan: NodePlan, { ports, onLog }: ServerNodeOptions) {
+    const { id, partitionTable } = plan;
+    const settings = settingsOf(plan, ports);
+    const sink = { write: (line: string) => onLog?.(line.trimEnd()), nowMs: SYSTEM.wallMs };
+    const log = createLogger(settings.log, `node-${id}`, sink);
+    const options = { ...consensusOptionsOf(settings, undefined), partitionTable };
+    this.id = id;
+    this.#port = ports[id - 1]!;
+    this.#consensus = new ConsensusClient(options, consensusLines(log, id));
+    this.#service = new ZookeeperServer({
+      ...SYSTEM,
+      consensus: this.#consensus,
+      settings,
+      log,
+      onFatal: (error) => {
+        this.#abandon();
+        plan.onFailed(error);
+      },
+    });
+  }
+
+  static async start(plan: NodePlan, options: ServerNodeOptions): Promise<ServerNode> {
+    const node = new ServerNode(plan, options);
+    try {
+      await node.#consensus.start(node.#service);
+      await node.#service.listen();
+    } catch (error) {
+      await node.stop();
+      throw error;
+    }
+    node.#port.accept = (socket) => node.#service.accept(socket);
+    return node;
+  }
+
+  get address(): string {
+    return this.#port.address;
+  }
+
+  /** Not serving until `srvr` and the other reports, which lag a little, say so too. */
+  get leadership(): Leadership {
+    const { leadership, inspection } = this.#service;
+    return { ...leadership, isServing: leadership.isServing && inspection.mode !== undefined };
+  }
+
+  get appliedIndex(): number {
+    return this.#service.coordinator.lastAppliedIndex;
+  }
+
+  hasSession(sessionId: number): boolean {
+    return this.#service.coordinator.sessions.has(sessionId);
+  }
+
+  /** Proposes the end of the session. */
+  closeSession(sessionId: number): void {
+    this.#service.inspection.closeSession(sessionId);
+  }
+
+  /** Closes the connections of one session, or all of them. */
+  dropConnections(sessionId: number | undefined): void {
+    for (const connection of this.#service.inspection.connections()) {
+      const ids = [connection.sessionId, connection.greeting?.sessionId];
+      if (sessionId === undefined || ids.includes(sessionId)) connection.destroy();
+    }
+  }
+
+  stop(): Promise<void> {
+    this.#abandon();
+    return this.#consensus.stop();
+  }
+
+  #abandon(): void {
+    this.#port.accept = undefined;
+    this.#service.abandon();
+  }
+}
+
+function settingsOf(
+  { id, peers, clusterId, dataDir }: NodePlan,
+  ports: readonly ClientPort[],
+): NodeConfig {
+  const peerPort = peers[id - 1]!.port;
+  return completeConfig({
+    nodeId: id,
+    clusterId,
+    dataDir,
+    members: peers.map((peer, index) => ({
+      ...peer,
+      role: 'voter',
+      clientAddress: LOOPBACK,
+      clientPort: ports[index]!.port,
+    })),
+    peerListen: peers.length === 1 ? undefined : { address: LOOPBACK, port: peerPort },
+    // The service needs a port of its own, although clients arrive through the ClientPort.
+    client: { address: LOOPBACK, port: 0 },
+    // All clients of a test have the same address.
+    limits: { connectionsPerAddressMax: 0 },
+  });
+}

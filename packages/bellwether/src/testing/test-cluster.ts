@@ -1,0 +1,108 @@
+import { Cluster, type ClusterOptions, type StateMachine } from '@bellwether/cluster';
+import { ConsensusClient, withConsensus, type MakeConsensus } from '@bellwether/cluster/internal';
+import { Ensemble, type NodePlan } from './ensemble.ts';
+import { BaseTestNodes, checkNodeCount, type NodeCount, type TestNodes } from './test-nodes.ts';
+
+const CHOSEN_OPTIONS = ['id', 'peers', 'start', 'dataDir', 'dataLogDir', 'clusterId'] as const;
+
+/** The options of `Cluster.start`, for all nodes, without those that the helper chooses. */
+export interface TestClusterOptions<
+  Command = Uint8Array,
+  Result = unknown,
+  Query = never,
+  Answer = unknown,
+> extends Omit<ClusterOptions, (typeof CHOSEN_OPTIONS)[number] | 'stateMachine'> {
+  /** Returns a new, empty state machine. It is called whenever a node starts or restarts. */
+  readonly stateMachine: (id: number) => StateMachine<Command, Result, Query, Answer>;
+  /** Default: 3. */
+  readonly nodes?: NodeCount;
+}
+
+/** Nodes that run the test's state machine. Each is an ordinary `Cluster`. */
+export interface TestCluster<
+  Command = Uint8Array,
+  Result = unknown,
+  Query = never,
+  Answer = unknown,
+> extends TestNodes<Cluster<Command, Result, Query, Answer>> {
+  /** Closes all connections between the nodes, until each has lost its leader. They reconnect. */
+  dropConnections(): Promise<void>;
+}
+
+/**
+ * Starts a cluster in this process, on free loopback ports and in a temporary directory. Resolves
+ * when every node serves.
+ *
+ * @throws TypeError for an invalid option; otherwise what `Cluster.start` throws
+ */
+export async function startTestCluster<
+  Command = Uint8Array,
+  Result = unknown,
+  Query = never,
+  Answer = unknown,
+>(
+  options: TestClusterOptions<Command, Result, Query, Answer>,
+): Promise<TestCluster<Command, Result, Query, Answer>> {
+  checkOptions(options);
+  const { nodes = 3, stateMachine, ...shared } = options;
+  checkNodeCount('startTestCluster', nodes);
+  const used = new WeakSet<object>();
+  const ensemble = new Ensemble(nodes, async (plan) => {
+    const machine = stateMachine(plan.id);
+    if (used.has(machine)) {
+      throw new TypeError('startTestCluster(): stateMachine must return a new object on each call');
+    }
+    if (Object(machine) === machine) used.add(machine);
+    return startNode(plan, { ...shared, stateMachine: machine });
+  });
+  const cluster = new RunningTestCluster(ensemble);
+  await cluster.start();
+  return cluster;
+}
+
+function checkOptions(options: { readonly stateMachine: unknown } | undefined): void {
+  const factory = options?.stateMachine;
+  if (typeof factory !== 'function' || /^class\b/.test(String(factory))) {
+    throw new TypeError(
+      'startTestCluster(): stateMachine must be a function that returns a new state machine, ' +
+        'such as `() => new Accounts()`',
+    );
+  }
+  const chosen = [...CHOSEN_OPTIONS, 'nodeId', 'join'].find((name) => name in options!);
+  if (chosen === undefined) return;
+  throw new TypeError(`startTestCluster() chooses ${chosen} itself: remove that option`);
+}
+
+function startNode<Command, Result, Query, Answer>(
+  { partitionTable, onFailed, ...place }: NodePlan,
+  given: Omit<ClusterOptions<Command, Result, Query, Answer>, 'id' | 'peers' | 'dataDir'>,
+): Promise<Cluster<Command, Result, Query, Answer>> {
+  const options: ClusterOptions<Command, Result, Query, Answer> = {
+    ...given,
+    ...place,
+    onFatal: given.onFatal ?? onFailed,
+  };
+  const makeConsensus: MakeConsensus = (consensus, onEvent) => {
+    const partitioned = { ...consensus, partitionTable };
+    return new ConsensusClient(partitioned, onEvent);
+  };
+  return Cluster.start(withConsensus(options, makeConsensus));
+}
+
+class RunningTestCluster<Command, Result, Query, Answer>
+  extends BaseTestNodes<
+    Cluster<Command, Result, Query, Answer>,
+    Cluster<Command, Result, Query, Answer>
+  >
+  implements TestCluster<Command, Result, Query, Answer>
+{
+  dropConnections(): Promise<void> {
+    return this.change(() => this.ensemble.interrupt());
+  }
+
+  protected viewOf(
+    node: Cluster<Command, Result, Query, Answer>,
+  ): Cluster<Command, Result, Query, Answer> {
+    return node;
+  }
+}
