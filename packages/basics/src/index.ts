@@ -8,7 +8,7 @@
 export { CALL_OPTIONS, type CallOptions } from './call-options.ts';
 export { diagnoseTls, type SilentEnd } from './tls/diagnose.ts';
 export { explainTls } from './tls/explain.ts';
-export { AddressBook, limitTime, names, prepareNames, type Lookup } from './names.ts';
+export { AddressBook, limitTime, lookupIn, names, prepareNames, type Lookup } from './names.ts';
 export {
   isServiceName,
   isUnknownName,

@@ -1,4 +1,3 @@
-import type { LookupOptions } from 'node:dns';
 import { isIP, type LookupFunction, type Socket } from 'node:net';
 import { lookUpAddresses } from './name-servers.ts';
 import { clearTimer, setTimer, type Timer } from './timers.ts';
@@ -9,8 +8,6 @@ const NAMES_MAX = 1_000;
 
 /** The addresses of a name, in any order. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
-
-type OnLookup = Parameters<LookupFunction>[2];
 
 /**
  * Looks names up each time, since their addresses change, and remembers the answers. When the first
@@ -43,36 +40,6 @@ export class AddressBook {
     });
   }
 
-  /** The same, as an option of `connect` in `node:net`. */
-  readonly lookup: LookupFunction = (host, options, callback) => {
-    void this.#answer(host, options, callback, 0);
-  };
-
-  /** The same with another address first at each `turn`: one of several may take calls, and be somebody else's. */
-  lookupAt(turn: number): LookupFunction {
-    return (host, options, callback) => void this.#answer(host, options, callback, turn);
-  }
-
-  async #answer(
-    host: string,
-    { all }: LookupOptions,
-    callback: OnLookup,
-    turn: number,
-  ): Promise<void> {
-    let found: readonly string[];
-    try {
-      found = await this.find(host);
-    } catch (error) {
-      return callback(error as Error, []);
-    }
-    const at = turn % found.length;
-    const turned = [...found.slice(at), ...found.slice(0, at)];
-    const addresses = turned.map((address) => ({ address, family: isIP(address) }));
-    const [first] = addresses;
-    if (all === true) callback(null, addresses);
-    else callback(null, first?.address ?? '', first?.family);
-  }
-
   #ask(host: string): Promise<readonly string[]> {
     const asked = this.#lookup(host).then((addresses) => {
       if (this.#known.size >= NAMES_MAX) this.#known.clear();
@@ -88,6 +55,25 @@ export class AddressBook {
 
 /** The names that this process has looked up: a second look-up need not wait. */
 export const names = new AddressBook();
+
+/**
+ * An address book as the `lookup` option of `connect` in `node:net`.
+ *
+ * @param turn rotates the addresses: one of several may accept connections for another service
+ */
+export function lookupIn(book: AddressBook, turn = 0): LookupFunction {
+  return (host, { all }, callback) => {
+    const onFound = (found: readonly string[]): void => {
+      const at = turn % found.length;
+      const turned = [...found.slice(at), ...found.slice(0, at)];
+      const addresses = turned.map((address) => ({ address, family: isIP(address) }));
+      const [first] = addresses;
+      if (all === true) callback(null, addresses);
+      else callback(null, first?.address ?? '', first?.family);
+    };
+    book.find(host).then(onFound, (error: Error) => callback(error, []));
+  };
+}
 
 /** Looks hosts up before a request with a time limit. Never rejects: a dial reports the failure. */
 export async function prepareNames(hosts: readonly string[]): Promise<void> {

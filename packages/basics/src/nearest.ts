@@ -55,16 +55,12 @@ export function editDistance(a: string, b: string): number {
   for (let row = 1; row <= a.length; row++) {
     const current = [row];
     for (let column = 1; column <= b.length; column++) {
-      const replaced = at(previous, column - 1) + (a[row - 1] === b[column - 1] ? 0 : 1);
-      const removed = at(previous, column) + 1;
-      const inserted = at(current, column - 1) + 1;
+      const replaced = previous[column - 1]! + (a[row - 1] === b[column - 1] ? 0 : 1);
+      const removed = previous[column]! + 1;
+      const inserted = current[column - 1]! + 1;
       current.push(Math.min(replaced, removed, inserted));
     }
     previous = current;
   }
-  return at(previous, b.length);
-}
-
-function at(row: readonly number[], column: number): number {
-  return row[column] ?? Infinity;
+  return previous[b.length]!;
 }

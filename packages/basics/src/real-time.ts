@@ -3,7 +3,6 @@
  * globals and the exports of `node:timers`, possibly before this module is loaded. A session or a
  * lease is counted in real time by other machines, so the code here must not follow a fake clock.
  */
-import { performance } from 'node:perf_hooks';
 
 /** Clocks and timers. The names that Node.js has too behave as they do there. */
 export interface RealTime {
@@ -21,6 +20,9 @@ export interface RealTime {
   readonly queueMicrotask: (action: () => void) => void;
 }
 
+/** Loads modules only where they are needed, and leaves their ES module bindings alone. */
+const builtin = process.getBuiltinModule;
+
 /** Clocks and timers that a user's fake timers neither stop nor advance. */
 export const realTime: RealTime = /* @__PURE__ */ findRealTime();
 
@@ -30,7 +32,8 @@ export function sleep(delayMs: number): Promise<void> {
 }
 
 function findRealTime(): RealTime {
-  const timers = process.getBuiltinModule('timers');
+  const timers = builtin('timers');
+  const { performance } = builtin('perf_hooks');
   const queueMicrotask = (action: () => void): void => void Promise.resolve().then(action);
   const names = ['setTimeout', 'setInterval', 'setImmediate'] as const;
   const { setTimeout, setInterval, setImmediate } = names.some((name) => isFake(timers, name))
@@ -40,7 +43,7 @@ function findRealTime(): RealTime {
   return {
     // Fakes shadow the method and leave the prototype alone.
     nowMs: (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance),
-    wallMs: isRealDate ? Date.now : process.getBuiltinModule('vm').runInNewContext('Date.now'),
+    wallMs: isRealDate ? Date.now : builtin('vm').runInNewContext('Date.now'),
     setTimeout,
     setInterval,
     clearTimeout: (timer) => timer?.close(),
@@ -60,21 +63,21 @@ function isFake<Name extends string>(owner: Record<Name, Function>, name: Name):
  * the prototype of `scheduler` still create real timers, and an async hook reveals their classes.
  */
 function rebuildTimers(): Pick<RealTime, 'setTimeout' | 'setInterval' | 'setImmediate'> {
-  const { scheduler } = process.getBuiltinModule('timers/promises');
+  const { scheduler } = builtin('timers/promises');
   const real = Object.getPrototypeOf(scheduler) as typeof scheduler;
-  const classes: Record<string, unknown> = {};
-  const hook = process
-    .getBuiltinModule('async_hooks')
+  const classes = {} as TimerClasses & Record<string, unknown>;
+  const hook = builtin('async_hooks')
     .createHook({ init: (_id, type, _trigger, made) => (classes[type] = made.constructor) })
     .enable();
   void real.wait.call(scheduler, 0);
   void real.yield.call(scheduler);
   hook.disable();
-  const { Timeout, Immediate } = classes as unknown as TimerClasses;
+  const starter = (repeats: boolean) => (action: () => void, ms: number) =>
+    new classes.Timeout(action, ms, undefined, repeats, true).refresh();
   return {
-    setTimeout: (action, ms) => new Timeout(action, ms, undefined, false, true).refresh(),
-    setInterval: (action, ms) => new Timeout(action, ms, undefined, true, true).refresh(),
-    setImmediate: (action) => new Immediate(action),
+    setTimeout: starter(false),
+    setInterval: starter(true),
+    setImmediate: (action) => new classes.Immediate(action),
   };
 }
 

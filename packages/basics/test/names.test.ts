@@ -4,7 +4,7 @@ import { connect, type AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '../src/real-time.ts';
 import { followFakeTimers } from '../../../scripts/test/fake-time.ts';
-import { AddressBook, limitTime } from '../src/names.ts';
+import { AddressBook, limitTime, lookupIn } from '../src/names.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -78,7 +78,7 @@ describe('a limit of time', () => {
   it('begins when the name was looked up', async () => {
     const port = await listen(() => undefined);
     const servers = new SlowNames();
-    const { lookup } = new AddressBook(servers.lookup);
+    const lookup = lookupIn(new AddressBook(servers.lookup));
     followFakeTimers(realTime);
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const socket = connect({ host: 'a', port, lookup });

@@ -1,9 +1,7 @@
-/** A programmer's error: stays on in production, because going on would be worse. */
-export function assert(condition: boolean, what: string): asserts condition {
-  if (!condition) violated(what);
-}
-
-/** For relations of constants: bundlers drop an `if` that is never true, but no call of `assert`. */
+/**
+ * Reports a programmer's error, also in production. Bundlers drop an `if` that is never true with
+ * its call of this function, which they would not do for an `assert`.
+ */
 export function violated(what: string): never {
   throw new Error(`assertion failed: ${what}`);
 }

@@ -60,19 +60,19 @@ const MARK = Symbol.for('bellwether.ClientError');
 /** The one class of error that operations and recipes reject with. */
 export class ClientError extends Error {
   /** What went wrong. */
-  readonly code: ClientErrorCode;
+  declare readonly code: ClientErrorCode;
   /** The operation that failed, by its name in the protocol. */
-  readonly operation: string | undefined;
+  declare readonly operation: string | undefined;
   /** What it was about, as the caller named it. */
-  readonly path: string | undefined;
+  declare readonly path: string | undefined;
   /** Whether the same request may succeed later. A write that is indeterminate may happen twice. */
-  readonly retryable: boolean;
+  declare readonly retryable: boolean;
   /** The outcome is unknown: the request reached a server, maybe, and may have been executed. */
-  readonly indeterminate: boolean;
+  declare readonly indeterminate: boolean;
   /** The code on the wire; 0 for errors of the client's own. */
-  readonly number: number;
+  declare readonly number: number;
   /** Why there is no connection by TLS, where that is the reason. */
-  readonly tlsFailure: TlsFailure | undefined;
+  declare readonly tlsFailure: TlsFailure | undefined;
 
   constructor(code: ClientErrorCode, details: ClientErrorDetails = {}) {
     const { operation, path, indeterminate = false, number = 0, cause, message } = details;

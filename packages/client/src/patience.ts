@@ -4,6 +4,7 @@ import { ClientError, isClientError } from './errors.ts';
 import { checkOptions } from './given.ts';
 import { REQUEST_OPTIONS } from './options.ts';
 import type { Runtime } from './runtime.ts';
+import { cleared } from './session/timer.ts';
 
 /** How long a recipe waits: for ever, unless these say otherwise. */
 export interface WaitOptions extends CallOptions {}
@@ -84,7 +85,7 @@ async function withPatience<T>(
   try {
     return await work(controller.signal);
   } finally {
-    if (timer !== undefined) runtime.clearTimer(timer);
+    cleared(runtime, timer);
     removeAbortListener(outer, onOuterAbort);
   }
 }

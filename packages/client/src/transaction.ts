@@ -122,12 +122,8 @@ export class Transaction<Results extends readonly unknown[] = []> {
         return answer.stat;
       case OpCode.create:
         return { path: this.#ports.chroot.inside(answer.path), stat: undefined };
-      case OpCode.delete:
-      case OpCode.check:
-      case OpCode.error:
-        return undefined;
       default:
-        answer satisfies never;
+        answer.opCode satisfies (typeof OpCode)['delete' | 'check' | 'error'];
         return undefined;
     }
   }

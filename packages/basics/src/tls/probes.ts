@@ -1,5 +1,4 @@
-import { connect, type Socket } from 'node:net';
-import { names } from '../names.ts';
+import { connect, type LookupFunction, type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { explainTls } from './explain.ts';
 import { clearTimer, setTimer } from '../timers.ts';
@@ -15,6 +14,8 @@ export const TLS_QUESTION = 'zookeeper-question';
 export interface Place {
   readonly host: string;
   readonly port: number;
+  /** For a host that is a name; the system's resolver when absent. */
+  readonly lookup?: LookupFunction;
 }
 
 /**
@@ -31,11 +32,11 @@ export type TlsSpoken = 'nothing' | 'handshake' | 'answer' | 'unknown';
 
 /** Finds out whether a server answers without TLS. Returns what ends the question. */
 export function askPlainly(
-  { host, port }: Place,
+  { host, port, lookup }: Place,
   onDone: (spoken: PlainSpoken) => void,
 ): () => void {
   let spoken: PlainSpoken = 'unknown';
-  const socket = connect({ host, port, lookup: names.lookup }, () => {
+  const socket = connect({ host, port, lookup }, () => {
     spoken = 'refusal';
     // With fewer than the five bytes of a record's header, a TLS server would wait for more.
     socket.write(`${QUESTION}\n`);
@@ -49,13 +50,13 @@ export function askPlainly(
 
 /** Finds out how far a server comes with TLS. Returns what ends the question. */
 export function askByTls(
-  { host, port }: Place,
+  { host, port, lookup }: Place,
   options: ConnectionOptions,
   onDone: (spoken: TlsSpoken) => void,
 ): () => void {
   // Loaded only here: everything imports this package, and hardly anything needs this.
   const { connect: connectTls } = process.getBuiltinModule('node:tls');
-  const below = connect({ host, port, lookup: names.lookup });
+  const below = connect({ host, port, lookup });
   let spoken: TlsSpoken = 'unknown';
   below.once('connect', () => (spoken = 'nothing'));
   const socket = connectTls(

@@ -1,6 +1,7 @@
 import {
   clearTimer,
   limitTime,
+  lookupIn,
   names,
   setTimer,
   TlsError,
@@ -39,7 +40,7 @@ export function askWord(
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
-    const socket = dialServer(server, book.lookup, () => socket.write(word));
+    const socket = dialServer(server, lookupIn(book), () => socket.write(word));
     // To a server that speaks TLS a word is too short to be refused: it waits for more.
     const doubt = setTimer(() => {
       if (bytes > 0 || server.tls !== undefined) return;

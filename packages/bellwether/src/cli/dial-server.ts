@@ -1,5 +1,5 @@
 import { connect, type LookupFunction, type Socket } from 'node:net';
-import { diagnoseTls, serverNameFor } from '@bellwether/basics';
+import { diagnoseTls, lookupIn, names, serverNameFor } from '@bellwether/basics';
 import type { Server } from './ask-word.ts';
 
 /**
@@ -29,5 +29,9 @@ export function whyUnanswered(
 ): () => void {
   const certificate = tls?.options.cert === undefined ? 'absent' : 'present';
   const options = tls && { ...serverNameFor(host), ...tls.options };
-  return diagnoseTls(reason, { host, port, tls: options, certificate }, onKnown);
+  return diagnoseTls(
+    reason,
+    { host, port, lookup: lookupIn(names), tls: options, certificate },
+    onKnown,
+  );
 }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { limitTime, names } from '@bellwether/basics';
+import { limitTime, lookupIn, names } from '@bellwether/basics';
 import { answerChallenge } from '@bellwether/client/internal';
 import {
   ErrorCode,
@@ -70,7 +70,7 @@ export class ProbeSession {
 
   private constructor(server: Server) {
     this.#server = server;
-    this.#socket = dialServer(server, names.lookup, () =>
+    this.#socket = dialServer(server, lookupIn(names), () =>
       this.#write((writer) => writeConnectRequest(writer, NEW_SESSION)),
     );
     this.#socket.setNoDelay(true);

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { join } from 'node:path';
-import { names } from '@bellwether/basics';
+import { lookupIn, names } from '@bellwether/basics';
 import { BUILT_COMMAND, findFreePorts, NameServer, ServerProcess } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { digestId } from '../../src/server/connections/digest-scheme.ts';
@@ -210,7 +210,7 @@ class Site {
       host: hostOf(1),
       port: this.nodes[0]!.admin,
       path: '/api/znode?path=/',
-      lookup: names.lookup,
+      lookup: lookupIn(names),
       agent: false,
       ca: read('@ca'),
       ...(cert && { cert: read(cert), key: read(cert) }),

@@ -3,15 +3,13 @@ import {
   OpCode,
   readAddWatchResponse,
   readCreate2Response,
-  readExistsResponse,
   readGetAclResponse,
   readGetAllChildrenNumberResponse,
   readGetChildren2Response,
   readGetDataResponse,
   readGetEphemeralsResponse,
   readSaslToken,
-  readSetAclResponse,
-  readSetDataResponse,
+  readStat,
   readSyncResponse,
   readWhoAmIResponse,
   writeAddWatchRequest,
@@ -52,6 +50,7 @@ import type { Chroot } from '../paths.ts';
 import type { Operation } from '../session/request.ts';
 import {
   copyData,
+  EMPTY,
   type AclsAndStat,
   type ChildrenAndStat,
   type Created,
@@ -116,7 +115,7 @@ export const existsOperation: Operation<ExistsRequest, Stat | null> = {
   opCode: OpCode.exists,
   kind: 'read',
   write: writeExistsRequest,
-  read: (reader) => readExistsResponse(reader).stat,
+  read: readStat,
   resultOfError: (error) => (error === ErrorCode.noNode ? null : undefined),
 };
 
@@ -133,7 +132,7 @@ export const setDataOperation: Operation<SetDataRequest, Stat> = operationOf(
   OpCode.setData,
   'write',
   writeSetDataRequest,
-  (reader) => readSetDataResponse(reader).stat,
+  readStat,
 );
 
 export const getChildrenOperation: Operation<GetChildren2Request, ChildrenAndStat> = operationOf(
@@ -157,7 +156,7 @@ export const setAclOperation: Operation<SetAclRequest, Stat> = operationOf(
   OpCode.setACL,
   'write',
   writeSetAclRequest,
-  (reader) => readSetAclResponse(reader).stat,
+  readStat,
 );
 
 export const getAllChildrenNumberOperation: Operation<GetAllChildrenNumberRequest, number> =
@@ -237,5 +236,5 @@ export const saslOperation: Operation<Uint8Array, Uint8Array> = operationOf(
   OpCode.sasl,
   'write',
   (writer, token) => writeSaslToken(writer, { token }),
-  (reader) => readSaslToken(reader).token?.slice() ?? new Uint8Array(0),
+  (reader) => readSaslToken(reader).token?.slice() ?? EMPTY,
 );

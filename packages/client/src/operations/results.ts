@@ -31,7 +31,7 @@ export interface AclsAndStat {
   readonly stat: Stat;
 }
 
-const EMPTY = Buffer.alloc(0);
+export const EMPTY = Buffer.alloc(0);
 
 /** Out of the bytes of a reply, which belong to the connection. */
 export function copyData(bytes: Uint8Array | null): Buffer {

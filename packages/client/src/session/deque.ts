@@ -22,7 +22,7 @@ export class Deque<T> {
     if (item === undefined) return undefined;
     this.#items[this.#head++] = undefined;
     if (this.#head === this.#items.length) this.clear();
-    else if (this.#head >= COMPACT_AT && this.#head * 2 >= this.#items.length) this.#compact();
+    else if (this.#head >= Math.max(COMPACT_AT, this.length)) this.#items = this.drain();
     return item;
   }
 
@@ -40,10 +40,5 @@ export class Deque<T> {
 
   *[Symbol.iterator](): Iterator<T> {
     for (let i = this.#head; i < this.#items.length; i++) yield this.#items[i]!;
-  }
-
-  #compact(): void {
-    this.#items.splice(0, this.#head);
-    this.#head = 0;
   }
 }

@@ -1,4 +1,5 @@
 import { saslOperation } from '../operations/catalogue.ts';
+import { EMPTY } from '../operations/results.ts';
 import type { SaslCredential } from '../options.ts';
 import { answerChallenge } from './digest-md5.ts';
 import { submitOwn } from './request.ts';
@@ -13,6 +14,6 @@ export async function authenticate(
   credential: SaslCredential,
   deadlineMs: number,
 ): Promise<void> {
-  const challenge = await submitOwn(queue, saslOperation, new Uint8Array(0), deadlineMs);
+  const challenge = await submitOwn(queue, saslOperation, EMPTY, deadlineMs);
   await submitOwn(queue, saslOperation, answerChallenge(challenge, credential), deadlineMs);
 }

@@ -8,7 +8,7 @@ import {
   type JuteReader,
   type ReplyHeader,
 } from '@bellwether/protocol';
-import { assert } from '../assert.ts';
+import { violated } from '../assert.ts';
 import type { HostPort } from '../connect-string.ts';
 import { ClientError } from '../errors.ts';
 import { ATTEMPT_MS_MAX, ATTEMPT_MS_MIN } from '../limits.ts';
@@ -168,7 +168,7 @@ export class Session {
   }
 
   #dial(target: HostPort): void {
-    assert(this.#connection === undefined, 'one connection at a time');
+    if (this.#connection !== undefined) violated('one connection at a time');
     const { runtime, replyBytesMax, sessionTimeoutMs, readOnly } = this.#options;
     const shareMs = sessionTimeoutMs / this.#hosts.targets.length;
     const attemptMs = Math.min(Math.max(shareMs, ATTEMPT_MS_MIN), ATTEMPT_MS_MAX);

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { AddressBook, names, type Lookup } from '@bellwether/basics';
+import { AddressBook, lookupIn, names, type Lookup } from '@bellwether/basics';
 import type { InstallSnapshot } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
@@ -94,7 +94,7 @@ export class Dialler {
   open(link: PeerLink, offer: InstallSnapshot | undefined, then: OnOpened): void {
     const { self, sockets, security } = this.#options;
     const { host, port } = link.address;
-    const to = { host, port, noDelay: true, lookup: this.#names.lookupAt(link.rounds) };
+    const to = { host, port, noDelay: true, lookup: lookupIn(this.#names, link.rounds) };
     const { id: from, clusterId, protocol, run } = self;
     const hello: Hello = { protocol, run, clusterId, from, to: link.id, offer };
     const introduce = (): void => this.#introduce(socket, hello, () => onIntroduced(), then);

@@ -10,9 +10,7 @@ export function readExistsRequest(reader: JuteReader): ExistsRequest {
   return readWatchedPath(reader);
 }
 
-export function writeExistsRequest(writer: JuteWriter, request: ExistsRequest): void {
-  writeWatchedPath(writer, request);
-}
+export const writeExistsRequest = writeWatchedPath;
 
 /** class ExistsResponse { Stat stat; } */
 export interface ExistsResponse {

@@ -11,9 +11,7 @@ export function readGetChildren2Request(reader: JuteReader): GetChildren2Request
   return readWatchedPath(reader);
 }
 
-export function writeGetChildren2Request(writer: JuteWriter, request: GetChildren2Request): void {
-  writeWatchedPath(writer, request);
-}
+export const writeGetChildren2Request = writeWatchedPath;
 
 /** class GetChildren2Response { vector<ustring> children; Stat stat; } */
 export interface GetChildren2Response {

@@ -10,9 +10,7 @@ export function readGetDataRequest(reader: JuteReader): GetDataRequest {
   return readWatchedPath(reader);
 }
 
-export function writeGetDataRequest(writer: JuteWriter, request: GetDataRequest): void {
-  writeWatchedPath(writer, request);
-}
+export const writeGetDataRequest = writeWatchedPath;
 
 /** class GetDataResponse { buffer data; Stat stat; } */
 export interface GetDataResponse {

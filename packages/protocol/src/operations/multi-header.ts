@@ -14,6 +14,19 @@ export function readMultiHeader(reader: JuteReader): MultiHeader {
   return { type, done, error: reader.readInt() };
 }
 
+/** Reads parts, each after its header, until the header that ends them. */
+export function readMultiParts<Part>(
+  reader: JuteReader,
+  readPart: (reader: JuteReader, type: number) => Part,
+): Part[] {
+  const parts: Part[] = [];
+  for (;;) {
+    const { type, done } = readMultiHeader(reader);
+    if (done) return parts;
+    parts.push(readPart(reader, type));
+  }
+}
+
 export function writeMultiHeader(writer: JuteWriter, type: number, error: number): void {
   writer.writeInt(type);
   writer.writeBool(false);

@@ -5,7 +5,7 @@ import { ProtocolError } from '../protocol-error.ts';
 import type { Stat } from '../stat.ts';
 import { readGetChildrenResponse, writeGetChildrenResponse } from './get-children.ts';
 import { readGetDataResponse, writeGetDataResponse } from './get-data.ts';
-import { readMultiHeader, writeMultiEnd, writeMultiHeader } from './multi-header.ts';
+import { readMultiParts, writeMultiEnd, writeMultiHeader } from './multi-header.ts';
 import { readWatchedPath, writeWatchedPath } from './watched-path.ts';
 
 /** One part of a multiRead. It leaves no watch, whatever the request's flag says. */
@@ -16,15 +16,12 @@ export interface MultiReadOperation {
 
 /** MultiHeader and request, over and over, up to a MultiHeader that is done. */
 export function readMultiReadRequest(reader: JuteReader): MultiReadOperation[] {
-  const operations: MultiReadOperation[] = [];
-  for (;;) {
-    const { type, done } = readMultiHeader(reader);
-    if (done) return operations;
+  return readMultiParts(reader, (_, type) => {
     if (type !== OpCode.getData && type !== OpCode.getChildren) {
       throw new ProtocolError('badOperation', `operation ${type} in a multiRead`);
     }
-    operations.push({ opCode: type, path: readWatchedPath(reader).path });
-  }
+    return { opCode: type, path: readWatchedPath(reader).path };
+  });
 }
 
 export function writeMultiReadRequest(
@@ -50,12 +47,7 @@ export type MultiReadResult =
 
 /** MultiHeader and response, over and over, up to a MultiHeader that is done. */
 export function readMultiReadResponse(reader: JuteReader): MultiReadResult[] {
-  const results: MultiReadResult[] = [];
-  for (;;) {
-    const { type, done } = readMultiHeader(reader);
-    if (done) return results;
-    results.push(readResult(reader, type));
-  }
+  return readMultiParts(reader, readResult);
 }
 
 function readResult(reader: JuteReader, type: number): MultiReadResult {

@@ -11,7 +11,7 @@ import {
   type CreateTtlRequest,
 } from './create-ttl.ts';
 import { readDeleteRequest, writeDeleteRequest, type DeleteRequest } from './delete.ts';
-import { readMultiHeader, writeMultiEnd, writeMultiHeader } from './multi-header.ts';
+import { readMultiParts, writeMultiEnd, writeMultiHeader } from './multi-header.ts';
 import { readSetDataRequest, writeSetDataRequest, type SetDataRequest } from './set-data.ts';
 
 /** What asks with a CreateRequest. */
@@ -30,12 +30,7 @@ export type MultiOperation =
 
 /** MultiHeader and request, over and over, up to a MultiHeader that is done. */
 export function readMultiRequest(reader: JuteReader): MultiOperation[] {
-  const operations: MultiOperation[] = [];
-  for (;;) {
-    const { type, done } = readMultiHeader(reader);
-    if (done) return operations;
-    operations.push(readOperation(reader, type));
-  }
+  return readMultiParts(reader, readOperation);
 }
 
 function readOperation(reader: JuteReader, type: number): MultiOperation {
@@ -98,12 +93,7 @@ export type MultiResult =
 
 /** MultiHeader and response, over and over, up to a MultiHeader that is done. */
 export function readMultiResponse(reader: JuteReader): MultiResult[] {
-  const results: MultiResult[] = [];
-  for (;;) {
-    const { type, done } = readMultiHeader(reader);
-    if (done) return results;
-    results.push(readResult(reader, type));
-  }
+  return readMultiParts(reader, readResult);
 }
 
 function readResult(reader: JuteReader, type: number): MultiResult {

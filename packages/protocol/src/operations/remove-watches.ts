@@ -1,5 +1,4 @@
 import type { JuteReader } from '../jute-reader.ts';
-import type { JuteWriter } from '../jute-writer.ts';
 import { readWatchQuery, writeWatchQuery, type WatchQuery } from './watch-query.ts';
 
 /**
@@ -13,6 +12,4 @@ export function readRemoveWatchesRequest(reader: JuteReader): RemoveWatchesReque
   return readWatchQuery(reader);
 }
 
-export function writeRemoveWatchesRequest(writer: JuteWriter, request: RemoveWatchesRequest): void {
-  writeWatchQuery(writer, request);
-}
+export const writeRemoveWatchesRequest = writeWatchQuery;

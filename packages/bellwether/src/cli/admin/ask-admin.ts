@@ -3,7 +3,14 @@ import { request as httpRequest, type ClientRequest, type IncomingMessage } from
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { Readable } from 'node:stream';
 import { checkServerIdentity } from 'node:tls';
-import { AddressBook, explainTls, names, serverNameFor, TlsError } from '@bellwether/basics';
+import {
+  AddressBook,
+  explainTls,
+  lookupIn,
+  names,
+  serverNameFor,
+  TlsError,
+} from '@bellwether/basics';
 import { CHANGE_HEADER, SASL_HEADER } from '../../admin/headers.ts';
 import { nameOf } from '../ask-word.ts';
 import { whyUnanswered } from '../dial-server.ts';
@@ -107,7 +114,7 @@ function open(
     host,
     port,
     localAddress,
-    lookup: new AddressBook(() => Promise.resolve(addresses)).lookup,
+    lookup: lookupIn(new AddressBook(() => Promise.resolve(addresses))),
     method: request.method,
     path: `${path}/${request.command}`,
     headers: headersOf(endpoint, request),

@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls } from 'node:tls';
-import { contextOptions, names, serverNameFor } from '@bellwether/basics';
+import { contextOptions, lookupIn, names, serverNameFor } from '@bellwether/basics';
 import { logExpiry } from '../../security/log-expiry.ts';
 import { RenewedKeys } from '../../security/renewed-keys.ts';
 import type { PeerTlsConfig } from '../../security/security-config.ts';
@@ -32,7 +32,7 @@ export class LeaderDialer {
   }
 
   dial({ host, port }: OldServer, onOpen: () => void): Socket {
-    const place = { host, port, lookup: names.lookup };
+    const place = { host, port, lookup: lookupIn(names) };
     if (this.#tls === undefined || this.#keys === undefined) return connect(place, onOpen);
     const options = {
       ...place,

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { names } from '@bellwether/basics';
+import { lookupIn, names } from '@bellwether/basics';
 import { nameOf } from '../../cli/ask-word.ts';
 import { readZooServer } from '../../config/zoo-server-line.ts';
 import { MovingError } from '../moving-error.ts';
@@ -48,7 +48,12 @@ export type Probe = 'held' | 'dropped' | 'refused' | 'silent';
 /** Connects to the server's election port, and sends nothing. */
 export function probe({ host, electionPort }: OldServer, timeoutMs: number): Promise<Probe> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port: electionPort, lookup: names.lookup, timeout: timeoutMs });
+    const socket = connect({
+      host,
+      port: electionPort,
+      lookup: lookupIn(names),
+      timeout: timeoutMs,
+    });
     let isAccepted = false;
     const end = (result: Probe): void => {
       socket.destroy();

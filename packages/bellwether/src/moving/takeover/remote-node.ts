@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { json, text } from 'node:stream/consumers';
-import { names } from '@bellwether/basics';
+import { lookupIn, names } from '@bellwether/basics';
 import { nameOf } from '../../cli/ask-word.ts';
 import type { MemberConfig } from '../../node-config.ts';
 import { serverIdOf } from '../../server-id.ts';
@@ -25,7 +25,7 @@ export class RemoteNode implements StagedFiles {
       ...CONTROL_TLS,
       keepAlive: true,
       maxCachedSessions: 0,
-      lookup: names.lookup,
+      lookup: lookupIn(names),
       pskCallback: () => ({ psk: link.key, identity: CONTROL_IDENTITY }),
       // The key is the proof: there is no certificate with a name.
       checkServerIdentity: () => undefined,
