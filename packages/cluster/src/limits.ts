@@ -47,6 +47,10 @@ export const LIMITS = {
   consensusHeapMibMin: 64,
   /** Shared with a log's I/O thread; only the part that is used is resident. Larger writes grow it. */
   ioBufferBytes: 8 * MIB,
+  /** The thread that flushes an embedded node's snapshots ends after this long without work. */
+  flusherIdleMs: 10_000,
+  /** The young generation of a consensus thread, a third of which `YoungCollector` has to fill. */
+  threadYoungMibMax: 12,
   /**
    * Largest frame between peers: the largest proposal and its companions in one batch. Builds of
    * before take 16 MiB, which longer requests need that they do not allow.

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { DedicatedIo } from '../src/channel/io-thread.ts';
 import { LIMITS } from '../src/limits.ts';
 import { temporaryDirectory } from './support.ts';
@@ -39,4 +39,19 @@ it('reports the errors of the system with their codes, and continues', async () 
   expect(failure).toMatchObject({ code: 'EBADF', syscall: 'write' });
   expect(await flush(99_999)).toMatchObject({ code: 'EBADF', syscall: 'fsync' });
   expect(await write(writable, Uint8Array.of(1), 0)).toBeUndefined();
+});
+
+it('flushes again after its idle thread has ended', async () => {
+  const descriptor = open(join(temporaryDirectory(), 'file'), 'w');
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const own = new DedicatedIo();
+  for (let round = 0; round < 2; round += 1) {
+    const flushed = new Promise((resolve) => own.flush(descriptor, resolve));
+    // A thread that is at work stays.
+    vi.advanceTimersByTime(LIMITS.flusherIdleMs);
+    expect(await flushed).toBeUndefined();
+    vi.advanceTimersByTime(LIMITS.flusherIdleMs);
+    expect(vi.getTimerCount()).toBe(0);
+  }
 });

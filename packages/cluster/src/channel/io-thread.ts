@@ -1,16 +1,22 @@
 /*
  * An embedded node shares libuv's thread pool with its user's program, whose password hashes, file
  * reads and compression would queue ahead of the log. So it has threads of its own, which make
- * blocking calls. A job is passed in shared memory, which is cheaper than a message; the result
- * comes back as a message, because that wakes the event loop.
+ * blocking calls. Jobs and wake-ups go through shared memory, which costs as little as the pool
+ * does; messages carry only new buffers and errors.
  */
-import { Worker } from 'node:worker_threads';
+/// <reference lib="es2024.sharedmemory" />
+import {
+  MessageChannel,
+  receiveMessageOnPort,
+  Worker,
+  type MessagePort,
+} from 'node:worker_threads';
 import type { BackgroundIo, DurableWrite, OnDone } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
 import { threadOptions } from './thread-options.ts';
 
-/** The fields of the job in shared memory. `buffer` is 1 when a message brings a new buffer. */
-const FIELD = { descriptor: 0, position: 1, length: 2, flush: 3, buffer: 4 } as const;
+/** The fields of the job in shared memory. `newBuffer` and `failed` are 1 when a message waits. */
+const FIELD = { descriptor: 0, position: 1, length: 2, flush: 3, newBuffer: 4, failed: 5 } as const;
 const FLUSH = { none: 0, data: 1, all: 2 } as const;
 const NO_BYTES = new Uint8Array(0);
 
@@ -26,7 +32,10 @@ interface Job {
 interface Shared {
   /** One element: the number of jobs that were submitted, modulo 2^32. */
   readonly submitted: Int32Array;
+  /** One element, always 0: it is notified once for each job. */
+  readonly finished: Int32Array;
   readonly job: Float64Array;
+  readonly port: MessagePort;
   readonly field: typeof FIELD;
   readonly flush: typeof FLUSH;
 }
@@ -34,12 +43,14 @@ interface Shared {
 /** A cloned error loses its own properties, so they are sent separately. */
 type Failure = Pick<NodeJS.ErrnoException, 'message' | 'code' | 'errno' | 'syscall'>;
 
-/** Flushes snapshots and new segments for all logs of this thread. */
-let flusher: IoThread | undefined;
-
-/** The I/O of one log: a thread for its writes, and a shared one for flushes that may take long. */
+/**
+ * One thread for the writes of a node's logs, and one for flushes that may take long. The second is
+ * rarely needed and takes some MiB, so it ends when it is idle.
+ */
 export class DedicatedIo implements BackgroundIo {
   readonly #writer = new IoThread('log-writer');
+  #flusher: IoThread | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
 
   write({ descriptor, bytes, position, needsFlush }: DurableWrite, onDone: OnDone): void {
     const flush = needsFlush ? FLUSH.data : FLUSH.none;
@@ -47,19 +58,24 @@ export class DedicatedIo implements BackgroundIo {
   }
 
   flush(descriptor: number, onDone: OnDone): void {
-    flusher ??= new IoThread('file-flusher');
-    flusher.run({ descriptor, bytes: NO_BYTES, position: 0, flush: FLUSH.all, onDone });
+    this.#flusher ??= new IoThread('file-flusher');
+    this.#flusher.run({ descriptor, bytes: NO_BYTES, position: 0, flush: FLUSH.all, onDone });
+    this.#idleTimer ??= setTimeout(() => this.#onQuiet(), LIMITS.flusherIdleMs).unref();
+    this.#idleTimer.refresh();
+  }
+
+  #onQuiet(): void {
+    if (this.#flusher?.endIfIdle() === true) this.#flusher = undefined;
+    else this.#idleTimer?.refresh();
   }
 }
 
 /** Runs jobs in order. It ends with the thread that started it, and does not keep that alive. */
 class IoThread {
-  readonly #shared: Shared = {
-    submitted: new Int32Array(new SharedArrayBuffer(4)),
-    job: new Float64Array(new SharedArrayBuffer(8 * Object.keys(FIELD).length)),
-    field: FIELD,
-    flush: FLUSH,
-  };
+  readonly #submitted = new Int32Array(new SharedArrayBuffer(4));
+  readonly #finished = new Int32Array(new SharedArrayBuffer(4));
+  readonly #job = new Float64Array(new SharedArrayBuffer(8 * Object.keys(FIELD).length));
+  readonly #port: MessagePort;
   readonly #worker: Worker;
   /** The first one is running. */
   readonly #jobs: Job[] = [];
@@ -67,12 +83,14 @@ class IoThread {
   #failure: Error | undefined;
 
   constructor(name: string) {
+    const { port1, port2: port } = new MessageChannel();
+    const memory = { submitted: this.#submitted, finished: this.#finished, job: this.#job };
+    const workerData: Shared = { ...memory, port, field: FIELD, flush: FLUSH };
     // From a string: a bundle has no file for it, and loading a file would wait for the pool.
-    const options = { ...threadOptions(), eval: true, workerData: this.#shared, name };
+    const options = { ...threadOptions(), eval: true, workerData, transferList: [port], name };
+    this.#port = port1;
     this.#worker = new Worker(`(${String(serveJobs)})()`, options);
-    this.#worker.on('message', (failure: Failure | undefined) => this.#onResult(failure));
-    this.#worker.on('error', (error) => this.#onFailed(error));
-    this.#worker.unref();
+    this.#worker.on('error', (error) => this.#onFailed(error)).unref();
   }
 
   run(job: Job): void {
@@ -80,16 +98,25 @@ class IoThread {
     if (this.#jobs.push(job) === 1) this.#submit(job);
   }
 
+  /** @returns whether it has ended */
+  endIfIdle(): boolean {
+    if (this.#jobs.length > 0) return false;
+    void this.#worker.terminate();
+    return true;
+  }
+
   #submit({ descriptor, bytes, position, flush }: Job): void {
-    const { job, submitted } = this.#shared;
+    const job = this.#job;
     job[FIELD.descriptor] = descriptor;
     job[FIELD.position] = position;
     job[FIELD.length] = bytes.length;
     job[FIELD.flush] = flush;
-    job[FIELD.buffer] = Number(this.#resizeFor(bytes.length));
+    job[FIELD.newBuffer] = Number(this.#resizeFor(bytes.length));
+    job[FIELD.failed] = 0;
     this.#buffer.set(bytes);
-    Atomics.add(submitted, 0, 1);
-    Atomics.notify(submitted, 0);
+    void (Atomics.waitAsync(this.#finished, 0, 0).value as Promise<string>).then(this.#onFinished);
+    Atomics.add(this.#submitted, 0, 1);
+    Atomics.notify(this.#submitted, 0);
   }
 
   /** @returns whether the buffer was replaced */
@@ -98,15 +125,21 @@ class IoThread {
     const wanted = Math.max(length, LIMITS.ioBufferBytes);
     if (length <= size && size <= 2 * wanted) return false;
     this.#buffer = new Uint8Array(new SharedArrayBuffer(wanted));
-    this.#worker.postMessage(this.#buffer);
+    this.#port.postMessage(this.#buffer);
     return true;
   }
 
-  #onResult(failure: Failure | undefined): void {
+  readonly #onFinished = (): void => {
+    const error = this.#job[FIELD.failed] === 1 ? this.#receiveError() : undefined;
     const done = this.#jobs.shift();
     const [next] = this.#jobs;
     if (next !== undefined) this.#submit(next);
-    done?.onDone(failure && Object.assign(new Error(failure.message), failure));
+    done?.onDone(error);
+  };
+
+  #receiveError(): Error {
+    const failure = receiveMessageOnPort(this.#port)!.message as Failure;
+    return Object.assign(new Error(failure.message), failure);
   }
 
   /** The thread could not start. */
@@ -120,16 +153,14 @@ class IoThread {
 function serveJobs(): void {
   const fs = process.getBuiltinModule('fs');
   const threads = process.getBuiltinModule('worker_threads');
-  const port = threads.parentPort!;
-  const { submitted, job, field, flush } = threads.workerData as Shared;
+  const { submitted, finished, job, port, field, flush } = threads.workerData as Shared;
   let buffer: Uint8Array = new Uint8Array(0);
   for (let done = 0; ; done = (done + 1) | 0) {
     // The notification of the previous job may come after that job is done.
     while (Atomics.load(submitted, 0) === done) Atomics.wait(submitted, 0, done);
-    if (job[field.buffer] === 1) buffer = threads.receiveMessageOnPort(port)!.message;
+    if (job[field.newBuffer] === 1) buffer = threads.receiveMessageOnPort(port)!.message;
     const descriptor = job[field.descriptor]!;
     const length = job[field.length]!;
-    let failure: unknown;
     try {
       for (let at = 0; at < length;) {
         at += fs.writeSync(descriptor, buffer, at, length - at, job[field.position]! + at);
@@ -138,8 +169,9 @@ function serveJobs(): void {
       if (job[field.flush] === flush.all) fs.fsyncSync(descriptor);
     } catch (error) {
       const { message, code, errno, syscall } = error as Failure;
-      failure = { message, code, errno, syscall };
+      port.postMessage({ message, code, errno, syscall });
+      job[field.failed] = 1;
     }
-    port.postMessage(failure);
+    Atomics.notify(finished, 0);
   }
 }

@@ -10,6 +10,9 @@ import { DedicatedIo } from './io-thread.ts';
 
 const GROUPS_FOLDER = '/groups';
 
+/** Of a consensus thread. The server's consensus process has libuv's pool to itself. */
+let io: DedicatedIo | undefined;
+
 /**
  * The log of one node in production.
  *
@@ -39,8 +42,7 @@ function openIn<Opened>(
   open: (place: LogStoreOptions) => Opened,
 ): Opened {
   const { dataDirectory, logDirectory = dataDirectory, retention = DEFAULT_RETENTION } = options;
-  // The server's consensus process has libuv's pool to itself; a consensus thread does not.
-  const io = isMainThread ? undefined : new DedicatedIo();
+  if (!isMainThread) io ??= new DedicatedIo();
   try {
     return open({
       fileSystem: new RealFileSystem(asInput, io),

@@ -1,5 +1,6 @@
 import type { Worker } from 'node:worker_threads';
 import { assert } from '../assert.ts';
+import { LIMITS } from '../limits.ts';
 import { EventLoop } from './event-loop.ts';
 import { startThread } from './thread/index.ts';
 import { threadOptions } from './thread-options.ts';
@@ -37,5 +38,6 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
 
 function startWorker(options: ConsensusOptions): Worker {
   const name = `consensus-${options.id}`;
-  return startThread({ ...threadOptions(), workerData: options, name });
+  const resourceLimits = { maxYoungGenerationSizeMb: LIMITS.threadYoungMibMax };
+  return startThread({ ...threadOptions(), workerData: options, name, resourceLimits });
 }

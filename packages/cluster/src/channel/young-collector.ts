@@ -1,4 +1,5 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import type { HeapSpaceInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { LIMITS } from '../limits.ts';
@@ -11,12 +12,11 @@ type Collect = (options?: { readonly type: 'minor' }) => void;
  * used again soon is still in the processor's caches. It takes less than a millisecond.
  */
 export class YoungCollector {
-  readonly #collect = collector();
+  readonly #collect = collector() ?? fillYoungGeneration;
   #bytesAfterLast = 0;
 
   /** To be called now and then, when there is a moment. */
   look(): void {
-    if (this.#collect === undefined) return;
     const bytes = getHeapStatistics().external_memory;
     if (bytes - this.#bytesAfterLast < LIMITS.youngBytesMax) {
       this.#bytesAfterLast = Math.min(this.#bytesAfterLast, bytes);
@@ -27,7 +27,7 @@ export class YoungCollector {
 
   /** For a caller that counts by itself what has come. */
   collect(): void {
-    this.#collect?.({ type: 'minor' });
+    this.#collect({ type: 'minor' });
     this.#bytesAfterLast = getHeapStatistics().external_memory;
   }
 }
@@ -43,8 +43,8 @@ export function collectAll(): void {
  */
 export function shrinkWhenIdle(): () => void {
   const look = (): void => {
-    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
-    if ((young?.space_size ?? 0) > LIMITS.idleYoungBytesMax) collector()?.({ type: 'minor' });
+    if ((youngSpace()?.space_size ?? 0) > LIMITS.idleYoungBytesMax)
+      collector()?.({ type: 'minor' });
   };
   const timer = setInterval(look, LIMITS.shrinkIntervalMs).unref();
   return () => clearInterval(timer);
@@ -58,6 +58,20 @@ export function expectGrowth(growth: 'steep' | 'usual'): void {
   // A port that is opened meanwhile needs these, and V8 would refuse their precompiled code.
   for (const name of ['cluster', 'dns']) process.getBuiltinModule(name);
   setFlagsFromString(`--heap-growing-percent=${growth === 'steep' ? 1000 : 0}`);
+}
+
+/** Only keeps the compiler from removing the allocations. */
+const garbage: unknown[] = [];
+const GARBAGE_SLOTS = 8_192;
+
+/** Has the same effect without `gc`, at the cost of writing a few MiB. */
+function fillYoungGeneration(): void {
+  const arrays = (youngSpace()?.space_available_size ?? 0) / (8 * GARBAGE_SLOTS);
+  for (let made = 0; made < arrays + 1; made += 1) garbage[0] = new Array(GARBAGE_SLOTS);
+}
+
+function youngSpace(): HeapSpaceInfo | undefined {
+  return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
 }
 
 let exposed: Collect | undefined;
