@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { filesBelow } from '../files.ts';
 import { manifestOf, output, PACKAGES, ROOT, type Exports, type Manifest } from './manifests.ts';
-import { CONSUMERS, PROGRAMS, TYPED_PROGRAM } from './programs.ts';
+import { ALL_PAGES, expectImportsToResolve } from './pages.ts';
+import { CONSUMERS, MIXED_PROGRAM, PROGRAMS, TYPED_PROGRAM } from './programs.ts';
 import { allTarballs, EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
@@ -68,24 +68,6 @@ describe.each(PACKAGES)('the package %s', (directory) => {
   });
 });
 
-/** What the programs on all pages import from our packages: names by module, without types. */
-/** `@bellwether/client/recipes` and `bellwether/client`: the directory of the package. */
-const packageOf = (from: string): string => from.replace('@bellwether/', '').split('/', 1)[0]!;
-
-/** Without those of what stays in the repository, which pages for its authors import. */
-function importsOfPages(): readonly (readonly [string, readonly string[]])[] {
-  return filesBelow(ROOT, '.md').flatMap((page) => {
-    const imports = readFileSync(page, 'utf8').matchAll(
-      /^import \{([^}]*)\} from '((?:@bellwether\/|bellwether\b)[^']*)'/gm,
-    );
-    const published = [...imports].filter(([, , from = '']) => PACKAGES.includes(packageOf(from)));
-    return published.map(([, names = '', from = '']) => {
-      const values = names.split(',').map((name) => name.trim());
-      return [from, values.filter((name) => name !== '' && !name.startsWith('type '))] as const;
-    });
-  });
-}
-
 const targetsOf = (entry: Exports): readonly string[] =>
   typeof entry === 'string' ? [entry] : Object.values(entry).flatMap(targetsOf);
 
@@ -115,22 +97,33 @@ describe('in an empty project', () => {
     expect(await project.run('copies.mjs')).toBe('two copies: true\n2 seeds\n');
   });
 
+  it('import and require give the same classes', async () => {
+    expect(await project.run('same.mjs')).toBe('true true true\n');
+  });
+
+  it('every entry point has a CommonJS build with the same exports', async () => {
+    const entries = PACKAGES.map(manifestOf).flatMap(({ name, exports }) =>
+      Object.entries(exports).flatMap(([path, entry]) =>
+        typeof entry === 'string' ? [] : [posix.join(name, path)],
+      ),
+    );
+    const list = (load: string, ...flags: readonly string[]): Promise<string> => {
+      const program = `(async () => { for (const name of ${JSON.stringify(entries)})
+        console.log(name, Object.keys(await ${load}(name)).sort().join()); })()`;
+      return output(process.execPath, [...flags, '-e', program], project.directory);
+    };
+    const imported = await list('import');
+    expect(imported).toContain('bellwether Cluster,');
+    expect(await list('require', '--no-experimental-require-module')).toBe(imported);
+  });
+
   it('the commands say what they are', async () => {
     expect(await project.npx('bellwether', '--version')).toMatch(/^0\.1\.0/);
     expect(await project.npx('bellwether-simulate', '--help')).toMatch(/^simulate:/);
   });
 
   it('whatever the pages import is there', async () => {
-    const wanted = JSON.stringify(importsOfPages());
-    project.write(
-      'pages.mjs',
-      `for (const [from, names] of ${wanted}) {
-        const module = await import(from);
-        for (const name of names) if (!(name in module)) console.log(from, 'lacks', name);
-      }`,
-    );
-    expect(wanted).toContain('"Cluster"');
-    expect(await project.run('pages.mjs')).toBe('');
+    await expectImportsToResolve(project, ALL_PAGES);
   });
 
   it('the command runs the simulator that is installed beside it', async () => {
@@ -150,6 +143,21 @@ describe('a strict TypeScript project', () => {
       project.write(consumer.file, TYPED_PROGRAM);
       await project.compile(consumer, place);
     });
+
+    it('has the same types in its CommonJS and ES modules', async () => {
+      project.write('made.cts', MIXED_PROGRAM.commonJs);
+      project.write('mixed.mts', MIXED_PROGRAM.module);
+      await project.compile(
+        { ...CONSUMERS[0]!, name: 'mixed', file: 'mixed.mts', checks: 'own' },
+        place,
+      );
+    });
+  });
+
+  it(`compiles by the rules of node10, which TypeScript ${OTHER_TYPESCRIPT} still has`, async () => {
+    const consumer = { name: 'node10', module: 'commonjs', moduleResolution: 'node10' };
+    project.write('old.ts', TYPED_PROGRAM);
+    await project.compile({ ...consumer, file: 'old.ts', checks: 'own' }, project.directory);
   });
 });
 

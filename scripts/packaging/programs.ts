@@ -74,6 +74,21 @@ const workload = () => ({ command: Uint8Array.of(1) });
 console.log(simulate({ stateMachine: () => new Full(), workload, seeds: 2, safetyMs: 300 }).seeds, 'seeds');
 `;
 
+/** Prints `true` for each entry point whose classes are the same by `import` and by `require`. */
+const SAME = `
+import { createRequire } from 'node:module';
+import { Cluster } from 'bellwether';
+import { Client } from 'bellwether/client';
+import { Lock } from 'bellwether/recipes';
+
+const require = createRequire(import.meta.url);
+console.log(
+  require('bellwether').Cluster === Cluster,
+  require('bellwether/client').Client === Client,
+  require('bellwether/recipes').Lock === Lock,
+);
+`;
+
 const FILES = `mkdtempSync, rmSync`;
 
 const CLIENT_IMPORTS = `import { Client } from '@bellwether/client';
@@ -96,6 +111,7 @@ ${EMBEDDED}`,
 const { Lock } = require('@bellwether/client/recipes');
 ${CLIENT}`,
   'copies.mjs': COPIES,
+  'same.mjs': SAME,
   'simulation.mjs': `import { simulate } from '@bellwether/simulator';
 ${SIMULATION}`,
   'simulation.cjs': `const { simulate } = require('@bellwether/simulator');
@@ -174,6 +190,17 @@ export const report: SimulationReport = simulate({
 });
 `;
 
+/** A value that a CommonJS module (made.cts) passes to an ES module. */
+export const MIXED_PROGRAM = {
+  commonJs: `import bellwether = require('bellwether/client');
+export const client = new bellwether.Client('127.0.0.1:2181');
+`,
+  module: `import { Lock } from 'bellwether/recipes';
+import { client } from './made.cjs';
+export const lock = new Lock(client, '/lock');
+`,
+} as const;
+
 /** Compiler settings of those who use the packages, and the file that each is for. */
 export interface Consumer {
   readonly name: string;
@@ -205,5 +232,12 @@ export const CONSUMERS: readonly Consumer[] = [
     moduleResolution: 'nodenext',
     file: 'typed.cts',
     checks: 'own',
+  },
+  {
+    name: 'CommonJS-node16',
+    module: 'node16',
+    moduleResolution: 'node16',
+    file: 'typed.cts',
+    checks: 'all',
   },
 ];

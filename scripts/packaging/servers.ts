@@ -19,8 +19,9 @@ export async function serve(
   args: readonly string[],
   cwd: string,
   isReady: RegExp,
+  env: Readonly<Record<string, string>> = {},
 ): Promise<RegExpExecArray> {
-  const server = spawn(command, args, { cwd });
+  const server = spawn(command, args, { cwd, env: { ...process.env, ...env } });
   onTestFinished(async () => {
     if (server.exitCode !== null || server.signalCode !== null) return;
     server.kill('SIGTERM');

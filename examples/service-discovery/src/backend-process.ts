@@ -1,5 +1,5 @@
 /* One backend: `node backend-process.js CONNECT_STRING NAME`. */
-import { Client } from '@bellwether/client';
+import { Client } from 'bellwether/client';
 import { startBackend } from './backend.ts';
 
 const [, , connectString = '', name = ''] = process.argv;

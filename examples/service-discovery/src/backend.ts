@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Client } from '@bellwether/client';
-import { ServiceRegistry, type Registration } from '@bellwether/client/recipes';
+import type { Client } from 'bellwether/client';
+import { ServiceRegistry, type Registration } from 'bellwether/recipes';
 
 /** Where services are registered. */
 export const REGISTRY = '/services';

@@ -1,4 +1,4 @@
-import type { ServiceDirectory, ServiceInstance } from '@bellwether/client/recipes';
+import type { ServiceDirectory, ServiceInstance } from 'bellwether/recipes';
 
 /** Instances that one request may try: each failure makes the directory pass over one. */
 const ATTEMPTS_MAX = 4;

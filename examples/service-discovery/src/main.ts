@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Client } from '@bellwether/client';
-import { ServiceRegistry } from '@bellwether/client/recipes';
+import { Client } from 'bellwether/client';
+import { ServiceRegistry } from 'bellwether/recipes';
 import { startServers } from 'example-support';
 import { REGISTRY, SERVICE } from './backend.ts';
 import { forkBackend } from './backends.ts';

@@ -1,5 +1,5 @@
-import { Client } from '@bellwether/client';
-import { ServiceRegistry } from '@bellwether/client/recipes';
+import { Client } from 'bellwether/client';
+import { ServiceRegistry } from 'bellwether/recipes';
 import { startServers } from 'example-support';
 import { expect, it, onTestFinished } from 'vitest';
 import { BalancedClient } from '../src/balanced-client.ts';

@@ -14,6 +14,11 @@ export interface ErrorTraits {
 /** Enough for every chain of causes there is; one that leads back to its beginning ends too. */
 const CAUSES_MAX = 5;
 
+/** Also holds for an error of another realm: under Jest, those of Node.js's modules and of workers. */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
+}
+
 export function traitsOf(error: Error, causesMax: number = CAUSES_MAX): ErrorTraits {
   const { code, syscall } = error as NodeJS.ErrnoException;
   const isStorage = error instanceof StorageError;
@@ -24,10 +29,7 @@ export function traitsOf(error: Error, causesMax: number = CAUSES_MAX): ErrorTra
     syscall,
     file: isStorage ? error.file : undefined,
     offset: isStorage ? error.offset : undefined,
-    cause:
-      error.cause instanceof Error && causesMax > 0
-        ? traitsOf(error.cause, causesMax - 1)
-        : undefined,
+    cause: isError(error.cause) && causesMax > 0 ? traitsOf(error.cause, causesMax - 1) : undefined,
   };
 }
 
@@ -48,7 +50,7 @@ export function withTraits(error: Error, traits: ErrorTraits): Error {
 }
 
 function causeOf({ cause }: Error, traits: ErrorTraits | undefined): unknown {
-  return traits !== undefined && cause instanceof Error ? withTraits(cause, traits) : cause;
+  return traits !== undefined && isError(cause) ? withTraits(cause, traits) : cause;
 }
 
 /** What keeps a node from starting, by a code of its own where it has one. */

@@ -43,4 +43,9 @@ export {
   type Environment,
   type Trait,
 } from './environment.ts';
-export { installCommit, installPackage, type InstalledPackage } from './installed-package.ts';
+export {
+  findInstalledPackage,
+  installCommit,
+  installPackage,
+  type InstalledPackage,
+} from './installed-package.ts';

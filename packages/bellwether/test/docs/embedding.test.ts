@@ -1,12 +1,13 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { blockOf, ROOT } from './blocks.ts';
+import { installBellwether } from './installation.ts';
 
 /** The programs of the page, by the name in their first line. */
 function programsOf(page: string): ReadonlyMap<string, string> {
@@ -33,7 +34,7 @@ describe('the program of docs/embedding.md', () => {
 
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'bellwether-embedding-'));
-    symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
+    installBellwether(directory);
     writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
   });
   afterEach(async () => {

@@ -20,6 +20,8 @@ import { commandsIn, tryCommand, type TestServer } from './shell.ts';
 /** Blocks that a test of their own runs, by how they begin. */
 const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegExp])[] = [
   ['docs/availability.md', 'console', /^\$ bellwether plan/],
+  ['docs/bundling.md', 'js', /^\/\/ \S+\.js\n/],
+  ['docs/bundling.md', 'ts', /^\/\/ \S+\.ts\n/],
   ['docs/client.md', 'js', /^/],
   ['docs/commands.md', 'sh', /^bellwether/],
   ['docs/deploy.md', 'haproxy', /^/],

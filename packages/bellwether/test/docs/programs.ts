@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, type Block } from './blocks.ts';
+import { installBellwether, isOfSeparatePackage } from './installation.ts';
 
 const SETTINGS = {
   extends: join(ROOT, 'tsconfig.base.json'),
@@ -15,13 +16,17 @@ const SETTINGS = {
     noUnusedParameters: false,
     noImplicitAny: false,
     types: ['node'],
-    outDir: 'out',
-    rootDir: '.',
+    typeRoots: [join(ROOT, 'node_modules', '@types')],
   },
-  include: ['*.ts'],
+  include: ['*/*.ts'],
 };
 
-/** Programs of pages, compiled together against the built packages, as a user's would be. */
+const projectOf = ({ page }: Block): string => (isOfSeparatePackage(page) ? 'separate' : 'user');
+
+/**
+ * Programs of pages, compiled together as a user's would be: with the package `bellwether` alone,
+ * except those on the pages of the separate packages.
+ */
 export class Programs {
   readonly #directory: string;
   readonly #names: ReadonlyMap<Block, string>;
@@ -36,8 +41,10 @@ export class Programs {
   constructor(blocks: readonly Block[], parent: string, servers: string) {
     this.#directory = join(parent, 'programs');
     mkdirSync(this.#directory);
-    this.#names = new Map(blocks.map((block, i) => [block, `block${i}`]));
-    symlinkSync(join(ROOT, 'node_modules'), join(this.#directory, 'node_modules'));
+    this.#names = new Map(blocks.map((block, i) => [block, `${projectOf(block)}/block${i}`]));
+    installBellwether(join(this.#directory, 'user'));
+    mkdirSync(join(this.#directory, 'separate'));
+    symlinkSync(join(ROOT, 'node_modules'), join(this.#directory, 'separate', 'node_modules'));
     this.#write('package.json', '{ "type": "module" }');
     this.#write('tsconfig.json', JSON.stringify(SETTINGS));
     for (const [{ code, given }, name] of this.#names) {
@@ -52,7 +59,7 @@ export class Programs {
       encoding: 'utf8',
     });
     this.#output = stdout;
-    const others = stdout.split('\n').filter((line) => /^(?!block|\s).*error/.test(line));
+    const others = stdout.split('\n').filter((line) => /^(?!\w+\/block|\s).*error/.test(line));
     if (others.length > 0) throw new Error(others.join('\n'));
   }
 
@@ -66,7 +73,7 @@ export class Programs {
   run(block: Block): string {
     const name = this.#names.get(block)!;
     if (this.#naming.has(name)) return 'it names a host that is not the server of the test';
-    const { status, stderr } = spawnSync(process.execPath, [join('out', `${name}.js`)], {
+    const { status, stderr } = spawnSync(process.execPath, [`${name}.js`], {
       cwd: this.#directory,
       encoding: 'utf8',
       timeout: 15_000,

@@ -43,5 +43,6 @@ function withCause(loss: ClientError, cause: unknown, signal: AbortSignal): Clie
 /** Whether somebody rejected only because the signal told it to stop. */
 export function isStop(error: unknown, signal: AbortSignal): boolean {
   if (!signal.aborted) return false;
-  return error === signal.reason || (error instanceof Error && error.name === 'AbortError');
+  // Not `instanceof Error`: under Jest, the errors of Node.js's own modules are of another realm.
+  return error === signal.reason || (error as Error | undefined)?.name === 'AbortError';
 }

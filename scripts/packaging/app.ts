@@ -1,0 +1,57 @@
+import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findFreePorts, ServerProcess } from '@bellwether/testbed';
+import { ROOT } from './manifests.ts';
+import { EmptyProject, tarballOf } from './project.ts';
+import { freePort } from './servers.ts';
+
+/** The result of testdata/app/scenario.cjs. */
+export const SCENARIO_RESULT = {
+  cluster: { sum: 42, isRejected: true, startedTwice: 'locked' },
+  group: 7,
+  client: { isHeld: true, isClientError: true },
+} as const;
+
+/** The project testdata/app with its tools and the tarball installed, and a server with TLS. */
+export class App extends EmptyProject {
+  #server: ServerProcess | undefined;
+  #address = '';
+
+  async setUp(): Promise<void> {
+    cpSync(join(ROOT, 'scripts/packaging/testdata/app'), this.directory, { recursive: true });
+    await this.install(tarballOf('bellwether'));
+    await this.npx('bellwether', 'certificates', '--out=certs', '--node=localhost', '--client=app');
+    const port = await freePort();
+    const peers = [{ id: 1, host: 'localhost', port: port + 1, clientPort: port }];
+    const tls = { key: 'certs/node-localhost.pem', ca: 'certs/ca.pem', clients: { port } };
+    this.write('node.yaml', JSON.stringify({ nodeId: 1, dataDir: 'server', peers, tls }));
+    const command = join(this.directory, 'node_modules', '.bin', 'bellwether');
+    this.#server = new ServerProcess([command, 'serve', join(this.directory, 'node.yaml')]);
+    await this.#server.waitForOutput(/serving=true/);
+    this.#address = `localhost:${port}`;
+  }
+
+  async tearDown(): Promise<void> {
+    await this.#server?.end('SIGTERM');
+    this.remove();
+  }
+
+  /** The environment for one run of the scenario. Its data directory is inside the project. */
+  async scenario(): Promise<{ readonly SCENARIO: string; readonly DATA_DIR: string }> {
+    const dataDir = mkdtempSync(join(this.directory, 'data-'));
+    const settings = {
+      ports: await findFreePorts(4),
+      dataDir,
+      server: this.#address,
+      node: this.#keys('node-localhost.pem'),
+      client: this.#keys('client-app.pem'),
+    };
+    return { SCENARIO: JSON.stringify(settings), DATA_DIR: dataDir };
+  }
+
+  #keys(file: string): object {
+    const read = (name: string): string =>
+      readFileSync(join(this.directory, 'certs', name), 'utf8');
+    return { key: read(file), cert: read(file), ca: [read('ca.pem')] };
+  }
+}

@@ -1,0 +1,1 @@
+export function runScenario(library: object, client: object, recipes: object): Promise<object>;
