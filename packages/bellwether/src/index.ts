@@ -28,6 +28,7 @@ export type {
   ConsensusTiming,
   Divergence,
   EmbeddingLimits,
+  FailedEntry,
   Failover,
   FailoverReport,
   GroupInfo,

@@ -1,16 +1,17 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, type Given, type KeyMaterial, type KnownOptions } from '@bellwether/basics';
+import { NO_OPTIONS, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { assemble, type ClusterParts } from './embedding/assembly.ts';
+import type { ReadOptions } from './embedding/calls.ts';
 import { lead } from './embedding/lead.ts';
 import type { LeaderTerm } from './embedding/leader-term.ts';
-import { EMBEDDING_LIMITS } from './embedding/limits.ts';
+import { Notifier, type ClusterEvents } from './embedding/notifier.ts';
 import { checkCall, patiently, type CallOptions } from './embedding/patience.ts';
-import type { Divergence } from './embedding/replica-comparison.ts';
 import { guardReplicas } from './embedding/replica-guard.ts';
 import { asClusterOptions, reported } from './embedding/server-names.ts';
 import type { NodeOptions, ReportedMembers } from './embedding/server-names.ts';
 import { transferTo } from './embedding/transfer.ts';
+import { lowestVersion } from './embedding/version-gate.ts';
 import { ClusterError } from './errors.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
 import { memberOf } from './membership/founding.ts';
@@ -18,25 +19,8 @@ import type { Member } from './membership/members.ts';
 import type { ClusterOptions } from './options.ts';
 import { checkId, checkMember, checkOptions } from './options-check.ts';
 import type { Leadership, NodeStatus } from './service.ts';
-import type { ReadConsistency } from './state-machine-service.ts';
 import type { ConsensusMember } from './consensus-options.ts';
 import { MaterialWatch } from './transport/material-watch.ts';
-
-/** What a cluster emits. */
-export interface ClusterEvents {
-  /** Another node leads, or none, or leadership begins to serve. */
-  leadership: [leadership: Leadership];
-  /** Replicas were found to differ. */
-  divergence: [divergence: Divergence];
-  /** The node can't go on: it has stopped, its promises are rejected. */
-  error: [error: ClusterError];
-}
-
-/** How a read is asked for. */
-export interface ReadOptions extends CallOptions {
-  /** 'linearizable' when absent. */
-  readonly consistency?: ReadConsistency;
-}
 
 /** What has been asked for through this node and is not answered, reads that were given up included. */
 export interface PendingWork {
@@ -57,16 +41,16 @@ export class Cluster<
   Query = never,
   Answer = unknown,
 > extends EventEmitter<ClusterEvents> {
-  readonly #options: ClusterOptions<Command, Result, Query, Answer>;
   readonly #parts: ClusterParts<Command, Result, Query, Answer>;
   /** Aborts when this node stops; its reason is the error that says why. */
   readonly #stopped = new AbortController();
   readonly #expiry: MaterialWatch | undefined;
+  readonly #notifier: Notifier;
 
   private constructor(options: ClusterOptions<Command, Result, Query, Answer>) {
     super();
     this.setMaxListeners(0);
-    this.#options = options;
+    this.#notifier = new Notifier(this, options);
     this.#parts = assemble(options, {
       onLeadership: (leadership) => this.#onLeadership(leadership),
       onFatal: (error) => this.#onFatal(error),
@@ -77,10 +61,11 @@ export class Cluster<
   }
 
   /**
-   * Starts this node: opens its data, restores the state machine, connects to the peers.
+   * Starts this node: opens its data, restores the state machine, replays the log, and begins to
+   * connect to the peers. It does not wait for them.
    *
    * @throws ClusterError BAD_OPTIONS; LISTEN_FAILED; DATA_DIR_FAILED or a code of the log (`locked`,
-   *   `wrongCluster`, `corruptSegment`, ...) when the data can't be used
+   *   `wrongCluster`, `corruptSegment`, ...) when the data can't be used; STATE_MACHINE_FAILED
    */
   static async start<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     given:
@@ -89,9 +74,8 @@ export class Cluster<
     const options = asClusterOptions(given);
     checkOptions(options);
     const cluster = new Cluster(options);
-    const { consensus, service } = cluster.#parts;
     try {
-      await consensus.start(service);
+      await cluster.#start();
     } catch (error) {
       cluster.#end(error);
       throw error;
@@ -124,6 +108,11 @@ export class Cluster<
     return this.#parts.service.appliedIndex;
   }
 
+  /** The lowest `version` of the state machine among the members: commands up to it are accepted. */
+  get lowestVersion(): number {
+    return lowestVersion(this.status);
+  }
+
   /** What was asked for through this node and is not answered. */
   get pending(): PendingWork {
     const { pendingProposals: proposals, pendingReads: reads } = this.#parts.service;
@@ -141,9 +130,10 @@ export class Cluster<
    *
    * @returns what the state machine returned on this node
    * @throws CommandRejected, or what extends it, when the state machine refused it
-   * @throws ClusterError failed: OVERLOADED, PROPOSAL_TOO_LARGE, BAD_COMMAND. Indeterminate: ABORTED,
-   *   TIMED_OUT; STOPPED, STATE_MACHINE_FAILED, DIVERGED or CONSENSUS_FAILED when this node stops first;
-   *   OUTCOME_UNKNOWN when it fell so far behind that a snapshot had to bring it up
+   * @throws ClusterError failed: OVERLOADED, PROPOSAL_TOO_LARGE, BAD_COMMAND, VERSION_NOT_SUPPORTED.
+   *   Indeterminate: ABORTED, TIMED_OUT; STOPPED, STATE_MACHINE_FAILED, DIVERGED or
+   *   CONSENSUS_FAILED when this node stops first; OUTCOME_UNKNOWN when it fell so far behind that a
+   *   snapshot had to bring it up
    */
   propose(command: Command, options: CallOptions = NO_OPTIONS): Promise<Result> {
     return this.#propose(command, undefined, options);
@@ -157,7 +147,7 @@ export class Cluster<
    * @throws ClusterError NO_QUERY, NO_LEASES, OVERLOADED, ABORTED, TIMED_OUT, or why this node has stopped
    */
   read(query: Query, options: ReadOptions = NO_OPTIONS): Promise<Answer> {
-    return patiently(READ, options, (waiter) =>
+    return patiently(this.#parts.calls.read, options, (waiter) =>
       this.#parts.service.read(query, options.consistency ?? 'linearizable', waiter),
     );
   }
@@ -169,7 +159,7 @@ export class Cluster<
    * @throws ClusterError as `read`
    */
   readBarrier(options: ReadOptions = NO_OPTIONS): Promise<void> {
-    return patiently(READ, options, (waiter) =>
+    return patiently(this.#parts.calls.read, options, (waiter) =>
       this.#parts.service.barrier(options.consistency ?? 'linearizable', waiter),
     );
   }
@@ -181,7 +171,9 @@ export class Cluster<
    * @throws ClusterError ABORTED, TIMED_OUT, or why this node has stopped
    */
   untilRoom(options: CallOptions = NO_OPTIONS): Promise<void> {
-    return patiently(ROOM, options, (waiter) => this.#parts.service.awaitRoom(waiter));
+    return patiently(this.#parts.calls.room, options, (waiter) =>
+      this.#parts.service.awaitRoom(waiter),
+    );
   }
 
   /**
@@ -200,7 +192,6 @@ export class Cluster<
     const stopped = this.#stopped.signal;
     return lead({
       keeper: this.#parts.terms,
-      nowMs: () => performance.now(),
       until: signal === undefined ? stopped : AbortSignal.any([signal, stopped]),
       work,
       propose: (command, term, options) => this.#propose(command, term, options),
@@ -217,11 +208,8 @@ export class Cluster<
    */
   async transferLeadership(target: NodeId, options: CallOptions = NO_OPTIONS): Promise<void> {
     checkId(target);
-    checkCall(options);
-    const timeoutMs = options.timeoutMs ?? EMBEDDING_LIMITS.transferMsMax;
-    const patience = { ...options, timeoutMs };
-    const asked = { what: `the transfer to node ${target}`, afterwards: 'mayHappen' } as const;
-    return patiently(asked, patience, (waiter) => transferTo(target, this.#parts, waiter));
+    const asked = this.#parts.calls.transfer(target);
+    return patiently(asked, options, (waiter) => transferTo(target, this.#parts, waiter));
   }
 
   /** The members as the newest entry of the log names them; undefined on a node that has yet to join. */
@@ -286,8 +274,21 @@ export class Cluster<
     return this.stop();
   }
 
+  async #start(): Promise<void> {
+    const { consensus, service } = this.#parts;
+    await consensus.start(service);
+    try {
+      await new Promise<void>((resolve, reject) => service.awaitReplay({ resolve, reject }));
+      if (service.failure !== undefined) throw service.failure;
+    } catch (error) {
+      await consensus.stop();
+      throw error;
+    }
+    this.#notifier.onStarted();
+  }
+
   #propose(command: Command, onlyInTerm: number | undefined, options: CallOptions) {
-    return patiently<Result>(PROPOSAL, options, (waiter) =>
+    return patiently<Result>(this.#parts.calls.proposal, options, (waiter) =>
       this.#parts.service.propose(command, onlyInTerm, waiter),
     );
   }
@@ -298,39 +299,23 @@ export class Cluster<
     const end = guardReplicas({
       comparison,
       consensus,
-      onDivergence: (divergence, message) => this.#onDivergence(divergence, message),
+      onDivergence: (divergence, message) => this.#notifier.onDivergence(divergence, message),
       onOutvoted: (error) => service.onOutvoted(error),
     });
     this.#stopped.signal.addEventListener('abort', end);
   }
 
-  #onDivergence(divergence: Divergence, message: string): void {
-    const { onDivergence } = this.#options;
-    const isHeard = onDivergence !== undefined || this.listenerCount('divergence') > 0;
-    if (!isHeard) process.emitWarning(message, 'ReplicaDivergenceWarning');
-    onDivergence?.(divergence);
-    this.emit('divergence', divergence);
-  }
-
   #onLeadership(leadership: Leadership): void {
     const leads = leadership.role === 'leader' && leadership.isServing;
     this.#parts.terms.onLeadership(leads ? leadership.term : undefined);
-    this.#options.onLeadership?.(leadership);
-    this.emit('leadership', leadership);
+    this.#notifier.onLeadership(leadership);
   }
 
   /** Nothing that is applied, answered or kept may come from a state machine that failed. */
   #onFatal(error: ClusterError): void {
     void this.#parts.consensus.stop();
     this.#end(error);
-    const { onFatal } = this.#options;
-    onFatal?.(error);
-    if (this.listenerCount('error') > 0) this.emit('error', error);
-    else if (onFatal === undefined) {
-      setImmediate(() => {
-        throw error;
-      });
-    }
+    this.#notifier.onFatal(error);
   }
 
   #end(why: unknown): void {
@@ -339,12 +324,3 @@ export class Cluster<
     this.#stopped.abort(why);
   }
 }
-
-const PROPOSAL = { what: 'the proposal', afterwards: 'mayHappen' } as const;
-const READ_OPTIONS: KnownOptions<ReadOptions> = {
-  signal: 'signal',
-  timeoutMs: 'time',
-  consistency: ['linearizable', 'lease', 'stale'],
-};
-const READ = { what: 'the read', afterwards: 'nothingHappens', known: READ_OPTIONS } as const;
-const ROOM = { what: 'waiting for room', afterwards: 'nothingHappens' } as const;

@@ -1,5 +1,7 @@
 import type { NodeId } from '@bellwether/raft';
+import type { DetectionTiming } from './detection/limits.ts';
 import type { LogRetention } from './driver/snapshot-taker.ts';
+import type { PartitionTable } from './transport/partition-table.ts';
 import type { PeerTls } from './transport/peer-tls.ts';
 import type { ListenAddress } from './transport/transport.ts';
 import type { PeerAddress } from './transport/transport.ts';
@@ -21,11 +23,13 @@ export interface ConsensusOptions {
   readonly listenOn: ListenAddress | undefined;
   /** How it speaks with its peers; in clear when absent. */
   readonly tls?: PeerTls | undefined;
+  /** Lets `bellwether/testing` separate nodes. */
+  readonly partitionTable?: PartitionTable | undefined;
   readonly dataDirectory: string;
   /** For the log alone, perhaps on a disk of its own; in `dataDirectory` when absent. */
   readonly logDirectory?: string | undefined;
   readonly incarnation: number;
-  readonly timing: ConsensusTiming;
+  readonly timing: ConsensusTiming & DetectionTiming;
   /** Whether the cluster has leases; false when absent. */
   readonly leaseReads?: boolean | undefined;
   readonly retention?: LogRetention | undefined;
@@ -37,6 +41,8 @@ export interface ConsensusOptions {
   readonly replaceDeadAfterMs?: number | undefined;
   /** This node's; that of its entry in `members` when absent. */
   readonly zone?: string | undefined;
+  /** The version that this node's state machine declares. */
+  readonly stateMachineVersion?: number | undefined;
 }
 
 /** A member as settings name it, and where it listens for its peers. */

@@ -14,6 +14,7 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - ABORTED, TIMED_OUT: the caller would wait no longer.
  * - BAD_COMMAND: the codec can't encode it.
  * - COMMAND_REJECTED: the state machine refused the command, the same way on every node.
+ * - VERSION_NOT_SUPPORTED: the command needs a newer state machine than some member has.
  * - LEADERSHIP_LOST: the term in which something was to happen is over.
  * - NO_QUERY: the state machine answers no queries.
  * - NO_LEASES: a lease read in a cluster without leases.
@@ -40,6 +41,7 @@ export type ClusterErrorCode =
   | 'TIMED_OUT'
   | 'BAD_COMMAND'
   | 'COMMAND_REJECTED'
+  | 'VERSION_NOT_SUPPORTED'
   | 'LEADERSHIP_LOST'
   | 'NO_QUERY'
   | 'NO_LEASES'
@@ -72,13 +74,27 @@ const RETRYABLE: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   'TIMED_OUT',
   'NOT_LEADER',
   'TRANSFER_FAILED',
+  'VERSION_NOT_SUPPORTED',
 ]);
+
+/** The log entry at which a state machine threw. */
+export interface FailedEntry {
+  /** The same on every node; the option `skipEntries` takes it. */
+  readonly id: string;
+  readonly index: number;
+  readonly term: number;
+  /** The node that proposed it. */
+  readonly origin: number;
+  /** As the codec encoded it. */
+  readonly command: Uint8Array;
+}
 
 /** What else there is to say about an error. */
 export interface ClusterErrorDetails {
   /** Whether what was asked for may have happened, or may still happen; no when absent. */
   readonly indeterminate?: boolean;
   readonly cause?: unknown;
+  readonly entry?: FailedEntry | undefined;
 }
 
 /** By it every copy of this package knows its errors: a program may have one and bring another. */
@@ -94,15 +110,18 @@ export class ClusterError extends Error {
   readonly indeterminate: boolean;
   /** Whether the same may succeed later, here. What is indeterminate may then happen twice. */
   readonly retryable: boolean;
+  /** With STATE_MACHINE_FAILED, when a command was the cause. Not enumerable: it holds user data. */
+  declare readonly entry?: FailedEntry;
 
   constructor(code: ClusterErrorCode, message: string, details: ClusterErrorDetails = {}) {
-    const { indeterminate = false, cause } = details;
+    const { indeterminate = false, cause, entry } = details;
     super(message, cause === undefined ? undefined : { cause });
     this.name = code === 'ABORTED' ? 'AbortError' : 'ClusterError';
     this.code = code;
     this.indeterminate = indeterminate;
     this.retryable = RETRYABLE.has(code);
     Object.defineProperty(this, MARK, { value: true });
+    if (entry !== undefined) Object.defineProperty(this, 'entry', { value: entry });
   }
 }
 

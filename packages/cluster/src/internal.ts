@@ -5,7 +5,9 @@
  * @internal
  */
 export { Cluster } from './cluster.ts';
-export type { ClusterEvents, PendingWork, ReadOptions } from './cluster.ts';
+export type { PendingWork } from './cluster.ts';
+export type { ReadOptions } from './embedding/calls.ts';
+export type { ClusterEvents } from './embedding/notifier.ts';
 export { newIncarnation, withConsensus, type MakeConsensus } from './embedding/assembly.ts';
 export {
   jsonCodec,
@@ -34,7 +36,12 @@ export type { ServicePort } from './driver/service-port.ts';
 export { DEFAULT_RETENTION } from './driver/snapshot-taker.ts';
 export type { LogRetention } from './driver/snapshot-taker.ts';
 export { ClusterError, CommandRejected, isClusterError } from './errors.ts';
-export type { ClusterErrorCode, ClusterErrorDetails, CommonErrorCode } from './errors.ts';
+export type {
+  ClusterErrorCode,
+  ClusterErrorDetails,
+  CommonErrorCode,
+  FailedEntry,
+} from './errors.ts';
 export { DURATION_BOUNDS_MS } from './failover/duration-histogram.ts';
 export type { DurationCounts } from './failover/duration-histogram.ts';
 export { FAILOVER_PHASES } from './failover/failover.ts';

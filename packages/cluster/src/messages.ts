@@ -3,14 +3,23 @@ import type { LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';
 import type { Failover } from './failover/failover.ts';
 import type { LogNote } from './log-note.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
-import type { Leadership, NodeStatus, TransferOutcome } from './service.ts';
-import { traitsOf, type ErrorTraits } from './traits.ts';
+import type { Leadership, NodeStatus, Recovered, TransferOutcome } from './service.ts';
+import { isError, traitsOf, type ErrorTraits } from './traits.ts';
 
 /*
  * What the service and the consensus say to each other, whatever lies between them: a process
  * boundary, a thread's, or the simulator's queue of events. Messages arrive in the order in which
  * they were posted.
  */
+
+/** Asks the consensus to renew a SharedHold whenever this node leads. */
+export interface HoldRequest {
+  readonly memory: SharedArrayBuffer;
+  /** How long a confirmation is valid, from the moment at which it was requested. */
+  readonly holdMs: number;
+  /** Between a confirmation and the next request. */
+  readonly intervalMs: number;
+}
 
 /** What the service asks of a consensus that runs. */
 export type ServiceRequest =
@@ -47,6 +56,15 @@ export type ServiceRequest =
   | { readonly type: 'snapshotBegan'; readonly index: LogIndex }
   /** To `nextSnapshotChunk`; undefined at the end. */
   | { readonly type: 'snapshotChunk'; readonly chunk: Uint8Array | undefined }
+  /** To `beginSnapshot` or `nextSnapshotChunk`. */
+  | { readonly type: 'snapshotFailed'; readonly reason: string }
+  | {
+      readonly type: 'renewHold';
+      /** Undefined ends the renewal. */
+      readonly request: HoldRequest | undefined;
+      /** Shared memory cannot travel in a bundle, so a named group sends this message by itself. */
+      readonly group?: number;
+    }
   /** To `restoreChunk`. */
   | { readonly type: 'chunkRestored' };
 
@@ -74,7 +92,9 @@ export type ToConsensus =
 /** From the consensus to the service. */
 export type ToService =
   | ForGroups
-  | { readonly type: 'started' }
+  | { readonly type: 'started'; readonly recovered: Recovered }
+  /** The SharedHold has begun or ended. */
+  | { readonly type: 'holdChanged' }
   /** Committed entries, without a gap, packed. */
   | { readonly type: 'committed'; readonly firstIndex: LogIndex; readonly bytes: Uint8Array }
   | { readonly type: 'leadership'; readonly leadership: Leadership }
@@ -110,7 +130,7 @@ export type ToService =
 
 /** The node can't go on. */
 export function fatalMessage(cause: unknown): ToService {
-  const error = cause instanceof Error ? cause : new Error(String(cause));
+  const error = isError(cause) ? cause : new Error(String(cause));
   return { type: 'fatal', error, traits: traitsOf(error) };
 }
 

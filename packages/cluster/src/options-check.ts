@@ -1,8 +1,11 @@
+import { isAsyncFunction } from 'node:util/types';
 import { kindOf, mistakeInOptions, type KnownOptions, type OptionRule } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import { CLUSTER_ID_BYTES_MAX, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from '@bellwether/storage';
 import type { ConsensusMember, ConsensusTiming } from './consensus-options.ts';
 import type { LogRetention } from './driver/snapshot-taker.ts';
+import { EMBEDDING_LIMITS } from './embedding/limits.ts';
+import { ENTRY_ID } from './embedding/machine-failure.ts';
 import { ClusterError } from './errors.ts';
 import { LIMITS } from './limits.ts';
 import { memberOf } from './membership/founding.ts';
@@ -24,6 +27,10 @@ const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   timing: true,
   leaseReads: true,
   compareReplicas: ['off', 'results', 'state'],
+  checkSnapshots: 'flag',
+  requestTimeoutMs: 'positive',
+  eventLoopBlockMsMax: 'time',
+  skipEntries: true,
   limits: true,
   removeDeadAfterMs: 'positive',
   replaceDeadAfterMs: 'positive',
@@ -112,6 +119,10 @@ function mistakesWithin<Command, Result, Query, Answer>(
     ...(isPath(dataDir) ? [] : ['dataDir: it must be a path']),
     ...(isPath(dataLogDir) || !isPath(dataDir) ? [] : ['dataLogDir: it must be a path']),
     ...mistakesInMachine(options.stateMachine),
+    ...((options.eventLoopBlockMsMax ?? 0) < 0 ? ['eventLoopBlockMsMax: it is below 0'] : []),
+    ...(isEntryIds(options.skipEntries ?? [])
+      ? []
+      : ["skipEntries: it must be a list of ids from errors, like ['42-9f3c2a1b']"]),
     ...(isClusterId(clusterId) ? [] : ['clusterId: it must be a text of 1 to 255 bytes']),
     ...(options.zone === undefined || isZone(options.zone)
       ? []
@@ -142,6 +153,9 @@ const isClusterId = (id: unknown): boolean =>
   id === undefined ||
   (typeof id === 'string' && id !== '' && Buffer.byteLength(id) <= CLUSTER_ID_BYTES_MAX);
 
+const isEntryIds = (ids: unknown): boolean =>
+  Array.isArray(ids) && ids.every((id) => typeof id === 'string' && ENTRY_ID.test(id));
+
 function mistakesInMachine(machine: unknown): Mistakes {
   if (typeof machine !== 'object' || machine === null) {
     const hint = typeof machine === 'function' ? ': make one with `new`' : '';
@@ -149,7 +163,29 @@ function mistakesInMachine(machine: unknown): Mistakes {
   }
   const methods = ['apply', 'snapshot', 'restore'] satisfies (keyof StateMachine)[];
   const missing = methods.filter((name) => typeof (machine as StateMachine)[name] !== 'function');
-  return missing.map((name) => `stateMachine: it has no ${name}()`);
+  return [
+    ...missing.map((name) => `it has no ${name}()`),
+    ...asyncMethods(machine as StateMachine).map((name) => `${name}() must not be async`),
+    ...mistakesInVersion(machine as StateMachine),
+  ].map((mistake) => `stateMachine: ${mistake}`);
+}
+
+function asyncMethods(machine: StateMachine): readonly string[] {
+  const among = (owner: object | undefined, names: readonly string[]): readonly string[] =>
+    names.filter((name) => isAsyncFunction(Reflect.get(Object(owner) as object, name)));
+  return [
+    ...among(machine, ['apply', 'snapshot', 'restore', 'requiredVersion']),
+    ...among(machine.codec, ['encode', 'decode']).map((name) => `codec.${name}`),
+  ];
+}
+
+function mistakesInVersion(machine: StateMachine): Mistakes {
+  if (machine.requiredVersion === undefined) return [];
+  if (typeof machine.requiredVersion !== 'function') return ['requiredVersion must be a method'];
+  const { version = NaN } = machine;
+  const isVersion = Number.isInteger(version) && version >= 1;
+  if (isVersion && version <= EMBEDDING_LIMITS.stateMachineVersionMax) return [];
+  return ['with requiredVersion(), it needs a version: a whole number from 1'];
 }
 
 function mistakesInTiming(given: Partial<ConsensusTiming> | undefined): Mistakes {

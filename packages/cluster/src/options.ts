@@ -54,6 +54,25 @@ export interface ClusterOptions<
    */
   readonly compareReplicas?: 'off' | 'results' | 'state';
   /**
+   * Tries `snapshot` and `restore` at the start, and a few times among the first commands of a new
+   * log, so that a broken pair fails at once. True when absent, unless NODE_ENV is production.
+   */
+  readonly checkSnapshots?: boolean | undefined;
+  /**
+   * The `timeoutMs` of calls that give none. Without it, they wait for as long as there is no quorum.
+   */
+  readonly requestTimeoutMs?: number | undefined;
+  /**
+   * How long the program may block its event loop and stay the leader; 5,000 when absent. After that,
+   * leadership moves to a node that responds.
+   */
+  readonly eventLoopBlockMsMax?: number | undefined;
+  /**
+   * Log entries that are not applied, by the ids that STATE_MACHINE_FAILED names. For an entry that
+   * stops every node; the same on all nodes.
+   */
+  readonly skipEntries?: readonly string[] | undefined;
+  /**
    * What may be under way at once through this node; more is refused with OVERLOADED. DEFAULT_LIMITS for
    * what is absent.
    */
@@ -83,7 +102,7 @@ export interface ClusterOptions<
   /** Replicas were found to differ; a process warning when absent. */
   readonly onDivergence?: (divergence: Divergence) => void;
   /** A line for the log. */
-  readonly onEvent?: (text: string) => void;
+  readonly onEvent?: ((text: string) => void) | undefined;
   /**
    * The node can't go on: it has stopped, its promises are rejected, and the process should end. Absent,
    * and without a listener for `error`: an uncaught exception.

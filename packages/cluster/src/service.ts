@@ -56,11 +56,29 @@ export interface CommittedBatch {
   readonly payload: Uint8Array;
 }
 
+/** What a node found in its log when it started. */
+export interface Recovered {
+  /** The node applies the entries up to here without help from another node. */
+  readonly replayIndex: LogIndex;
+  /** The last entry. The commit index is written lazily, so the previous run may have applied it. */
+  readonly lastIndex: LogIndex;
+  readonly lastTerm: Term;
+}
+
+/** Thrown by a snapshot of a service that can go on without it. The consensus retries later. */
+export class SnapshotFailure extends Error {}
+
 /**
  * The replicated state machine and what surrounds it, called on the service thread. Calls never
  * overlap; each runs to completion.
  */
 export interface Service {
+  /** Called once, before `start` resolves; a restore or the first entries may come earlier. */
+  onStarted?(recovered: Recovered): void;
+  /** The consensus has sent a new `status`. */
+  onStatus?(): void;
+  /** The SharedHold that was given to `renewHold` has begun or ended. */
+  onHoldChanged?(): void;
   /** Committed entries, in log order, without a gap, each index once. */
   onCommitted(batch: CommittedBatch): void;
   /** Called once for a change that is quick (see `LeadershipWatch.tell`). */
@@ -79,6 +97,8 @@ export interface Service {
    * Begins a snapshot of the state exactly as it is now. Each `next()` yields a chunk of at most
    * SNAPSHOT_CHUNK_BYTES_MAX; entries are applied between the calls and must not show in it. A
    * chunk is not read any more when the next one is asked for.
+   *
+   * @throws SnapshotFailure here or from `next()`
    */
   beginSnapshot(): Iterator<Uint8Array>;
   /**

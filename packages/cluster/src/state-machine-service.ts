@@ -1,17 +1,21 @@
-import type { LogIndex, NodeId, ReadBasis, RequestId, Term } from '@bellwether/raft';
+import type { LogIndex, NodeId, RequestId, Term } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
 import { Asked } from './embedding/asked.ts';
-import { readFramedCommand, frameCommand } from './embedding/command-frame.ts';
-import { Machine, type Applied } from './embedding/machine.ts';
+import { frameCommand } from './embedding/command-frame.ts';
+import { Machine } from './embedding/machine.ts';
 import { Proposals } from './embedding/proposals.ts';
 import { Reads } from './embedding/reads.ts';
-import type { ReplicaComparison } from './embedding/replica-comparison.ts';
+import { Replica, type ReplicaOptions } from './embedding/replica.ts';
+import { RestartBarrier } from './embedding/restart-barrier.ts';
+import { VersionGate } from './embedding/version-gate.ts';
 import { forgotten, type Forget, type Waiter } from './embedding/waiter.ts';
 import { ClusterError } from './errors.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
 import type { EmbeddingLimits } from './options.ts';
 import type { CommittedBatch, Consensus, Leadership, Service, TransferOutcome } from './service.ts';
+import type { Recovered } from './service.ts';
 import type { StateMachine } from './state-machine.ts';
+import { isError } from './traits.ts';
 
 /**
  * How new what is read is.
@@ -20,17 +24,23 @@ import type { StateMachine } from './state-machine.ts';
  *   asked, once for all reads that are waiting.
  * - lease: the same, as long as clocks run at nearly the same speed; nobody is asked but the leader. Only
  *   where the cluster has `leaseReads`.
- * - stale: what this node has applied; nobody is asked.
+ * - stale: what this node has applied, also in its previous run; nobody is asked. After a crash that
+ *   leaves the last entries of the log in doubt, it waits for a leader.
  */
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
 
-export interface StateMachineServiceOptions<Command, Result, Query, Answer> {
+export interface StateMachineServiceOptions<
+  Command,
+  Result,
+  Query,
+  Answer,
+> extends ReplicaOptions<Query> {
   /** The consensus of this node; it is started with the service. */
   readonly consensus: Consensus;
   readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
   readonly limits: EmbeddingLimits;
   readonly leaseReads: boolean;
-  readonly comparison?: ReplicaComparison | undefined;
+  readonly onHoldChanged?: () => void;
   readonly onLeadership: (leadership: Leadership) => void;
   /** The node can't go on. The consensus has to be stopped before anything else happens. */
   readonly onFatal: (error: ClusterError) => void;
@@ -41,12 +51,16 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   readonly #options: StateMachineServiceOptions<Command, Result, Query, Answer>;
   readonly #machine: Machine<Command, Result, Query, Answer>;
   readonly #proposals: Proposals<Result>;
+  readonly #replica: Replica<Command, Result, Query, Answer>;
+  readonly #versions: VersionGate<Result>;
   readonly #reads: Reads;
+  readonly #restart = new RestartBarrier();
   readonly #changes = new Asked<MembersOutcome>();
   readonly #transfers = new Asked<TransferOutcome>();
   readonly #consensus: Consensus;
   #leadership: Leadership = { role: 'follower', term: 0, leaderId: NO_NODE, isServing: false };
   #appliedIndex: LogIndex = 0;
+  #replayIndex: LogIndex = 0;
   #failure: ClusterError | undefined;
 
   constructor(options: StateMachineServiceOptions<Command, Result, Query, Answer>) {
@@ -54,6 +68,13 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     this.#consensus = options.consensus;
     this.#machine = new Machine(options.stateMachine);
     this.#proposals = new Proposals(options.limits, options.consensus);
+    const node = {
+      id: options.consensus.nodeId,
+      hasFailed: () => this.#hasFailed,
+      fail: (error: ClusterError) => this.#fail(error),
+    };
+    this.#replica = new Replica(this.#machine, node, options);
+    this.#versions = new VersionGate(this.#machine.version, options.consensus, this.#proposals);
     this.#reads = new Reads(options.limits.readsMax, options.consensus);
   }
 
@@ -81,6 +102,12 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
   // --- what the program asks for ---
 
+  /** Resolves when the state has all that the local log is known to have committed. */
+  awaitReplay(waiter: Waiter<void>): Forget {
+    if (this.#failure !== undefined) return rejected(waiter, this.#failure);
+    return this.#awaitApplied(this.#replayIndex, waiter);
+  }
+
   /**
    * @param onlyInTerm refuses it (LEADERSHIP_LOST) unless it is ordered in this term; undefined: any
    * @param waiter gets what the state machine returns on this node
@@ -88,13 +115,15 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   propose(command: Command, onlyInTerm: Term | undefined, waiter: Waiter<Result>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
     let bytes: Uint8Array;
+    let version: number;
     try {
-      bytes = frameCommand(this.#machine.encode(command), onlyInTerm);
+      version = this.#machine.requiredVersion(command);
+      bytes = frameCommand(this.#machine.encode(command), onlyInTerm, version);
     } catch (cause) {
       const message = `the command can't be encoded: ${String(cause)}`;
       return rejected(waiter, new ClusterError('BAD_COMMAND', message, { cause }));
     }
-    return this.#proposals.add(bytes, waiter);
+    return this.#versions.propose(bytes, version, waiter);
   }
 
   /** Asks the state machine, as soon as what it knows is as new as wanted. */
@@ -111,7 +140,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   /** Resolves, within the turn of the event loop, when the state is as new as wanted. */
   barrier(consistency: ReadConsistency, waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
-    if (consistency === 'stale') return this.#awaitApplied(0, waiter);
+    if (consistency === 'stale') return this.#awaitStale(waiter);
     if (consistency === 'lease' && !this.#options.leaseReads) {
       return rejected(waiter, new ClusterError('NO_LEASES', NO_LEASES));
     }
@@ -121,12 +150,6 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
       reject: (error) => waiter.reject(error),
     });
     return () => forget();
-  }
-
-  /** Resolves with an index once whoever leads is known to have led after the call. */
-  confirmLeader(basis: ReadBasis, waiter: Waiter<LogIndex>): Forget {
-    if (this.#failure !== undefined) return rejected(waiter, this.#failure);
-    return this.#reads.ask(basis, waiter);
   }
 
   /** Resolves as soon as much can be proposed without being OVERLOADED. */
@@ -150,8 +173,10 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   end(failure: ClusterError): void {
     if (this.#failure !== undefined) return;
     this.#failure = failure;
-    const { code, message } = failure;
-    const unknown = new ClusterError(code, message, { indeterminate: true, cause: failure });
+    const { code, message, entry } = failure;
+    const unknown = new ClusterError(code, message, { indeterminate: true, cause: failure, entry });
+    this.#versions.end(failure);
+    this.#restart.rejectAll(failure);
     this.#proposals.rejectAll(unknown, failure);
     this.#reads.rejectAll(failure);
     this.#changes.rejectAll(unknown);
@@ -160,6 +185,21 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
   // --- what the consensus thread says ---
 
+  onStarted(recovered: Recovered): void {
+    this.#replayIndex = recovered.replayIndex;
+    if (recovered.lastIndex > 0) this.#options.snapshotCheck?.end();
+    this.#restart.onStarted(recovered);
+    this.#restart.onProgress(this.#appliedIndex, this.#leadership);
+  }
+
+  onStatus(): void {
+    this.#versions.onStatus();
+  }
+
+  onHoldChanged(): void {
+    this.#options.onHoldChanged?.();
+  }
+
   onCommitted(batch: CommittedBatch): void {
     while (batch.next()) {
       // What is left of a batch has to be taken by a state machine that has failed, too.
@@ -167,14 +207,17 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
       if (batch.kind === 'command') this.#apply(batch);
       if (this.#hasFailed) continue;
       this.#appliedIndex = batch.index;
-      this.#compareState(batch.index);
+      this.#replica.afterEntry(batch.index);
     }
-    this.#reads.onApplied(this.#appliedIndex);
+    this.#replica.afterBatch();
+    this.#onApplied();
     this.#proposals.onSettled();
   }
 
   onLeadership(leadership: Leadership): void {
     this.#leadership = leadership;
+    this.#restart.onProgress(this.#appliedIndex, leadership);
+    if (leadership.isServing) this.#versions.onServing();
     this.#options.onLeadership(leadership);
   }
 
@@ -196,15 +239,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   beginSnapshot(): Iterator<Uint8Array> {
-    let chunks: Iterator<Uint8Array> | undefined;
-    this.#guard('snapshot()', () => (chunks = this.#machine.snapshot()));
-    return {
-      next: () => {
-        let next: IteratorResult<Uint8Array> = { done: true, value: undefined };
-        this.#guard('snapshot()', () => (next = chunks?.next() ?? next));
-        return next;
-      },
-    };
+    return this.#replica.beginSnapshot();
   }
 
   onOutcomesUnknown(sequence: number): void {
@@ -214,19 +249,18 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   onRestoreBegin(): void {
-    this.#guard('restore()', () => this.#machine.beginRestore());
+    this.#replica.beginRestore();
   }
 
   onRestoreChunk(chunk: Uint8Array): void {
-    this.#guard('restore().write()', () => this.#machine.restorePiece(chunk));
+    this.#replica.restoreChunk(chunk);
   }
 
   onRestoreEnd(appliedIndex: LogIndex): void {
-    this.#guard('restore().end()', () => this.#machine.endRestore());
+    this.#replica.endRestore();
     if (this.#failure !== undefined) return;
     this.#appliedIndex = appliedIndex;
-    this.#options.comparison?.onRestored();
-    this.#reads.onApplied(appliedIndex);
+    this.#onApplied();
   }
 
   onFatal(error: Error): void {
@@ -246,65 +280,31 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   #apply(batch: CommittedBatch): void {
-    const applied = this.#execute(batch);
-    if (applied === undefined) return;
-    this.#compareOutcome(batch.index, applied);
-    if (this.#hasFailed || !batch.isOwn) return;
+    const applied = this.#replica.apply(batch);
+    if (applied === undefined || !batch.isOwn) return;
     const waiter = this.#proposals.take(batch.sequence);
     if (applied.outcome === 'done') waiter?.resolve(applied.result);
     else waiter?.reject(applied.error);
   }
 
-  #compareOutcome(index: LogIndex, applied: Applied<Result>): void {
-    const { comparison } = this.#options;
-    if (comparison === undefined) return;
-    const where = `the result of apply() at index ${index}`;
-    this.#guard(where, () => comparison.onOutcome(index, applied));
-  }
-
-  #compareState(index: LogIndex): void {
-    const { comparison } = this.#options;
-    if (comparison?.isStateDue(index) !== true) return;
-    this.#guard('digest()', () => comparison.onState(index, this.#machine.hashState()));
-  }
-
-  /** Undefined when the node can't go on. */
-  #execute(batch: CommittedBatch): Applied<Result> | undefined {
-    const { index, term, origin, timeMs } = batch;
-    const framed = readFramedCommand(batch.payload);
-    let applied: Applied<Result> | undefined;
-    this.#guard(`apply() at index ${index} (term ${term}, proposed by node ${origin})`, () => {
-      if (framed === undefined) throw new TypeError('this is no command of a state machine');
-      const { onlyInTerm, command } = framed;
-      if (onlyInTerm !== undefined && onlyInTerm !== term) {
-        const message = `the command was for term ${onlyInTerm}, and was ordered in term ${term}`;
-        applied = { outcome: 'rejected', error: new ClusterError('LEADERSHIP_LOST', message) };
-        return;
-      }
-      applied = this.#machine.apply(command, { index, term, origin, timeMs });
-    });
-    return applied;
-  }
-
-  /** Nothing that the state machine throws goes further than this node. */
-  #guard(where: string, work: () => void): void {
-    if (this.#failure !== undefined) return;
-    try {
-      work();
-    } catch (cause) {
-      const { nodeId } = this.#consensus;
-      const message =
-        `node ${nodeId}: the state machine threw in ${where}: ${String(cause)}. The node has stopped; ` +
-        'its log and its snapshots are whole. What is in the log is decided and will be executed ' +
-        'again at the next start: repair the state machine, the same way on all nodes, and start it';
-      this.#fail(new ClusterError('STATE_MACHINE_FAILED', message, { cause }));
-    }
+  #onApplied(): void {
+    this.#restart.onProgress(this.#appliedIndex, this.#leadership);
+    this.#reads.onApplied(this.#appliedIndex);
   }
 
   #fail(error: ClusterError): void {
     if (this.#failure !== undefined) return;
     this.end(error);
     this.#options.onFatal(error);
+  }
+
+  #awaitStale(waiter: Waiter<void>): Forget {
+    if (this.#restart.isOpen) return this.#awaitApplied(0, waiter);
+    let forget = this.#restart.wait({
+      resolve: () => (forget = this.#awaitApplied(0, waiter)),
+      reject: (error) => waiter.reject(error),
+    });
+    return () => forget();
   }
 
   #awaitApplied(index: LogIndex, waiter: Waiter<void>): Forget {
@@ -316,11 +316,12 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   #answer(query: Query, waiter: Waiter<Answer>): void {
+    this.#options.snapshotCheck?.onQuery(query);
     let answer: Answer;
     try {
       answer = this.#machine.query(query);
     } catch (error) {
-      return waiter.reject(error instanceof Error ? error : new Error(String(error)));
+      return waiter.reject(isError(error) ? error : new Error(String(error)));
     }
     waiter.resolve(answer);
   }

@@ -36,8 +36,9 @@ export interface RestoreSink {
  * give the same state and results, on every node and in every run; time comes from the context, and
  * nothing random or local may enter.
  *
- * Whatever it throws, but for a CommandRejected from `apply` and anything from `query`, ends the
- * node (code STATE_MACHINE_FAILED): what was left half done can't be trusted.
+ * All methods but `query` are synchronous. An exception from `apply` (other than CommandRejected) or
+ * from `restore` stops the node with STATE_MACHINE_FAILED, because a half-changed state can't be
+ * trusted. One from `snapshot` is reported, and the snapshot is retried later.
  */
 export interface StateMachine<
   Command = Uint8Array,
@@ -45,8 +46,15 @@ export interface StateMachine<
   Query = never,
   Answer = unknown,
 > {
+  /** A whole number from 1, raised with each new kind of command. Read only with `requiredVersion`. */
+  readonly version?: number;
   /** Absent: commands are bytes. */
   readonly codec?: Codec<Command>;
+  /**
+   * The lowest `version` that can execute this command; 1 when absent. `propose` rejects the command
+   * with VERSION_NOT_SUPPORTED while any member has a lower one.
+   */
+  requiredVersion?(command: Command): number;
   /**
    * Executes one command, at once. The result reaches whoever proposed it, on that node, as it is:
    * don't return what is changed later.

@@ -138,7 +138,17 @@ describe('messages between peers', () => {
 
   it('of a release that reports no flush times are read without them', () => {
     const sent = { type: 'Vitals', from: 1, to: 2, vitals: vitals({}), timeMs: 7 } as const;
-    expect(readMessage(encode(sent).subarray(0, -16), 1, 2)).toEqual(sent);
+    expect(readMessage(encode(sent).subarray(0, -24), 1, 2)).toEqual(sent);
+  });
+
+  it("carry a program's allowance for blocking, and its version", () => {
+    const route = { from: 1, to: 2 };
+    const beat = { type: 'Vitals', ...route, vitals: vitals({ blockMsMax: 5_000 }) } as const;
+    expect(readMessage(encode(beat), 1, 2)).toMatchObject(beat);
+    const released = { type: 'Zone', ...route, zone: 'a' } as const;
+    const report = { ...released, stateMachineVersion: 3 };
+    expect(readMessage(encode(report), 1, 2)).toEqual(report);
+    expect(readMessage(encode(report).subarray(0, -4), 1, 2)).toEqual(released);
   });
 
   it('are read as they were written', () => {

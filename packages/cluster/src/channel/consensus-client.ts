@@ -9,9 +9,10 @@ import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { MembersChange } from '../membership/members.ts';
 import type { Consensus, Leadership, NodeStatus, Service } from '../service.ts';
+import { SnapshotFailure } from '../service.ts';
 import { PackedBatch } from './committed-batch.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
-import type { ToConsensus, ToService } from '../messages.ts';
+import type { HoldRequest, ToConsensus, ToService } from '../messages.ts';
 import type { ConsensusChannel } from './consensus-channel.ts';
 import { startError, withTraits } from '../traits.ts';
 import { checkRenewal } from '../transport/key-material.ts';
@@ -171,6 +172,11 @@ export class ConsensusClient implements Consensus {
     this.#post({ type: 'renewCertificates', material });
   }
 
+  /** Has the consensus renew a hold while this node leads; undefined ends that. */
+  renewHold(request: HoldRequest | undefined): void {
+    this.#post({ type: 'renewHold', request });
+  }
+
   /** See ConsensusChannel.every. */
   every(intervalMs: number, action: () => void): () => void {
     return this.#channel.every(intervalMs, action);
@@ -217,7 +223,10 @@ export class ConsensusClient implements Consensus {
   #onMessage(service: Service, message: ToService): void {
     switch (message.type) {
       case 'started':
+        service.onStarted?.(message.recovered);
         return this.#onStarted();
+      case 'holdChanged':
+        return service.onHoldChanged?.();
       case 'committed':
         return this.#onCommitted(service, message.firstIndex, message.bytes);
       case 'leadership':
@@ -250,7 +259,7 @@ export class ConsensusClient implements Consensus {
         return this.#post({ type: 'answer' });
       case 'status':
         this.#status = message.status;
-        return;
+        return service.onStatus?.();
       case 'failover':
         this.#failovers.add(message.failover);
         return service.onFailover?.(message.failover);
@@ -307,14 +316,28 @@ export class ConsensusClient implements Consensus {
   }
 
   #beginSnapshot(service: Service): void {
-    this.#snapshot = service.beginSnapshot();
-    this.#post({ type: 'snapshotBegan', index: this.#appliedIndex });
+    this.#snapshotStep(() => {
+      this.#snapshot = service.beginSnapshot();
+      this.#post({ type: 'snapshotBegan', index: this.#appliedIndex });
+    });
   }
 
   #nextSnapshotChunk(): void {
-    const next = this.#snapshot?.next();
-    const chunk = next === undefined || next.done === true ? undefined : next.value;
-    this.#post({ type: 'snapshotChunk', chunk });
+    this.#snapshotStep(() => {
+      const next = this.#snapshot?.next();
+      const chunk = next === undefined || next.done === true ? undefined : next.value;
+      this.#post({ type: 'snapshotChunk', chunk });
+    });
+  }
+
+  #snapshotStep(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      if (!(error instanceof SnapshotFailure)) throw error;
+      this.#snapshot = undefined;
+      this.#post({ type: 'snapshotFailed', reason: error.message });
+    }
   }
 
   #onRestoreBegin(service: Service): void {

@@ -84,10 +84,10 @@ export class RunningConsensus {
       await this.#transport?.listen();
       // A stop during the wait has closed the log, but not the port that opened since.
       if (this.#isStopping) return this.#transport?.close();
-      this.#driver.start();
+      const recovered = this.#driver.start();
       this.#startTimers();
       this.#report();
-      this.#end.post({ type: 'started' });
+      this.#end.post({ type: 'started', recovered });
     } catch (error) {
       this.#end.post(fatalMessage(error));
     }
@@ -129,6 +129,8 @@ export class RunningConsensus {
     else if (message.type === 'earlyRestore') this.#driver.restorer.onEarly(message);
     else if (message.type === 'renewCertificates')
       this.#transport?.renewCertificates(message.material);
+    else if (message.type === 'renewHold' && message.group !== undefined)
+      this.#groups.host.groups.get(message.group)?.driver.onRequest(message);
     else this.#driver.onRequest(message);
   }
 
@@ -201,6 +203,7 @@ export class RunningConsensus {
       removeDeadAfterMs: options.removeDeadAfterMs,
       replaceDeadAfterMs: options.replaceDeadAfterMs,
       zone: options.zone ?? options.members.find((member) => member.id === options.id)?.zone,
+      stateMachineVersion: options.stateMachineVersion,
       seeds: options.members.filter(({ port: peerPort }) => peerPort > 0),
       detection: options.timing,
       onEvent,

@@ -48,6 +48,10 @@ export interface DetectionTiming {
   /** Bounds of the silence after which a leader is suspected. */
   readonly silenceMsMin: number;
   readonly silenceMsMax: number;
+  /** A follower supports no candidate after a shorter silence: its leader may rely on a hold. */
+  readonly doubtMsMin?: number;
+  /** How long the service may block its event loop before the stall limit starts to count. */
+  readonly blockMsMax?: number;
 }
 
 /** The bounds for beats that are so far apart: the usual ones, or wider. */

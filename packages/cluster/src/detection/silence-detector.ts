@@ -9,6 +9,8 @@ export interface SilenceBounds {
   readonly silenceMsMin: number;
   /** However irregular they are, a longer one is too long. */
   readonly silenceMsMax: number;
+  /** A shorter silence is not even a reason for doubt; 0 when absent. */
+  readonly doubtMsMin?: number;
 }
 
 /**
@@ -74,8 +76,10 @@ export class SilenceDetector {
   }
 
   judge(nowMs: number, lateMs: number): Verdict {
-    const share = this.silenceMs(nowMs) / this.boundMs(nowMs, lateMs);
+    const silenceMs = this.silenceMs(nowMs);
+    const share = silenceMs / this.boundMs(nowMs, lateMs);
     if (share >= 1) return 'silent';
+    if (silenceMs < (this.#bounds.doubtMsMin ?? 0)) return 'heard';
     return share >= DETECTOR_LIMITS.doubtShare ? 'doubtful' : 'heard';
   }
 }

@@ -13,7 +13,8 @@ export type Stall = 'disk' | 'service' | 'overload';
 export function stallOf(vitals: Vitals, patience = 1): Stall | undefined {
   const { serviceStallMs, overloadMs } = STALL_LIMITS;
   if (vitals.flushPendingMs >= diskStallMs(vitals) * patience) return 'disk';
-  if (vitals.servicePendingMs >= serviceStallMs * patience) return 'service';
+  const overdueMs = vitals.servicePendingMs - (vitals.blockMsMax ?? 0);
+  if (overdueMs >= serviceStallMs * patience) return 'service';
   if (vitals.loopDelayMs >= overloadMs * patience) return 'overload';
   return undefined;
 }

@@ -25,6 +25,8 @@ export interface Vitals {
   readonly serviceAgeMs: number;
   /** How long its service thread has owed an answer; 0 when it owes none. */
   readonly servicePendingMs: number;
+  /** The part of `servicePendingMs` that never counts as a stall; absent on servers. */
+  readonly blockMsMax?: number;
 }
 
 /** The newest vitals of a peer. */

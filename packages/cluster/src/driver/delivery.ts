@@ -31,7 +31,7 @@ export class Delivery {
   #deliveredIndex: LogIndex;
   #committedIndex: LogIndex;
   /** What was committed before this start. */
-  readonly #recoveredIndex: LogIndex;
+  readonly recoveredIndex: LogIndex;
 
   /** `observe` sees every entry right before it is delivered. */
   constructor(
@@ -44,8 +44,8 @@ export class Delivery {
     this.#service = service;
     this.#observe = observe;
     this.#deliveredIndex = appliedIndex;
-    this.#recoveredIndex = skipRecovered(core);
-    this.#committedIndex = this.#recoveredIndex;
+    this.recoveredIndex = skipRecovered(core);
+    this.#committedIndex = this.recoveredIndex;
   }
 
   /** Everything up to here is on its way to the service, or there. */
@@ -104,7 +104,7 @@ export class Delivery {
   #catchUp(): void {
     while (this.#hasRoom() && this.#deliveredIndex < this.#committedIndex) {
       const from = this.#deliveredIndex + 1;
-      const isReplay = from <= this.#recoveredIndex;
+      const isReplay = from <= this.recoveredIndex;
       if (isReplay && this.#bytes >= LIMITS.replayedBytesMax) return;
       const bytesMax = isReplay ? LIMITS.appliedReportBytes : LIMITS.committedBytesMax;
       this.#deliver(this.#log.entries(from, this.#committedIndex, bytesMax));

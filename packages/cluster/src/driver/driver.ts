@@ -1,12 +1,11 @@
-import type { Entry, InstallSnapshot, Message, NodeId, Ready } from '@bellwether/raft';
+import type { InstallSnapshot, Message, NodeId, Ready } from '@bellwether/raft';
 import { campaign, NO_NODE, RaftNode } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
-import { commandIncarnation, commandOrigin, commandSequence, commandTimeMs } from '../command.ts';
 import { commitAllowanceMs } from '../detection/stall.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
-import type { Leadership } from '../service.ts';
+import type { Leadership, Recovered } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
 import type { SnapshotSink, Transport, TransportHandler } from '../transport/transport.ts';
 import type { ForwardCommands, PeerMessage } from '../wire/peer-message.ts';
@@ -16,7 +15,9 @@ import { AdmissionQueue } from './admission-queue.ts';
 import type { SuspicionCause } from './campaign-plan.ts';
 import { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
+import { observeEntry } from './entry-observers.ts';
 import { Health, type DriverHealth } from './health.ts';
+import { HoldRenewal, RENEWAL_REQUEST } from './hold-renewal.ts';
 import { timelineOf, watchLeadership, type LeadershipWatch } from './leadership.ts';
 import { MembershipDuties } from './membership-duties.ts';
 import { Persister } from './persister.ts';
@@ -50,6 +51,7 @@ export class ConsensusDriver implements TransportHandler {
   readonly #delivery: Delivery;
   readonly persister: Persister;
   readonly #reads: PendingReads;
+  readonly #holds: HoldRenewal;
   readonly #leadership: LeadershipWatch;
   readonly #timeline: FailoverTimeline;
   readonly #transfers: Transfers;
@@ -92,24 +94,24 @@ export class ConsensusDriver implements TransportHandler {
       this.#forward({ type: 'ForwardCommands', from: this.id, to, term, seenIndex, batch });
     });
     this.health = options.healthOf?.(this) ?? new Health(this, options);
-    this.#delivery = new Delivery(this, this.#service, start.index, (e) => this.#observe(e));
+    this.#delivery = new Delivery(this, this.#service, start.index, (entry) => {
+      observeEntry(entry, options.incarnation, this, parts);
+      if (entry.kind === 'noop') this.#schedule();
+    });
     this.persister = new Persister(this, options.clock, {
       onFailed: (error) => this.#fail(error),
       onEvent: options.onEvent,
     });
+    this.#holds = new HoldRenewal(this, this.#clock, this.#service);
     this.#reads = new PendingReads(this.core, options.incarnation, (requestId, index) => {
-      this.#service.post({ type: 'readIndex', requestId, index });
+      if (requestId === RENEWAL_REQUEST) this.#holds.onConfirmed();
+      else this.#service.post({ type: 'readIndex', requestId, index });
     });
     const retention = options.retention ?? DEFAULT_RETENTION;
     this.snapshots = new SnapshotTaker(this, retention, this.#service, (error) => {
       options.onEvent?.(`no snapshot: ${error.message}`, { event: 'snapshotFailed' });
     });
-    this.restorer = new Restorer(this.log, this.#service, (index, timeMs, tookMs) => {
-      this.work.onRestoreEnd(tookMs);
-      this.#admission.onCommittedTime(timeMs);
-      this.#delivery.resume(index);
-      this.#schedule();
-    });
+    this.restorer = new Restorer(this.log, this.#service, this.#onRestored);
     this.#timeline = timelineOf(this, options);
     const allowanceTicks = (): number => allowanceMs() / options.detection.tickMs;
     this.#transfers = new Transfers(this, this.health.succession, allowanceTicks);
@@ -121,6 +123,7 @@ export class ConsensusDriver implements TransportHandler {
       commands: this.#commands,
       reads: this.#reads,
       transfers: this.#transfers,
+      holds: this.#holds,
     };
     this.#requests = new ServiceRequests(this, parts);
     this.#leadership = watchLeadership(this, parts);
@@ -148,21 +151,27 @@ export class ConsensusDriver implements TransportHandler {
   /** What the service's requests, and what it is yet to be told, depend on. */
   get waitsFor(): 'time' | 'peers' | 'nothing' {
     if (this.#transfers.isWaiting || this.#leadership.isUntold) return 'time';
+    if (this.membership.isReporting) return 'time';
     const isAsking = this.#reads.isWaiting || this.membership.isWaiting;
     return isAsking || this.#commands.bytes > 0 ? 'peers' : 'nothing';
   }
 
   /** Brings the service to the newest snapshot, and begins. */
-  start(): void {
+  start(): Recovered {
+    const lastIndex = this.log.lastIndex();
+    const { isOnlyVoter } = this.membership;
+    const replayIndex = isOnlyVoter ? lastIndex : this.#delivery.recoveredIndex;
     this.#isStarted = true;
     if (this.log.snapshot().index > 0) this.#restore();
-    if (this.membership.isOnlyVoter) campaign(this.core);
+    if (isOnlyVoter) campaign(this.core);
     this.#schedule();
+    return { replayIndex, lastIndex, lastTerm: this.log.term(lastIndex) };
   }
 
   /** Ends all work; what is being flushed may still be flushed. */
   stop(): void {
     this.isStopped = true;
+    this.#holds.stop();
     this.transport.close();
   }
 
@@ -224,6 +233,7 @@ export class ConsensusDriver implements TransportHandler {
   onDisconnected(peer: NodeId): void {
     if (this.isStopped) return;
     this.core.reportUnreachable(peer);
+    this.#holds.onDisconnected(peer);
     this.health.onDisconnected(peer);
     this.work.onDisconnected(peer);
     this.#schedule();
@@ -290,6 +300,7 @@ export class ConsensusDriver implements TransportHandler {
 
   /** Does the work of one Ready, in the order that its contract demands. */
   #handle(ready: Ready): void {
+    this.#holds.checkRole();
     if (ready.snapshot !== undefined) {
       this.log.installSnapshot(ready.snapshot);
       const sequence = this.#commands.onStateReplaced(ready.snapshot);
@@ -310,23 +321,6 @@ export class ConsensusDriver implements TransportHandler {
     this.#leadership.look();
   }
 
-  /** Every committed entry passes here in log order, right before it is delivered. */
-  #observe(entry: Entry): void {
-    this.snapshots.onDelivered(entry.data.length);
-    this.#commands.onSeen(entry.index);
-    if (entry.kind === 'noop') {
-      this.#admission.onTermOpened(entry.term);
-      this.#commands.onTermOpened(entry.term);
-      this.#schedule();
-    }
-    if (entry.kind !== 'command') return;
-    this.#admission.onCommittedTime(commandTimeMs(entry.data));
-    if (commandOrigin(entry.data) !== this.id) return;
-    if (commandIncarnation(entry.data) !== this.#options.incarnation) return;
-    this.#commands.onCommitted(commandSequence(entry.data));
-    this.#timeline.onOwnCommitted();
-  }
-
   #forward(commands: ForwardCommands): void {
     if (commands.to !== this.id) return this.transport.send(commands);
     this.work.onAdmissionBegin();
@@ -340,6 +334,13 @@ export class ConsensusDriver implements TransportHandler {
     this.work.onRestoreBegin();
     this.restorer.begin();
   }
+
+  readonly #onRestored = (index: number, timeMs: number, tookMs?: number): void => {
+    this.work.onRestoreEnd(tookMs);
+    this.#admission.onCommittedTime(timeMs);
+    this.#delivery.resume(index);
+    this.#schedule();
+  };
 
   #fail(error: Error): void {
     if (this.isStopped) return;

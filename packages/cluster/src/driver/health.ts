@@ -70,23 +70,25 @@ export class Health {
   /** Who may lead after this node. */
   readonly succession: Succession;
   readonly #campaigns: CampaignPlan;
+  readonly #blockMsMax: number | undefined;
   #ticksToProbe = 0;
 
   constructor(owner: HealthOwner, options: HealthOptions) {
     const { clock, random, service, onEvent } = options;
-    const { tickMs, silenceMsMin, silenceMsMax } = options.detection;
+    const { tickMs, blockMsMax } = options.detection;
     const { heartbeatTicks } = options.config;
     this.#owner = owner;
     this.#clock = clock;
     this.#onEvent = onEvent;
     this.#port = service;
+    this.#blockMsMax = blockMsMax;
     this.time = new RunningClock(tickMs, clock.nowMs());
     this.#logTime = new LogTime(clock);
     const nowMs = (): number => this.nowMs;
     this.disk = new AnswerTimer(nowMs);
     this.#service = new AnswerTimer(nowMs);
     this.#exchange = new VitalsExchange(this, heartbeatTicks);
-    const bounds = { beatMs: heartbeatTicks * tickMs, silenceMsMin, silenceMsMax };
+    const bounds = { ...options.detection, beatMs: heartbeatTicks * tickMs };
     this.#leader = new LeaderWatch(this, bounds, this.nowMs);
     this.#campaigns = new CampaignPlan({
       evidence: this,
@@ -127,7 +129,7 @@ export class Health {
   /** How this node is. What is pending counts from the first moment, so it is rounded up. */
   get vitals(): Vitals {
     const { role, term, commitIndex } = this.core;
-    return {
+    const vitals: Vitals = {
       role,
       term,
       commit: commitIndex,
@@ -140,6 +142,8 @@ export class Health {
       serviceAgeMs: Math.round(this.#service.ageMs),
       servicePendingMs: Math.ceil(this.#service.pendingMs),
     };
+    const blockMsMax = this.#blockMsMax;
+    return blockMsMax === undefined ? vitals : Object.assign(vitals, { blockMsMax });
   }
 
   /** The silence of the leader and the bound after which it is suspected; undefined without one. */

@@ -9,18 +9,16 @@ import { mistakesIn } from '../membership/members-check.ts';
 import type { MembersMessage } from '../membership/members-message.ts';
 import type { Members, MembersChange, MembersOutcome } from '../membership/members.ts';
 import { versionText } from '../membership/members.ts';
+import type { SelfReport } from '../membership/self-report.ts';
 import type { PeerAddress } from '../transport/transport.ts';
 import { MembershipLeader } from './membership-leader.ts';
 import { MembershipView } from './membership-view.ts';
 import { PendingChanges } from './pending-changes.ts';
-import { ZoneRecord } from './zone-record.ts';
+import { SelfReports } from './self-reports.ts';
 import type { LocalNode } from './local-node.ts';
 
 /** What a node's own settings say about membership. */
-export interface MembershipSettings extends DeadVoterRules {
-  /** This node's. */
-  readonly zone?: string | undefined;
-}
+export interface MembershipSettings extends DeadVoterRules, SelfReport {}
 
 export interface MembershipSurroundings {
   readonly seeds: readonly PeerAddress[];
@@ -39,7 +37,7 @@ export interface MembershipSurroundings {
 
 /** All that a node does about who its members are: follow, ask, and, as the leader, decide. */
 export class MembershipDuties {
-  readonly zones: ZoneRecord;
+  readonly reports: SelfReports;
   readonly #owner: LocalNode;
   readonly #onEvent: OnEvent;
   readonly #onOutcome: MembershipSurroundings['onOutcome'];
@@ -57,7 +55,7 @@ export class MembershipDuties {
     this.#view = new MembershipView(owner, seeds, priorities, send);
     this.#pending = new PendingChanges(owner.core, `${owner.id}.${incarnation}`, send, onOutcome);
     this.#leader = new MembershipLeader(owner, () => this.members, send, surroundings);
-    this.zones = new ZoneRecord(owner, surroundings.settings.zone, onEvent);
+    this.reports = new SelfReports(owner, surroundings.settings, onEvent);
   }
 
   /** As the newest entry says; undefined while nothing is known of addresses. */
@@ -76,6 +74,11 @@ export class MembershipDuties {
   /** A wish of this node has no answer yet. */
   get isWaiting(): boolean {
     return this.#pending.isWaiting;
+  }
+
+  /** A zone or a version is yet to be recorded, which takes ticks. */
+  get isReporting(): boolean {
+    return this.reports.isDue(this.members);
   }
 
   /** Nobody else has to be asked. */
@@ -105,7 +108,7 @@ export class MembershipDuties {
     this.#ticksToCheck = LIMITS.membershipCheckTicks;
     this.#view.prune();
     this.#leader.tick();
-    this.zones.check(this.members);
+    this.reports.check(this.members);
   }
 
   /** A wish of this node's service. What can't be is refused here, and not brought before the leader. */

@@ -15,7 +15,7 @@ import type { Member, Members, MembersOutcome, MembersRefusal } from '../members
 import { participants, versionText } from '../membership/members.ts';
 import type { MembershipStep } from '../membership/next-step.ts';
 import { isReached, nextStep, stepTo } from '../membership/next-step.ts';
-import { inZones } from '../membership/zones.ts';
+import { withCurrentReports } from '../membership/self-report.ts';
 import type { LocalNode } from './local-node.ts';
 
 type Wish = Pick<ChangeRequest, 'changeId' | 'members'>;
@@ -194,13 +194,11 @@ export class MembershipLeader {
     const ids = new Set(request.members.map(({ id }) => id));
     const taking = participants(this.#owner.core.membership);
     const former = [...current.members, ...current.leaving];
-    // A member says its zone itself; the request may know an older one, or none.
-    const zones = new Map(current.members.map(({ id, zone }) => [id, zone]));
     return {
       version,
       timeMs: this.#logTimeMs(current.timeMs),
       changeId: request.changeId,
-      members: [...inZones(request.members, zones)].sort((a, b) => a.id - b.id),
+      members: withCurrentReports(request.members, current.members).sort((a, b) => a.id - b.id),
       leaving: former.filter(({ id }) => taking.has(id) && !ids.has(id)),
     };
   }

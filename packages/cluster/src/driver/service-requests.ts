@@ -5,6 +5,7 @@ import type { TransferOutcome } from '../service.ts';
 import type { AdmissionQueue } from './admission-queue.ts';
 import type { Delivery } from './delivery.ts';
 import type { DriverHealth } from './health.ts';
+import type { HoldRenewal } from './hold-renewal.ts';
 import type { MembershipDuties } from './membership-duties.ts';
 import type { PendingReads } from './pending-reads.ts';
 import type { Restorer } from './restorer.ts';
@@ -28,6 +29,7 @@ interface Parts {
   readonly delivery: Delivery;
   readonly reads: PendingReads;
   readonly transfers: Transfers;
+  readonly holds: HoldRenewal;
 }
 
 type TransferRequest = Extract<ServiceRequest, { readonly type: 'transferLeadership' }>;
@@ -64,6 +66,10 @@ export class ServiceRequests {
         return snapshots.onBegan(request.index, admission.timeMs);
       case 'snapshotChunk':
         return snapshots.onChunk(request.chunk);
+      case 'snapshotFailed':
+        return snapshots.fail(new Error(request.reason));
+      case 'renewHold':
+        return this.#parts.holds.onRequest(request.request);
       case 'chunkRestored':
         return restorer.onChunkRestored();
       default:

@@ -3,6 +3,7 @@ import type { Log, SnapshotWriter } from '@bellwether/storage';
 import { STORAGE_LIMITS } from '@bellwether/storage';
 import { assert } from '../assert.ts';
 import { LIMITS } from '../limits.ts';
+import { isError } from '../traits.ts';
 import { encodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
 import type { WorkCounts } from '../work/work-counts.ts';
@@ -126,9 +127,14 @@ export class SnapshotTaker {
       write();
       this.#service.post({ type: 'nextSnapshotChunk' });
     } catch (error) {
-      this.abandon();
-      this.#onFailed(error instanceof Error ? error : new Error(String(error)));
+      this.fail(isError(error) ? error : new Error(String(error)));
     }
+  }
+
+  /** The log is kept, and the next attempt follows after another `snapshotAfterBytes`. */
+  fail(error: Error): void {
+    this.abandon();
+    this.#onFailed(error);
   }
 
   /** The service is being restored from elsewhere: what was under way is void. */

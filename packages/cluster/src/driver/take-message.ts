@@ -16,7 +16,7 @@ export function takeMessage(
     case 'MembersMessage':
       return membership.onMessage(from, message.bytes);
     case 'Zone':
-      return membership.zones.onTold(from, message.zone);
+      return membership.reports.onMessage(message);
     // Failure detection and the host of groups have seen these.
     case 'Vitals':
     case 'Groups':

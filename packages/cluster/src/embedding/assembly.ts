@@ -8,10 +8,14 @@ import type { Leadership } from '../service.ts';
 import { StateMachineService } from '../state-machine-service.ts';
 import { ConsensusClient } from '../channel/consensus-client.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
+import { callsWith, type Calls } from './calls.ts';
 import { LeaderTermKeeper } from './leader-term.ts';
 import { EMBEDDING_LIMITS } from './limits.ts';
+import { machineFailure, SNAPSHOT_CHECK } from './machine-failure.ts';
+import { declaredVersion } from './machine.ts';
 import { MemberChanges } from './member-changes.ts';
 import { ReplicaComparison } from './replica-comparison.ts';
+import { SnapshotCheck } from './snapshot-check.ts';
 import { Told } from '../transport/told.ts';
 
 /** What an embedded node is made of. */
@@ -20,6 +24,7 @@ export interface ClusterParts<Command, Result, Query, Answer> {
   readonly consensus: ConsensusClient;
   readonly terms: LeaderTermKeeper;
   readonly members: MemberChanges;
+  readonly calls: Calls;
   readonly comparison: ReplicaComparison | undefined;
 }
 
@@ -46,51 +51,65 @@ export function withConsensus<Options extends object>(
 /** A number that no earlier run of the node is likely to have had. */
 export const newIncarnation = (): number => randomInt(1, 2 ** 32 - 1);
 
+const warn = (text: string): void => process.emitWarning(text, 'SnapshotWarning');
+
 /** A peer that is away is told of as long as it is: here that is a line, once. */
 function toldOnce(onEvent: ClusterOptions['onEvent']): OnEvent {
   const told = new Told();
   return (text, { event, peer }) => {
+    if (event === 'snapshotFailed') return (onEvent ?? warn)(text);
     const name = String(peer);
     if (event === 'peerConnected') told.forget(name);
     if (event !== 'peerUnreachable' || told.isNew(name, text)) onEvent?.(text);
   };
 }
 
-/** Puts an embedded node together. Its consensus is yet to be started. */
+/**
+ * Puts an embedded node together. Its consensus is yet to be started.
+ *
+ * @throws ClusterError STATE_MACHINE_FAILED when the empty state machine fails the snapshot check
+ */
 export function assemble<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
   { onLeadership, onFatal }: Hooks,
 ): ClusterParts<Command, Result, Query, Answer> {
+  const snapshotCheck = snapshotCheckFor(options);
   const make = makers.get(options) ?? ownConsensus;
   const consensus = make(consensusOptions(options), toldOnce(options.onEvent));
   const comparison = comparisonFor(options, () => consensus.status.raft.membership.voters);
+  const { heartbeatTicks, tickMs } = completeTiming(options.timing);
+  const terms = new LeaderTermKeeper({
+    holdMs: holdMsOf(options),
+    intervalMs: heartbeatTicks * tickMs,
+    renewHold: (request) => consensus.renewHold(request),
+  });
   const service = new StateMachineService({
     consensus,
     stateMachine: options.stateMachine,
     limits: withDefaults(DEFAULT_LIMITS, options.limits ?? {}),
     leaseReads: options.leaseReads === true,
     comparison,
+    snapshotCheck,
+    skipEntries: options.skipEntries,
+    onEvent: options.onEvent,
+    onHoldChanged: () => terms.onHoldChanged(),
     onLeadership,
     onFatal,
   });
-  const { silenceMsMin, heartbeatTicks, tickMs } = completeTiming(options.timing);
-  const terms = new LeaderTermKeeper({
-    nowMs: () => performance.now(),
-    patienceMs: silenceMsMin,
-    intervalMs: heartbeatTicks * tickMs,
-    confirm: (waiter) => service.confirmLeader('quorum', waiter),
-  });
+  const calls = callsWith(options.requestTimeoutMs);
   const members = new MemberChanges({
     consensus,
     wish: (change, waiter) => service.changeMembers(change, waiter),
+    asked: calls.members,
   });
-  return { service, consensus, terms, members, comparison };
+  return { service, consensus, terms, members, comparison, calls };
 }
 
 function consensusOptions<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): ConsensusOptions {
   const { id, peers, dataDir, tls, leaseReads, removeDeadAfterMs, replaceDeadAfterMs } = options;
+  const blockMsMax = options.eventLoopBlockMsMax ?? EMBEDDING_LIMITS.eventLoopBlockMsMax;
   return {
     id,
     tls,
@@ -107,16 +126,40 @@ function consensusOptions<Command, Result, Query, Answer>(
     dataDirectory: dataDir,
     logDirectory: options.dataLogDir,
     incarnation: newIncarnation(),
-    timing: completeTiming(options.timing),
+    stateMachineVersion: declaredVersion(options.stateMachine),
+    timing: {
+      ...completeTiming(options.timing),
+      doubtMsMin: holdMsOf(options),
+      blockMsMax: Math.min(Math.ceil(blockMsMax), Number.MAX_SAFE_INTEGER),
+    },
   };
+}
+
+/** No follower helps to elect another leader within this time of confirming the current one. */
+function holdMsOf({ timing }: Pick<ClusterOptions, 'timing'>): number {
+  const { silenceMsMin, electionTicksMin, tickMs } = completeTiming(timing);
+  return Math.min(silenceMsMin, (electionTicksMin - 1) * tickMs);
+}
+
+const isProduction = (): boolean => process.env['NODE_ENV'] === 'production';
+
+function snapshotCheckFor<Command, Result, Query, Answer>(
+  options: ClusterOptions<Command, Result, Query, Answer>,
+): SnapshotCheck<Query> | undefined {
+  const { id, stateMachine, checkSnapshots = !isProduction() } = options;
+  if (!checkSnapshots) return undefined;
+  try {
+    return new SnapshotCheck(stateMachine, (text) => warn(`node ${id}: ${text}`));
+  } catch (cause) {
+    throw machineFailure(id, SNAPSHOT_CHECK, cause);
+  }
 }
 
 function comparisonFor(
   options: Pick<ClusterOptions, 'id' | 'compareReplicas'>,
   voters: () => readonly number[],
 ): ReplicaComparison | undefined {
-  const isProduction = process.env['NODE_ENV'] === 'production';
-  const what = options.compareReplicas ?? (isProduction ? 'off' : 'results');
+  const what = options.compareReplicas ?? (isProduction() ? 'off' : 'results');
   if (what === 'off') return undefined;
   const stateEvery = EMBEDDING_LIMITS.stateComparedEvery;
   return new ReplicaComparison({ nodeId: options.id, what, stateEvery, voters });

@@ -1,35 +1,54 @@
 /*
- * What an embedded state machine's command looks like in the log, behind the header that every
- * command has (command.ts):
+ * An embedded state machine's command in the log, after the header that every command has
+ * (command.ts):
  *
- *   kind u8 = 0 | command              whoever leads
- *   kind u8 = 1 | term f64 | command   only if it is ordered in this term
+ *   flags u8 | [term f64] | [version u32] | command
+ *
+ *   flag 1: it is executed only if it is ordered in this term
+ *   flag 2: it needs this version of the state machine. Written only after every member has
+ *           reported a version, so a release that does not know the flag never receives it
  */
 import type { Term } from '@bellwether/raft';
-import { readFloat64, writeFloat64 } from '../command.ts';
+import { readFloat64, readUint32, writeFloat64, writeUint32 } from '../command.ts';
+import { FIRST_VERSION } from '../membership/self-report.ts';
 
-const ANY_TERM = 0;
-const ONE_TERM = 1;
+const HAS_TERM = 1;
+const HAS_VERSION = 2;
 
 export interface FramedCommand {
   /** The only term in which it may be executed; undefined: any. */
   readonly onlyInTerm: Term | undefined;
+  /** The lowest version of the state machine that can execute it. */
+  readonly version: number;
   /** A view. */
   readonly command: Uint8Array;
 }
 
-export function frameCommand(command: Uint8Array, onlyInTerm: Term | undefined): Uint8Array {
-  const headerBytes = onlyInTerm === undefined ? 1 : 9;
-  const bytes = new Uint8Array(headerBytes + command.length);
-  bytes[0] = onlyInTerm === undefined ? ANY_TERM : ONE_TERM;
+const versionOffset = (flags: number): number => (flags & HAS_TERM ? 9 : 1);
+const headerBytes = (flags: number): number => versionOffset(flags) + (flags & HAS_VERSION ? 4 : 0);
+
+export function frameCommand(
+  command: Uint8Array,
+  onlyInTerm: Term | undefined,
+  version = FIRST_VERSION,
+): Uint8Array {
+  const flags =
+    (onlyInTerm === undefined ? 0 : HAS_TERM) | (version === FIRST_VERSION ? 0 : HAS_VERSION);
+  const bytes = new Uint8Array(headerBytes(flags) + command.length);
+  bytes[0] = flags;
   if (onlyInTerm !== undefined) writeFloat64(bytes, 1, onlyInTerm);
-  bytes.set(command, headerBytes);
+  if (flags & HAS_VERSION) writeUint32(bytes, versionOffset(flags), version);
+  bytes.set(command, headerBytes(flags));
   return bytes;
 }
 
 /** Undefined when it is not a command of an embedded state machine. */
 export function readFramedCommand(bytes: Uint8Array): FramedCommand | undefined {
-  if (bytes[0] === ANY_TERM) return { onlyInTerm: undefined, command: bytes.subarray(1) };
-  if (bytes[0] !== ONE_TERM || bytes.length < 9) return undefined;
-  return { onlyInTerm: readFloat64(bytes, 1), command: bytes.subarray(9) };
+  const flags = bytes[0] ?? Infinity;
+  if (flags > (HAS_TERM | HAS_VERSION) || bytes.length < headerBytes(flags)) return undefined;
+  return {
+    onlyInTerm: flags & HAS_TERM ? readFloat64(bytes, 1) : undefined,
+    version: flags & HAS_VERSION ? readUint32(bytes, versionOffset(flags)) : FIRST_VERSION,
+    command: bytes.subarray(headerBytes(flags)),
+  };
 }

@@ -6,7 +6,6 @@ import type { CallOptions } from './patience.ts';
 
 interface Leading<Command, Result> {
   readonly keeper: LeaderTermKeeper;
-  readonly nowMs: () => number;
   /** No more terms: the caller aborted, or the node stopped. */
   readonly until: AbortSignal;
   readonly work: (term: LeaderTerm<Command, Result>) => unknown;
@@ -46,7 +45,7 @@ function nextHeld(keeper: LeaderTermKeeper, until: AbortSignal): Promise<HeldTer
 
 async function runWhile<Command, Result>(
   held: HeldTerm,
-  { nowMs, until, work, propose }: Leading<Command, Result>,
+  { until, work, propose }: Leading<Command, Result>,
 ): Promise<void> {
   const { term, fencingToken } = held;
   const signal = AbortSignal.any([held.controller.signal, until]);
@@ -55,7 +54,7 @@ async function runWhile<Command, Result>(
     fencingToken,
     signal,
     get isHeld() {
-      return !signal.aborted && nowMs() < held.heldUntilMs;
+      return !signal.aborted && held.isHeld;
     },
     propose: (command, options = NO_OPTIONS) => {
       if (!signal.aborted) return propose(command, term, options);

@@ -1,8 +1,10 @@
 import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
-import type { LogIndex, Term } from '@bellwether/raft';
+import type { Term } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
+import type { HoldRequest } from '../messages.ts';
+import { processNowMs, SharedHold, termOfToken, type HoldEnd } from '../shared-hold.ts';
 import type { CallOptions } from './patience.ts';
-import type { Forget, Waiter } from './waiter.ts';
+import { forgotten, type Forget } from './waiter.ts';
 
 /**
  * A time in which this node leads.
@@ -20,10 +22,14 @@ export interface LeaderTerm<Command, Result> {
   /**
    * Aborts as soon as this node may lead no longer: it was deposed, another term began, it stopped,
    * or no majority has confirmed it for `timing.silenceMsMin`. When it turns out that it still
-   * leads, the work is begun again in the same term, with a higher token.
+   * leads, the work is begun again in the same term, with a higher token. A busy event loop does
+   * not abort it, up to `eventLoopBlockMsMax`.
    */
   readonly signal: AbortSignal;
-  /** Whether it is held, as far as can be known here and now: the clock is looked at, too. */
+  /**
+   * Current even in the middle of synchronous code, where the signal cannot abort. Once it is
+   * false, it stays false and the signal aborts.
+   */
   readonly isHeld: boolean;
   /**
    * Like the cluster's, but executed only if it is ordered in this term.
@@ -33,33 +39,28 @@ export interface LeaderTerm<Command, Result> {
   propose(command: Command, options?: CallOptions): Promise<Result>;
 }
 
-/** What the keeper of leader terms needs to know. */
-export interface LeaderConfirmation {
-  /** Monotonic. */
-  readonly nowMs: () => number;
-  /** Without a majority's word for this long it counts as lost. */
-  readonly patienceMs: number;
-  /** Between an answer and the next question. */
-  readonly intervalMs: number;
-  /** Resolves when a majority has said after the call who leads. */
-  readonly confirm: (waiter: Waiter<LogIndex>) => Forget;
+export interface LeaderTermOptions extends Omit<HoldRequest, 'memory'> {
+  readonly renewHold: (request: HoldRequest | undefined) => void;
+  /** The clock of the hold's writer; `processNowMs` when absent. */
+  readonly nowMs?: () => number;
 }
-
-/** Room in a fencing token for the runs of a term. */
-const RUNS_PER_TERM = 2 ** 20;
 
 /** One stretch of a term in which this node is known to lead. */
 export class HeldTerm {
   readonly term: Term;
   readonly fencingToken: number;
   readonly controller = new AbortController();
-  /** On the keeper's clock. */
-  heldUntilMs = 0;
+  readonly #hold: SharedHold;
 
-  /** @param run counts within the term */
-  constructor(term: Term, run: number) {
-    this.term = term;
-    this.fencingToken = term * RUNS_PER_TERM + run;
+  constructor(hold: SharedHold, fencingToken: number) {
+    this.#hold = hold;
+    this.term = termOfToken(fencingToken);
+    this.fencingToken = fencingToken;
+  }
+
+  get isHeld(): boolean {
+    const state = this.#hold.read();
+    return state.end === undefined && state.fencingToken === this.fencingToken;
   }
 
   lose(why: string): void {
@@ -69,24 +70,20 @@ export class HeldTerm {
 }
 
 /**
- * Finds out again and again whether this node still leads, as long as somebody wants to know. What
- * it knows ends by the clock: a question that was answered counts from the moment at which it was
- * asked.
+ * Turns the SharedHold into abort signals, for as long as a caller is inside `lead()`. It has its
+ * own timer, so a hold also expires when the consensus thread does not run.
  */
 export class LeaderTermKeeper {
-  readonly #options: LeaderConfirmation;
-  /** As the consensus thread said last; undefined unless this node leads. */
+  readonly #options: LeaderTermOptions;
+  /** Undefined unless this node leads and has applied the entries of earlier terms. */
   #ledTerm: Term | undefined;
+  #hold: SharedHold | undefined;
   #held: HeldTerm | undefined;
-  /** Stretches of this term so far. */
-  #runs = 0;
   #wanted = 0;
-  #forget: Forget | undefined;
-  #nextQuestion: Timer;
   #deadline: Timer;
   readonly #waiting = new Set<(held: HeldTerm) => void>();
 
-  constructor(options: LeaderConfirmation) {
+  constructor(options: LeaderTermOptions) {
     this.#options = options;
   }
 
@@ -94,18 +91,40 @@ export class LeaderTermKeeper {
   onLeadership(term: Term | undefined): void {
     if (term === this.#ledTerm) return;
     this.#ledTerm = term;
-    this.#runs = 0;
-    this.#end(term === undefined ? 'this node was deposed' : 'another term began');
-    if (this.#wanted > 0) this.#ask();
+    this.#lose(term === undefined ? 'this node was deposed' : 'another term began');
+    this.onHoldChanged();
   }
 
-  /** Somebody wants to know, until the returned function is called. */
+  onHoldChanged(): void {
+    clearTimer(this.#deadline);
+    const hold = this.#hold;
+    if (hold === undefined) return;
+    const state = hold.read();
+    if (state.end !== undefined) return this.#lose(this.#describe(state.end));
+    const { fencingToken, leftMs } = state;
+    if (termOfToken(fencingToken) !== this.#ledTerm) return this.#lose('another term began');
+    if (this.#held !== undefined && this.#held.fencingToken !== fencingToken) {
+      this.#lose(this.#describe('expired'));
+      // A listener of the signal may have changed anything.
+      return this.onHoldChanged();
+    }
+    this.#deadline = setTimer(() => this.onHoldChanged(), leftMs);
+    if (this.#held === undefined) this.#begin(new HeldTerm(hold, fencingToken));
+  }
+
+  /** Keeps the hold renewed until the returned function is called. */
   want(): () => void {
+    const { renewHold, holdMs, intervalMs, nowMs = processNowMs } = this.#options;
     this.#wanted += 1;
-    if (this.#wanted === 1) this.#ask();
+    if (this.#wanted === 1) {
+      this.#hold = new SharedHold(undefined, nowMs);
+      renewHold({ memory: this.#hold.memory, holdMs, intervalMs });
+    }
     return () => {
       this.#wanted -= 1;
-      if (this.#wanted === 0) this.#end('nobody works with it any more');
+      if (this.#wanted > 0) return;
+      renewHold(undefined);
+      this.#end('lead() has returned');
     };
   }
 
@@ -113,7 +132,7 @@ export class LeaderTermKeeper {
   onHeld(callback: (held: HeldTerm) => void): Forget {
     if (this.#held !== undefined) {
       callback(this.#held);
-      return () => undefined;
+      return forgotten;
     }
     this.#waiting.add(callback);
     return () => this.#waiting.delete(callback);
@@ -125,71 +144,26 @@ export class LeaderTermKeeper {
     this.#end('this node was stopped');
   }
 
-  #ask(): void {
-    const term = this.#ledTerm;
-    if (term === undefined || this.#forget !== undefined) return;
-    const askedMs = this.#options.nowMs();
-    let isAnswered = false;
-    const answered = (): void => {
-      isAnswered = true;
-      this.#forget = undefined;
-    };
-    const forget = this.#options.confirm({
-      resolve: () => {
-        answered();
-        this.#onConfirmed(term, askedMs);
-      },
-      // Say because of too many reads: it may lead all the same, and somebody may still want to
-      // know.
-      reject: () => {
-        answered();
-        this.#askLater(term);
-      },
-    });
-    if (!isAnswered) this.#forget = forget;
-  }
-
-  #askLater(term: Term): void {
-    if (term !== this.#ledTerm || this.#wanted === 0) return;
-    this.#nextQuestion = setTimer(() => this.#ask(), this.#options.intervalMs);
-  }
-
-  #onConfirmed(term: Term, askedMs: number): void {
-    if (term !== this.#ledTerm || this.#wanted === 0) return;
-    const { nowMs, patienceMs } = this.#options;
-    const heldUntilMs = askedMs + patienceMs;
-    this.#askLater(term);
-    const leftMs = heldUntilMs - nowMs();
-    if (leftMs <= 0) return;
-    clearTimer(this.#deadline);
-    this.#deadline = setTimer(() => this.#onDeadline(), leftMs);
-    if (this.#held !== undefined) this.#held.heldUntilMs = heldUntilMs;
-    else this.#begin(term, heldUntilMs);
-  }
-
-  #begin(term: Term, heldUntilMs: number): void {
-    const held = new HeldTerm(term, this.#runs);
-    this.#runs += 1;
-    held.heldUntilMs = heldUntilMs;
+  #begin(held: HeldTerm): void {
     this.#held = held;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const callback of waiting) callback(held);
   }
 
-  #onDeadline(): void {
-    this.#loseHeld(`no majority has confirmed it for ${this.#options.patienceMs} ms`);
+  #describe(end: HoldEnd): string {
+    if (end === 'deposed') return 'this node was deposed';
+    if (end === 'disconnected') return 'this node is not connected to a majority';
+    return `no majority has confirmed it for ${this.#options.holdMs} ms`;
   }
 
   #end(why: string): void {
-    clearTimer(this.#nextQuestion);
     clearTimer(this.#deadline);
-    this.#forget?.();
-    this.#forget = undefined;
-    this.#loseHeld(why);
+    this.#hold = undefined;
+    this.#lose(why);
   }
 
-  #loseHeld(why: string): void {
+  #lose(why: string): void {
     const held = this.#held;
     this.#held = undefined;
     held?.lose(why);

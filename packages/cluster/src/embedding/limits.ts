@@ -17,6 +17,16 @@ export const EMBEDDING_LIMITS = {
   comparisonMs: 250,
   /** Entries between two comparisons of whole states. */
   stateComparedEvery: 64,
+  /** The default of `eventLoopBlockMsMax`. */
+  eventLoopBlockMsMax: 5_000,
+  /** After a node first has a leader, the members have this long to report their versions. */
+  versionReportMsMax: 2_000,
+  stateMachineVersionMax: 2 ** 32 - 1,
+  /** `checkSnapshots` ends after this many commands, or at a snapshot of this size. */
+  checkedCommandsMax: 1_024,
+  checkedBytesMax: 1024 * 1024,
+  /** Queries that it asks again. */
+  checkedQueriesMax: 8,
 } as const;
 
 /** Bytes of a finding in a message. */

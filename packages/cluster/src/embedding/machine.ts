@@ -1,20 +1,37 @@
+import { isUint8Array } from 'node:util/types';
+import { kindOf } from '@bellwether/basics';
 import { isClusterError } from '../errors.ts';
+import { FIRST_VERSION } from '../membership/self-report.ts';
 import type { CommandContext, RestoreSink, StateMachine } from '../state-machine.ts';
 import { frameSnapshot, SnapshotPieces } from './snapshot-frames.ts';
-import { hashOfText } from './structural-hash.ts';
+import { hashOfChunks, hashOfText } from './structural-hash.ts';
 
 /** What became of a command that was given to a state machine. */
 export type Applied<Result> =
   | { readonly outcome: 'done'; readonly result: Result }
   | { readonly outcome: 'rejected'; readonly error: Error };
 
+/** The log or a snapshot needs a newer state machine than this node has. */
+export class VersionTooLow extends Error {}
+
+/** Without `requiredVersion`, a field named `version` is the program's own business. */
+export function declaredVersion(
+  machine: Pick<StateMachine<never>, 'version' | 'requiredVersion'>,
+): number {
+  return machine.requiredVersion === undefined ? FIRST_VERSION : (machine.version ?? FIRST_VERSION);
+}
+
 /** The user's state machine, with what every one of them needs: codec, and snapshots in pieces. */
 export class Machine<Command, Result, Query, Answer> {
+  readonly version: number;
   readonly #machine: StateMachine<Command, Result, Query, Answer>;
+  /** The highest version that a command in the state has needed. */
+  #versionUsed = FIRST_VERSION;
   #restoring: SnapshotPieces | undefined;
 
   constructor(machine: StateMachine<Command, Result, Query, Answer>) {
     this.#machine = machine;
+    this.version = declaredVersion(machine);
   }
 
   /** The state is being replaced, and there is none meanwhile. */
@@ -30,9 +47,28 @@ export class Machine<Command, Result, Query, Answer> {
   encode(command: Command): Uint8Array {
     const { codec } = this.#machine;
     const bytes: unknown = codec === undefined ? command : codec.encode(command);
-    if (bytes instanceof Uint8Array) return bytes;
+    if (isUint8Array(bytes)) return bytes;
     if (codec !== undefined) throw new TypeError('the codec made something else than a Uint8Array');
     throw new TypeError('a state machine without a codec takes commands that are Uint8Arrays');
+  }
+
+  /** @throws whatever `requiredVersion` throws; a RangeError for a version that this node lacks */
+  requiredVersion(command: Command): number {
+    const version = this.#machine.requiredVersion?.(command) ?? FIRST_VERSION;
+    if (Number.isInteger(version) && version >= FIRST_VERSION && version <= this.version) {
+      return version;
+    }
+    const range = `a whole number from 1 to the state machine's version, ${this.version}`;
+    throw new RangeError(`requiredVersion() returned ${version}, and must return ${range}`);
+  }
+
+  /** A command or a snapshot that needs `version` follows. Throws VersionTooLow. */
+  require(version: number): void {
+    if (version > this.version) {
+      const message = `version ${version} of the state machine is needed, and this is version ${this.version}`;
+      throw new VersionTooLow(message);
+    }
+    if (version > this.#versionUsed) this.#versionUsed = version;
   }
 
   /**
@@ -45,7 +81,7 @@ export class Machine<Command, Result, Query, Answer> {
     const command = codec === undefined ? (own as Command) : codec.decode(own);
     try {
       const result = this.#machine.apply(command, context);
-      if (!isPromise(result)) return { outcome: 'done', result };
+      if (!isThenable(result)) return { outcome: 'done', result };
     } catch (error) {
       if (isClusterError(error, 'COMMAND_REJECTED')) return { outcome: 'rejected', error };
       throw error;
@@ -59,12 +95,12 @@ export class Machine<Command, Result, Query, Answer> {
   }
 
   snapshot(): Iterator<Uint8Array> {
-    return frameSnapshot(this.#machine.snapshot());
+    return frameSnapshot(chunksOf(this.#machine), this.#versionUsed);
   }
 
   beginRestore(): void {
     const sink: RestoreSink = this.#machine.restore();
-    this.#restoring = new SnapshotPieces(sink);
+    this.#restoring = new SnapshotPieces(sink, (version) => this.require(version));
   }
 
   restorePiece(piece: Uint8Array): void {
@@ -79,11 +115,24 @@ export class Machine<Command, Result, Query, Answer> {
   /** Equal where states are. Looks at all of it, unless the state machine knows better. */
   hashState(): number {
     if (this.#machine.digest !== undefined) return hashOfText(this.#machine.digest());
-    const chunks = [...this.#machine.snapshot()];
-    return hashOfText(Buffer.concat(chunks).toString('latin1'));
+    return hashOfChunks(chunksOf(this.#machine));
   }
 }
 
-function isPromise(value: unknown): boolean {
+/** Calls `snapshot()` at the first pull. Throws a TypeError unless it gives bytes synchronously. */
+export function* chunksOf(machine: Pick<StateMachine, 'snapshot'>): Generator<Uint8Array, void> {
+  const chunks: unknown = machine.snapshot();
+  const rule = 'it must synchronously return an array or a generator of Uint8Arrays';
+  if (typeof chunks !== 'object' || chunks === null || !(Symbol.iterator in chunks)) {
+    const what = isThenable(chunks) ? 'a promise' : kindOf(chunks);
+    throw new TypeError(`snapshot() returned ${what}: ${rule}`);
+  }
+  for (const chunk of chunks as Iterable<unknown>) {
+    if (!isUint8Array(chunk)) throw new TypeError(`snapshot() yielded ${kindOf(chunk)}: ${rule}`);
+    yield chunk;
+  }
+}
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof value === 'object' && value !== null && 'then' in value;
 }

@@ -1,15 +1,14 @@
 import { ClusterError } from '../errors.ts';
 import type { Member, Members, MembersChange, MembersOutcome } from '../membership/members.ts';
 import type { Consensus } from '../service.ts';
-import { patiently, type CallOptions } from './patience.ts';
+import { patiently, type Asked, type CallOptions } from './patience.ts';
 import type { Forget, Waiter } from './waiter.ts';
 
 interface MemberChangesOptions {
   readonly consensus: Pick<Consensus, 'status'>;
   readonly wish: (change: MembersChange, waiter: Waiter<MembersOutcome>) => Forget;
+  readonly asked: Asked;
 }
-
-const CHANGE = { what: 'the change of members', afterwards: 'mayHappen' } as const;
 
 /** Changes of the members that are about one node, whatever others change meanwhile. */
 export class MemberChanges {
@@ -39,7 +38,7 @@ export class MemberChanges {
     }
     for (;;) {
       const wish: MembersChange = { ifVersion: current.version, members: change(current.members) };
-      const outcome: MembersOutcome = await patiently(CHANGE, options, (waiter) =>
+      const outcome: MembersOutcome = await patiently(this.#options.asked, options, (waiter) =>
         this.#options.wish(wish, waiter),
       );
       current = this.#newest = outcome.members;

@@ -22,6 +22,8 @@ export interface Asked {
   readonly afterwards: 'nothingHappens' | 'mayHappen';
   /** The options that it has; those of every call when absent. */
   readonly known?: Known;
+  /** For a caller who gives none; no timeout when absent. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /**
@@ -74,7 +76,8 @@ class Patience<T> implements Waiter<T> {
   wait(ask: (waiter: Waiter<T>) => Forget): void {
     const forget = ask(this);
     if (this.#isSettled) return;
-    const { signal, timeoutMs } = this.#options;
+    const { signal } = this.#options;
+    const timeoutMs = this.#options.timeoutMs ?? this.#asked.timeoutMs;
     const { what, afterwards } = this.#asked;
     const mayHappen = afterwards === 'mayHappen';
     const hint = mayHappen ? ': it may still happen' : '';

@@ -1,3 +1,4 @@
+import { realTime } from '@bellwether/basics';
 import { ClusterError } from '../errors.ts';
 import type { EmbeddingLimits } from '../options.ts';
 import { EMBEDDING_LIMITS } from './limits.ts';
@@ -30,16 +31,25 @@ export class Proposals<Result> {
     return this.#waiting.size;
   }
 
+  /** OVERLOADED when there is no room, given that this many commands and bytes wait elsewhere. */
+  refusal(queued = 0, queuedBytes = 0): ClusterError | undefined {
+    const { proposalsMax, proposalBytesMax } = this.#limits;
+    const count = this.#waiting.size + queued;
+    const bytes = this.#proposer.pendingBytes + queuedBytes;
+    if (count < proposalsMax && bytes < proposalBytesMax) return undefined;
+    return new ClusterError(
+      'OVERLOADED',
+      `${count} commands of ${bytes} bytes are under way, at most ${proposalsMax} ` +
+        `and ${proposalBytesMax} may be: await what was proposed, or untilRoom()`,
+    );
+  }
+
   /** Rejects with OVERLOADED where there is no room, and with PROPOSAL_TOO_LARGE. */
   add(bytes: Uint8Array, waiter: Waiter<Result>): Forget {
-    if (!this.#hasRoom(1)) {
-      waiter.reject(this.#overloaded());
+    const refusal = this.refusal() ?? tooLarge(bytes);
+    if (refusal !== undefined) {
+      waiter.reject(refusal);
       return forgotten;
-    }
-    const { commandBytesMax } = EMBEDDING_LIMITS;
-    if (bytes.length > commandBytesMax) {
-      const message = `a command of ${bytes.length} bytes exceeds ${commandBytesMax}`;
-      throw new ClusterError('PROPOSAL_TOO_LARGE', message);
     }
     const sequence = this.#proposer.propose(bytes);
     this.#waiting.set(sequence, waiter);
@@ -63,7 +73,7 @@ export class Proposals<Result> {
 
   /** Resolves as soon as there is room for many. */
   addForRoom(waiter: Waiter<void>): Forget {
-    if (this.#hasRoom(ROOM_SHARE)) {
+    if (this.#hasRoom()) {
       waiter.resolve();
       return forgotten;
     }
@@ -92,28 +102,25 @@ export class Proposals<Result> {
 
   /** The bytes of commands that have come back count until this turn of the event loop is over. */
   #tellOfRoomSoon(): void {
-    if (this.#forRoom.size > 0) queueMicrotask(() => this.#tellOfRoom());
+    if (this.#forRoom.size > 0) realTime.queueMicrotask(() => this.#tellOfRoom());
   }
 
   #tellOfRoom(): void {
-    if (!this.#hasRoom(ROOM_SHARE)) return;
+    if (!this.#hasRoom()) return;
     for (const waiter of this.#forRoom) waiter.resolve();
     this.#forRoom.clear();
   }
 
-  #hasRoom(share: number): boolean {
+  #hasRoom(): boolean {
     const { proposalsMax, proposalBytesMax } = this.#limits;
-    const { pendingBytes } = this.#proposer;
-    return this.#waiting.size < proposalsMax * share && pendingBytes < proposalBytesMax * share;
+    const hasBytes = this.#proposer.pendingBytes < proposalBytesMax * ROOM_SHARE;
+    return hasBytes && this.#waiting.size < proposalsMax * ROOM_SHARE;
   }
+}
 
-  #overloaded(): ClusterError {
-    const { proposalsMax, proposalBytesMax } = this.#limits;
-    const { pendingBytes } = this.#proposer;
-    return new ClusterError(
-      'OVERLOADED',
-      `${this.#waiting.size} commands of ${pendingBytes} bytes are under way, at most ${proposalsMax} ` +
-        `and ${proposalBytesMax} may be: await what was proposed, or untilRoom()`,
-    );
-  }
+function tooLarge({ length }: Uint8Array): ClusterError | undefined {
+  const { commandBytesMax } = EMBEDDING_LIMITS;
+  if (length <= commandBytesMax) return undefined;
+  const message = `a command of ${length} bytes exceeds ${commandBytesMax}`;
+  return new ClusterError('PROPOSAL_TOO_LARGE', message);
 }

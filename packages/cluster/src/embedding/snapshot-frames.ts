@@ -2,15 +2,18 @@
  * The snapshot of an embedded state machine, as chunks that are small enough for the log:
  *
  *   first:  'BWSM' | format u8 = 1
+ *           'BWSM' | format u8 = 2 | version u32     after a command that needed version 2 or higher
  *   others: kind u8 | bytes       kind 1: more of the state machine's chunk follows; 0: its end
  *
  * So a state machine gets its own chunks back, whatever their size.
  */
 import { assert } from '../assert.ts';
+import { readUint32, writeUint32 } from '../command.ts';
 import { LIMITS } from '../limits.ts';
+import { FIRST_VERSION } from '../membership/self-report.ts';
 import type { RestoreSink } from '../state-machine.ts';
 
-const HEADER = Uint8Array.of(0x42, 0x57, 0x53, 0x4d, 1);
+const MAGIC = [0x42, 0x57, 0x53, 0x4d];
 const END = 0;
 const MORE = 1;
 const PIECE_BYTES_MAX = LIMITS.snapshotChunkBytesMax - 1;
@@ -18,20 +21,40 @@ const PIECE_BYTES_MAX = LIMITS.snapshotChunkBytesMax - 1;
 /**
  * Pulls the first chunk at once, so that a generator that copies its state first does that at the
  * moment of the snapshot, and each further one only when all pieces of the last are taken.
+ *
+ * @param version the lowest version of the state machine that can restore it
  */
-export function frameSnapshot(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+export function frameSnapshot(
+  chunks: Iterable<Uint8Array>,
+  version = FIRST_VERSION,
+): Generator<Uint8Array, void> {
   const iterator = chunks[Symbol.iterator]();
-  return piecesOf(iterator, iterator.next());
+  return piecesOf(headerOf(version), iterator, iterator.next());
+}
+
+function headerOf(version: number): Uint8Array {
+  if (version === FIRST_VERSION) return Uint8Array.of(...MAGIC, 1);
+  const header = Uint8Array.of(...MAGIC, 2, 0, 0, 0, 0);
+  writeUint32(header, MAGIC.length + 1, version);
+  return header;
+}
+
+function versionIn(header: Uint8Array): number {
+  const [format, ...rest] = header.subarray(MAGIC.length);
+  const isOurs = MAGIC.every((byte, at) => header[at] === byte);
+  if (isOurs && format === 1 && rest.length === 0) return FIRST_VERSION;
+  if (isOurs && format === 2 && rest.length === 4) return readUint32(header, MAGIC.length + 1);
+  throw new Error('the snapshot was written by another version, or not by a state machine');
 }
 
 function* piecesOf(
+  header: Uint8Array,
   chunks: Iterator<Uint8Array>,
   first: IteratorResult<Uint8Array>,
 ): Generator<Uint8Array, void> {
-  yield HEADER;
+  yield header;
   for (let next = first; next.done !== true; next = chunks.next()) {
     const chunk = next.value;
-    assert(chunk instanceof Uint8Array, 'snapshot() yields Uint8Arrays');
     let at = 0;
     do {
       const piece = chunk.subarray(at, at + PIECE_BYTES_MAX);
@@ -47,10 +70,13 @@ function* piecesOf(
 /** Takes the pieces, and gives the sink the chunks. */
 export class SnapshotPieces {
   readonly #sink: RestoreSink;
+  readonly #onVersion: (version: number) => void;
   #hasHeader = false;
   #pieces: Uint8Array[] = [];
 
-  constructor(sink: RestoreSink) {
+  /** @param onVersion gets the version that the snapshot needs, before the sink gets a chunk */
+  constructor(sink: RestoreSink, onVersion: (version: number) => void = () => undefined) {
+    this.#onVersion = onVersion;
     this.#sink = sink;
   }
 
@@ -71,10 +97,7 @@ export class SnapshotPieces {
   }
 
   #readHeader(piece: Uint8Array): void {
-    const isOurs = HEADER.every((byte, at) => piece[at] === byte);
-    if (!isOurs || piece.length !== HEADER.length) {
-      throw new Error('the snapshot was written by another version, or not by a state machine');
-    }
+    this.#onVersion(versionIn(piece));
     this.#hasHeader = true;
   }
 }

@@ -1,3 +1,6 @@
+import { isDate, isMap, isSet } from 'node:util/types';
+import { isError } from '../traits.ts';
+
 /** Deeper than that nothing is looked at: a value may hold itself. */
 const DEPTH_MAX = 32;
 /**
@@ -30,6 +33,13 @@ export function hashOfText(text: string): number {
   return hash.sum;
 }
 
+/** The same of the chunks' bytes as a Latin-1 text, without joining them. */
+export function hashOfChunks(chunks: Iterable<Uint8Array>): number {
+  const hash = new StructuralHash();
+  for (const chunk of chunks) for (const byte of chunk) hash.addUnit(byte);
+  return hash.sum;
+}
+
 class StructuralHash {
   sum = FNV_START;
   #values = 0;
@@ -56,11 +66,12 @@ class StructuralHash {
   }
 
   addText(text: string): void {
-    for (let i = 0; i < text.length; i++) {
-      const unit = text.charCodeAt(i);
-      this.#addByte(unit & 0xff);
-      this.#addByte(unit >>> 8);
-    }
+    for (let i = 0; i < text.length; i++) this.addUnit(text.charCodeAt(i));
+  }
+
+  addUnit(unit: number): void {
+    this.#addByte(unit & 0xff);
+    this.#addByte(unit >>> 8);
   }
 
   #addObject(value: object, depth: number): void {
@@ -69,10 +80,11 @@ class StructuralHash {
       this.addText('b');
       return this.#addBytes(new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
     }
-    if (value instanceof Date) return this.#tagged('d', String(value.getTime()));
-    if (value instanceof Error) return this.#tagged('e', `${value.name} ${value.message}`);
-    if (Array.isArray(value) || value instanceof Set) return this.#addAll('a', value, depth);
-    if (value instanceof Map) return this.#addAll('m', value, depth);
+    // Not `instanceof`: under Jest, a cloned value comes from another realm.
+    if (isDate(value)) return this.#tagged('d', String(value.getTime()));
+    if (isError(value)) return this.#tagged('e', `${value.name} ${value.message}`);
+    if (Array.isArray(value) || isSet(value)) return this.#addAll('a', value, depth);
+    if (isMap(value)) return this.#addAll('m', value, depth);
     const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
     return this.#addAll('o', fields, depth);
   }

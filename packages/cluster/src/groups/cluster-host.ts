@@ -1,6 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { NO_OPTIONS, type Given, type KeyMaterial } from '@bellwether/basics';
+import { NO_OPTIONS, realTime, sleep, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import { Cluster } from '../cluster.ts';
 import type { ConsensusMember } from '../consensus-options.ts';
@@ -177,16 +176,18 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    * @returns whether there was such a group
    * @throws ClusterError BAD_OPTIONS. Indeterminate: ABORTED, TIMED_OUT, or why this node has stopped
    */
-  async removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
-    checkGroupName(name);
-    const removed = await this.#cluster.propose({ type: 'remove', name }, options);
-    await this.#keeper.catchUp();
-    return removed !== undefined;
+  removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
+    return this.#change(name, options, async (signal) => {
+      const removed = await this.#cluster.propose({ type: 'remove', name }, { signal });
+      await this.#keeper.catchUp();
+      return removed !== undefined;
+    });
   }
 
   /** As on `Cluster`. The groups that live on all nodes take the new one in by themselves. */
   addNode(node: ConsensusMember, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
-    return this.#cluster.addNode(node, options);
+    const add: Steps<ReportedMembers> = (signal) => this.#cluster.addNode(node, { signal });
+    return this.#inSteps('the change of members', options, add);
   }
 
   /**
@@ -196,7 +197,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
     const isIn = ({ status, failure }: AnyGroup): boolean =>
       failure === undefined && participants(status.raft.membership).has(id);
-    return inSteps(`the removal of node ${id}`, options, async (signal) => {
+    return this.#inSteps(`the removal of node ${id}`, options, async (signal) => {
       checkNoneStranded(this.#catalogue.groups.values(), await this.#currentMembers(signal), id);
       const members = await this.#cluster.removeNode(id, { signal });
       await this.#until(() => id === this.id || ![...this.#open.values()].some(isIn), signal);
@@ -226,7 +227,21 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   async #change<T>(name: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
     checkGroupName(name);
-    return inSteps(`group ${name}`, options, steps);
+    return this.#inSteps(`group ${name}`, options, steps);
+  }
+
+  /** Several steps within one timeout. */
+  #inSteps<T>(what: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
+    const { requestTimeoutMs: timeoutMs } = this.#options;
+    const asked = { what, afterwards: 'mayHappen', known: GROUP_OPTIONS, timeoutMs } as const;
+    return patiently(asked, options, (waiter) => {
+      const givenUp = new AbortController();
+      steps(givenUp.signal).then(
+        (value) => waiter.resolve(value),
+        (error: Error) => waiter.reject(error),
+      );
+      return () => givenUp.abort();
+    });
   }
 
   /** Behind it the catalogue is current too. */
@@ -253,7 +268,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     }
     const start = async (consensusOf: MakeConsensus): Promise<AnyGroup> => {
       const stateMachine = given ?? this.#options.stateMachineFor!(name);
-      const onEvent = (text: string): void => this.#node.onEvent?.(`group ${name}: ${text}`);
+      const { onEvent: log } = this.#node;
+      const onEvent = log && ((text: string): void => log(`group ${name}: ${text}`));
       const onFatal = (error: ClusterError): void => this.#onFatal(error, name);
       const options = { ...this.#node, tls: undefined, stateMachine, onEvent, onFatal };
       const replica = await Cluster.start(withConsensus(options, consensusOf));
@@ -302,7 +318,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     onFatal?.(error, name);
     if (this.listenerCount('error') > 0) return void this.emit('error', error, name);
     if (onFatal !== undefined || this.#open.get(name ?? '')?.listenerCount('error')) return;
-    setImmediate(() => {
+    realTime.setImmediate(() => {
       throw error;
     });
   }
@@ -311,24 +327,13 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   async #until(isSo: () => boolean, signal: AbortSignal): Promise<void> {
     while (!isSo()) {
       if (this.#cluster.failure !== undefined) throw this.#cluster.failure;
-      await sleep(LIMITS.newsMs, undefined, { signal });
+      await sleep(LIMITS.newsMs);
+      signal.throwIfAborted();
     }
   }
 }
 
 type Steps<T> = (signal: AbortSignal) => Promise<T>;
-
-/** Several steps within one time-out. */
-function inSteps<T>(what: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
-  return patiently({ what, afterwards: 'mayHappen', known: GROUP_OPTIONS }, options, (waiter) => {
-    const givenUp = new AbortController();
-    steps(givenUp.signal).then(
-      (value) => waiter.resolve(value),
-      (error: Error) => waiter.reject(error),
-    );
-    return () => givenUp.abort();
-  });
-}
 
 /** The node has stopped, which is told elsewhere. */
 const ignore = (): void => {};

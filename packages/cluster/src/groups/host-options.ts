@@ -8,8 +8,8 @@ import type { Placement } from './orders.ts';
 type OfOneGroup = 'stateMachine' | 'leaseReads' | 'onLeadership' | 'onDivergence' | 'onFatal';
 
 /**
- * How a node that carries groups is started. `limits`, `retention` and `compareReplicas` hold for
- * each of its groups. `clusterId` is 'bellwether-host' when absent.
+ * How a node that carries groups is started. The options for state machines, calls and the log apply
+ * to each of its groups. `clusterId` is 'bellwether-host' when absent.
  */
 export interface HostOptions extends Omit<ClusterOptions, OfOneGroup> {
   /**
@@ -62,6 +62,10 @@ export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   tls: true,
   timing: true,
   compareReplicas: true,
+  checkSnapshots: true,
+  requestTimeoutMs: true,
+  eventLoopBlockMsMax: true,
+  skipEntries: true,
   limits: true,
   removeDeadAfterMs: true,
   replaceDeadAfterMs: true,

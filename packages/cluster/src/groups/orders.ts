@@ -11,7 +11,7 @@ export type Placement = 'spread' | 'manual';
 /** In what a group differs from its node. */
 export type GroupSettings = Pick<
   ConsensusOptions,
-  'members' | 'start' | 'incarnation' | 'retention'
+  'members' | 'start' | 'incarnation' | 'retention' | 'stateMachineVersion'
 >;
 
 /** Who the members of a group are to be. `version` counts the group's moves. */

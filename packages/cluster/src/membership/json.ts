@@ -31,9 +31,10 @@ export function isMembers(value: unknown): value is readonly Member[] {
 
 function isMember(value: unknown): value is Member {
   if (!isRecord(value)) return false;
-  const { id, host, port, role, priority, note, zone } = value;
+  const { id, host, port, role, priority, note, zone, stateMachineVersion } = value;
   const isRole = role === 'voter' || role === 'learner';
   if (!isRole || typeof host !== 'string' || typeof note !== 'string') return false;
   if (zone !== undefined && typeof zone !== 'string') return false;
+  if (stateMachineVersion !== undefined && !isCount(stateMachineVersion)) return false;
   return isCount(id) && isCount(port) && isCount(priority);
 }

@@ -17,6 +17,8 @@ export interface Member {
   readonly note: string;
   /** What it fails together with, as it has said last: a rack, an availability zone. */
   readonly zone?: string | undefined;
+  /** The `version` of its state machine, as it last reported; 1 when absent. */
+  readonly stateMachineVersion?: number | undefined;
 }
 
 /**

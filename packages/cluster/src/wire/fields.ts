@@ -54,14 +54,17 @@ export function writeVitals(writer: ByteWriter, vitals: Vitals): void {
 }
 
 /** The part of the vitals that older releases lack. It comes last in a message. */
-export function writeFlushTimes(writer: ByteWriter, vitals: Vitals): void {
+export function writeStallBounds(writer: ByteWriter, vitals: Vitals): void {
   writer.f64(vitals.usualFlushMs ?? 0);
   writer.f64(vitals.fastestFlushMs ?? 0);
+  writer.f64(vitals.blockMsMax ?? 0);
 }
 
-export function withFlushTimes(reader: ByteReader, vitals: Vitals): Vitals {
+export function withStallBounds(reader: ByteReader, vitals: Vitals): Vitals {
   if (reader.remaining === 0) return vitals;
-  return Object.assign(vitals, { usualFlushMs: reader.count(), fastestFlushMs: reader.count() });
+  Object.assign(vitals, { usualFlushMs: reader.count(), fastestFlushMs: reader.count() });
+  const blockMsMax = reader.remaining === 0 ? 0 : reader.count();
+  return blockMsMax === 0 ? vitals : Object.assign(vitals, { blockMsMax });
 }
 
 export function readVitals(reader: ByteReader): Vitals {

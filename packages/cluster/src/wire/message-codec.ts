@@ -12,9 +12,9 @@ import {
   readEntries,
   readSnapshotMetadata,
   readVitals,
-  withFlushTimes,
+  withStallBounds,
   writeEntries,
-  writeFlushTimes,
+  writeStallBounds,
   writeSnapshotMetadata,
   writeVitals,
 } from './fields.ts';
@@ -262,18 +262,25 @@ const CODECS: Codecs = {
     write(writer, message) {
       writeVitals(writer, message.vitals);
       writer.f64(message.timeMs ?? 0);
-      writeFlushTimes(writer, message.vitals);
+      writeStallBounds(writer, message.vitals);
     },
     read(reader, type, from, to) {
       const vitals = readVitals(reader);
       // Builds before this field end here.
       const timeMs = reader.remaining === 0 ? undefined : reader.count() || undefined;
-      return { type, from, to, vitals: withFlushTimes(reader, vitals), timeMs };
+      return { type, from, to, vitals: withStallBounds(reader, vitals), timeMs };
     },
   },
   Zone: {
-    write: (writer, message) => writer.text(message.zone),
-    read: (reader, type, from, to) => ({ type, from, to, zone: reader.text() }),
+    write(writer, message) {
+      writer.text(message.zone);
+      writer.u32(message.stateMachineVersion ?? 0);
+    },
+    read(reader, type, from, to) {
+      const zone = reader.text();
+      const stateMachineVersion = reader.remaining === 0 ? undefined : reader.u32() || undefined;
+      return { type, from, to, zone, stateMachineVersion };
+    },
   },
   Groups: {
     write: (writer, message) => writer.bytes(message.bytes),

@@ -38,13 +38,15 @@ export interface VitalsMessage {
   readonly timeMs?: number | undefined;
 }
 
-/** Where the sender is, to the leader. Best effort, said again until the log has it. */
+/** The sender's SelfReport, to the leader. Best effort; repeated until the log has it. */
 export interface ZoneMessage {
   readonly type: 'Zone';
   readonly from: NodeId;
   readonly to: NodeId;
   /** Empty: in none. */
   readonly zone: string;
+  /** Absent from older releases, and where the state machine declares none. */
+  readonly stateMachineVersion?: number | undefined;
 }
 
 /** What the named groups of one node say to those of another (see groups/bundle.ts). */

@@ -29,6 +29,14 @@ describe('the silence that is borne', () => {
     expect(detector.judge(nowMs + 200, NOT_LATE)).toBe('silent');
   });
 
+  it('is not doubted while the leader may rely on a hold', () => {
+    const bounds = { ...BOUNDS, doubtMsMin: 200 };
+    const { detector, nowMs } = observing([250], bounds);
+    expect(detector.judge(nowMs + 300, NOT_LATE)).toBe('doubtful');
+    const regular = observing(minutes(5), bounds);
+    expect(regular.detector.judge(regular.nowMs + 199, NOT_LATE)).toBe('heard');
+  });
+
   it('is longer for one that nothing is known of yet', () => {
     const { detector, nowMs } = observing([]);
     const { beatsMissed, jitterFactor, jitterMsFirst } = DETECTOR_LIMITS;

@@ -21,6 +21,13 @@ describe('a node', () => {
     expect(isFit(vitals(given), 0)).toBe(false);
   });
 
+  it('is not stalled by a program that blocks within its allowance, but is not a successor', () => {
+    const blocked = (servicePendingMs: number) => vitals({ servicePendingMs, blockMsMax: 5_000 });
+    expect(stallOf(blocked(5_000 + serviceStallMs - 1))).toBeUndefined();
+    expect(stallOf(blocked(5_000 + serviceStallMs))).toBe('service');
+    expect(isFit(blocked(1_000), 0)).toBe(false);
+  });
+
   it('is not stalled by a disk that is as slow as the fastest voter has', () => {
     const slow = { flushPendingMs: 1_000, usualFlushMs: 1_000 };
     expect(stallOf(vitals({ ...slow, fastestFlushMs: 900 }))).toBeUndefined();

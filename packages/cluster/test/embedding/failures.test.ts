@@ -1,6 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { RestoreSink } from '@bellwether/cluster';
-import { Cluster } from '@bellwether/cluster';
+import { Cluster, type ClusterError } from '@bellwether/cluster';
 import { Accounts, bank, deposit, type Branch } from './accounts.ts';
 import { temporaryDirectory } from '../support.ts';
 
@@ -19,7 +19,7 @@ const failed = {
   code: 'STATE_MACHINE_FAILED',
   indeterminate: true,
   message: expect.stringMatching(
-    /^node 1: the state machine threw in apply\(\) at index \d+ \(term 1, proposed by node 1\): Error: boom\. The node has stopped; .* repair the state machine, the same way on all nodes/,
+    /^node 1: the state machine threw in apply\(\) at index \d+ \(term 1, proposed by node 1\): Error: boom\. The node has stopped, .* fix the state machine on all nodes/,
   ) as string,
 };
 
@@ -136,21 +136,63 @@ describe('a state machine that throws', () => {
     await signal.until(() => branch.failures.length === 1);
   });
 
-  it('in its snapshot stops its node, too: the log must not grow for ever', async () => {
+  it('in its snapshot is reported, keeps the log, and is asked again later', async () => {
+    let isBroken = true;
     class Secretive extends Accounts {
       override *snapshot(): Generator<Uint8Array, void> {
-        yield Uint8Array.of(1);
-        throw new Error('out of paper');
+        yield* super.snapshot();
+        if (isBroken) throw new Error('out of paper');
       }
     }
-    const { start, signal } = await bank(1, {
-      more: { retention },
+    const { start } = await bank(1, {
+      more: { retention, checkSnapshots: false },
       createAccounts: () => new Secretive(),
     });
+    const warnings: string[] = [];
+    const onWarning = ({ message }: Error): void => void warnings.push(message);
+    process.on('warning', onWarning);
+    onTestFinished(() => void process.off('warning', onWarning));
     const branch = await start(1);
-    await depositMany(branch, 100).catch(() => undefined);
-    await signal.until(() => branch.failures.length === 1);
-    expect(branch.failures[0]?.message).toMatch(/threw in snapshot\(\): Error: out of paper/);
+    while (warnings.length < 2) await depositMany(branch, 50);
+    expect(warnings[0]).toMatch(/^no snapshot: .* threw in snapshot\(\): Error: out of paper/);
+    expect(branch.cluster.status.raft.firstIndex).toBe(1);
+
+    isBroken = false;
+    await depositUntilSnapshot(branch);
+    await branch.cluster.stop();
+    expect(branch.failures).toEqual([]);
+    const { accounts } = await start(1);
+    expect(accounts.balances).toEqual(branch.accounts.balances);
+  });
+
+  it('on every node names the entry, and skipEntries gets past that entry only', async () => {
+    const { startAll, start, signal, peers } = await bank(3, {
+      createAccounts: () => new Fragile(),
+    });
+    const branches = await startAll();
+    const [{ cluster }] = branches;
+    await cluster.propose(deposit('a'));
+    const error = (await cluster
+      .propose(deposit('mine'))
+      .catch((it: unknown) => it)) as ClusterError;
+    const { id = '', command } = error.entry ?? {};
+    expect(error.message).toContain(`skipEntries: ['${id}']`);
+    expect(JSON.parse(Buffer.from(command ?? []).toString())).toEqual(deposit('mine'));
+    await signal.until(() => branches.every(({ failures }) => failures.length === 1));
+    expect(branches.map(({ failures }) => failures[0]?.entry?.id)).toEqual([id, id, id]);
+    await Promise.all(branches.map((branch) => branch.cluster.stop()));
+
+    const ofAnotherLog = id.replace(/-.*/, '-00000000');
+    await expect(start(cluster.id, { skipEntries: [ofAnotherLog] })).rejects.toMatchObject({
+      code: 'STATE_MACHINE_FAILED',
+      entry: { id },
+    });
+    const lines: string[] = [];
+    const skipping = { skipEntries: [id], onEvent: (line: string) => void lines.push(line) };
+    const again = await Promise.all(peers.map((peer) => start(peer.id, skipping)));
+    expect(await again[0]?.cluster.propose(deposit('a'))).toBe(2);
+    for (const branch of again) expect(await branch.cluster.read({ sumOf: 'all' })).toBe(2);
+    expect(lines.filter((line) => line.includes(`entry ${id} is skipped`))).toHaveLength(3);
   });
 
   it('in its restore is told so at the next start', async () => {
@@ -163,13 +205,14 @@ describe('a state machine that throws', () => {
         throw new Error('unreadable');
       }
     }
-    const { start, signal } = await bank(1, { more: { retention } });
+    const { start } = await bank(1, { more: { retention, checkSnapshots: false } });
     const first = await start(1);
     await depositUntilSnapshot(first);
     await first.cluster.stop();
-    const second = await start(1, { stateMachine: new Forgetful() });
-    await signal.until(() => second.failures.length === 1);
-    expect(second.failures[0]?.message).toMatch(/threw in restore\(\)\.end\(\): Error: unreadable/);
+    await expect(start(1, { stateMachine: new Forgetful() })).rejects.toThrow(
+      /threw in restore\(\)\.end\(\): Error: unreadable/,
+    );
+    expect((await start(1)).accounts.balances).toEqual(first.accounts.balances);
   });
 
   it('is an uncaught exception where nobody listens, as an error event is', async () => {
@@ -182,7 +225,8 @@ describe('a state machine that throws', () => {
     expect(await heard).toBe(listened.failure);
     await listened.stop();
 
-    const alone = await Cluster.start({ ...options, stateMachine: new Fragile() });
+    const dataDir = temporaryDirectory();
+    const alone = await Cluster.start({ ...options, dataDir, stateMachine: new Fragile() });
     const uncaught = new Promise((resolve) => {
       const before = process.listeners('uncaughtException');
       process.removeAllListeners('uncaughtException');
@@ -191,6 +235,7 @@ describe('a state machine that throws', () => {
         resolve(error);
       });
     });
+    await expect(alone.propose(deposit('mine'))).rejects.toThrow('boom');
     expect(await uncaught).toBe(alone.failure);
     await alone.stop();
   });
@@ -208,14 +253,12 @@ describe('snapshots', () => {
         return { write: (chunk) => this.restored.push(chunk.slice()), end: this.onChange };
       }
     }
-    const { start, signal } = await bank(1, { more: { retention } });
+    const { start } = await bank(1, { more: { retention, checkSnapshots: false } });
     const first = await start(1, { stateMachine: new Bulky() });
     await depositUntilSnapshot(first);
     await first.cluster.stop();
     const machine = new Bulky();
-    machine.onChange = signal.changed;
     await start(1, { stateMachine: machine });
-    await signal.until(() => machine.restored.length === 3);
     expect(machine.restored.map(({ length }) => length)).toEqual([0, 700_000, 3]);
     expect(Buffer.compare(machine.restored[1]!, chunks[1]!)).toBe(0);
   });

@@ -22,6 +22,9 @@ function nextTerm(branch: Branch) {
 const aborted = (signal: AbortSignal): Promise<unknown> =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason)));
 
+const block = (ms: number): unknown =>
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
 describe('leadership', () => {
   it('is a signal, which aborts when another node leads, where the work goes on', async () => {
     const [first, second] = await shared.all();
@@ -53,33 +56,24 @@ describe('leadership', () => {
     const roleThen = ended.then(() => leader.cluster.leadership.role);
     await Promise.all(others.map(({ cluster }) => cluster.stop()));
     expect(await ended).toMatchObject({
-      message: expect.stringMatching(/no majority has confirmed it for 200 ms/) as string,
+      message: expect.stringMatching(
+        /not connected to a majority|no majority has confirmed it/,
+      ) as string,
     });
     expect(await roleThen).toBe('leader');
     await start(others[0]!.id);
     await leader.cluster.readBarrier();
   });
 
-  it('is begun again in the same term when it turns out to have gone on', async () => {
-    const { startAll } = await bank(3);
-    const [leader] = await startAll();
-    const terms: LeaderTerm<Command, number>[] = [];
-    let onTerm = (): void => undefined;
-    void leader.cluster.lead((term) => {
-      terms.push(term);
-      onTerm();
-    });
-    const until = async (count: number): Promise<void> => {
-      while (terms.length < count) await new Promise<void>((resolve) => (onTerm = resolve));
-    };
-    await until(1);
-    // This thread stands still for longer than anybody need believe in it.
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
-    expect(terms[0]?.isHeld).toBe(false);
-    await until(2);
-    expect(terms[0]?.signal.aborted).toBe(true);
-    expect(terms[1]?.term).toBe(terms[0]?.term);
-    expect(terms[1]?.fencingToken).toBeGreaterThan(terms[0]!.fencingToken);
+  it('outlasts a blocked event loop', async () => {
+    const [leader] = await shared.all();
+    const { term, end } = nextTerm(leader);
+    const held = await term;
+    block(2 * timing.silenceMsMin);
+    expect(held.isHeld).toBe(true);
+    await held.propose(deposit('blocked'));
+    expect(held.signal.aborted).toBe(false);
+    end();
   });
 
   it('brings what the work throws, unless its time was over', async () => {

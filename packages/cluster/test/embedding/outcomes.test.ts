@@ -43,7 +43,7 @@ describe('a command', () => {
     for (const nothing of [undefined, () => 1, Symbol('nothing')]) {
       await expect(cluster.propose(nothing as never)).rejects.toMatchObject({
         code: 'BAD_COMMAND',
-        message: `the command can't be encoded: TypeError: JSON has no ${typeof nothing}`,
+        message: expect.stringMatching(`cannot encode .*${typeof nothing}`) as string,
       });
     }
     const large = { ...deposit('large'), note: 'x'.repeat(5 * 1024 * 1024) };

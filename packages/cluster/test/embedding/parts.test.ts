@@ -1,26 +1,18 @@
 import fc from 'fast-check';
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import { realTime } from '@bellwether/basics';
-import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
+import { describe, expect, it } from 'vitest';
 import { frameCommand, readFramedCommand } from '../../src/embedding/command-frame.ts';
-import { LeaderTermKeeper, type HeldTerm } from '../../src/embedding/leader-term.ts';
 import { frameSnapshot, SnapshotPieces } from '../../src/embedding/snapshot-frames.ts';
 import { hashOf } from '../../src/embedding/structural-hash.ts';
-import type { Waiter } from '../../src/embedding/waiter.ts';
-import { ClusterError } from '../../src/errors.ts';
 import { LIMITS } from '../../src/limits.ts';
-
-afterEach(() => {
-  vi.useRealTimers();
-});
 
 describe('frames', () => {
   it('give a state machine its commands back', () => {
+    const terms = fc.option(fc.nat(), { nil: undefined });
+    const versions = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 2 ** 32 - 1 }));
     fc.assert(
-      fc.property(fc.uint8Array(), fc.option(fc.nat(), { nil: undefined }), (command, term) => {
-        const read = readFramedCommand(frameCommand(command, term));
-        expect(read?.onlyInTerm).toBe(term);
-        expect([...(read?.command ?? [])]).toEqual([...command]);
+      fc.property(fc.uint8Array(), terms, versions, (command, onlyInTerm, version) => {
+        const read = readFramedCommand(frameCommand(command, onlyInTerm, version));
+        expect(read).toEqual({ onlyInTerm, version, command });
       }),
     );
     expect(readFramedCommand(new Uint8Array(0))).toBeUndefined();
@@ -51,6 +43,16 @@ describe('frames', () => {
       }),
       { numRuns: 30 },
     );
+  });
+
+  it('keep the released format until a command needs a later version', () => {
+    expect([...frameCommand(Uint8Array.of(7), undefined, 1)]).toEqual([0, 7]);
+    const headers = [1, 3].map((version) => [...frameSnapshot([], version)][0]!);
+    expect([...headers[0]!]).toEqual([...Buffer.from('BWSM'), 1]);
+    const versions: number[] = [];
+    const sink = { write: () => undefined, end: () => undefined };
+    for (const header of headers) new SnapshotPieces(sink, (it) => versions.push(it)).write(header);
+    expect(versions).toEqual([1, 3]);
   });
 
   it('refuse a snapshot that is none of theirs', () => {
@@ -114,109 +116,5 @@ describe('the hash of a result', () => {
       new Error('1'),
     ];
     expect(new Set(values.map(hashOf)).size).toBe(values.length);
-  });
-});
-
-describe('the keeper of leader terms', () => {
-  function fixture(isOverloaded = () => false) {
-    followFakeTimers(realTime);
-    vi.useFakeTimers();
-    const questions: Waiter<number>[] = [];
-    const keeper = new LeaderTermKeeper({
-      nowMs: () => Date.now(),
-      patienceMs: 200,
-      intervalMs: 50,
-      confirm: (waiter) => {
-        if (isOverloaded()) waiter.reject(new ClusterError('OVERLOADED', 'too many reads'));
-        else questions.push(waiter);
-        return () => questions.splice(questions.indexOf(waiter), 1);
-      },
-    });
-    const held: HeldTerm[] = [];
-    const answer = (): void => questions.shift()?.resolve(1);
-    const waitForTerm = () => keeper.onHeld((term) => held.push(term));
-    return { keeper, questions, held, answer, waitForTerm };
-  }
-
-  it('asks nobody as long as nobody wants to know', () => {
-    const { keeper, questions } = fixture();
-    keeper.onLeadership(1);
-    expect(questions).toHaveLength(0);
-    expect(vi.getTimerCount()).toBe(0);
-  });
-
-  it('holds a term from an answer on, as long as answers come', () => {
-    const { keeper, held, answer, waitForTerm } = fixture();
-    keeper.want();
-    waitForTerm();
-    keeper.onLeadership(1);
-    expect(held).toHaveLength(0);
-    answer();
-    expect(held).toHaveLength(1);
-    for (let i = 0; i < 10; i++) {
-      vi.advanceTimersByTime(50);
-      answer();
-    }
-    expect(held[0]?.controller.signal.aborted).toBe(false);
-    vi.advanceTimersByTime(199);
-    expect(held[0]?.controller.signal.aborted).toBe(false);
-    vi.advanceTimersByTime(1);
-    expect(held[0]?.controller.signal.aborted).toBe(true);
-  });
-
-  it('counts an answer from the moment at which it was asked', () => {
-    const { keeper, held, answer, waitForTerm } = fixture();
-    keeper.want();
-    waitForTerm();
-    keeper.onLeadership(1);
-    vi.advanceTimersByTime(150);
-    answer();
-    expect(held).toHaveLength(1);
-    vi.advanceTimersByTime(50);
-    expect(held[0]?.controller.signal.aborted).toBe(true);
-    waitForTerm();
-    vi.advanceTimersByTime(400);
-    answer();
-    expect(held).toHaveLength(1);
-    vi.advanceTimersByTime(50);
-    answer();
-    expect(held).toHaveLength(2);
-  });
-
-  it('asks again when it was refused an answer, as long as somebody wants to know', () => {
-    let isOverloaded = false;
-    const { keeper, questions, held, answer, waitForTerm } = fixture(() => isOverloaded);
-    const unwant = keeper.want();
-    waitForTerm();
-    keeper.onLeadership(1);
-    answer();
-    isOverloaded = true;
-    vi.advanceTimersByTime(200);
-    expect(held[0]?.controller.signal.aborted).toBe(true);
-    waitForTerm();
-    isOverloaded = false;
-    vi.advanceTimersByTime(50);
-    answer();
-    expect(held).toHaveLength(2);
-    vi.advanceTimersByTime(50);
-    questions.shift()?.reject(new Error('no'));
-    unwant();
-    expect(vi.getTimerCount()).toBe(0);
-  });
-
-  it('leaves nothing behind when it is not wanted any more, or the term is over', () => {
-    const { keeper, held, answer, questions, waitForTerm } = fixture();
-    const unwant = keeper.want();
-    waitForTerm();
-    keeper.onLeadership(1);
-    answer();
-    unwant();
-    expect(held[0]?.controller.signal.aborted).toBe(true);
-    expect(vi.getTimerCount()).toBe(0);
-    keeper.want();
-    expect(questions).toHaveLength(1);
-    keeper.onLeadership(undefined);
-    expect(questions).toHaveLength(0);
-    expect(vi.getTimerCount()).toBe(0);
   });
 });

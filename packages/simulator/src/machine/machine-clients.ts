@@ -1,5 +1,6 @@
 import type { Codec, ReadConsistency, StateMachine } from '@bellwether/cluster';
 import type { Clients, OperationCounts, Stage } from '../application.ts';
+import { Violation } from '../invariants/violation.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
 import { checkHistory } from './history-check.ts';
@@ -45,6 +46,8 @@ export class MachineClients<
   readonly #operations: Operations;
   readonly #codec: Codec<Command> | undefined;
   readonly #clients: readonly Client[];
+  /** The applied index of each node at its latest answer. */
+  readonly #answeredAt = new Map<number, number>();
   #isStopped = false;
 
   constructor(
@@ -120,16 +123,17 @@ export class MachineClients<
             query: copyOf(todo.query),
             consistency: this.#consistency(client, todo),
           };
-    process.service.run(() => this.#ask(client, service, asked));
+    process.service.run(() => this.#ask(client, process.id.nodeId, service, asked));
   }
 
-  #ask(client: Client, service: MachineService<Query>, asked: Asked): void {
-    const operation = this.#operations.begin(client.number, client.node.id, asked);
+  #ask(client: Client, nodeId: number, service: MachineService<Query>, asked: Asked): void {
+    const operation = this.#operations.begin(client.number, nodeId, asked);
     client.underWay += 1;
     const waiter = {
       resolve: (value: unknown) => {
         client.underWay -= 1;
         this.#operations.done(operation, copyOf(value), service.appliedIndex);
+        this.#checkMonotonic(nodeId, service.appliedIndex);
       },
       reject: (error: Error) => {
         client.underWay -= 1;
@@ -145,6 +149,15 @@ export class MachineClients<
     const { role, term } = service.leadership;
     const onlyInTerm = role === 'leader' && client.random.chance(IN_TERM) ? term : undefined;
     service.propose(frameOperation(operation.number, encoded), onlyInTerm, waiter);
+  }
+
+  /** Also across a restart, and also for stale reads. */
+  #checkMonotonic(nodeId: number, appliedIndex: number): void {
+    const before = this.#answeredAt.get(nodeId) ?? 0;
+    this.#answeredAt.set(nodeId, appliedIndex);
+    if (appliedIndex >= before) return;
+    const what = `node ${nodeId} answered at index ${appliedIndex}, after it had at ${before}`;
+    throw new Violation('stateMachine.realTime', what);
   }
 
   #consistency(

@@ -35,6 +35,7 @@ export class MachineService<Query>
       leaseReads: true,
       onLeadership: () => undefined,
       onFatal: rethrow,
+      onSnapshotError: rethrow,
     });
     this.#observed = observed;
     this.#checkState = checkState;
@@ -56,7 +57,7 @@ export class MachineService<Query>
 }
 
 /** What was found within the state machine comes out as what it was. */
-function rethrow(error: ClusterError): never {
+function rethrow(error: Error): never {
   if (error.cause instanceof Violation) throw error.cause;
   const violation = new Violation('stateMachine.threw', error.message);
   violation.cause = error.cause;

@@ -147,7 +147,8 @@ export class SimulatedNode {
     this.#process = { ...threads, log, driver, host, groups };
     groups?.host.useLog();
     this.#tickFor(this.#process);
-    this.#runInAnyOrder(consensus, [listen, () => driver.start()]);
+    const begin = (): void => host.port().post({ type: 'started', recovered: driver.start() });
+    this.#runInAnyOrder(consensus, [listen, begin]);
   }
 
   /** Each step of a start-up takes its own time, while ticks, peers and the service go on. */

@@ -4,7 +4,7 @@ import type { GroupId, Log } from '@bellwether/storage';
 import type { DriverOptions } from '../../driver/driver-options.ts';
 import { ConsensusDriver } from '../../driver/driver.ts';
 import { participants } from '../../membership/members.ts';
-import type { Leadership } from '../../service.ts';
+import type { Leadership, Recovered } from '../../service.ts';
 import type { SnapshotSink, Transport } from '../../transport/transport.ts';
 import { NO_COUNTS } from '../../work/no-counts.ts';
 import { GROUP_LIMITS } from '../limits.ts';
@@ -16,7 +16,7 @@ import type { SharedParts } from './shared-parts.ts';
 
 export interface HostedGroupOptions extends Pick<
   DriverOptions,
-  'config' | 'service' | 'incarnation' | 'retention' | 'onEvent'
+  'config' | 'service' | 'incarnation' | 'retention' | 'stateMachineVersion' | 'onEvent'
 > {
   readonly group: GroupId;
   /** Its status has changed. */
@@ -92,12 +92,13 @@ export class HostedGroup {
     );
   }
 
-  start(): void {
-    this.driver.start();
+  start(): Recovered {
+    const recovered = this.driver.start();
     this.transport.flush();
     for (const { id, groups } of this.#node.peers.values()) {
       if (groups.has(this.id)) this.onConnected(id);
     }
+    return recovered;
   }
 
   moveTo(place: Place): void {

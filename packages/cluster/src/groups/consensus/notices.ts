@@ -2,7 +2,7 @@
  * What two nodes say to each other about their groups: items of group 0 in a bundle.
  *
  *   1 | vitals | load f64 | isLeaving u8     beat: one for all groups
- *     | flush times
+ *     | stall bounds
  *   2 | group u32 | ledTerm f64              the group is open here; led in that term, or 0
  *   3 | group u32                            the group is closed here
  *   4 | group u32                            call: a follower wants to hear its leader
@@ -13,7 +13,7 @@ import type { Term } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { Vitals } from '../../detection/vitals.ts';
 import { ByteReader, type ByteWriter } from '../../wire/bytes.ts';
-import { readVitals, withFlushTimes, writeFlushTimes, writeVitals } from '../../wire/fields.ts';
+import { readVitals, withStallBounds, writeStallBounds, writeVitals } from '../../wire/fields.ts';
 
 export interface Beat {
   readonly kind: 'beat';
@@ -36,7 +36,7 @@ export function writeNotice(writer: ByteWriter, notice: Notice): void {
     writeVitals(writer, notice.vitals);
     writer.f64(notice.load);
     writer.u8(notice.isLeaving ? 1 : 0);
-    return writeFlushTimes(writer, notice.vitals);
+    return writeStallBounds(writer, notice.vitals);
   }
   writer.u32(notice.group);
   if (notice.kind === 'open') writer.f64(notice.ledTerm);
@@ -51,7 +51,7 @@ export function readNotice(body: Uint8Array): Notice | undefined {
     const vitals = readVitals(reader);
     const load = reader.f64();
     const isLeaving = reader.u8() === 1;
-    return { kind, vitals: withFlushTimes(reader, vitals), load, isLeaving };
+    return { kind, vitals: withStallBounds(reader, vitals), load, isLeaving };
   }
   const group = reader.u32();
   return kind === 'open' ? { kind, group, ledTerm: reader.count() } : { kind, group };

@@ -77,13 +77,15 @@ export class RunningGroups {
     }
   }
 
-  #open(id: GroupId, { members, start, incarnation, retention }: GroupSettings): void {
+  #open(id: GroupId, settings: GroupSettings): void {
+    const { members, start, incarnation, retention, stateMachineVersion } = settings;
     try {
       const group = this.host.open({
         group: id,
         config: raftConfig({ id: this.host.id, timing: this.#timing, members, start }),
         incarnation,
         retention,
+        stateMachineVersion,
         service: {
           deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),
           post: (message) =>
@@ -94,8 +96,7 @@ export class RunningGroups {
         onPlaced: (version) => this.#tell({ type: 'placed', group: id, version }),
       });
       this.#post(id, groupStatus(group));
-      group.start();
-      this.#post(id, { type: 'started' });
+      this.#post(id, { type: 'started', recovered: group.start() });
     } catch (error) {
       this.#post(id, fatalMessage(error));
     }

@@ -27,6 +27,9 @@ export async function startCatalogue(
     clusterId: node.clusterId ?? 'bellwether-host',
     stateMachine: catalogue,
     compareReplicas: 'off',
+    checkSnapshots: false,
+    // The host applies it to its calls as a whole.
+    requestTimeoutMs: undefined,
     limits: {},
   };
   const cluster = await Cluster.start(

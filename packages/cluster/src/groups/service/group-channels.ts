@@ -87,7 +87,8 @@ export class GroupChannels implements ConsensusChannel {
   channelOf(group: GroupId, settings: GroupSettings, onClosed: () => void): ConsensusChannel {
     const periodic = new Set<() => void>();
     const post = (message: ToConsensus): void => {
-      this.#outgoing.add(group, writeToConsensus, message);
+      if (message.type === 'renewHold') this.#inner.post({ ...message, group });
+      else this.#outgoing.add(group, writeToConsensus, message);
     };
     return {
       open: (handlers) => {

@@ -121,6 +121,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
       start: founds ? 'founds' : 'joins',
       incarnation: newIncarnation(),
       retention: options.retention,
+      stateMachineVersion: options.stateMachineVersion,
     };
     const channel = channels.channelOf(id, settings, onClosed);
     return new GroupClient({ ...options, ...settings }, onEvent, channel, unnamed);

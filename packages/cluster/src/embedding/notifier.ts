@@ -1,0 +1,72 @@
+import type { EventEmitter } from 'node:events';
+import { realTime } from '@bellwether/basics';
+import type { ClusterError } from '../errors.ts';
+import type { ClusterOptions } from '../options.ts';
+import type { Leadership } from '../service.ts';
+import type { Divergence } from './replica-comparison.ts';
+
+/** What a cluster emits. */
+export interface ClusterEvents {
+  /** Another node leads, or none, or leadership begins to serve. */
+  leadership: [leadership: Leadership];
+  /** Replicas were found to differ. */
+  divergence: [divergence: Divergence];
+  /** The node can't go on: it has stopped, its promises are rejected. */
+  error: [error: ClusterError];
+}
+
+type Callbacks = Pick<ClusterOptions, 'onLeadership' | 'onDivergence' | 'onFatal'>;
+
+/** Delivers each event to its callback in the options and to the cluster's listeners. */
+export class Notifier {
+  readonly #emitter: EventEmitter<ClusterEvents>;
+  readonly #callbacks: Callbacks;
+  /** False until the caller of `start` has the cluster and can listen to it. */
+  #isStarted = false;
+  #unannounced: Leadership | undefined;
+
+  constructor(emitter: EventEmitter<ClusterEvents>, callbacks: Callbacks) {
+    this.#emitter = emitter;
+    this.#callbacks = callbacks;
+  }
+
+  /** `start` is about to resolve. The latest change of leadership during the replay follows it. */
+  onStarted(): void {
+    this.#isStarted = true;
+    realTime.setImmediate(() => this.#announce());
+  }
+
+  onLeadership(leadership: Leadership): void {
+    this.#unannounced = leadership;
+    if (this.#isStarted) this.#announce();
+  }
+
+  onDivergence(divergence: Divergence, message: string): void {
+    const { onDivergence } = this.#callbacks;
+    const isHeard = onDivergence !== undefined || this.#emitter.listenerCount('divergence') > 0;
+    if (!isHeard) process.emitWarning(message, 'ReplicaDivergenceWarning');
+    onDivergence?.(divergence);
+    this.#emitter.emit('divergence', divergence);
+  }
+
+  /** During the start, `start` rejects with the error instead. */
+  onFatal(error: ClusterError): void {
+    if (!this.#isStarted) return;
+    const { onFatal } = this.#callbacks;
+    onFatal?.(error);
+    if (this.#emitter.listenerCount('error') > 0) this.#emitter.emit('error', error);
+    else if (onFatal === undefined) {
+      realTime.setImmediate(() => {
+        throw error;
+      });
+    }
+  }
+
+  #announce(): void {
+    const leadership = this.#unannounced;
+    this.#unannounced = undefined;
+    if (leadership === undefined) return;
+    this.#callbacks.onLeadership?.(leadership);
+    this.#emitter.emit('leadership', leadership);
+  }
+}

@@ -1,0 +1,146 @@
+import type { LogIndex, NodeId } from '@bellwether/raft';
+import { ClusterError, CommandRejected } from '../errors.ts';
+import { SnapshotFailure, type CommittedBatch } from '../service.ts';
+import { readFramedCommand } from './command-frame.ts';
+import { entryId, machineFailure, siteOfEntry, SNAPSHOT_CHECK } from './machine-failure.ts';
+import type { FailureSite } from './machine-failure.ts';
+import type { Applied, Machine } from './machine.ts';
+import type { ReplicaComparison } from './replica-comparison.ts';
+import type { SnapshotCheck } from './snapshot-check.ts';
+
+export interface ReplicaOptions<Query> {
+  readonly comparison?: ReplicaComparison | undefined;
+  readonly snapshotCheck?: SnapshotCheck<Query> | undefined;
+  /** Ids of entries that are not given to the state machine. */
+  readonly skipEntries?: readonly string[] | undefined;
+  readonly onEvent?: ((text: string) => void) | undefined;
+  /** Sees what `snapshot` throws, before the consensus reports it. */
+  readonly onSnapshotError?: (error: SnapshotFailure) => void;
+}
+
+interface Node {
+  readonly id: NodeId;
+  readonly hasFailed: () => boolean;
+  readonly fail: (error: ClusterError) => void;
+}
+
+/**
+ * Runs entries, snapshots and restores on this node's state machine, and the checks that are turned
+ * on. Whatever the state machine throws goes no further than this node.
+ */
+export class Replica<Command, Result, Query, Answer> {
+  readonly #machine: Machine<Command, Result, Query, Answer>;
+  readonly #node: Node;
+  readonly #options: ReplicaOptions<Query>;
+  readonly #skippedIndexes: ReadonlySet<LogIndex>;
+  #isSnapshotting = false;
+
+  constructor(
+    machine: Machine<Command, Result, Query, Answer>,
+    node: Node,
+    options: ReplicaOptions<Query>,
+  ) {
+    this.#machine = machine;
+    this.#node = node;
+    this.#options = options;
+    this.#skippedIndexes = new Set(options.skipEntries?.map((id) => Number.parseInt(id, 10)));
+  }
+
+  /** Applies the batch's current command. Undefined when that has stopped the node. */
+  apply(batch: CommittedBatch): Applied<Result> | undefined {
+    const { comparison, snapshotCheck } = this.#options;
+    let applied: Applied<Result>;
+    try {
+      applied = this.#execute(batch);
+    } catch (cause) {
+      this.#node.fail(machineFailure(this.#node.id, siteOfEntry(batch), cause));
+      return undefined;
+    }
+    if (applied.outcome === 'done') snapshotCheck?.onCommand();
+    if (comparison === undefined) return applied;
+    const where = `the result of apply() at index ${batch.index}`;
+    this.#guard({ where }, () => comparison.onOutcome(batch.index, applied));
+    return this.#node.hasFailed() ? undefined : applied;
+  }
+
+  afterEntry(index: LogIndex): void {
+    const { comparison } = this.#options;
+    if (comparison?.isStateDue(index) !== true) return;
+    this.#guard({ where: 'digest()' }, () => comparison.onState(index, this.#machine.hashState()));
+  }
+
+  /** The check waits for a real snapshot to end, whose generator does not expect a restore. */
+  afterBatch(): void {
+    const { snapshotCheck } = this.#options;
+    if (snapshotCheck?.isDue !== true || this.#isSnapshotting) return;
+    this.#guard(SNAPSHOT_CHECK, () => snapshotCheck.check());
+  }
+
+  /** @throws SnapshotFailure here or from `next()` */
+  beginSnapshot(): Iterator<Uint8Array> {
+    const chunks = this.#snapshotStep(() => this.#machine.snapshot());
+    this.#isSnapshotting = true;
+    return {
+      next: () => {
+        const next = this.#snapshotStep(() => chunks.next());
+        this.#isSnapshotting = next.done !== true;
+        return next;
+      },
+    };
+  }
+
+  beginRestore(): void {
+    this.#options.snapshotCheck?.end();
+    this.#guard({ where: 'restore()' }, () => this.#machine.beginRestore());
+  }
+
+  restoreChunk(chunk: Uint8Array): void {
+    this.#guard({ where: 'restore().write()' }, () => this.#machine.restorePiece(chunk));
+  }
+
+  endRestore(): void {
+    this.#guard({ where: 'restore().end()' }, () => this.#machine.endRestore());
+    this.#options.comparison?.onRestored();
+  }
+
+  #execute(batch: CommittedBatch): Applied<Result> {
+    const { index, term, origin, timeMs } = batch;
+    if (this.#skippedIndexes.has(index) && this.#options.skipEntries?.includes(entryId(batch))) {
+      const message = `entry ${entryId(batch)} is skipped, because skipEntries names it`;
+      this.#options.onEvent?.(message);
+      return { outcome: 'rejected', error: new CommandRejected(message) };
+    }
+    const framed = readFramedCommand(batch.payload);
+    if (framed === undefined) throw new TypeError('this is not a command of a state machine');
+    const { onlyInTerm, version, command } = framed;
+    if (onlyInTerm !== undefined && onlyInTerm !== term) {
+      const message = `the command was for term ${onlyInTerm}, and was ordered in term ${term}`;
+      return { outcome: 'rejected', error: new ClusterError('LEADERSHIP_LOST', message) };
+    }
+    this.#machine.require(version);
+    return this.#machine.apply(command, { index, term, origin, timeMs });
+  }
+
+  /** A snapshot changes nothing, so the node outlives its failure. */
+  #snapshotStep<T>(step: () => T): T {
+    if (this.#node.hasFailed()) throw new SnapshotFailure('the node has stopped');
+    try {
+      return step();
+    } catch (cause) {
+      this.#isSnapshotting = false;
+      const message = `the state machine threw in snapshot(): ${String(cause)}`;
+      const failure = new SnapshotFailure(message, { cause });
+      this.#options.onSnapshotError?.(failure);
+      throw failure;
+    }
+  }
+
+  #guard(site: FailureSite, work: () => void): void {
+    if (this.#node.hasFailed()) return;
+    try {
+      work();
+    } catch (cause) {
+      this.#node.fail(machineFailure(this.#node.id, site, cause));
+    }
+  }
+}

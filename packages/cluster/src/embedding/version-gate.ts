@@ -1,0 +1,119 @@
+import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
+import { ClusterError } from '../errors.ts';
+import { participants, type Member } from '../membership/members.ts';
+import { FIRST_VERSION, versionOf } from '../membership/self-report.ts';
+import type { Consensus, NodeStatus } from '../service.ts';
+import { EMBEDDING_LIMITS } from './limits.ts';
+import type { Proposals } from './proposals.ts';
+import { forgotten, type Forget, type Waiter } from './waiter.ts';
+
+/** Members, and former members that still receive the log. */
+function replicasOf({ members, raft }: NodeStatus): readonly Member[] {
+  if (members === undefined) return [];
+  const replicating = participants(raft.membership);
+  return [...members.members, ...members.leaving.filter(({ id }) => replicating.has(id))];
+}
+
+/** The lowest version of the state machine among the members; 1 on a node that has yet to join. */
+export function lowestVersion(status: NodeStatus): number {
+  const versions = replicasOf(status).map(versionOf);
+  return versions.length === 0 ? FIRST_VERSION : Math.min(...versions);
+}
+
+interface Queued<Result> {
+  readonly bytes: Uint8Array;
+  readonly version: number;
+  readonly waiter: Waiter<Result>;
+  forget: Forget;
+}
+
+/**
+ * Refuses a command that some member's state machine is too old for.
+ *
+ * Nodes that have just started have yet to report their versions. Until they have had the time, such
+ * a command waits instead, and so do the commands after it, which keeps their order.
+ */
+export class VersionGate<Result> {
+  readonly #consensus: Pick<Consensus, 'status'>;
+  readonly #proposals: Proposals<Result>;
+  readonly #queue = new Set<Queued<Result>>();
+  #queuedBytes = 0;
+  #phase: 'leaderless' | 'reporting' | 'reported';
+  #timer: Timer;
+
+  /** @param ownVersion no command of this node needs a higher one */
+  constructor(
+    ownVersion: number,
+    consensus: Pick<Consensus, 'status'>,
+    proposals: Proposals<Result>,
+  ) {
+    this.#consensus = consensus;
+    this.#proposals = proposals;
+    this.#phase = ownVersion === FIRST_VERSION ? 'reported' : 'leaderless';
+  }
+
+  propose(bytes: Uint8Array, version: number, waiter: Waiter<Result>): Forget {
+    if (this.#queue.size === 0 && this.#isDecided(version)) {
+      return this.#decide(bytes, version, waiter);
+    }
+    const overloaded = this.#proposals.refusal(this.#queue.size, this.#queuedBytes);
+    if (overloaded !== undefined) {
+      waiter.reject(overloaded);
+      return forgotten;
+    }
+    const queued: Queued<Result> = { bytes, version, waiter, forget: () => this.#remove(queued) };
+    this.#queue.add(queued);
+    this.#queuedBytes += bytes.length;
+    return () => queued.forget();
+  }
+
+  /** A leader serves, so the members can report. */
+  onServing(): void {
+    if (this.#phase !== 'leaderless') return;
+    this.#phase = 'reporting';
+    this.#timer = setTimer(() => {
+      this.#phase = 'reported';
+      this.onStatus();
+    }, EMBEDDING_LIMITS.versionReportMsMax);
+  }
+
+  onStatus(): void {
+    for (const queued of this.#queue) {
+      if (!this.#isDecided(queued.version)) return;
+      this.#remove(queued);
+      queued.forget = this.#decide(queued.bytes, queued.version, queued.waiter);
+    }
+  }
+
+  /** The queued commands were never proposed. */
+  end(failure: ClusterError): void {
+    clearTimer(this.#timer);
+    this.#phase = 'reported';
+    for (const { waiter } of this.#queue) waiter.reject(failure);
+    this.#queue.clear();
+  }
+
+  #isDecided(version: number): boolean {
+    return this.#phase === 'reported' || this.#isSupported(version);
+  }
+
+  #isSupported(version: number): boolean {
+    return version === FIRST_VERSION || version <= lowestVersion(this.#consensus.status);
+  }
+
+  #decide(bytes: Uint8Array, version: number, waiter: Waiter<Result>): Forget {
+    if (this.#isSupported(version)) return this.#proposals.add(bytes, waiter);
+    const behind = replicasOf(this.#consensus.status)
+      .filter((member) => versionOf(member) < version)
+      .map((member) => `node ${member.id} has version ${versionOf(member)}`);
+    const message =
+      `the command needs version ${version} of the state machine, but ${behind.join(', ')}. ` +
+      'Propose it again when every member has been upgraded and has joined';
+    waiter.reject(new ClusterError('VERSION_NOT_SUPPORTED', message));
+    return forgotten;
+  }
+
+  #remove(queued: Queued<Result>): void {
+    if (this.#queue.delete(queued)) this.#queuedBytes -= queued.bytes.length;
+  }
+}
