@@ -21,6 +21,8 @@ export class Proposals<Result> {
   readonly #proposer: Proposer;
   readonly #waiting = new Map<number, Waiter<Result>>();
   readonly #forRoom = new Set<Waiter<void>>();
+  #reserved = 0;
+  #reservedBytes = 0;
 
   constructor(limits: ProposalLimits, proposer: Proposer) {
     this.#limits = limits;
@@ -28,35 +30,32 @@ export class Proposals<Result> {
   }
 
   get count(): number {
-    return this.#waiting.size;
-  }
-
-  /** OVERLOADED when there is no room, given that this many commands and bytes wait elsewhere. */
-  refusal(queued = 0, queuedBytes = 0): ClusterError | undefined {
-    const { proposalsMax, proposalBytesMax } = this.#limits;
-    const count = this.#waiting.size + queued;
-    const bytes = this.#proposer.pendingBytes + queuedBytes;
-    if (count < proposalsMax && bytes < proposalBytesMax) return undefined;
-    return new ClusterError(
-      'OVERLOADED',
-      `${count} commands of ${bytes} bytes are under way, at most ${proposalsMax} ` +
-        `and ${proposalBytesMax} may be: await what was proposed, or untilRoom()`,
-    );
+    return this.#waiting.size + this.#reserved;
   }
 
   /** Rejects with OVERLOADED where there is no room, and with PROPOSAL_TOO_LARGE. */
   add(bytes: Uint8Array, waiter: Waiter<Result>): Forget {
-    const refusal = this.refusal() ?? tooLarge(bytes);
-    if (refusal !== undefined) {
-      waiter.reject(refusal);
-      return forgotten;
-    }
+    if (!this.#admit(bytes, waiter)) return forgotten;
     const sequence = this.#proposer.propose(bytes);
     this.#waiting.set(sequence, waiter);
     return () => {
       this.#waiting.delete(sequence);
       this.#tellOfRoomSoon();
     };
+  }
+
+  /** Counts a command that waits elsewhere until `release`. False when it is rejected as by `add`. */
+  reserve(bytes: Uint8Array, waiter: Waiter<Result>): boolean {
+    if (!this.#admit(bytes, waiter)) return false;
+    this.#reserved += 1;
+    this.#reservedBytes += bytes.length;
+    return true;
+  }
+
+  release(bytes: Uint8Array): void {
+    this.#reserved -= 1;
+    this.#reservedBytes -= bytes.length;
+    this.#tellOfRoomSoon();
   }
 
   take(sequence: number): Waiter<Result> | undefined {
@@ -73,7 +72,7 @@ export class Proposals<Result> {
 
   /** Resolves as soon as there is room for many. */
   addForRoom(waiter: Waiter<void>): Forget {
-    if (this.#hasRoom()) {
+    if (this.#hasRoom(ROOM_SHARE)) {
       waiter.resolve();
       return forgotten;
     }
@@ -106,15 +105,33 @@ export class Proposals<Result> {
   }
 
   #tellOfRoom(): void {
-    if (!this.#hasRoom()) return;
+    if (!this.#hasRoom(ROOM_SHARE)) return;
     for (const waiter of this.#forRoom) waiter.resolve();
     this.#forRoom.clear();
   }
 
-  #hasRoom(): boolean {
+  get #bytes(): number {
+    return this.#proposer.pendingBytes + this.#reservedBytes;
+  }
+
+  #hasRoom(share: number): boolean {
     const { proposalsMax, proposalBytesMax } = this.#limits;
-    const hasBytes = this.#proposer.pendingBytes < proposalBytesMax * ROOM_SHARE;
-    return hasBytes && this.#waiting.size < proposalsMax * ROOM_SHARE;
+    return this.count < proposalsMax * share && this.#bytes < proposalBytesMax * share;
+  }
+
+  #admit(bytes: Uint8Array, waiter: Waiter<Result>): boolean {
+    const refusal = this.#hasRoom(1) ? tooLarge(bytes) : this.#overloaded();
+    if (refusal !== undefined) waiter.reject(refusal);
+    return refusal === undefined;
+  }
+
+  #overloaded(): ClusterError {
+    const { proposalsMax, proposalBytesMax } = this.#limits;
+    return new ClusterError(
+      'OVERLOADED',
+      `${this.count} commands of ${this.#bytes} bytes are under way, at most ${proposalsMax} ` +
+        `and ${proposalBytesMax} may be: await what was proposed, or untilRoom()`,
+    );
   }
 }
 

@@ -37,7 +37,6 @@ export class VersionGate<Result> {
   readonly #consensus: Pick<Consensus, 'status'>;
   readonly #proposals: Proposals<Result>;
   readonly #queue = new Set<Queued<Result>>();
-  #queuedBytes = 0;
   #phase: 'leaderless' | 'reporting' | 'reported';
   #timer: Timer;
 
@@ -56,14 +55,9 @@ export class VersionGate<Result> {
     if (this.#queue.size === 0 && this.#isDecided(version)) {
       return this.#decide(bytes, version, waiter);
     }
-    const overloaded = this.#proposals.refusal(this.#queue.size, this.#queuedBytes);
-    if (overloaded !== undefined) {
-      waiter.reject(overloaded);
-      return forgotten;
-    }
+    if (!this.#proposals.reserve(bytes, waiter)) return forgotten;
     const queued: Queued<Result> = { bytes, version, waiter, forget: () => this.#remove(queued) };
     this.#queue.add(queued);
-    this.#queuedBytes += bytes.length;
     return () => queued.forget();
   }
 
@@ -89,8 +83,10 @@ export class VersionGate<Result> {
   end(failure: ClusterError): void {
     clearTimer(this.#timer);
     this.#phase = 'reported';
-    for (const { waiter } of this.#queue) waiter.reject(failure);
-    this.#queue.clear();
+    for (const queued of this.#queue) {
+      this.#remove(queued);
+      queued.waiter.reject(failure);
+    }
   }
 
   #isDecided(version: number): boolean {
@@ -114,6 +110,6 @@ export class VersionGate<Result> {
   }
 
   #remove(queued: Queued<Result>): void {
-    if (this.#queue.delete(queued)) this.#queuedBytes -= queued.bytes.length;
+    if (this.#queue.delete(queued)) this.#proposals.release(queued.bytes);
   }
 }

@@ -49,6 +49,17 @@ describe('the version of a state machine', { timeout: 60_000 }, () => {
     expect(results).toEqual([1, 1, 11]);
   });
 
+  it('counts the commands that it holds against the limits, and fails them at a stop', async () => {
+    const { start } = await bank(3, { more: { limits: { proposalsMax: 2 } } });
+    const { cluster } = await start(1, upgraded());
+    const held = Promise.allSettled([cluster.propose(MOVE), cluster.propose(deposit('a'))]);
+    await expect(cluster.propose(MOVE)).rejects.toMatchObject({ code: 'OVERLOADED' });
+    await expect(cluster.untilRoom({ timeoutMs: 1 })).rejects.toMatchObject({ code: 'TIMED_OUT' });
+    await cluster.stop();
+    const failed = { reason: { code: 'STOPPED', indeterminate: false } };
+    expect(await held).toMatchObject([failed, failed]);
+  });
+
   it('stays when a member is added that has not started yet', async () => {
     const { start } = await bank(1);
     const { cluster } = await start(1, upgraded());
