@@ -43,7 +43,7 @@ export async function bundleWithWebpack(project: EmptyProject, bundle: Bundle): 
     target: 'node',
     entry: `./${entry}`,
     experiments: { outputModule: format === 'esm' },
-    output: { path: dirname(file), filename: basename(file) },
+    output: { path: dirname(file), filename: basename(file), module: format === 'esm' },
   };
   await expectSilence(
     project,
