@@ -7,7 +7,8 @@ const { LeaderElection } = require('bellwether/recipes');
 const { server, client: tls } = JSON.parse(process.env.SCENARIO);
 
 test("an error from the consensus thread keeps its cause's code", async () => {
-  const stateMachine = { apply() {}, snapshot: () => [], restore() {} };
+  const restore = () => ({ write() {}, end() {} });
+  const stateMachine = { apply() {}, snapshot: () => [], restore };
   const peers = [{ id: 1, host: '127.0.0.1', port: 0 }];
   const starting = Cluster.start({ id: 1, peers, dataDir: `${__filename}/data`, stateMachine });
   await expect(starting).rejects.toMatchObject({
