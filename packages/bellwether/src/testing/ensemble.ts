@@ -200,10 +200,14 @@ export class Ensemble<Node extends RunningNode> {
     return this.ids.map((id) => `node ${id} is ${stateOf(this.runningNode(id))}`).join('; ');
   }
 
-  /** @throws the error of a node that failed, after cleaning up */
-  async stop(): Promise<void> {
+  /**
+   * @param beforeNodes runs while the nodes still serve, but no operation is accepted
+   * @throws the error of a node that failed, after cleaning up
+   */
+  async stop(beforeNodes?: () => Promise<unknown>): Promise<void> {
     this.#isStopped = true;
     await this.#queue;
+    await beforeNodes?.();
     await this.#discardNodes();
     if (this.#failure !== undefined) throw this.#failure;
   }

@@ -159,9 +159,8 @@ class RunningTestServer extends BaseTestNodes<ServerNode, TestServerNode> implem
 
   protected override async release(): Promise<void> {
     this.#cutOffSessions.clear();
-    await Promise.all([...this.#ownClients].map((client) => client.close()));
     try {
-      await super.release();
+      await this.ensemble.stop(() => Promise.all([...this.#ownClients].map((own) => own.close())));
     } finally {
       await Promise.all(this.#ports.map((port) => port.close()));
     }
