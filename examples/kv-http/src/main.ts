@@ -6,7 +6,13 @@ import { Store } from './store.ts';
 await main({
   program: import.meta.url,
   startNode: async ({ id, peers, dataDir, port }) => {
-    const cluster = await Cluster.start({ id, peers, dataDir, stateMachine: new Store() });
+    const cluster = await Cluster.start({
+      id,
+      peers,
+      dataDir,
+      stateMachine: new Store(),
+      requestTimeoutMs: 5_000,
+    });
     await serve(cluster, port);
   },
   introduce: ({ nodes }) => {

@@ -6,8 +6,6 @@ import { WrongVersion, type Command, type Entry } from './store.ts';
 
 export type StoreCluster = Cluster<Command, number, string, Entry | undefined>;
 
-/** How long a request waits for a leader. */
-const PATIENCE_MS = 5_000;
 const VALUE_CHARACTERS_MAX = 1024 * 1024;
 
 /**
@@ -38,14 +36,14 @@ async function answer(
   if (key === undefined) return send(response, 404, 'try /kv/KEY');
   if (request.method === 'GET') {
     const consistency = (searchParams.get('consistency') ?? 'linearizable') as ReadConsistency;
-    const entry = await cluster.read(key, { consistency, timeoutMs: PATIENCE_MS });
+    const entry = await cluster.read(key, { consistency });
     if (entry === undefined) return send(response, 404, 'no such key');
     return send(response, 200, entry.value, { etag: String(entry.version) });
   }
   if (redirected(cluster, request, response)) return undefined;
   const command = await commandOf(key, request);
   if (command === undefined) return send(response, 405, 'GET, PUT or DELETE');
-  const version = await cluster.propose(command, { timeoutMs: PATIENCE_MS });
+  const version = await cluster.propose(command);
   return send(response, version === 0 ? 204 : 200, '', { etag: String(version) });
 }
 

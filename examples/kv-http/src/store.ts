@@ -1,5 +1,5 @@
 import type { CommandContext, RestoreSink, StateMachine } from 'bellwether';
-import { CommandRejected, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
+import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
 /** A value, and how often it was written. */
 export interface Entry {
@@ -28,7 +28,7 @@ export class WrongVersion extends CommandRejected {
 
 /** Keys with versions: 0 where there is none, so that a put can ask for a key to be new. */
 export class Store implements StateMachine<Command, number, string, Entry | undefined> {
-  readonly codec = jsonCodec<Command>();
+  readonly codec = valueCodec<Command>();
   #entries = new Map<string, Entry>();
 
   /** @returns the version afterwards */
@@ -49,10 +49,10 @@ export class Store implements StateMachine<Command, number, string, Entry | unde
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return jsonSnapshot([...this.#entries]);
+    return valueSnapshot(this.#entries);
   }
 
   restore(): RestoreSink {
-    return jsonRestore<[string, Entry][]>((entries) => (this.#entries = new Map(entries)));
+    return valueRestore<Map<string, Entry>>((entries) => (this.#entries = entries));
   }
 }

@@ -44,7 +44,8 @@ async function runJob(
 ): Promise<void> {
   const { name, everyMs } = job;
   const { signal, fencingToken } = term;
-  const newest = await cluster.read(name, { signal });
+  // The term's signal ends this wait; a timeout would end `lead` as well.
+  const newest = await cluster.read(name, { signal, timeoutMs: Infinity });
   let slot = newest === undefined ? slotNow(everyMs) : newest.slot + (newest.isDone ? 1 : 0);
   for (;;) {
     await sleep(Math.max(0, slot * everyMs - Date.now()), undefined, { signal });

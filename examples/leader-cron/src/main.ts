@@ -18,7 +18,13 @@ async function report(
 await main({
   program: import.meta.url,
   startNode: async ({ id, peers, dataDir, more }) => {
-    const cluster = await Cluster.start({ id, peers, dataDir, stateMachine: new Schedule() });
+    const cluster = await Cluster.start({
+      id,
+      peers,
+      dataDir,
+      stateMachine: new Schedule(),
+      requestTimeoutMs: 5_000,
+    });
     const everyMs = Number(more['everyMs']);
     const log = more['log'] ?? '';
     const job = { name: 'report', everyMs, run: (run: JobRun) => report(log, id, run) };

@@ -1,5 +1,5 @@
 import type { CommandContext, RestoreSink, StateMachine, Cluster } from 'bellwether';
-import { CommandRejected, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
+import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
 /** The newest run of a job. Slot n begins n times the job's interval after 1970. */
 export interface Run {
@@ -22,7 +22,7 @@ export type ScheduleCluster = Cluster<Command, Run, string, Run | undefined>;
  * leader is gone, or stopped in the middle of it. A slot that is over is over.
  */
 export class Schedule implements StateMachine<Command, Run, string, Run | undefined> {
-  readonly codec = jsonCodec<Command>();
+  readonly codec = valueCodec<Command>();
   #runs = new Map<string, Run>();
 
   apply({ kind, job, slot }: Command, { term }: CommandContext): Run {
@@ -40,11 +40,11 @@ export class Schedule implements StateMachine<Command, Run, string, Run | undefi
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return jsonSnapshot([...this.#runs]);
+    return valueSnapshot(this.#runs);
   }
 
   restore(): RestoreSink {
-    return jsonRestore<[string, Run][]>((runs) => (this.#runs = new Map(runs)));
+    return valueRestore<Map<string, Run>>((runs) => (this.#runs = runs));
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Cluster, CommandContext, RestoreSink, StateMachine } from 'bellwether';
-import { CommandRejected, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
+import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
-/** Bytes as characters 0 to 255, which JSON holds. */
+/** Bytes as characters 0 to 255, so that a Map compares keys by content. */
 type Binary = string;
 
 export type Command =
@@ -47,7 +47,7 @@ const LOOKED_AT = 4;
  * has expired when a command is executed; only reads look at the clock of their node.
  */
 export class Cache implements StateMachine<Command, Result, Query, readonly (Entry | undefined)[]> {
-  readonly codec = jsonCodec<Command>();
+  readonly codec = valueCodec<Command>();
   readonly #entriesMax: number;
   /** In the order of writing. */
   #entries = new Map<Binary, Entry>();
@@ -83,13 +83,11 @@ export class Cache implements StateMachine<Command, Result, Query, readonly (Ent
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return jsonSnapshot([...this.#entries.values()]);
+    return valueSnapshot(this.#entries);
   }
 
   restore(): RestoreSink {
-    return jsonRestore<Entry[]>((entries) => {
-      this.#entries = new Map(entries.map((entry) => [entry.key, entry]));
-    });
+    return valueRestore<Map<Binary, Entry>>((entries) => (this.#entries = entries));
   }
 
   #get(key: Binary, nowMs: number): Entry | undefined {

@@ -7,7 +7,13 @@ await main({
   program: import.meta.url,
   scheme: 'redis',
   startNode: async ({ id, peers, dataDir, port, more }) => {
-    const cluster = await Cluster.start({ id, peers, dataDir, stateMachine: new Cache() });
+    const cluster = await Cluster.start({
+      id,
+      peers,
+      dataDir,
+      stateMachine: new Cache(),
+      requestTimeoutMs: 5_000,
+    });
     const consistency = (more['reads'] ?? 'linearizable') as ReadConsistency;
     await serve({ cluster, consistency }, port);
   },

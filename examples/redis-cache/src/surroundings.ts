@@ -9,9 +9,6 @@ export interface Surroundings {
   readonly consistency: ReadConsistency;
 }
 
-/** How long a request waits for a leader. */
-const PATIENCE_MS = 5_000;
-
 export const text = (bytes: Buffer | undefined): string => bytes?.toString('latin1') ?? '';
 
 export const upper = (bytes: Buffer | undefined): string => text(bytes).toUpperCase();
@@ -24,7 +21,7 @@ export function integer(bytes: Buffer | undefined): number {
 }
 
 export const propose = ({ cluster }: Surroundings, command: Command): Promise<Result> =>
-  cluster.propose(command, { timeoutMs: PATIENCE_MS });
+  cluster.propose(command);
 
 /** The entries of these keys, or of all. */
 export function read(
@@ -32,7 +29,7 @@ export function read(
   keys?: readonly Buffer[],
 ): Promise<readonly (Entry | undefined)[]> {
   const wanted = keys === undefined ? {} : { keys: keys.map(text) };
-  return cluster.read({ ...wanted, nowMs: Date.now() }, { consistency, timeoutMs: PATIENCE_MS });
+  return cluster.read({ ...wanted, nowMs: Date.now() }, { consistency });
 }
 
 export const valueOf = (entry: Entry | undefined): Reply =>

@@ -1,9 +1,9 @@
 import type { ClusterOptions, RestoreSink, StateMachine } from 'bellwether';
-import { Cluster, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
+import { Cluster, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
 /** The replicated state: one number. A command is the amount to add, the result the new value. */
 export class CounterMachine implements StateMachine<number, number, void, number> {
-  readonly codec = jsonCodec<number>();
+  readonly codec = valueCodec<number>();
   #value = 0;
 
   apply(amount: number): number {
@@ -16,11 +16,11 @@ export class CounterMachine implements StateMachine<number, number, void, number
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return jsonSnapshot(this.#value);
+    return valueSnapshot(this.#value);
   }
 
   restore(): RestoreSink {
-    return jsonRestore<number>((value) => (this.#value = value));
+    return valueRestore<number>((value) => (this.#value = value));
   }
 }
 

@@ -21,7 +21,7 @@ const directory = mkdtempSync(join(tmpdir(), 'replicated-counter-'));
 const ports = [await freePort(), await freePort(), await freePort()];
 const peers = ports.map((port, i) => ({ id: i + 1, host: '127.0.0.1', port }));
 const start = (id: number): Promise<Counter> =>
-  Counter.start({ id, peers, dataDir: join(directory, `node-${id}`) });
+  Counter.start({ id, peers, dataDir: join(directory, `node-${id}`), requestTimeoutMs: 5_000 });
 
 const counters = await Promise.all(peers.map((peer) => start(peer.id)));
 for (const counter of counters) console.log(`node ${counter.cluster.id}: ${await counter.add(1)}`);

@@ -13,7 +13,8 @@ const [FIRST, MIDDLE, LAST, TO] = [0, 7, 15, 9];
 const directory = mkdtempSync(join(tmpdir(), 'sharded-store-'));
 const port = await freeRange(3);
 const peers = [1, 2, 3].map((id) => ({ id, host: '127.0.0.1', port: port + id - 1 }));
-const start = (id: number) => Store.start({ id, peers, dataDir: join(directory, `node-${id}`) });
+const start = (id: number) =>
+  Store.start({ id, peers, dataDir: join(directory, `node-${id}`), requestTimeoutMs: 5_000 });
 const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
 
 await Promise.all(one.shards.map((shard) => shard.readBarrier()));

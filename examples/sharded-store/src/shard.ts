@@ -1,4 +1,4 @@
-import { jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
+import { valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 import type { RestoreSink, StateMachine } from 'bellwether';
 
 export const SHARDS = 16;
@@ -7,7 +7,7 @@ export const SLOTS = 256;
 
 export const firstOwnerOf = (slot: number): number => Math.floor((slot * SHARDS) / SLOTS);
 
-/** A slot as it travels, and as a snapshot has it. `epoch` counts its moves. */
+/** A slot as it moves between shards. `epoch` counts its moves. */
 export interface Parcel {
   readonly slot: number;
   readonly epoch: number;
@@ -41,7 +41,7 @@ interface Slot {
 
 /** The keys of some slots, and where the slots went that it has given away. */
 export class Shard implements StateMachine<Command, Reply, Query, Reply> {
-  readonly codec = jsonCodec<Command>();
+  readonly codec = valueCodec<Command>();
   readonly #number: number;
   #slots: Slot[];
 
@@ -74,11 +74,11 @@ export class Shard implements StateMachine<Command, Reply, Query, Reply> {
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return jsonSnapshot(this.#slots.map(packed));
+    return valueSnapshot(this.#slots);
   }
 
   restore(): RestoreSink {
-    return jsonRestore<Parcel[]>((parcels) => (this.#slots = parcels.map(unpacked)));
+    return valueRestore<Slot[]>((slots) => (this.#slots = slots));
   }
 
   #redirect(number: number): Reply | undefined {

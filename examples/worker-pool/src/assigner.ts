@@ -19,7 +19,8 @@ export async function assignShards(
   // By this node's clock: when it saw a beat first. A new leader gives everybody a whole life.
   const seen = new Map<string, { readonly beat: number; readonly atMs: number }>();
   for (;;) {
-    const state = await cluster.read(undefined, { signal: term.signal });
+    // The term's signal ends this wait; a timeout would end `lead` as well.
+    const state = await cluster.read(undefined, { signal: term.signal, timeoutMs: Infinity });
     const nowMs = performance.now();
     for (const [worker, beat] of state.workers) {
       if (seen.get(worker)?.beat !== beat) seen.set(worker, { beat, atMs: nowMs });
@@ -39,7 +40,7 @@ async function tell(term: LeaderTerm<Command, Result>, command: Command): Promis
   try {
     await term.propose(command);
   } catch (error) {
-    if (!isClusterError(error, 'COMMAND_REJECTED')) throw error;
+    if (!isClusterError(error, 'COMMAND_REJECTED', 'TIMED_OUT')) throw error;
   }
 }
 

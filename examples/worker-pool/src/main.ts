@@ -21,7 +21,13 @@ function writeTo(log: string, worker: string, everyMs: number): Work {
 await main({
   program: import.meta.url,
   startNode: async ({ id, peers, dataDir, more }) => {
-    const cluster = await Cluster.start({ id, peers, dataDir, stateMachine: new Pool() });
+    const cluster = await Cluster.start({
+      id,
+      peers,
+      dataDir,
+      stateMachine: new Pool(),
+      requestTimeoutMs: 5_000,
+    });
     const timing = { beatMs: Number(more['beatMs']), lifeMs: Number(more['lifeMs']) };
     const shards = Number(more['shards']);
     void cluster.lead((term) => assignShards(cluster, shards, timing, term));

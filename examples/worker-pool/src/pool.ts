@@ -1,5 +1,5 @@
 import type { Cluster, CommandContext, RestoreSink, StateMachine } from 'bellwether';
-import { CommandRejected, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
+import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
 /** A part of the work, and who does it. */
 export interface Shard {
@@ -33,7 +33,7 @@ export type PoolCluster = Cluster<Command, Result, void, PoolState>;
 
 /** Who is alive, and who owns what. A shard has one owner at a time, or none. */
 export class Pool implements StateMachine<Command, Result, void, PoolState> {
-  readonly codec = jsonCodec<Command>();
+  readonly codec = valueCodec<Command>();
   #workers = new Map<string, number>();
   #shards = new Map<number, Shard>();
 
@@ -51,13 +51,13 @@ export class Pool implements StateMachine<Command, Result, void, PoolState> {
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return jsonSnapshot(this.query());
+    return valueSnapshot([this.#workers, this.#shards]);
   }
 
   restore(): RestoreSink {
-    return jsonRestore<PoolState>(({ workers, shards }) => {
-      this.#workers = new Map(workers);
-      this.#shards = new Map(shards.map((owned) => [owned.shard, owned]));
+    return valueRestore<[Map<string, number>, Map<number, Shard>]>(([workers, shards]) => {
+      this.#workers = workers;
+      this.#shards = shards;
     });
   }
 

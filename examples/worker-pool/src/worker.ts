@@ -10,7 +10,7 @@ export type Work = (shard: number, epoch: number, signal: AbortSignal) => Promis
  * No reason to give up: whether a beat or a release was heard, the next beat's answer tells. A
  * release is rejected when the leader has had this worker expire meanwhile.
  */
-const PASSING = ['COMMAND_REJECTED', 'OUTCOME_UNKNOWN', 'OVERLOADED'] as const;
+const PASSING = ['COMMAND_REJECTED', 'OUTCOME_UNKNOWN', 'OVERLOADED', 'TIMED_OUT'] as const;
 
 interface Task {
   readonly owned: Shard;
