@@ -32,6 +32,8 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/recipes.md', 'js', /^/],
   ['docs/recipes.md', 'sql', /^/],
   ['docs/security.md', 'sh', /^curl --cacert/],
+  ['docs/testing.md', 'js', /^\/\/ \S+js\n/],
+  ['docs/testing.md', 'ts', /^\/\/ \S+\.ts\n/],
 ];
 
 /** Pages whose programs run: they reach no server but the test's. All others are compiled only. */
