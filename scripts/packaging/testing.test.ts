@@ -1,11 +1,10 @@
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { output } from './manifests.ts';
+import { output, ROOT } from './manifests.ts';
 import { blocksOf } from './pages.ts';
 import { EmptyProject, tarballOf } from './project.ts';
 
-const TOOLS = ['jest@30.5.2', 'vitest@4.1.12', 'typescript@5.9.3', '@types/node@20.19.43'];
 /** The runners' default of 5 s is too short for a busy machine. */
 const TIMEOUT = '--testTimeout=60000';
 
@@ -77,7 +76,9 @@ describe('bellwether/testing, installed', () => {
   const { directory } = project;
 
   beforeAll(async () => {
-    await project.install(tarballOf('bellwether'), ...TOOLS);
+    await project.install(tarballOf('bellwether'), 'jest@30.5.2');
+    // The repository's copy, to save an installation.
+    symlinkSync(join(ROOT, 'node_modules', 'vitest'), join(directory, 'node_modules', 'vitest'));
     const accounts = blocksOf('docs/embedding.md', 'js').filter((code) =>
       code.startsWith('// accounts.js\n'),
     );
@@ -97,7 +98,8 @@ describe('bellwether/testing, installed', () => {
       const ${HELPERS} = await import('bellwether/testing');
       const ${CODECS} = await import('bellwether');${WITH_FAKE_TIMERS}`,
     );
-    const report = await project.npx('vitest', 'run', '.vitest.', '--reporter=json', TIMEOUT);
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '.vitest.', '--reporter=json', TIMEOUT];
+    const report = await output(process.execPath, args, directory);
     expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTests: 3 });
   });
 
@@ -135,7 +137,8 @@ describe('bellwether/testing, installed', () => {
 
   it("infers the types of the user's state machine", async () => {
     project.write('types.mts', TYPES);
-    const options = ['--strict', '--noEmit', '--module=nodenext', '--target=es2022'];
-    expect(await project.npx('tsc', ...options, '--types=node', 'types.mts')).toBe('');
+    const settings = { module: 'nodenext', moduleResolution: 'nodenext', checks: 'all' } as const;
+    const compiled = project.compile({ ...settings, name: 'types', file: 'types.mts' }, ROOT);
+    await expect(compiled).resolves.toBeUndefined();
   });
 });
