@@ -71,25 +71,25 @@ await server.killLeader();
 await server.stop();
 if (JSON.stringify(listeners()) !== before) console.log('listeners were added:', listeners());`;
 
+const project = new EmptyProject();
+const { directory } = project;
+
+beforeAll(async () => {
+  await project.install(tarballOf('bellwether'), 'jest@30.5.2');
+  // The repository's copy, to save an installation.
+  symlinkSync(join(ROOT, 'node_modules', 'vitest'), join(directory, 'node_modules', 'vitest'));
+  const accounts = blocksOf('docs/embedding.md', 'js').filter((code) =>
+    code.startsWith('// accounts.js\n'),
+  );
+  const examples = ['js', 'ts'].flatMap((language) => blocksOf('docs/testing.md', language));
+  // Each block names its file in its first line.
+  for (const code of [...accounts, ...examples]) {
+    project.write(code.slice('// '.length, code.indexOf('\n')), code);
+  }
+});
+afterAll(() => project.remove());
+
 describe('bellwether/testing, installed', () => {
-  const project = new EmptyProject();
-  const { directory } = project;
-
-  beforeAll(async () => {
-    await project.install(tarballOf('bellwether'), 'jest@30.5.2');
-    // The repository's copy, to save an installation.
-    symlinkSync(join(ROOT, 'node_modules', 'vitest'), join(directory, 'node_modules', 'vitest'));
-    const accounts = blocksOf('docs/embedding.md', 'js').filter((code) =>
-      code.startsWith('// accounts.js\n'),
-    );
-    const examples = ['js', 'ts'].flatMap((language) => blocksOf('docs/testing.md', language));
-    // Each block names its file in its first line.
-    for (const code of [...accounts, ...examples]) {
-      project.write(code.slice('// '.length, code.indexOf('\n')), code);
-    }
-  });
-  afterAll(() => project.remove());
-
   it('runs the example of docs/testing.md in Vitest, and works under its fake timers', async () => {
     project.write(
       'fake.vitest.test.js',
