@@ -96,7 +96,7 @@ describe('a directory with *.snap files', () => {
   it('has the snapshots of its groups renamed, also of those that are not opened', () => {
     const { disk, queue } = machine();
     const options = { fileSystem: disk, directory: 'groups', clusterId: 'flock', nodeId: 1 };
-    const shared = new SharedLog({ ...options, onNotCompacted: expect.unreachable });
+    const shared = new SharedLog({ ...options, onNotCompacted: () => expect.unreachable() });
     const log = shared.open(7);
     log.append(entriesOf(1, 3, 1));
     log.beginSnapshot(metadataOf(3, 1)).commit((error) => expect(error).toBeUndefined());
@@ -104,7 +104,7 @@ describe('a directory with *.snap files', () => {
     shared.close(() => {});
     queue.runAll();
     giveLegacyNames(disk, 'groups/7');
-    const reopened = new SharedLog({ ...options, onNotCompacted: expect.unreachable });
+    const reopened = new SharedLog({ ...options, onNotCompacted: () => expect.unreachable() });
     expect(namesIn(disk, 'groups/7')).toEqual([snapshot(3, 'state')]);
     expect(reopened.open(7).snapshot().index).toBe(3);
   });
