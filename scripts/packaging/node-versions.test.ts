@@ -28,6 +28,17 @@ async function main() {
 main();
 `;
 
+/** The fakes come first, so the library has to find the real timers in the internals of Node.js. */
+const UNDER_FAKES = `
+require('node:test').mock.timers.enable();
+const { Client } = require('bellwether/client');
+
+Client.connect(process.argv[2], { connectTimeoutMs: 20 }).catch(({ code }) => {
+  console.log(code);
+  require('./embedded.cjs');
+});
+`;
+
 const project = new EmptyProject();
 const runtimes = new Map(VERSIONS.map((version) => [version, new EmptyProject()]));
 const COMMAND = join(project.directory, 'node_modules', 'bellwether', 'bin', 'bellwether.cjs');
@@ -42,6 +53,7 @@ beforeAll(async () => {
   ]);
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
   project.write('writer.cjs', WRITER);
+  project.write('under-fakes.cjs', UNDER_FAKES);
 }, 360_000);
 
 afterAll(() => {
@@ -116,6 +128,11 @@ describe.each(VERSIONS)('on Node.js %s', (version) => {
     expect(await run('writer.cjs', group)).toBe('1\n');
     // Such as the deprecation warnings of a newer Node.js.
     expect(nodes.map((each) => each.output).join('')).not.toMatch(/\(node:\d+\)/);
+  });
+
+  it('timeouts and proposals work under fake timers', async () => {
+    const [closed] = await findFreePorts(1);
+    expect(await run('under-fakes.cjs', `127.0.0.1:${closed}`)).toBe('cannotConnect\n42 42\n');
   });
 
   it.each(['mjs', 'cjs'])('a program (.%s) embeds a node, and runs the simulator', async (kind) => {

@@ -1,0 +1,14 @@
+// One of three instances. It adds 1 at each start, and records the result.
+const { appendFileSync } = require('node:fs');
+const { peersAt, startCounter } = require('./counter.cjs');
+
+const [kind, name] = process.argv.slice(2);
+const id = Number(process.env.NODE_APP_INSTANCE) + 1;
+
+async function main() {
+  const options = { id, peers: peersAt('localhost'), dataDir: `${name}-${id}` };
+  const { cluster, node } = await startCounter(kind, options);
+  process.once('SIGINT', () => void node.stop().then(() => process.exit()));
+  appendFileSync(`${name}.txt`, `${await cluster.propose(1)}\n`);
+}
+void main();
