@@ -62,17 +62,23 @@ export const names = new AddressBook();
  * @param turn rotates the addresses: one of several may accept connections for another service
  */
 export function lookupIn(book: AddressBook, turn = 0): LookupFunction {
-  return (host, { all }, callback) => {
-    const onFound = (found: readonly string[]): void => {
-      const at = turn % found.length;
-      const turned = [...found.slice(at), ...found.slice(0, at)];
-      const addresses = turned.map((address) => ({ address, family: isIP(address) }));
-      const [first] = addresses;
-      if (all === true) callback(null, addresses);
-      else callback(null, first?.address ?? '', first?.family);
-    };
-    book.find(host).then(onFound, (error: Error) => callback(error, []));
+  const answer = async (
+    ...[host, { all }, callback]: Parameters<LookupFunction>
+  ): Promise<void> => {
+    let found: readonly string[];
+    try {
+      found = await book.find(host);
+    } catch (error) {
+      return callback(error as Error, []);
+    }
+    const at = turn % found.length;
+    const turned = [...found.slice(at), ...found.slice(0, at)];
+    const addresses = turned.map((address) => ({ address, family: isIP(address) }));
+    const [first] = addresses;
+    if (all === true) callback(null, addresses);
+    else callback(null, first?.address ?? '', first?.family);
   };
+  return (...request) => void answer(...request);
 }
 
 /** Looks hosts up before a request with a time limit. Never rejects: a dial reports the failure. */

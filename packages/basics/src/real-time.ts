@@ -3,6 +3,7 @@
  * globals and the exports of `node:timers`, possibly before this module is loaded. A session or a
  * lease is counted in real time by other machines, so the code here must not follow a fake clock.
  */
+/* oxlint-disable typescript/unbound-method -- the functions of `process` do not use `this` */
 
 /** Clocks and timers. The names that Node.js has too behave as they do there. */
 export interface RealTime {

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
+import { followFakeTimers } from '@bellwether/testbed';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '../src/real-time.ts';
-import { followFakeTimers } from '../../../scripts/test/fake-time.ts';
 import { AddressBook, limitTime, lookupIn } from '../src/names.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -41,7 +41,7 @@ describe('a book of addresses', () => {
   });
 
   it('asks again each time, and goes by what was said last when that fails or takes long', async () => {
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
     const servers = new SlowNames();
     const book = new AddressBook(servers.lookup);
@@ -79,7 +79,7 @@ describe('a limit of time', () => {
     const port = await listen(() => undefined);
     const servers = new SlowNames();
     const lookup = lookupIn(new AddressBook(servers.lookup));
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const socket = connect({ host: 'a', port, lookup });
     onTestFinished(() => void socket.destroy());
@@ -97,7 +97,7 @@ describe('a limit of time', () => {
 
   it('begins at once for an address, and can be ended', async () => {
     const port = await listen(() => undefined);
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const socket = connect({ host: '127.0.0.1', port });
     onTestFinished(() => void socket.destroy());

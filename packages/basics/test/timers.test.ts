@@ -1,6 +1,6 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { followFakeTimers } from '@bellwether/testbed';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '../src/real-time.ts';
-import { followFakeTimers } from '../../../scripts/test/fake-time.ts';
 import { clearTimer, setTimer } from '../src/timers.ts';
 
 const DAY_MS = 86_400_000;
@@ -10,7 +10,7 @@ const count = (): void => void (calls += 1);
 beforeEach(() => {
   calls = 0;
   // As Node.js: what is set to more than 2^31 - 1 ms goes off at once.
-  followFakeTimers(realTime);
+  onTestFinished(followFakeTimers(realTime));
   vi.useFakeTimers();
 });
 afterEach(() => vi.useRealTimers());

@@ -1,9 +1,8 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { whyNoLoopbackAliases } from '@bellwether/testbed';
-import { afterEach, expect, it, vi } from 'vitest';
+import { followFakeTimers, whyNoLoopbackAliases } from '@bellwether/testbed';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '@bellwether/basics';
-import { followFakeTimers } from '../../../scripts/test/fake-time.ts';
 import { Client } from '../src/client.ts';
 import type { ClientError } from '../src/errors.ts';
 import { NodeRuntime } from '../src/node-runtime.ts';
@@ -109,7 +108,7 @@ it('keys and certificates that are none are refused before anybody dials', async
 it('a timer of a month goes off after a month', () => {
   const monthMs = 30 * 86_400_000;
   const onTime = vi.fn();
-  followFakeTimers(realTime);
+  onTestFinished(followFakeTimers(realTime));
   vi.useFakeTimers();
   try {
     const runtime = new NodeRuntime(undefined);

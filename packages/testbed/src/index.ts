@@ -8,6 +8,7 @@ export {
 export { BUILT_COMMAND } from './built-command.ts';
 export { runLater } from './commands.ts';
 export { FailingDisk, whyNoFailingDisks } from './failing-disk.ts';
+export { followFakeTimers } from './fake-time.ts';
 export { askFourLetterWord, askMode, FOUR_LETTER_TIMEOUT_MS } from './four-letter-word.ts';
 export { bothWays, type Loss, type Place } from './loss.ts';
 export { whyNoLoopbackAliases } from './loopback.ts';

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import type { ConsensusClient } from '@bellwether/cluster/internal';
 import { lastZxid, seedPathHashes } from '@bellwether/coordination';
@@ -125,7 +126,7 @@ async function startParts(
       if (!isClusterError(error) || error.code !== 'CONSENSUS_FAILED') process.exit(EXIT_FATAL);
       service.abandon();
       groups.abandon();
-      setTimeout(() => process.exit(EXIT_FATAL), SERVER_LIMITS.abandonedMs);
+      realTime.setTimeout(() => process.exit(EXIT_FATAL), SERVER_LIMITS.abandonedMs);
     },
   };
   const service = new UnnamedServer(options);

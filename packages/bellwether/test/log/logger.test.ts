@@ -1,6 +1,6 @@
 import { realTime } from '@bellwether/basics';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
+import { followFakeTimers } from '@bellwether/testbed';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KINDS_MAX, LINES_MAX } from '../../src/log/repeated-lines.ts';
 import { createLogger, type Logger, type LogSettings } from '../../src/logger.ts';
 
@@ -97,7 +97,7 @@ describe('what users write, in a log', () => {
 
 describe('a line that repeats', () => {
   beforeEach(() => {
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
   });
   afterEach(() => vi.useRealTimers());

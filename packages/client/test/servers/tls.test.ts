@@ -1,12 +1,12 @@
 import {
   CertificateAuthority,
+  followFakeTimers,
   TlsFront,
   whyNoCertificates,
   type Certified,
 } from '@bellwether/testbed';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '@bellwether/basics';
-import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { Client } from '../../src/client.ts';
 import type { ClientError } from '../../src/errors.ts';
 import { NodeRuntime } from '../../src/node-runtime.ts';
@@ -76,7 +76,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
       tls: { ca: authority.certificate },
     });
     // OpenSSL keeps the real time, so the full handshake succeeds.
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 31 * 86_400_000);
     onTestFinished(() => clock.mockRestore());
     const again = new Promise<void>((resolve) => client.once('reconnected', resolve));

@@ -1,7 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import type { RaftNode } from '@bellwether/raft';
+import { followFakeTimers } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { systemClock } from '../../src/clock.ts';
 import { HoldRenewal } from '../../src/driver/hold-renewal.ts';
 import { LeaderTermKeeper, type HeldTerm } from '../../src/embedding/leader-term.ts';
@@ -9,7 +9,7 @@ import { LeaderTermKeeper, type HeldTerm } from '../../src/embedding/leader-term
 /** Both ends of a hold, on node 1 of three, with a clock that the test moves. */
 function fixture() {
   vi.useFakeTimers();
-  followFakeTimers(realTime);
+  onTestFinished(followFakeTimers(realTime));
   onTestFinished(() => void vi.useRealTimers());
   const nowMs = (): number => performance.now() + 1;
   const core = { role: 'leader', term: 1, membership: { voters: [1, 2, 3], votersOutgoing: [] } };

@@ -1,7 +1,7 @@
+import { followFakeTimers } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isClusterError, type LeaderTerm } from '@bellwether/cluster';
 import { realTime } from '@bellwether/basics';
-import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { EMBEDDING_LIMITS } from '../../src/embedding/limits.ts';
 import { bank, deposit, sharedBank, type Branch, type Command } from './accounts.ts';
 
@@ -176,7 +176,7 @@ describe('a transfer of leadership', () => {
     await expect(
       leader.cluster.transferLeadership(other!.id, { timeoutMs: 50 }),
     ).rejects.toMatchObject({ code: 'TIMED_OUT' });
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
     const patient = leader.cluster.transferLeadership(other!.id, { timeoutMs: undefined });

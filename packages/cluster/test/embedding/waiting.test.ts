@@ -1,6 +1,6 @@
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { followFakeTimers } from '@bellwether/testbed';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '@bellwether/basics';
-import { followFakeTimers } from '../../../../scripts/test/fake-time.ts';
 import { patiently } from '../../src/embedding/patience.ts';
 import { Proposals } from '../../src/embedding/proposals.ts';
 import { Reads } from '../../src/embedding/reads.ts';
@@ -22,7 +22,7 @@ describe('patience', () => {
   const asked = { what: 'it', afterwards: 'mayHappen' } as const;
 
   it('leaves neither timers nor listeners behind', async () => {
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
     const { signal } = new AbortController();
     const waiters: Waiter<number>[] = [];
@@ -48,7 +48,7 @@ describe('patience', () => {
   });
 
   it('may be endless, or longer than any timer', async () => {
-    followFakeTimers(realTime);
+    onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
     const told: unknown[] = [];
     const wait = (timeoutMs: number): void => {

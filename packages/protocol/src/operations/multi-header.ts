@@ -2,13 +2,13 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /** class MultiHeader { int type; boolean done; int err; }, before each part and at the end. */
-export interface MultiHeader {
+interface MultiHeader {
   readonly type: number;
   readonly done: boolean;
   readonly error: number;
 }
 
-export function readMultiHeader(reader: JuteReader): MultiHeader {
+function readMultiHeader(reader: JuteReader): MultiHeader {
   const type = reader.readInt();
   const done = reader.readBool();
   return { type, done, error: reader.readInt() };

@@ -1,14 +1,12 @@
-import { onTestFinished } from 'vitest';
-
 /**
- * Lets the current test drive the product's clocks and timers with `vi.useFakeTimers()`, which they
+ * Lets a test drive the product's clocks and timers with `vi.useFakeTimers()`, which they
  * otherwise ignore.
  *
  * @param realTime the export of `@bellwether/basics` that the code under test uses
+ * @returns a function that undoes it
  */
-export function followFakeTimers(realTime: object): void {
+export function followFakeTimers(realTime: object): () => void {
   const real = { ...realTime };
-  onTestFinished(() => void Object.assign(realTime, real));
   Object.assign(realTime, {
     nowMs: () => performance.now(),
     wallMs: () => Date.now(),
@@ -17,4 +15,5 @@ export function followFakeTimers(realTime: object): void {
     clearTimeout: (timer: NodeJS.Timeout | undefined) => clearTimeout(timer),
     setImmediate: (action: () => void) => setImmediate(action),
   });
+  return () => void Object.assign(realTime, real);
 }
