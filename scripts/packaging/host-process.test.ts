@@ -57,7 +57,7 @@ describe.each(['Cluster', 'ClusterHost'])('a %s', (kind) => {
   });
 });
 
-it('three instances run under pm2, in both of its modes, and survive a restart', async () => {
+it('three instances run under pm2, in both of its modes, and survive a reload', async () => {
   const env = {
     PM2_HOME: join(directory, 'pm2'),
     // Neither the daemon nor the first command asks a server for the newest version.
@@ -73,7 +73,7 @@ it('three instances run under pm2, in both of its modes, and survive a restart',
     args: [kind, mode],
     exec_mode: mode,
     instances: 3,
-    autorestart: false,
+    listen_timeout: 300,
     env: { PORTS: ports.splice(0, 3).join(',') },
   }));
   project.write('apps.json', JSON.stringify({ apps }));
@@ -85,6 +85,6 @@ it('three instances run under pm2, in both of its modes, and survive a restart',
 
   await pm2('start', 'apps.json');
   await expect.poll(counts, { timeout: 60_000 }).toEqual(['123', '123']);
-  await pm2('restart', 'all');
+  await pm2('reload', 'all');
   await expect.poll(counts, { timeout: 60_000 }).toEqual(['123456', '123456']);
 });
