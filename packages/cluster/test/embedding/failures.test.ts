@@ -177,7 +177,7 @@ describe('a state machine that throws', () => {
       .catch((it: unknown) => it)) as ClusterError;
     const { id = '', command } = error.entry ?? {};
     expect(error.message).toContain(`skipEntries: ['${id}']`);
-    expect(JSON.parse(Buffer.from(command ?? []).toString())).toEqual(deposit('mine'));
+    expect(JSON.parse(Buffer.from(command!).toString())).toEqual(deposit('mine'));
     await signal.until(() => branches.every(({ failures }) => failures.length === 1));
     expect(branches.map(({ failures }) => failures[0]?.entry?.id)).toEqual([id, id, id]);
     await Promise.all(branches.map((branch) => branch.cluster.stop()));
