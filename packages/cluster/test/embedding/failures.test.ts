@@ -179,7 +179,11 @@ describe('a state machine that throws', () => {
     expect(error.message).toContain(`skipEntries: ['${id}']`);
     expect(JSON.parse(Buffer.from(command!).toString())).toEqual(deposit('mine'));
     await signal.until(() => branches.every(({ failures }) => failures.length === 1));
-    expect(branches.map(({ failures }) => failures[0]?.entry?.id)).toEqual([id, id, id]);
+    expect(branches.map(({ failures }) => (failures[0] as ClusterError).entry?.id)).toEqual([
+      id,
+      id,
+      id,
+    ]);
     await Promise.all(branches.map((branch) => branch.cluster.stop()));
 
     const ofAnotherLog = id.replace(/-.*/, '-00000000');
