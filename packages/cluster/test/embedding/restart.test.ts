@@ -59,6 +59,17 @@ describe('after a restart', () => {
     expect(await once(again.cluster, 'leadership')).toMatchObject([{ role: 'leader' }]);
   });
 
+  it('a directory with commands and a snapshot of format 1 opens whole', async () => {
+    const dataDir = temporaryDirectory();
+    cpSync(new URL('testdata/format-1', import.meta.url), dataDir, { recursive: true });
+    const { start } = await bank(1);
+    const { accounts } = await start(1, {
+      dataDir,
+      peers: [{ id: 1, host: '127.0.0.1', port: 0 }],
+    });
+    expect(Object.fromEntries(accounts.balances)).toEqual({ a: 75, é: 75, 'in term': 7 });
+  });
+
   it('a group has its state when it is opened', async () => {
     const { start } = await site(1, { retention: {} });
     const host = await start(1);
