@@ -47,7 +47,9 @@ async function measure(checkout: Checkout, seconds: number): Promise<number[][]>
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-bench-'));
   const ports = await findFreePorts(3);
   const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
-  const nodes = peers.map(() => fork(new URL('node-process.js', import.meta.url), [library]));
+  const program = new URL('node-process.js', import.meta.url);
+  const env = { ...process.env, NODE_ENV: 'production' };
+  const nodes = peers.map(() => fork(program, [library], { env }));
   try {
     const start = (node: ChildProcess, at: number): Promise<void> => {
       node.on('exit', () => node.killed || node.emit('error', new Error('a node has ended')));
