@@ -50,7 +50,7 @@ export const LIMITS = {
   /** The thread that flushes an embedded node's snapshots ends after this long without work. */
   flusherIdleMs: 10_000,
   /** The young generation of a consensus thread, a third of which `YoungCollector` has to fill. */
-  threadYoungMibMax: 12,
+  threadYoungMibMax: 48,
   /**
    * Largest frame between peers: the largest proposal and its companions in one batch. Builds of
    * before take 16 MiB, which longer requests need that they do not allow.

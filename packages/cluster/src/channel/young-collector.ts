@@ -64,7 +64,7 @@ export function expectGrowth(growth: 'steep' | 'usual'): void {
 const garbage: unknown[] = [];
 const GARBAGE_SLOTS = 8_192;
 
-/** Has the same effect without `gc`, at the cost of writing a few MiB. */
+/** Has the same effect without `gc`, at the cost of writing up to 16 MiB. */
 function fillYoungGeneration(): void {
   const arrays = (youngSpace()?.space_available_size ?? 0) / (8 * GARBAGE_SLOTS);
   for (let made = 0; made < arrays + 1; made += 1) garbage[0] = new Array(GARBAGE_SLOTS);
