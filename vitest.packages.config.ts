@@ -7,7 +7,8 @@ export default defineConfig({
     ...COMMON,
     globalSetup: ['scripts/packaging/pack.ts'],
     include: ['scripts/packaging/**/*.test.ts'],
-    maxWorkers: 2,
+    // These tests spend much of their time waiting for installs and child processes.
+    maxWorkers: 3,
     testTimeout: 120_000,
     hookTimeout: 240_000,
   },

@@ -49,7 +49,8 @@ export class Hosts {
   }
 
   async start(id: number): Promise<void> {
-    const child = fork(this.#script, { serialization: 'advanced' });
+    const env = { ...process.env, NODE_ENV: 'production' };
+    const child = fork(this.#script, { serialization: 'advanced', env });
     child.on('exit', () => child.killed || child.emit('error', new Error(`node ${id} has ended`)));
     this.#children.set(id, child);
     const options = { id, peers: this.#peers, dataDir: join(this.#directory, String(id)) };

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { simulateRecipes } from './recipe-simulation.ts';
 
 /** Seeds that are soon done, with sessions that are lost. */
-const SEEDS = [9, 28];
+const SEEDS = [3, 4];
 
 it(
   `${SEEDS.length} seeds pass, with clients that play every recipe`,
