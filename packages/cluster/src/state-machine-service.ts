@@ -24,8 +24,8 @@ import { isError } from './traits.ts';
  *   asked, once for all reads that are waiting.
  * - lease: the same, as long as clocks run at nearly the same speed; nobody is asked but the leader. Only
  *   where the cluster has `leaseReads`.
- * - stale: what this node has applied, also in its previous run; nobody is asked. After a crash that
- *   leaves the last entries of the log in doubt, it waits for a leader.
+ * - stale: what this node has applied, also in its previous run. It asks no other node, but waits
+ *   for a leader after a crash that leaves the last entries of the log in doubt.
  */
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
 
