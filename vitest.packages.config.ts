@@ -7,8 +7,7 @@ export default defineConfig({
     ...COMMON,
     globalSetup: ['scripts/packaging/pack.ts'],
     include: ['scripts/packaging/**/*.test.ts'],
-    // These tests spend much of their time waiting for installs and child processes.
-    maxWorkers: 3,
+    maxWorkers: 2,
     testTimeout: 120_000,
     hookTimeout: 240_000,
   },
