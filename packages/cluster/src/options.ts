@@ -59,7 +59,7 @@ export interface ClusterOptions<
    */
   readonly checkSnapshots?: boolean | undefined;
   /**
-   * The `timeoutMs` of calls that give none. Without it, they wait for as long as there is no quorum.
+   * The default `timeoutMs` of every call. If it is not set, calls wait until a quorum is available.
    */
   readonly requestTimeoutMs?: number | undefined;
   /**

@@ -1,7 +1,7 @@
 import type { NodeId, RaftNode, RequestId, Term } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
 import type { HoldRequest, ServiceRequest } from '../messages.ts';
-import { fencingTokenOf, processNowMs, SharedHold, type HoldEnd } from '../shared-hold.ts';
+import { fencingTokenOf, processNowMs, SharedHold, type HoldEnd } from '../leader-hold.ts';
 import type { ServicePort } from './service-port.ts';
 import { isQuorum } from './succession.ts';
 

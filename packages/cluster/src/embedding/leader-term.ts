@@ -2,7 +2,7 @@ import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
 import type { Term } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import type { HoldRequest } from '../messages.ts';
-import { processNowMs, SharedHold, termOfToken, type HoldEnd } from '../shared-hold.ts';
+import { processNowMs, SharedHold, termOfToken, type HoldEnd } from '../leader-hold.ts';
 import type { CallOptions } from './patience.ts';
 import { forgotten, type Forget } from './waiter.ts';
 
