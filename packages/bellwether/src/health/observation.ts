@@ -151,7 +151,10 @@ async function listForClients(
   }
 }
 
-/** Asks again who is behind, stuck or without a leader, for as long as that may pass by itself. */
+/**
+ * Polls the servers that are behind, stalled, without a leader or in an outdated term, until none is
+ * left or the time is over. Answers that straddle a change of leader would contradict each other.
+ */
 async function settle(
   first: readonly ServerAnswer[],
   list: MemberList | undefined,
@@ -160,8 +163,10 @@ async function settle(
   let answers = first;
   let leader = leaderAmong(answers);
   while (performance.now() < untilMs && (leader !== undefined || mayElect(answers, list))) {
+    const term = Math.max(...answers.filter(({ state }) => state === 'serving').map(termOf));
     const isUnsettled = (answer: ServerAnswer): boolean =>
       answer.state === 'waiting' ||
+      (answer.view !== undefined && answer.view.term < term) ||
       (answer.view?.stall ?? null) !== null ||
       (leader !== undefined && behind(leader, answer) > 0);
     if (!answers.some(isUnsettled)) return answers;
@@ -182,9 +187,10 @@ async function askAgain(answer: ServerAnswer, untilMs: number): Promise<ServerAn
   return newer.state === 'silent' ? answer : newer;
 }
 
+const termOf = ({ view }: ServerAnswer): number => view?.term ?? 0;
+
 /** The one that leads; of two, the one of the later term: the other does not know yet. */
 export function leaderAmong(answers: readonly ServerAnswer[]): ServerAnswer | undefined {
-  const termOf = ({ view }: ServerAnswer): number => view?.term ?? 0;
   return answers
     .filter(({ mode }) => mode === 'leader' || mode === 'standalone')
     .sort((a, b) => termOf(b) - termOf(a))[0];

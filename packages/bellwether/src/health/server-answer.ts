@@ -69,7 +69,8 @@ function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswe
     const failure = new NoAnswer('it may not tell how it is', 'allow srvr with fourLetterWords');
     return { ...nothing(server), failure };
   }
-  const mode = /^Mode: (\S+)/m.exec(summary)?.[1] ?? view?.mode ?? undefined;
+  // The view is asked for later than the summary, and the node's role may have changed in between.
+  const mode = view === undefined ? /^Mode: (\S+)/m.exec(summary)?.[1] : (view.mode ?? undefined);
   const isServing = mode !== undefined && mode !== 'read-only' && mode !== 'null';
   const state = isServing ? 'serving' : 'waiting';
   return {

@@ -1,11 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { Server } from '../../src/cli/ask-word.ts';
-import { observe } from '../../src/health/observation.ts';
+import { leaderAmong, observe } from '../../src/health/observation.ts';
 import { serverThat, summaryOf } from '../support/word-server.ts';
 import { viewOf } from './support.ts';
 
 const HOST = '127.0.0.1';
 const ALONE = viewOf(1, { configuration: '' });
+
+function configurationAt(ports: readonly number[]): string {
+  const lines = ports.map((port, at) => `server.${at + 1}=${HOST}:1:1:participant;${HOST}:${port}`);
+  return [...lines, 'version=0'].join('\n');
+}
 
 /** A node of Bellwether that has applied `applied()` entries, in a cluster of those at `ports`. */
 async function node(
@@ -16,15 +21,44 @@ async function node(
   const mode = id === 1 ? 'leader' : 'follower';
   return await serverThat((word) => {
     if (word === 'srvr') return summaryOf(mode, applied());
-    const lines = ports().map(
-      (port, at) => `server.${at + 1}=${HOST}:1:1:participant;${HOST}:${port}`,
-    );
-    const configuration = [...lines, 'version=0'].join('\n');
+    const configuration = configurationAt(ports());
     return JSON.stringify(viewOf(id, { configuration, applied: applied() }));
   });
 }
 
+/**
+ * Three nodes whose leadership goes from node 3 to node 1. Each gives its first `outdated[id - 1]`
+ * answers as of the old term.
+ */
+async function handingOver(outdated: readonly number[]): Promise<Server[]> {
+  const start = (count: number, at: number): Promise<Server> => {
+    const id = at + 1;
+    let asked = 0;
+    return serverThat((word) => {
+      const [leader, term] = asked++ < count ? [3, 17] : [1, 18];
+      const mode = id === leader ? 'leader' : 'follower';
+      if (word === 'srvr') return summaryOf(mode, 100);
+      const configuration = configurationAt(servers.map(({ port }) => port));
+      return JSON.stringify(viewOf(id, { mode, leader, term, configuration }));
+    });
+  };
+  const servers = await Promise.all(outdated.map(start));
+  return servers;
+}
+
 describe('asking a cluster how it is', () => {
+  test.each([
+    ['the new leader takes over between two questions', [1, 0, 0]],
+    ['the old leader steps down between two questions', [0, 0, 1]],
+    ['the new leader answers as a follower', [2, 0, 0]],
+    ['the old leader answers as the leader', [0, 0, 2]],
+    ['only a follower knows the new leader', [4, 0, 2]],
+  ])('finds one leader when %s', async (_when, outdated) => {
+    const { answers } = await observe(await handingOver(outdated), 20_000);
+    expect(answers.map(({ mode }) => mode)).toEqual(['leader', 'follower', 'follower']);
+    expect(leaderAmong(answers)?.id).toBe(1);
+  });
+
   test('begins with one server and finds the others', async () => {
     const ports: number[] = [];
     for (const id of [1, 2, 3])
