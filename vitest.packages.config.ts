@@ -1,5 +1,16 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { COMMON } from './vitest.common.config.ts';
+
+const LONGEST = /\/(repository|tools)\.test\.ts$/;
+
+/** Without the times of an earlier run, vitest would leave one worker alone with a long file. */
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => Number(!LONGEST.test(moduleId));
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+  }
+}
 
 /** The packages as npm would publish them: `npm run test:packages`. */
 export default defineConfig({
@@ -8,6 +19,7 @@ export default defineConfig({
     globalSetup: ['scripts/packaging/pack.ts'],
     include: ['scripts/packaging/**/*.test.ts'],
     maxWorkers: 2,
+    sequence: { sequencer: LongestFirst },
     testTimeout: 120_000,
     hookTimeout: 240_000,
   },

@@ -1,8 +1,9 @@
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findFreePorts, ServerProcess } from '@bellwether/testbed';
+import { inject } from 'vitest';
 import { ROOT } from './manifests.ts';
-import { EmptyProject, tarballOf } from './project.ts';
+import { EmptyProject } from './project.ts';
 import { freePort } from './servers.ts';
 
 /** The result of testdata/app/scenario.cjs. */
@@ -17,9 +18,14 @@ export class App extends EmptyProject {
   #server: ServerProcess | undefined;
   #address = '';
 
+  /** Next.js does not follow links out of its project, so the app lives where the tools are. */
+  constructor() {
+    super({}, inject('prepared').tools);
+  }
+
   async setUp(): Promise<void> {
     cpSync(join(ROOT, 'scripts/packaging/testdata/app'), this.directory, { recursive: true });
-    await this.install(tarballOf('bellwether'));
+    this.copyInstalled('bellwether');
     await this.npx('bellwether', 'certificates', '--out=certs', '--node=localhost', '--client=app');
     const port = await freePort();
     const peers = [{ id: 1, host: 'localhost', port: port + 1, clientPort: port }];
@@ -33,7 +39,6 @@ export class App extends EmptyProject {
 
   async tearDown(): Promise<void> {
     await this.#server?.end('SIGTERM');
-    this.remove();
   }
 
   /** The environment for one run of the scenario. Its data directory is inside the project. */

@@ -1,8 +1,8 @@
-import { cpSync, symlinkSync } from 'node:fs';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { output, ROOT } from './manifests.ts';
-import { EmptyProject, tarballOf } from './project.ts';
+import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
 const project = new EmptyProject({ private: true, jest: { testMatch: ['**/fakes-jest.cjs'] } });
@@ -15,11 +15,12 @@ const COMMANDS = {
   '@sinonjs/fake-timers': ['fakes-sinon.cjs'],
 };
 
-beforeAll(async () => {
+beforeAll(() => {
   cpSync(new URL('testdata/host', import.meta.url), directory, { recursive: true });
-  const tools = ['jest@30.5.2', '@sinonjs/fake-timers@15.5.0'];
-  await project.install('--ignore-scripts', tarballOf('bellwether'), ...tools);
-  symlinkSync(join(ROOT, 'node_modules/vitest'), join(directory, 'node_modules/vitest'));
+  project.copyInstalled('bellwether');
+  project.link('jest');
+  project.link('@sinonjs/fake-timers');
+  project.link('vitest', ROOT);
   project.write('vitest.config.mjs', `export default { test: { include: ['fakes-vitest.mjs'] } };`);
 });
 afterAll(() => project.remove());

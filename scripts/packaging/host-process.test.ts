@@ -3,14 +3,15 @@ import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { output } from './manifests.ts';
-import { EmptyProject, tarballOf } from './project.ts';
+import { EmptyProject } from './project.ts';
 
 const project = new EmptyProject({ private: true });
 const { directory } = project;
 
-beforeAll(async () => {
+beforeAll(() => {
   cpSync(new URL('testdata/host', import.meta.url), directory, { recursive: true });
-  await project.install('--ignore-scripts', tarballOf('bellwether'), 'pm2@7.0.4');
+  project.copyInstalled('bellwether');
+  project.link('pm2');
 });
 afterAll(() => project.remove());
 

@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, it } from 'vitest';
-import { EmptyProject, tarballOf } from './project.ts';
+import { EmptyProject } from './project.ts';
 
 const project = new EmptyProject();
 const children: ChildProcess[] = [];
 const PATIENTLY = { timeout: 30_000 };
 
 beforeAll(async () => {
-  await project.install(tarballOf('bellwether'));
+  project.copyInstalled('bellwether');
   await project.npx('bellwether', 'certificates', '--out', 'keys', '--node', 'localhost');
   project.write('node.js', readFileSync(new URL('library-node.mjs', import.meta.url), 'utf8'));
 });

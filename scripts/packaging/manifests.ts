@@ -50,3 +50,13 @@ export async function output(
     });
   }
 }
+
+/** Installs tarballs, or packages of the registry; takes options of npm too. */
+export async function npmInstall(directory: string, ...args: readonly string[]): Promise<void> {
+  const quietly = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
+  await output('npm', ['install', ...quietly, ...args], directory);
+}
+
+/** The file that `npm pack` writes for a package. */
+export const tarballName = (name: string): string =>
+  `${name.replace('@', '').replace('/', '-')}-0.1.0.tgz`;

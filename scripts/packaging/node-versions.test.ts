@@ -3,7 +3,7 @@ import { findFreePorts, NameServer, ServerProcess, signalNode } from '@bellwethe
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { output } from './manifests.ts';
 import { PROGRAMS } from './programs.ts';
-import { allTarballs, EmptyProject } from './project.ts';
+import { EmptyProject } from './project.ts';
 
 /** Versions of the npm package `node`; NODE_VERSIONS=22.12,25 tries others. */
 const VERSIONS = (process.env['NODE_VERSIONS'] ?? '22,24,latest').split(',');
@@ -47,10 +47,8 @@ let names: NameServer;
 beforeAll(async () => {
   names = await NameServer.start();
   for (const id of IDS) names.addresses.set(`db${id}.test`, ['127.0.0.1']);
-  await Promise.all([
-    project.install(...allTarballs()),
-    ...[...runtimes].map(([version, runtime]) => runtime.install(`node@${version}`)),
-  ]);
+  project.copyInstalled('all');
+  await Promise.all([...runtimes].map(([version, runtime]) => runtime.install(`node@${version}`)));
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
   project.write('writer.cjs', WRITER);
   project.write('under-fakes.cjs', UNDER_FAKES);

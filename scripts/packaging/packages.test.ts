@@ -1,21 +1,21 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { manifestOf, output, PACKAGES, ROOT, type Exports, type Manifest } from './manifests.ts';
 import { ALL_PAGES, expectImportsToResolve } from './pages.ts';
 import { CONSUMERS, MIXED_PROGRAM, PROGRAMS, TYPED_PROGRAM } from './programs.ts';
-import { allTarballs, EmptyProject } from './project.ts';
+import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
-/** The compiler that most people have, besides the one that compiles us. */
+/** The compiler that most people have, besides the one that compiles us. It is among the tools. */
 const OTHER_TYPESCRIPT = '5.9';
+const { tools } = inject('prepared');
 
 const project = new EmptyProject();
 
-beforeAll(async () => {
-  const types = join(ROOT, 'node_modules', '@types', 'node');
-  await project.install(...allTarballs(), types, `typescript@${OTHER_TYPESCRIPT}`);
+beforeAll(() => {
+  project.copyInstalled('all');
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
 });
 
@@ -135,7 +135,7 @@ describe('in an empty project', () => {
 describe('a strict TypeScript project', () => {
   const compilers = [
     ['ours', ROOT],
-    [OTHER_TYPESCRIPT, project.directory],
+    [OTHER_TYPESCRIPT, tools],
   ] as const;
 
   describe.each(compilers)('with TypeScript %s', (_version, place) => {
@@ -157,7 +157,7 @@ describe('a strict TypeScript project', () => {
   it(`compiles by the rules of node10, which TypeScript ${OTHER_TYPESCRIPT} still has`, async () => {
     const consumer = { name: 'node10', module: 'commonjs', moduleResolution: 'node10' };
     project.write('old.ts', TYPED_PROGRAM);
-    await project.compile({ ...consumer, file: 'old.ts', checks: 'own' }, project.directory);
+    await project.compile({ ...consumer, file: 'old.ts', checks: 'own' }, tools);
   });
 });
 

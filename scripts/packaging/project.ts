@@ -1,17 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { inject } from 'vitest';
-import { manifestOf, output, PACKAGES } from './manifests.ts';
+import { npmInstall, output, tarballName } from './manifests.ts';
 import type { Consumer } from './programs.ts';
-
-const NPM = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
 
 /** A directory with nothing in it but what is installed and written there. */
 export class EmptyProject {
-  readonly directory = mkdtempSync(join(tmpdir(), 'bellwether-packages-'));
+  readonly directory: string;
 
-  constructor(manifest: object = { type: 'module', private: true }) {
+  constructor(
+    manifest: object = { type: 'module', private: true },
+    directory = mkdtempSync(join(tmpdir(), 'bellwether-packages-')),
+  ) {
+    this.directory = directory;
     this.write('package.json', JSON.stringify(manifest));
   }
 
@@ -19,9 +21,25 @@ export class EmptyProject {
     writeFileSync(join(this.directory, name), content);
   }
 
-  /** Installs tarballs, or packages of the registry; takes options of npm too. */
-  async install(...packages: readonly string[]): Promise<void> {
-    await output('npm', ['install', ...NPM, ...packages], this.directory);
+  install(...args: readonly string[]): Promise<void> {
+    return npmInstall(this.directory, ...args);
+  }
+
+  /** Copies what npm has installed from the tarball of `bellwether`, or from all tarballs. */
+  copyInstalled(which: 'bellwether' | 'all'): void {
+    const from = join(inject('prepared')[which], 'node_modules');
+    cpSync(from, join(this.directory, 'node_modules'), { recursive: true, verbatimSymlinks: true });
+  }
+
+  /**
+   * Links a package of another project, as pnpm does.
+   *
+   * @param place that project's directory
+   */
+  link(name: string, place = inject('prepared').tools): void {
+    const link = join(this.directory, 'node_modules', name);
+    mkdirSync(dirname(link), { recursive: true });
+    symlinkSync(join(place, 'node_modules', name), link);
   }
 
   /** Runs a program of this project with Node.js; `node` is another one's path. */
@@ -66,9 +84,5 @@ export class EmptyProject {
 }
 
 /** What `npm pack` has made of a package before the tests began. */
-export function tarballOf(name: string): string {
-  return join(inject('tarballs'), `${name.replace('@', '').replace('/', '-')}-0.1.0.tgz`);
-}
-
-export const allTarballs = (): readonly string[] =>
-  PACKAGES.map((directory) => tarballOf(manifestOf(directory).name));
+export const tarballOf = (name: string): string =>
+  join(inject('prepared').tarballs, tarballName(name));

@@ -1,9 +1,9 @@
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { output, ROOT } from './manifests.ts';
 import { blocksOf } from './pages.ts';
-import { EmptyProject, tarballOf } from './project.ts';
+import { EmptyProject } from './project.ts';
 
 /** The runners' default of 5 s is too short for a busy machine. */
 const TIMEOUT = '--testTimeout=60000';
@@ -74,10 +74,10 @@ if (JSON.stringify(listeners()) !== before) console.log('listeners were added:',
 const project = new EmptyProject();
 const { directory } = project;
 
-beforeAll(async () => {
-  await project.install(tarballOf('bellwether'), 'jest@30.5.2');
-  // The repository's copy, to save an installation.
-  symlinkSync(join(ROOT, 'node_modules', 'vitest'), join(directory, 'node_modules', 'vitest'));
+beforeAll(() => {
+  project.copyInstalled('bellwether');
+  project.link('jest');
+  project.link('vitest', ROOT);
   const accounts = blocksOf('docs/embedding.md', 'js').filter((code) =>
     code.startsWith('// accounts.js\n'),
   );
@@ -110,13 +110,8 @@ describe('bellwether/testing, installed', () => {
       const ${HELPERS} = require('bellwether/testing');
       const ${CODECS} = require('bellwether');${WITH_FAKE_TIMERS}`,
     );
-    const report = await project.npx(
-      'jest',
-      '.jest.test',
-      '--json',
-      '--detectOpenHandles',
-      TIMEOUT,
-    );
+    const args = ['node_modules/jest/bin/jest.js', '.jest.test', '--json', '--detectOpenHandles'];
+    const report = await output(process.execPath, [...args, TIMEOUT], directory);
     expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTests: 3, openHandles: [] });
   });
 
