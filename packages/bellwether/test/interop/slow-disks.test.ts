@@ -16,7 +16,7 @@ describe.skipIf(SERVER === 'zookeeper')('a cluster whose flushes all take 1.2 s'
       await leader.kill();
       const next = await cluster.waitUntilServing();
       // A busy machine may split one vote.
-      await expect.poll(() => next.term()).toBeGreaterThan(term);
+      expect(await next.term()).toBeGreaterThan(term);
       expect(await next.term()).toBeLessThanOrEqual(electionTermAfter(electionTermAfter(term)));
       for (const { id } of cluster.nodes) faults.endAll(id);
       await cluster.startAll();

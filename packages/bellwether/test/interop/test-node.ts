@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { askFourLetterWord, askMode, signalNode } from '@bellwether/testbed';
+import type { NodeView } from '../../src/server/reports/node-view.ts';
 import { poll } from './poll.ts';
 import { serverCommand } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';
@@ -114,11 +115,10 @@ export class TestNode {
     return askMode(this.address);
   }
 
-  /** The newest term in which it has seen a leader. */
+  /** Its current term; 0 if it does not answer. */
   async term(): Promise<number> {
-    const answer = (await this.fourLetterWord('fovr')) ?? '{"failovers":[]}';
-    const { failovers } = JSON.parse(answer) as { readonly failovers: { newTerm: number }[] };
-    return Math.max(0, ...failovers.map(({ newTerm }) => newTerm));
+    const answer = await this.fourLetterWord('view');
+    return answer === undefined ? 0 : (JSON.parse(answer) as NodeView).term;
   }
 
   async treeDigest(): Promise<TreeDigest> {
