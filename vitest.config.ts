@@ -7,19 +7,27 @@ const ALL = [
 ];
 
 /**
- * Tests that change nothing outside of themselves share the modules of their process: loading those
- * anew for each file takes longer than many of the tests.
+ * Test files share a process and its modules, because starting one and loading them takes longer
+ * than most tests. These get a process each: they replace modules, or change or measure what belongs
+ * to the whole process, such as its environment, timers, umask, threads or name cache.
  */
-const SHARING = [
-  'packages/{raft,protocol,coordination,basics,availability,dashboard,zookeeper-files}/test/**/*.test.ts',
-  'packages/client/test/{recipes,session}/**/*.test.ts',
-  'packages/bellwether/test/{server,config,health,admin,dashboard,plan,security,metrics,moving,golden}/**/*.test.ts',
-];
-/** They replace modules or what a process has. */
-const NOT_SHARING = [
+const ISOLATED = [
+  'chaos/test/mutants.test.ts',
   'packages/basics/test/{names,timers}.test.ts',
-  'packages/coordination/test/znodes-limit.test.ts',
+  'packages/bellwether/test/cli/{keys,server-option}.test.ts',
+  'packages/bellwether/test/condition/systemd.test.ts',
   'packages/bellwether/test/config/secured-ensembles.test.ts',
+  'packages/bellwether/test/dev/screen.test.ts',
+  'packages/bellwether/test/{discovery,fuzz,testing}/*.test.ts',
+  'packages/bellwether/test/e2e/{private-files,security-matrix,tls}.test.ts',
+  'packages/bellwether/test/interop/{bad-links,containers,discovery}.test.ts',
+  'packages/bellwether/test/log/logger.test.ts',
+  'packages/client/test/{name-servers,node-runtime}.test.ts',
+  'packages/cluster/test/embedding/{divergence,failures,holds,leading}.test.ts',
+  'packages/cluster/test/embedding/{restart-by-name,snapshot-check,waiting}.test.ts',
+  'packages/cluster/test/{io-thread,news,snapshot-pace,tcp-transport}.test.ts',
+  'packages/coordination/test/{watch-cost,znodes-limit}.test.ts',
+  'packages/testbed/test/network.test.ts',
 ];
 
 // vitest reads the default export; it is the only one in the project.
@@ -33,13 +41,14 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: 'units', include: SHARING, exclude: NOT_SHARING, isolate: false },
+        test: {
+          name: 'shared',
+          include: ALL,
+          exclude: [...ISOLATED, '**/node_modules/**'],
+          isolate: false,
+        },
       },
-      {
-        extends: true,
-        test: { name: 'others', include: ALL, exclude: [...SHARING, '**/node_modules/**'] },
-      },
-      { extends: true, test: { name: 'replacing', include: NOT_SHARING } },
+      { extends: true, test: { name: 'isolated', include: ISOLATED } },
     ],
   },
 });
