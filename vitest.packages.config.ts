@@ -4,7 +4,7 @@ import { COMMON } from './vitest.common.config.ts';
 
 const LONGEST = /\/(repository|tools)\.test\.ts$/;
 
-/** Without the times of an earlier run, vitest would leave one worker alone with a long file. */
+/** Starts the longest files first, so that both workers finish at about the same time. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => Number(!LONGEST.test(moduleId));
