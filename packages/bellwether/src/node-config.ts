@@ -179,6 +179,8 @@ export interface NodeConfig {
   readonly replaceDeadAfterMs?: number | undefined;
   /** When snapshots are taken, and how much log is kept; DEFAULT_RETENTION for what is absent. */
   readonly retention?: { readonly [Key in keyof LogRetention]?: number | undefined } | undefined;
+  /** False: the node stops, or refuses to start, instead of repairing itself. True when absent. */
+  readonly selfRepair?: boolean | undefined;
   /** What this node fails together with; undefined: that of its entry in `members`, if any. */
   readonly zone?: string | undefined;
   /** Whether clients who may write /zookeeper/config can change the members by reconfig. */

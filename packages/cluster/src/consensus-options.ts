@@ -39,6 +39,8 @@ export interface ConsensusOptions {
   readonly removeDeadAfterMs?: number | undefined;
   /** After so long a dead voter changes roles with a learner of its zone; never when absent. */
   readonly replaceDeadAfterMs?: number | undefined;
+  /** False: the node stops, or refuses to start, instead of repairing itself. True when absent. */
+  readonly selfRepair?: boolean | undefined;
   /** This node's; that of its entry in `members` when absent. */
   readonly zone?: string | undefined;
   /** The version that this node's state machine declares. */

@@ -92,6 +92,11 @@ export interface ClusterOptions<
    * That of its entry in `peers` when absent.
    */
   readonly zone?: string | undefined;
+  /**
+   * Whether the node repairs a damaged data directory or a diverged state by itself, and waits for
+   * space on a full disk. With false it stops, or refuses to start. True when absent.
+   */
+  readonly selfRepair?: boolean | undefined;
   /** When snapshots are taken and what of the log is kept; DEFAULT_RETENTION for what is absent. */
   readonly retention?: Partial<LogRetention>;
   /**

@@ -256,6 +256,7 @@ export const settingsSchema = group({
   replaceDeadAfterMs: wholeOrNever(REPLACE_DEAD_MS_MIN, ' (milliseconds)').optional(),
   zone: zone.optional(),
   firstElection: oneOf(['majority', 'all']).optional(),
+  selfRepair: z.boolean({ error: 'true or false' }).optional(),
   join: z.boolean({ error: 'true or false' }).optional(),
   peers: z.array(peerSchema, { error: PEERS_ERROR }).min(1, { error: PEERS_ERROR }).optional(),
   discovery: discoverySchema.optional(),

@@ -206,6 +206,7 @@ function resolveSettings(settings: Settings, file: string): NodeConfig {
     removeDeadAfterMs: settings.removeDeadAfterMs,
     replaceDeadAfterMs: settings.replaceDeadAfterMs,
     retention: settings.retention,
+    selfRepair: settings.selfRepair,
     zone: settings.zone,
     reconfig: settings.client?.reconfig === true ? 'allowed' : 'refused',
     readOnly,

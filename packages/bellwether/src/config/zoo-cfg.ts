@@ -124,6 +124,7 @@ function readOwnKeys(settings: ZooSettings, findings: Findings) {
     ...zone,
     spread: readZooSpread(settings, findings),
     retention: readZooRetention(settings),
+    selfRepair: settings.switch('bellwether.selfRepair'),
   };
 }
 

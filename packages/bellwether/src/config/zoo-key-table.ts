@@ -45,6 +45,7 @@ export const USED: readonly string[] = [
   'bellwether.retention.entriesKept',
   'bellwether.retention.segmentBytes',
   'bellwether.retention.snapshotAfterBytes',
+  'bellwether.selfRepair',
   'bellwether.spread',
   'bellwether.zone',
 ];

@@ -51,6 +51,7 @@ export function consensusOptionsOf(config: NodeConfig, tls: PeerTls | undefined)
     removeDeadAfterMs: config.removeDeadAfterMs,
     replaceDeadAfterMs: config.replaceDeadAfterMs,
     zone: config.zone,
+    selfRepair: config.selfRepair,
     members: config.members.map(consensusMemberOf),
     listenOn: peerListen && listenOnOf(peerListen),
     dataDirectory: dataDir,

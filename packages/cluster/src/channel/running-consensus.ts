@@ -200,6 +200,7 @@ export class RunningConsensus {
       random: Math.random,
       incarnation: options.incarnation,
       retention: options.retention,
+      selfRepair: options.selfRepair,
       removeDeadAfterMs: options.removeDeadAfterMs,
       replaceDeadAfterMs: options.replaceDeadAfterMs,
       zone: options.zone ?? options.members.find((member) => member.id === options.id)?.zone,
@@ -211,6 +212,7 @@ export class RunningConsensus {
         this.#groups = new RunningGroups({
           id: options.id,
           timing: options.timing,
+          selfRepair: options.selfRepair,
           clock: systemClock,
           random: Math.random,
           openLog: (events) => openSharedLog(options, events),

@@ -29,6 +29,8 @@ export interface DriverOptions extends MembershipSettings {
   readonly incarnation: number;
   /** DEFAULT_RETENTION when absent. */
   readonly retention?: LogRetention | undefined;
+  /** False: the node stops instead of repairing itself. True when absent. */
+  readonly selfRepair?: boolean | undefined;
   /** Where peers are by this node's own settings. */
   readonly seeds?: readonly PeerAddress[];
   readonly detection: DetectionTiming;

@@ -70,6 +70,7 @@ export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   removeDeadAfterMs: true,
   replaceDeadAfterMs: true,
   zone: true,
+  selfRepair: true,
   retention: true,
   onEvent: true,
   onFatal: true,

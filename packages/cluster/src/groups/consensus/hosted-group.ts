@@ -16,7 +16,13 @@ import type { SharedParts } from './shared-parts.ts';
 
 export interface HostedGroupOptions extends Pick<
   DriverOptions,
-  'config' | 'service' | 'incarnation' | 'retention' | 'stateMachineVersion' | 'onEvent'
+  | 'config'
+  | 'service'
+  | 'incarnation'
+  | 'retention'
+  | 'selfRepair'
+  | 'stateMachineVersion'
+  | 'onEvent'
 > {
   readonly group: GroupId;
   /** Its status has changed. */

@@ -10,6 +10,7 @@ import { GroupNews, groupStatus } from './group-news.ts';
 
 interface Surroundings extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
   readonly timing: ConsensusTiming;
+  readonly selfRepair?: boolean | undefined;
   readonly openLog: (events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>) => SharedLog;
   /** To the service. */
   readonly post: (message: ToService) => void;
@@ -19,16 +20,18 @@ interface Surroundings extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
 export class RunningGroups {
   readonly host: GroupHost;
   readonly #timing: ConsensusTiming;
+  readonly #selfRepair: boolean | undefined;
   readonly #outgoing: Bundle;
   readonly #news: GroupNews;
 
-  constructor({ post, openLog, ...surroundings }: Surroundings) {
+  constructor({ post, openLog, selfRepair, ...surroundings }: Surroundings) {
     const onFatal = (error: Error): void => post(fatalMessage(error));
     const onNotCompacted = (error: unknown): void => {
       const text = `the groups' log keeps its size: ${String(error)}`;
       post({ type: 'event', text, note: { event: 'snapshotFailed' } });
     };
     this.#timing = surroundings.timing;
+    this.#selfRepair = selfRepair;
     this.host = new GroupHost({
       ...surroundings,
       openLog: () => openLog({ onFatal, onNotCompacted }),
@@ -85,6 +88,7 @@ export class RunningGroups {
         config: raftConfig({ id: this.host.id, timing: this.#timing, members, start }),
         incarnation,
         retention,
+        selfRepair: this.#selfRepair,
         stateMachineVersion,
         service: {
           deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),
