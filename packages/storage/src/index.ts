@@ -28,3 +28,6 @@ export type { GroupId } from './shared/records.ts';
 export { SharedLog, type SharedLogOptions } from './shared/shared-log.ts';
 export { openNewestSnapshot, type SnapshotReader } from './snapshot-reader.ts';
 export type { SnapshotWriter } from './snapshot-writer.ts';
+export { identityIn, readIdentity, writeIdentity } from './identity-file.ts';
+export type { Identity, IdentityOrigin } from './identity-file.ts';
+export { asideDirectory, DAMAGED_FOLDER } from './set-aside.ts';
