@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import type { LogIndex } from '@bellwether/raft';
 import { indexOfSnapshotName } from './format.ts';
 
@@ -51,6 +52,25 @@ export class StorageError extends Error {
     this.file = file;
     this.offset = offset;
   }
+}
+
+const DAMAGE: ReadonlySet<StorageErrorCode> = new Set([
+  'corruptSegment',
+  'corruptSnapshot',
+  'unreadable',
+]);
+
+/** Whether a read found that a file no longer holds what was written to it. */
+export const isFileDamage = (error: unknown): error is StorageError =>
+  error instanceof StorageError && DAMAGE.has(error.code);
+
+/** Whether the error, or one of its causes, is for lack of space or quota. */
+export function isDiskFull(error: unknown): error is Error {
+  if (!(error instanceof Error)) return false;
+  const { code, errno } = error as NodeJS.ErrnoException;
+  // libuv has no name for EDQUOT.
+  const isQuota = code === 'EDQUOT' || (errno !== undefined && -errno === constants.errno.EDQUOT);
+  return code === 'ENOSPC' || isQuota || isDiskFull(error.cause);
 }
 
 const REBUILD =

@@ -34,6 +34,11 @@ export interface File {
   size(): number;
   /** Fills `buffer` from `position`; returns the bytes read, fewer only at the end of the file. */
   read(buffer: Uint8Array, position: number): number;
+  /**
+   * Reads without blocking, and from the device rather than the page cache where the system can.
+   * `buffer` and `position` should be aligned to pages. Absent where `read` does not block.
+   */
+  readUncached?(buffer: Uint8Array, position: number, onRead: OnRead): void;
   /** Writes all of `bytes` at `position`, without flushing. */
   write(bytes: Uint8Array, position: number): void;
   /**
@@ -49,5 +54,8 @@ export interface File {
   syncLater(onDone: OnDone): void;
   close(): void;
 }
+
+/** `count` is 0 at the end of the file. */
+export type OnRead = (error: Error | undefined, count: number) => void;
 
 export type OnDone = (error: Error | undefined) => void;

@@ -8,7 +8,7 @@
 export type { BackgroundIo, DurableWrite } from './background-io.ts';
 export { crcOfRange } from './crc.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
-export { StorageError, type StorageErrorCode } from './errors.ts';
+export { isDiskFull, isFileDamage, StorageError, type StorageErrorCode } from './errors.ts';
 export type * from './file-system.ts';
 export { beginInitialSnapshot, type InitialSnapshot } from './initial-snapshot.ts';
 export {
@@ -31,3 +31,6 @@ export type { SnapshotWriter } from './snapshot-writer.ts';
 export { identityIn, readIdentity, writeIdentity } from './identity-file.ts';
 export type { Identity, IdentityOrigin } from './identity-file.ts';
 export { asideDirectory, DAMAGED_FOLDER } from './set-aside.ts';
+export { DamagedFiles } from './upkeep/damaged-files.ts';
+export { Scrubber, type ScrubPace, type ScrubProgress } from './upkeep/scrubber.ts';
+export { noUpkeep, type Damage, type LogUpkeep } from './upkeep/upkeep.ts';

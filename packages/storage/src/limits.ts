@@ -62,6 +62,13 @@ export const COPIED_RUNS_MAX = 512;
 export const SEGMENT_BYTES_PER_RUN = 128;
 export const SHORT_RECORD_BYTES = 8 * 1024;
 
+/** The scrub reads and checks this much at a time; a multiple of the page size. */
+export const SCRUB_PIECE_BYTES = 64 * 1024;
+
+/** Folders in `damaged/`, and their bytes. The oldest go first; the newest stays whatever its size. */
+export const DAMAGED_FOLDERS_MAX = 10;
+export const DAMAGED_BYTES_MAX = 1024 * 1024 * 1024;
+
 /** Longest cluster id, in bytes of UTF-8. */
 export const CLUSTER_ID_BYTES_MAX = 255;
 

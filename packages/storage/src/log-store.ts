@@ -23,6 +23,8 @@ import type { SnapshotReader } from './snapshot-reader.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 import type { SnapshotWriter } from './snapshot-writer.ts';
 import { TailCache } from './tail-cache.ts';
+import { StoreUpkeep } from './upkeep/store-upkeep.ts';
+import type { LogUpkeep } from './upkeep/upkeep.ts';
 
 export interface LogStoreOptions {
   readonly fileSystem: FileSystem;
@@ -38,6 +40,8 @@ export interface LogStoreOptions {
    * nothing more will become durable, and the owner must end the node.
    */
   readonly onFatal?: (error: Error) => void;
+  /** 'wait': on a full disk flushes wait until `upkeep.retry` succeeds. 'fail' when absent. */
+  readonly whenFull?: 'fail' | 'wait' | undefined;
 }
 
 /** What the opener may want to report. */
@@ -54,6 +58,7 @@ export interface RecoveryReport {
  */
 export class LogStore implements LogReader {
   readonly recovery: RecoveryReport;
+  readonly upkeep: LogUpkeep;
   readonly membershipIndexMax?: () => LogIndex = () => this.#map.membershipIndexMax;
   readonly #limits: StorageLimits;
   readonly #map: LogMap;
@@ -95,11 +100,14 @@ export class LogStore implements LogReader {
     const recovered = recoverLog({ fileSystem, directory: logDirectory, owner, files }, segments);
     this.#snapshots = new SnapshotStore({ fileSystem, directory, clusterId, limits }, names);
     this.#map = recovered.map;
-    const onFatal = options.onFatal ?? (() => {});
+    const { onFatal = () => {}, whenFull = 'fail' } = options;
     this.#writer = new LogWriter(
-      { directory: logDirectory, limits, files, fileSystem, unlock, onFatal },
+      { directory: logDirectory, limits, files, fileSystem, unlock, onFatal, whenFull },
       recovered,
     );
+    const parts = { map: this.#map, writer: this.#writer, snapshots: this.#snapshots };
+    const truncatePrefix = (index: LogIndex): void => this.truncatePrefix(index);
+    this.upkeep = new StoreUpkeep({ ...parts, fileSystem, owner, truncatePrefix });
     this.recovery = this.#reconcile(recovered, logDirectory);
     this.#cache = new TailCache(this.lastIndex() + 1, limits);
     this.#writer.onPersisted = (index) => this.#cache.evict(index);

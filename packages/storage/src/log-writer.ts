@@ -1,14 +1,16 @@
 import type { Entry, HardState, LogIndex, Term } from '@bellwether/raft';
 import { assert } from './assert.ts';
 import { BatchBuffer, type Checkpoint } from './batch-buffer.ts';
-import { closedError, ioFailedError } from './errors.ts';
+import { closedError, ioFailedError, isDiskFull } from './errors.ts';
 import type { FileSystem, OnDone } from './file-system.ts';
 import { SEGMENT_HEADER_BYTES } from './format.ts';
 import type { StorageLimits } from './limits.ts';
 import type { LogMap } from './log-map.ts';
+import { NextSegment } from './next-segment.ts';
 import type { RecoveredLog } from './recovery.ts';
 import type { Segment } from './segment.ts';
 import type { SegmentFiles } from './segment-files.ts';
+import { TrimmedSegments } from './trimmed-segments.ts';
 
 export interface LogWriterOptions {
   readonly fileSystem: FileSystem;
@@ -17,6 +19,7 @@ export interface LogWriterOptions {
   readonly files: SegmentFiles;
   readonly unlock: () => void;
   readonly onFatal: (error: Error) => void;
+  readonly whenFull: 'fail' | 'wait';
 }
 
 /**
@@ -33,8 +36,7 @@ export class LogWriter {
   #firstSegment: number;
   /** Where the batch goes that is being filled; its file has been made. */
   #segment: Segment;
-  #prepared: Segment | undefined;
-  #isPreparing = false;
+  readonly #next: NextSegment;
   #filling: BatchBuffer;
   #spare: BatchBuffer;
   #isWriting = false;
@@ -47,9 +49,7 @@ export class LogWriter {
   /** The same for the hard state. */
   #persistedHardState: HardState;
   #writtenHardState: HardState;
-  /** Segments not needed once the batch `after` is durable. */
-  #unneeded: readonly Segment[] = [];
-  #unneededAfter = 0;
+  readonly #trimmed: TrimmedSegments;
   /**
    * What is being filled holds nothing but a hard state whose term and vote are durable already.
    */
@@ -58,6 +58,12 @@ export class LogWriter {
    * The same of the batch that was written last: whatever else was written has a batch behind it.
    */
   #isConfirmed = false;
+  #isRollWanted = false;
+  #waitsForSpace: boolean;
+  /** No write begins until `retry` has succeeded. */
+  #fullDisk: Error | undefined;
+  /** The batch that was handed to the disk last, until it is durable. */
+  #unwritten: { segment: Segment; bytes: Uint8Array; position: number } | undefined;
   #failure: Error | undefined;
   #isClosed = false;
   #onClosed: () => void = () => {};
@@ -65,11 +71,13 @@ export class LogWriter {
   constructor(options: LogWriterOptions, recovered: RecoveredLog) {
     const { writeBufferBytes, batchBytesMax } = options.limits;
     this.#options = options;
+    this.#waitsForSpace = options.whenFull === 'wait';
     this.#map = recovered.map;
     this.#hardState = recovered.hardState;
     this.#firstSegment = recovered.firstSegment;
     this.#segment = recovered.current;
-    this.#prepared = recovered.prepared;
+    this.#next = new NextSegment(options.files, recovered.prepared, this.#onPrepared);
+    this.#trimmed = new TrimmedSegments(options.fileSystem);
     this.#persistedIndex = this.#map.lastIndex;
     this.#writtenIndex = this.#map.lastIndex;
     this.#persistedHardState = recovered.hardState;
@@ -90,6 +98,19 @@ export class LogWriter {
 
   get persistedIndex(): LogIndex {
     return this.#persistedIndex;
+  }
+
+  get fullDisk(): Error | undefined {
+    return this.#fullDisk;
+  }
+
+  get prepared(): Segment | undefined {
+    return this.#next.ready;
+  }
+
+  /** Where the durable batches of a segment end. */
+  durableEnd(segment: Segment): number {
+    return this.#unwritten?.segment === segment ? this.#unwritten.position : segment.usedBytes;
   }
 
   /** Brings the commit of the hard state between the snapshot's index and the log's last. */
@@ -134,20 +155,17 @@ export class LogWriter {
     this.#firstSegment = firstSegment;
     this.#isHint = false;
     this.#filling.putTrim(firstSegment);
-    this.#unneeded = [...this.#unneeded, ...this.#map.takeSegmentsBefore(firstSegment)];
-    this.#unneededAfter = this.#filling.sequence;
+    this.#trimmed.add(this.#map.takeSegmentsBefore(firstSegment), this.#filling.sequence);
   }
 
   flush(onDone: OnDone): void {
     if (this.#isClosed) return onDone(closedError(this.#options.directory));
     if (this.#failure !== undefined) return onDone(this.#failure);
-    if (this.#filling.isEmpty) {
-      if (!this.#isWriting) return onDone(undefined);
-      this.#waitingNow.push(onDone);
-      return;
-    }
+    const isBusy = this.#isWriting || this.#fullDisk !== undefined;
+    if (this.#filling.isEmpty)
+      return isBusy ? void this.#waitingNow.push(onDone) : onDone(undefined);
     this.#waitingNext.push(onDone);
-    if (!this.#isWriting) this.#write();
+    if (!isBusy) this.#write();
   }
 
   /**
@@ -156,18 +174,65 @@ export class LogWriter {
    */
   confirm(): void {
     if (this.#isConfirmed || !this.#isHint || this.#isWriting) return;
-    this.#filling.putHardState(this.#hardState);
-    this.flush(() => {});
+    this.#writeHardState();
+  }
+
+  /** Ends the current segment with the next write for which its successor is ready. */
+  roll(): void {
+    this.#isRollWanted = true;
+    if (!this.#isWriting && !this.#next.isPreparing) this.#writeHardState();
+  }
+
+  /** The prepared segment is damaged: a new file takes its place. */
+  prepareAgain(): void {
+    this.#next.drop();
+    this.#next.prepare(this.#segment.sequence + 1);
+  }
+
+  /** Repeats what found the disk full. A failed write is never repeated in place: see format.ts. */
+  retry(): void {
+    if (!this.#fullDisk || this.#failure || this.#isWriting || this.#next.isPreparing) return;
+    if (this.#unwritten === undefined) {
+      if (this.#next.ready === undefined) return this.#next.prepare(this.#segment.sequence + 1);
+      this.#fullDisk = undefined;
+      return this.#onWritten(this.#segment, undefined);
+    }
+    const { segment, bytes, position } = this.#unwritten;
+    const onRenewed: OnDone = (error) => {
+      if (this.#isClosed) segment.closeFile();
+      if (error === undefined) this.#fullDisk = undefined;
+      this.#onWritten(segment, error);
+    };
+    this.#isWriting = true;
+    try {
+      this.#options.files.renewLater(segment, bytes, position, onRenewed);
+    } catch (error) {
+      onRenewed(error as Error);
+    }
+  }
+
+  stopWaiting(): void {
+    this.#waitsForSpace = false;
+    if (this.#fullDisk !== undefined) this.#failure ??= this.#fullDisk;
+    if (this.#failure !== undefined) this.#rejectAll(this.#failure);
   }
 
   close(onClosed: () => void): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#fullDisk = undefined;
     this.#onClosed = onClosed;
-    for (const segment of [...this.#map.segments, ...this.#unneeded]) segment.closeFile();
-    this.#prepared?.closeFile();
+    for (const segment of this.#map.segments) segment.closeFile();
+    this.#trimmed.close();
+    this.#next.drop();
     this.#unlockWhenIdle();
     this.#rejectAll(closedError(this.#options.directory));
+  }
+
+  #writeHardState(): void {
+    if (this.#fullDisk !== undefined) return;
+    this.#filling.putHardState(this.#hardState);
+    this.flush(() => {});
   }
 
   /** Everything up to `index` stays durable, what is behind it is replaced. */
@@ -195,9 +260,11 @@ export class LogWriter {
   #write(): void {
     const batch = this.#filling;
     const segment = this.#segment;
-    const next = batch.end >= this.#options.limits.segmentBytes ? this.#prepared : undefined;
+    const isLast = batch.end >= this.#options.limits.segmentBytes || this.#isRollWanted;
+    const next = isLast ? this.#next.ready : undefined;
     const bytes = batch.seal(next === undefined ? 'open' : 'sealed');
     segment.usedBytes = batch.end;
+    this.#unwritten = { segment, bytes, position: batch.position };
     this.#isWriting = true;
     this.#isConfirmed = this.#isHint;
     this.#isHint = true;
@@ -212,80 +279,56 @@ export class LogWriter {
     try {
       segment.file.writeThrough(bytes, batch.position, (error) => this.#onWritten(segment, error));
     } catch (error) {
-      this.#isWriting = false;
-      this.#fail(ioFailedError(segment.path, 'writing', error));
+      this.#onWritten(segment, error as Error);
     }
   }
 
   #changeTo(next: Segment): void {
     this.#map.addSegment(next);
     this.#segment = next;
-    this.#prepared = undefined;
+    this.#isRollWanted = false;
+    this.#next.ready = undefined;
   }
 
   #onWritten(segment: Segment, error: Error | undefined): void {
     this.#isWriting = false;
     if (this.#isClosed) return this.#unlockWhenIdle();
     if (error !== undefined) return this.#fail(ioFailedError(segment.path, 'writing', error));
+    this.#unwritten = undefined;
     this.#persistedIndex = this.#writtenIndex;
     this.#persistedHardState = this.#writtenHardState;
     const done = this.#waitingNow;
     this.#waitingNow = [];
     const written = this.#spare.sequence;
-    if (this.#waitingNext.length > 0) this.#write();
+    if (this.#waitingNext.length > 0 && this.#fullDisk === undefined) this.#write();
     this.onPersisted(this.#persistedIndex);
     for (const onDone of done) onDone(undefined);
     if (this.#isClosed) return;
-    if (this.#unneeded.length > 0 && written >= this.#unneededAfter) this.#removeUnneeded();
+    const failure = this.#trimmed.onDurable(written);
+    if (failure !== undefined) this.#fail(failure);
     // Not before the first batch of the newest segment is durable: recovery relies on it.
-    if (segment === this.#segment) this.#prepareNext();
+    if (segment === this.#segment) this.#next.prepare(this.#segment.sequence + 1);
   }
 
-  #removeUnneeded(): void {
-    const unneeded = this.#unneeded;
-    this.#unneeded = [];
-    for (const segment of unneeded) {
-      segment.closeFile();
-      this.#guard(segment.path, 'removing', () => this.#options.fileSystem.remove(segment.path));
-    }
-  }
-
-  /** Begun early in the life of a segment, so that the next one is there when this one is full. */
-  #prepareNext(): void {
-    if (this.#isPreparing || this.#prepared !== undefined) return;
-    this.#isPreparing = true;
-    const { directory, files } = this.#options;
-    const sequence = this.#segment.sequence + 1;
-    this.#guard(directory, 'preparing a segment in', () =>
-      files.createLater(sequence, (error, segment) => {
-        this.#isPreparing = false;
-        if (this.#isClosed) {
-          segment?.closeFile();
-          return this.#unlockWhenIdle();
-        }
-        if (error) return this.#fail(ioFailedError(directory, 'preparing a segment in', error));
-        this.#prepared = segment;
-      }),
-    );
-  }
+  readonly #onPrepared: OnDone = (error) => {
+    const { directory } = this.#options;
+    if (this.#isClosed) {
+      this.#next.drop();
+      this.#unlockWhenIdle();
+    } else if (error) this.#fail(ioFailedError(directory, 'preparing a segment in', error));
+  };
 
   /** What is still under way must not meet the next owner of the directory. */
   #unlockWhenIdle(): void {
-    if (this.#isWriting || this.#isPreparing) return;
+    if (this.#isWriting || this.#next.isPreparing) return;
     this.#options.unlock();
     this.#onClosed();
   }
 
-  #guard(path: string, doing: string, work: () => void): void {
-    try {
-      work();
-    } catch (error) {
-      this.#fail(ioFailedError(path, doing, error));
-    }
-  }
-
   #fail(error: Error): void {
     if (this.#failure !== undefined) return;
+    this.#fullDisk = this.#waitsForSpace && isDiskFull(error) ? error : undefined;
+    if (this.#fullDisk !== undefined) return;
     this.#failure = error;
     this.#rejectAll(error);
     this.#options.onFatal(error);

@@ -7,6 +7,7 @@ import {
   ftruncateSync,
   mkdirSync,
   openSync,
+  read,
   readdirSync,
   readSync,
   renameSync,
@@ -18,7 +19,7 @@ import { dirname } from 'node:path';
 import { assert } from './assert.ts';
 import { THREAD_POOL, type BackgroundIo } from './background-io.ts';
 import { lockDirectory } from './directory-lock.ts';
-import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
+import type { File, FileSystem, OnDone, OnRead, OpenMode } from './file-system.ts';
 import { FREED_BYTES } from './limits.ts';
 import { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
 import { RemovedFiles } from './removed-files.ts';
@@ -120,6 +121,8 @@ class RealFile implements File {
   readonly #callBack: CallBack;
   readonly #io: BackgroundIo;
   #throughDescriptor: number | undefined;
+  /** With O_DIRECT; the plain descriptor where that is not supported. */
+  #directDescriptor: number | undefined;
   #jobs = 0;
   #isClosed = false;
 
@@ -144,6 +147,21 @@ class RealFile implements File {
       done += count;
     }
     return done;
+  }
+
+  readUncached(buffer: Uint8Array, position: number, onRead: OnRead): void {
+    const descriptor = (this.#directDescriptor ??= openDirect(this.#path) ?? this.#descriptor);
+    this.#jobs += 1;
+    read(descriptor, buffer, 0, buffer.length, position, (error, count) => {
+      const isRefused = error?.code === 'EINVAL' && descriptor !== this.#descriptor;
+      if (!isRefused || this.#isClosed) {
+        return this.#endJob(error ?? undefined, (failure) => onRead(failure, count));
+      }
+      close(descriptor);
+      this.#directDescriptor = this.#descriptor;
+      this.#jobs -= 1;
+      this.readUncached(buffer, position, onRead);
+    });
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -197,6 +215,18 @@ class RealFile implements File {
     inodesInUse.delete(this.#descriptor);
     closeSync(this.#descriptor);
     if (this.#throughDescriptor !== undefined) close(this.#throughDescriptor);
+    const direct = this.#directDescriptor;
+    if (direct !== undefined && direct !== this.#descriptor) close(direct);
+  }
+}
+
+/** Undefined where the system or the file system has no direct I/O. */
+function openDirect(path: string): number | undefined {
+  if (process.platform !== 'linux') return undefined;
+  try {
+    return openSync(path, constants.O_RDONLY | constants.O_DIRECT);
+  } catch {
+    return undefined;
   }
 }
 

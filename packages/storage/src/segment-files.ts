@@ -1,5 +1,7 @@
+import { isDiskFull } from './errors.ts';
 import type { File, FileSystem, OnDone } from './file-system.ts';
 import { SEGMENT_HEADER_BYTES, segmentName } from './format.ts';
+import { STORAGE_LIMITS } from './limits.ts';
 import { Segment } from './segment.ts';
 import { encodeSegmentHeader, type Owner } from './segment-header.ts';
 
@@ -37,30 +39,52 @@ export class SegmentFiles {
    * after a power cut (seen with Linux 6.18).
    */
   renew(segment: Segment, batches: Uint8Array): void {
-    const file = this.#write(segment.sequence, batches);
-    try {
+    const file = this.#write(segment.sequence, (into) => {
+      if (batches.length > 0) into.write(batches, SEGMENT_HEADER_BYTES);
+      return SEGMENT_HEADER_BYTES + batches.length;
+    });
+    this.#orDiscard(segment.sequence, file, () => {
       file.sync();
-    } catch (error) {
-      file.close();
-      throw error;
-    }
-    this.#name(segment, file);
+      this.#name(segment, file);
+    });
+  }
+
+  /**
+   * The same while the log is in use, after a write of `batch` at `position` has failed: the new
+   * file has what was durable before it, and the batch. Blocks for the copy, not for its flush.
+   */
+  renewLater(segment: Segment, batch: Uint8Array, position: number, onDone: OnDone): void {
+    const file = this.#write(segment.sequence, (into) => {
+      const piece = new Uint8Array(STORAGE_LIMITS.readBytes);
+      for (let at = SEGMENT_HEADER_BYTES; at < position; at += piece.length) {
+        const part = piece.subarray(0, position - at);
+        into.write(part.subarray(0, segment.read(part, at)), at);
+      }
+      into.write(batch, position);
+      return position + batch.length;
+    });
+    this.#nameLater(segment, file, onDone);
   }
 
   /** Makes the segment while writes go on; blocks only for the directory. */
   createLater(sequence: number, onDone: (error?: Error, segment?: Segment) => void): void {
-    const file = this.#write(sequence, NOTHING);
-    const onFlushed: OnDone = (error) => {
-      if (error !== undefined) return onDone(error);
-      const segment = this.#segment(sequence);
+    const segment = this.#segment(sequence);
+    const file = this.#write(sequence, () => SEGMENT_HEADER_BYTES);
+    this.#nameLater(segment, file, (error) => onDone(error, error ? undefined : segment));
+  }
+
+  #nameLater(segment: Segment, file: File, onDone: OnDone): void {
+    file.syncLater((error) => {
       try {
-        this.#name(segment, file);
+        this.#orDiscard(segment.sequence, file, () => {
+          if (error !== undefined) throw error;
+          this.#name(segment, file);
+        });
       } catch (thrown) {
         return onDone(thrown as Error);
       }
-      onDone(undefined, segment);
-    };
-    file.syncLater(onFlushed);
+      onDone(undefined);
+    });
   }
 
   #segment(sequence: number): Segment {
@@ -68,12 +92,35 @@ export class SegmentFiles {
     return new Segment(this.#fileSystem, path, sequence, SEGMENT_HEADER_BYTES);
   }
 
-  #write(sequence: number, batches: Uint8Array): File {
+  /** @param writeBatches returns where they end */
+  #write(sequence: number, writeBatches: (file: File) => number): File {
     const file = this.#fileSystem.open(this.#temporaryPath(sequence), 'create');
-    file.write(encodeSegmentHeader(this.#owner, sequence), 0);
-    if (batches.length > 0) file.write(batches, SEGMENT_HEADER_BYTES);
-    file.truncate(Math.max(this.#segmentBytes, SEGMENT_HEADER_BYTES + batches.length));
+    this.#orDiscard(sequence, file, () => {
+      file.write(encodeSegmentHeader(this.#owner, sequence), 0);
+      file.truncate(Math.max(this.#segmentBytes, writeBatches(file)));
+    });
     return file;
+  }
+
+  /** A part of a file must not take the last space of a disk. */
+  #orDiscard(sequence: number, file: File, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      file.close();
+      if (isDiskFull(error)) this.#discard(this.#temporaryPath(sequence));
+      throw error;
+    }
+  }
+
+  #discard(path: string): void {
+    try {
+      // Emptied first, since a large file that is removed gives its space back slowly.
+      this.#fileSystem.open(path, 'create').close();
+      this.#fileSystem.remove(path);
+    } catch {
+      // The next attempt or the next start removes it.
+    }
   }
 
   #name(segment: Segment, file: File): void {

@@ -22,6 +22,7 @@ export class Segment {
   count = 0;
   /** Bytes of header and batches, without the preallocated rest. */
   usedBytes: number;
+  isDamaged = false;
   readonly #fileSystem: FileSystem;
   /** Where each entry begins in the file, in blocks. */
   readonly #offsets: Uint32Array[] = [];

@@ -1,11 +1,15 @@
 import type { SnapshotMetadata } from '@bellwether/raft';
 import { assert } from './assert.ts';
+import type { StorageError } from './errors.ts';
 import type { FileSystem } from './file-system.ts';
 import { isSnapshotName, snapshotName } from './format.ts';
 import { renameLegacySnapshots } from './legacy-names.ts';
 import type { StorageLimits } from './limits.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
+import { checkSnapshot } from './upkeep/file-checks.ts';
+import type { ScrubTarget } from './upkeep/scrubber.ts';
+import type { Damage } from './upkeep/upkeep.ts';
 
 const NO_SNAPSHOT: SnapshotMetadata = {
   index: 0,
@@ -28,6 +32,9 @@ export class SnapshotStore {
   readonly #open = new Set<SnapshotWriter>();
   #newest: SnapshotMetadata = NO_SNAPSHOT;
   #writers = 0;
+  /** Of the newest snapshot. */
+  #damage: StorageError | undefined;
+  #isClosed = false;
 
   /** `names` is what is in the directory. Throws when the newest snapshot is damaged. */
   constructor(options: SnapshotStoreOptions, names: readonly string[]) {
@@ -49,6 +56,32 @@ export class SnapshotStore {
     if (name === undefined) return undefined;
     const { fileSystem, clusterId } = this.#options;
     return SnapshotReader.open(fileSystem, this.#path(name), clusterId);
+  }
+
+  /** @returns whether the error is the first about the newest snapshot */
+  markDamaged(error: StorageError): boolean {
+    const name = this.#names.at(-1);
+    if (name === undefined || error.file !== this.#path(name) || this.#damage) return false;
+    this.#damage = error;
+    return true;
+  }
+
+  /** The damage of the newest snapshot together with that of the log's entries. */
+  damageWith(ofEntries: Omit<Damage, 'isOfSnapshot'> | undefined): Damage | undefined {
+    if (this.#damage === undefined) return ofEntries && { ...ofEntries, isOfSnapshot: false };
+    const index = Math.max(this.#newest.index, ofEntries?.index ?? 0);
+    return { error: this.#damage, isOfSnapshot: true, index };
+  }
+
+  scrubTargets(onDamage: ScrubTarget['onDamage']): readonly ScrubTarget[] {
+    const { fileSystem, clusterId } = this.#options;
+    const newest = this.#newest;
+    const isWanted = (): boolean => this.#newest === newest && !this.#damage && !this.#isClosed;
+    return this.#names.slice(-1).map((name) => {
+      const path = this.#path(name);
+      const check = (size: number) => checkSnapshot(path, clusterId, size);
+      return { fileSystem, path, isWanted, check, onDamage };
+    });
   }
 
   renameLegacyFiles(): void {
@@ -74,6 +107,7 @@ export class SnapshotStore {
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const writer of this.#open) writer.abort();
     this.#open.clear();
   }
@@ -83,11 +117,12 @@ export class SnapshotStore {
     const { fileSystem, directory } = this.#options;
     const { index } = writer.metadata;
     // A received snapshot may have overtaken this one.
-    if (index <= this.#newest.index) return fileSystem.remove(writer.temporaryPath);
+    if (index < this.#newest.index) return fileSystem.remove(writer.temporaryPath);
     fileSystem.rename(writer.temporaryPath, this.#path(name));
     fileSystem.syncDirectory(directory);
-    this.#names.push(name);
+    if (this.#names.at(-1) !== name) this.#names.push(name);
     this.#newest = writer.metadata;
+    this.#damage = undefined;
     this.#removeOld();
   }
 

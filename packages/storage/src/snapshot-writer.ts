@@ -40,7 +40,12 @@ export class SnapshotWriter {
     this.temporaryPath = options.temporaryPath;
     this.#file = options.fileSystem.open(options.temporaryPath, 'create');
     this.#flush = new PacedFlush(this.#file);
-    this.#put(encodeSnapshotHeader(options.clusterId, options.metadata));
+    try {
+      this.#put(encodeSnapshotHeader(options.clusterId, options.metadata));
+    } catch (error) {
+      this.abort();
+      throw error;
+    }
   }
 
   /** Committed or aborted. */
@@ -62,7 +67,7 @@ export class SnapshotWriter {
   }
 
   /**
-   * Makes the snapshot durable, then the log's newest one unless a newer is there. `onDone` gets the
+   * Makes the snapshot durable, then the log's newest unless one of a higher index is there. `onDone` gets the
    * error, after which the snapshot is gone as after abort().
    */
   commit(onDone: OnDone): void {

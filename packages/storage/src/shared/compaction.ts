@@ -1,3 +1,4 @@
+import { isFileDamage } from '../errors.ts';
 import {
   COPIED_RUNS_MAX,
   GROUP_RECORD_BYTES,
@@ -15,6 +16,9 @@ import { type Journal, JOURNAL_VERSION } from './journal.ts';
  * Then a checkpoint points to the copies, and the segments before the oldest needed record go.
  *
  * A copy joins many records. Each costs memory, so they are also copied when there are too many.
+ *
+ * A damaged segment or checkpoint is replaced in the same way. A record that cannot be copied is
+ * marked in its group, which gives those entries up after its next snapshot.
  */
 export class Compaction {
   readonly #journal: Journal;
@@ -38,9 +42,8 @@ export class Compaction {
   look(): void {
     if (this.#isRunning || this.#isStopped) return;
     const { store, maps } = this.#journal;
-    // A checkpoint takes the place of the last one only at a later position.
-    if (store.lastIndex() === store.snapshot().index) return;
-    const span = this.#spanToCopy();
+    if (store.upkeep.fullDisk !== undefined) return;
+    const span = store.upkeep.damage === undefined ? this.#spanToCopy() : this.#spanToRepair();
     if (span === undefined) return;
     this.#isRunning = true;
     this.#afterFlush(() => this.#copy([...maps.values()], span));
@@ -50,8 +53,21 @@ export class Compaction {
     this.#isStopped = true;
   }
 
+  #spanToRepair(): Span | undefined {
+    const { store } = this.#journal;
+    // Ends a damaged segment that is being written, and drops one that is older than any record.
+    store.upkeep.dropDamaged(store.firstIndex() - 1);
+    const upTo = store.upkeep.damage?.index ?? Infinity;
+    return upTo === Infinity || this.#hasUnreadable ? undefined : { upTo, bytesMax: Infinity };
+  }
+
+  get #hasUnreadable(): boolean {
+    return [...this.#journal.maps.values()].some((map) => map.unreadable !== undefined);
+  }
+
   #spanToCopy(): Span | undefined {
     const { store, maps } = this.#journal;
+    if (store.lastIndex() === store.snapshot().index) return undefined;
     let neededBytes = 0;
     let runs = 0;
     for (const map of maps.values()) {
@@ -77,12 +93,25 @@ export class Compaction {
         return this.#afterFlush(() => this.#copy(left, span));
       }
       const old = this.#journal.maps.has(map.group) ? oldRuns(map, span) : undefined;
-      if (old === undefined) left.pop();
-      else this.#journal.copy(map, old.from, old.count);
+      if (old === undefined || !this.#copyStretch(map, old, span)) left.pop();
       runs += old?.count ?? 0;
       bytes += old?.bytes ?? 0;
     }
     this.#checkpoint();
+  }
+
+  /** @returns false if a record is damaged */
+  #copyStretch(map: GroupMap, { from, count }: Stretch, { upTo }: Span): boolean {
+    try {
+      this.#journal.copy(map, from, count);
+      return true;
+    } catch (error) {
+      if (!isFileDamage(error)) throw error;
+      this.#journal.store.upkeep.report(error);
+      const last = map.runs.findLastIndex(({ position }) => position <= upTo);
+      map.markUnreadable({ error, index: map.endOf(last) });
+      return false;
+    }
   }
 
   #checkpoint(): void {

@@ -9,7 +9,9 @@ import type { SnapshotReader } from '../snapshot-reader.ts';
 import { SnapshotStore, type SnapshotStoreOptions } from '../snapshot-store.ts';
 import type { SnapshotWriter } from '../snapshot-writer.ts';
 import { TailCache } from '../tail-cache.ts';
+import type { LogUpkeep } from '../upkeep/upkeep.ts';
 import type { GroupMap } from './group-map.ts';
+import { GroupUpkeep } from './group-upkeep.ts';
 import type { Journal } from './journal.ts';
 
 /** What is durable when a flush is done. */
@@ -23,6 +25,7 @@ interface Flush {
 export class GroupLog implements Log {
   persistedIndex: LogIndex;
   persistedHardState: HardState;
+  readonly upkeep: LogUpkeep;
   readonly #journal: Journal;
   readonly #map: GroupMap;
   readonly #place: SnapshotStoreOptions;
@@ -48,6 +51,7 @@ export class GroupLog implements Log {
     const names = removeTemporary(place.fileSystem, place.directory);
     if (names.length > 0) place.fileSystem.syncDirectory(place.directory);
     this.#snapshots = new SnapshotStore(place, names);
+    this.upkeep = new GroupUpkeep(journal.store.upkeep, map, this.#snapshots);
     this.#reconcile();
     this.#cache = new TailCache(map.lastIndex + 1, place.limits);
     this.persistedIndex = map.lastIndex;

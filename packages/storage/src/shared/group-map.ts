@@ -1,5 +1,6 @@
 import type { EntryId, HardState, LogIndex, Term } from '@bellwether/raft';
 import { assert } from '../assert.ts';
+import type { StorageError } from '../errors.ts';
 import type { GroupId } from './records.ts';
 
 /** Consecutive entries of one term that lie in one record. It ends where the next run begins. */
@@ -10,6 +11,12 @@ export interface Run {
   readonly position: number;
   /** What the record takes on the disk. */
   readonly bytes: number;
+}
+
+/** Entries up to `index` may lie in a damaged record. */
+export interface Unreadable {
+  readonly error: StorageError;
+  readonly index: LogIndex;
 }
 
 /**
@@ -24,7 +31,9 @@ export class GroupMap {
   lastIndex: LogIndex = 0;
   /** Of all runs. */
   bytes = 0;
+  onUnreadable: () => void = () => {};
   readonly #runs: Run[] = [];
+  #unreadable: Unreadable | undefined;
 
   constructor(group: GroupId) {
     this.group = group;
@@ -32,6 +41,17 @@ export class GroupMap {
 
   get runs(): readonly Run[] {
     return this.#runs;
+  }
+
+  /** Undefined once those entries are given up or replaced. */
+  get unreadable(): Unreadable | undefined {
+    if ((this.#unreadable?.index ?? 0) <= this.base.index) this.#unreadable = undefined;
+    return this.#unreadable;
+  }
+
+  markUnreadable(unreadable: Unreadable): void {
+    this.#unreadable = unreadable;
+    this.onUnreadable();
   }
 
   /** For base.index <= index <= lastIndex. */
@@ -61,6 +81,7 @@ export class GroupMap {
   /** The log ends with this run, at `lastIndex`: it replaces what was there. */
   add(run: Run, lastIndex: LogIndex): void {
     assert(run.firstIndex <= this.lastIndex + 1, 'an entry follows the last one or replaces one');
+    if (run.firstIndex <= (this.#unreadable?.index ?? 0)) this.#unreadable = undefined;
     while ((this.#runs.at(-1)?.firstIndex ?? 0) >= run.firstIndex) {
       this.bytes -= (this.#runs.pop() as Run).bytes;
     }

@@ -6,6 +6,7 @@ import { storageLimits, type StorageLimits } from '../limits.ts';
 import { logDirectoryOf } from '../log-place.ts';
 import { LogStore, type LogStoreOptions } from '../log-store.ts';
 import type { Log } from '../log.ts';
+import type { LogUpkeep } from '../upkeep/upkeep.ts';
 import { Compaction } from './compaction.ts';
 import { GroupLog } from './group-log.ts';
 import { Journal } from './journal.ts';
@@ -54,6 +55,11 @@ export class SharedLog {
     return this.#journal.store.logBytes;
   }
 
+  /** Of the journal. Its damage is repaired by `compact`. */
+  get upkeep(): LogUpkeep {
+    return this.#journal.store.upkeep;
+  }
+
   /** Whether a group waits for `flush`. */
   get isFlushWanted(): boolean {
     return this.#waiting.length > 0;
@@ -94,7 +100,7 @@ export class SharedLog {
     this.flush(() => this.#journal.store.confirm());
   }
 
-  /** Wins back room, if there is enough to win. To be called now and then. */
+  /** Wins back room, if there is enough to win, and replaces damaged files. To be called now and then. */
   compact(): void {
     this.#compaction.look();
   }
@@ -103,6 +109,7 @@ export class SharedLog {
   close(onClosed: () => void): void {
     const { store } = this.#journal;
     this.#compaction.stop();
+    store.upkeep.stopWaiting();
     this.flush(() => {
       store.confirm();
       store.flush(() => store.close(onClosed));

@@ -1,0 +1,47 @@
+import type { LogIndex } from '@bellwether/raft';
+import type { StorageError } from '../errors.ts';
+import type { ScrubTarget } from './scrubber.ts';
+
+/** Damage that was found in an open log, and has not been repaired yet. */
+export interface Damage {
+  readonly error: StorageError;
+  /** The newest snapshot is damaged. A new one replaces it, also at the same index. */
+  readonly isOfSnapshot: boolean;
+  /** The repair needs an intact snapshot at or after this index; Infinity until that is known. */
+  readonly index: LogIndex;
+}
+
+/** The condition of an open log's files, and the storage's part in repairing them. */
+export interface LogUpkeep {
+  /** Set while flushes wait for space: see `LogStoreOptions.whenFull`. */
+  readonly fullDisk: Error | undefined;
+  readonly damage: Damage | undefined;
+  /** Called once for each damaged file, while the file is still in place. */
+  onDamage: (error: StorageError) => void;
+  /** Called when `damage` was set by a finding in a file that belongs to another log. */
+  onSharedDamage: () => void;
+  /** Records damage that a reader of this log has met. */
+  report(error: StorageError): void;
+  /** Removes damaged files whose entries a snapshot covers, up to `unneededIndex`. Call repeatedly. */
+  dropDamaged(unneededIndex: LogIndex): void;
+  /** Repeats the write that found the disk full. */
+  retry(): void;
+  /** Fails the flushes that wait for space, and all later ones that would. */
+  stopWaiting(): void;
+  scrubTargets(): readonly ScrubTarget[];
+}
+
+const nothing = (): void => {};
+
+/** For a log that has no files. */
+export const noUpkeep = (): LogUpkeep => ({
+  fullDisk: undefined,
+  damage: undefined,
+  onDamage: nothing,
+  onSharedDamage: nothing,
+  report: nothing,
+  dropDamaged: nothing,
+  retry: nothing,
+  stopWaiting: nothing,
+  scrubTargets: () => [],
+});
