@@ -1,5 +1,6 @@
 import type { LogRetention, Placement } from '@bellwether/cluster';
 import type { NodeId } from '@bellwether/raft';
+import type { GroupId, HistoryBounds } from '@bellwether/storage';
 import type { LogSettings } from './logger.ts';
 import type { SecurityConfig } from './security/security-config.ts';
 import type { DigestConfig } from './server/connections/digest-scheme.ts';
@@ -140,6 +141,15 @@ export interface AuditConfig {
   readonly events: readonly AuditEvents[];
 }
 
+/** Scheduled backups of the whole cluster. */
+export interface BackupsConfig {
+  /** Absolute; on the node that leads when a backup is due. */
+  readonly directory: string;
+  readonly everyMs: number;
+  /** How many stay in the directory. */
+  readonly keep: number;
+}
+
 /** A named group that the cluster is to have. */
 export interface GroupConfig {
   readonly name: string;
@@ -181,6 +191,10 @@ export interface NodeConfig {
   readonly retention?: { readonly [Key in keyof LogRetention]?: number | undefined } | undefined;
   /** False: the node stops, or refuses to start, instead of repairing itself. True when absent. */
   readonly selfRepair?: boolean | undefined;
+  /** How much is kept for point-in-time recovery; HISTORY_DEFAULT for what is absent. */
+  readonly history?: { readonly [Key in keyof HistoryBounds]?: number | undefined } | undefined;
+  /** undefined: none are scheduled. */
+  readonly backups?: BackupsConfig | undefined;
   /** What this node fails together with; undefined: that of its entry in `members`, if any. */
   readonly zone?: string | undefined;
   /** Whether clients who may write /zookeeper/config can change the members by reconfig. */
@@ -199,6 +213,7 @@ export interface NodeConfig {
   readonly placement?: Placement | undefined;
   /** Only in the settings that a node derives for one of its groups. */
   readonly groupName?: string | undefined;
+  readonly groupId?: GroupId | undefined;
   /** Passwords of scheme digest: the same on all nodes. */
   readonly digest: DigestConfig;
   /** By one of these a client has to prove who it is; it need not when there are none. */

@@ -1,4 +1,5 @@
 import type { NodeId } from '@bellwether/raft';
+import type { HistoryBounds } from '@bellwether/storage';
 import type { DetectionTiming } from './detection/limits.ts';
 import type { LogRetention } from './driver/snapshot-taker.ts';
 import type { PartitionTable } from './transport/partition-table.ts';
@@ -33,6 +34,8 @@ export interface ConsensusOptions {
   /** Whether the cluster has leases; false when absent. */
   readonly leaseReads?: boolean | undefined;
   readonly retention?: LogRetention | undefined;
+  /** Keeps retired snapshots and segments for point-in-time recovery; none when absent. */
+  readonly history?: HistoryBounds | undefined;
   /** Also takes snapshots before `retention` asks for them: see QuietSnapshots. */
   readonly snapshotsWhenQuiet?: boolean;
   /** After this long a dead voter is removed, if all others live and they are three at least; never when absent. */

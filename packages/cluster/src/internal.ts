@@ -31,7 +31,7 @@ export * from './command.ts';
 export { commitAllowanceMs, isFit, stallOf, type Stall } from './detection/stall.ts';
 export { ConsensusDriver } from './driver/driver.ts';
 export type { ConnectingDriver, DriverOptions } from './driver/driver-options.ts';
-export { encodePreamble } from './driver/snapshot-preamble.ts';
+export { decodePreamble, encodePreamble } from './driver/snapshot-preamble.ts';
 export type { ServicePort } from './driver/service-port.ts';
 export { DEFAULT_RETENTION } from './driver/snapshot-taker.ts';
 export type { LogRetention } from './driver/snapshot-taker.ts';

@@ -10,6 +10,9 @@ export { crcOfRange } from './crc.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
 export { isDiskFull, isFileDamage, StorageError, type StorageErrorCode } from './errors.ts';
 export type * from './file-system.ts';
+export { HistoryKeeper, RetiringFileSystem, type HistoryBounds } from './history/history-keeper.ts';
+export { HISTORY_LIMITS } from './history/limits.ts';
+export { LogHistory, type HistoryBase } from './history/log-history.ts';
 export { beginInitialSnapshot, type InitialSnapshot } from './initial-snapshot.ts';
 export {
   CLUSTER_ID_BYTES_MAX,

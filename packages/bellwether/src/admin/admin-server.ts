@@ -27,6 +27,7 @@ import { runBackupCommand } from './backup-commands.ts';
 import { callerOf, isLoopback, readerOf, type Caller } from './caller.ts';
 import { CHANGE_NAMES, controlOf, refusalOf, runTransfer, type NodeControl } from './control.ts';
 import { GROUPS, serveGroups } from './groups-command.ts';
+import { isHistoryCommand, runHistoryCommand } from './history-commands.ts';
 import { hasOtherOrigin, refusalOfOrigin, refusalOfUnintended, type Route } from './origin-rule.ts';
 import { send, sendJson, TEXT } from './respond.ts';
 import { serveShed, SHED_NAMES } from './shed-command.ts';
@@ -148,6 +149,9 @@ export class AdminServer {
       return void done.then(() => limitBody(request.resume()));
     }
     limitBody(request);
+    if (isCommand && isHistoryCommand(name)) {
+      return void runHistoryCommand(name, { request, query, response }, this.#parts);
+    }
     if (!isCommand && dashboard?.has(path, request.headers) === true) {
       return void dashboard.serve(path, query, request, response);
     }
@@ -261,7 +265,7 @@ function namesFor({ url = '/', method }: IncomingMessage, config: AdminConfig): 
   if (findCommand(name)?.kind !== undefined) return 'known';
   // For these, `admin.changes`, `admin.snapshot` and `admin.restore` say where a caller may be.
   const isChange = method === 'POST' && [...CHANGE_NAMES, ...SHED_NAMES, GROUPS].includes(name);
-  if (isChange || BACKUP_COMMANDS.has(name)) return 'any';
+  if (isChange || BACKUP_COMMANDS.has(name) || isHistoryCommand(name)) return 'any';
   // No load balancer or remote agent reaches loopback.
   return config.address === 'localhost' || isLoopback(config.address) ? 'known' : 'any';
 }

@@ -28,7 +28,7 @@ export interface BackupParts {
   readonly audit?: AuditLog | undefined;
 }
 
-interface Exchange {
+export interface Exchange {
   readonly request: IncomingMessage;
   readonly query: URLSearchParams;
   readonly response: ServerResponse;
@@ -93,7 +93,10 @@ function snapshot(
   });
 }
 
-async function stream({ bytes, chunks }: BackupContent, response: ServerResponse): Promise<void> {
+export async function stream(
+  { bytes, chunks }: BackupContent,
+  response: ServerResponse,
+): Promise<void> {
   response.setTimeout(BACKUP_LIMITS.idleMsMax);
   response.writeHead(200, {
     'Content-Type': 'application/octet-stream',

@@ -30,6 +30,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   certificates: 'bellwether certificates --out keys --node db1,10.0.0.1 db2 db3 --client web',
   backup: 'bellwether backup /backups/monday.snapshot',
   restore: 'bellwether restore /backups/monday.snapshot --check',
+  history: 'bellwether history /app --kind deleted',
   inspect: 'bellwether inspect /var/lib/zookeeper --path /app/leader',
   import: 'bellwether import zk1/data zk2/data --to /var/lib/bellwether',
   follow: 'bellwether follow zk1,zk2,zk3 --config zoo.cfg --secret-file takeover.key',

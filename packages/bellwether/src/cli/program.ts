@@ -7,6 +7,7 @@ import { addCertificates } from './certificates-command.ts';
 import { addGroups } from './groups-command.ts';
 import { addHealth } from './health-command.ts';
 import { finishHelp } from './help.ts';
+import { addHistory } from './history/history-command.ts';
 import { addImport } from './import-command.ts';
 import { addInspect } from './inspect-command.ts';
 import { addKeys } from './keys/keys-command.ts';
@@ -81,6 +82,7 @@ export function buildProgram(onExitCode: (code: number) => void): Command {
   addPrepareStop(program, onExitCode);
   addCertificates(program, onExitCode);
   addBackup(program, onExitCode);
+  addHistory(program, onExitCode);
   addInspect(program, onExitCode);
   addImport(program, onExitCode);
   addTakeover(program, onExitCode);

@@ -1,6 +1,8 @@
 import { DEFAULT_TIMING } from '@bellwether/cluster';
+import type { HistoryBounds } from '@bellwether/storage';
 import type {
   AuditConfig,
+  BackupsConfig,
   LimitsConfig,
   MetricsConfig,
   SessionConfig,
@@ -48,6 +50,12 @@ export const AUDIT_DEFAULT: Omit<AuditConfig, 'file'> = {
   filesKept: 10,
   events: [],
 };
+
+const DAY_MS = 86_400_000;
+
+export const HISTORY_DEFAULT: HistoryBounds = { ageMsMax: DAY_MS, bytesMax: 2 ** 30 };
+
+export const BACKUPS_DEFAULT: Omit<BackupsConfig, 'directory'> = { everyMs: DAY_MS, keep: 7 };
 
 export { DIGEST_DEFAULT } from '../server/connections/digest-scheme.ts';
 

@@ -7,6 +7,7 @@ import { FOUR_LETTER_WORDS } from '../server/reports/four-letter-words.ts';
 import { nodeIdOf } from '../server-id.ts';
 import { SERVER_LIMITS } from '../server/limits.ts';
 import { isHost, PORT_MAX } from './addresses.ts';
+import { BACKUP_RANGES } from './backup-settings.ts';
 import { RETENTION_RANGES } from './retention.ts';
 import {
   AUTH_SCHEMES,
@@ -227,6 +228,17 @@ const retentionSchema = group({
   segmentBytes: whole(...RETENTION_RANGES.segmentBytes, ' (bytes)').optional(),
 });
 
+const historySchema = group({
+  ageMsMax: whole(...BACKUP_RANGES.ageMsMax, ' (milliseconds)').optional(),
+  bytesMax: whole(...BACKUP_RANGES.bytesMax, ' (bytes)').optional(),
+});
+
+const backupsSchema = group({
+  directory: z.string({ error: DATA_DIR_ERROR }).min(1, { error: DATA_DIR_ERROR }),
+  everyMs: whole(...BACKUP_RANGES.everyMs, ' (milliseconds)').optional(),
+  keep: whole(...BACKUP_RANGES.keep).optional(),
+});
+
 const logSchema = group({
   level: oneOf(LOG_LEVELS).optional(),
   format: oneOf(LOG_FORMATS).optional(),
@@ -264,6 +276,8 @@ export const settingsSchema = group({
   limits: limitsSchema.optional(),
   timing: timingSchema.optional(),
   retention: retentionSchema.optional(),
+  history: historySchema.optional(),
+  backups: backupsSchema.optional(),
   fourLetterWords: z
     .array(
       z

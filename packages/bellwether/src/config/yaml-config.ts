@@ -24,6 +24,7 @@ import {
   SESSION_DEFAULT,
 } from './defaults.ts';
 import { ADMIN_PATH_DEFAULT, CLIENT_PORT_DEFAULT } from './addresses.ts';
+import { resolveBackups } from './backup-settings.ts';
 import { completeConfig, withDefaults } from './complete-config.ts';
 import { checkSuperUser } from './digest-settings.ts';
 import type { Findings } from './findings.ts';
@@ -107,7 +108,9 @@ function checkRules(
     const place = document.placeOf(['digest', 'superUser']);
     checkSuperUser(withDefaults(DIGEST_DEFAULT, digest), place, findings);
   }
-  for (const key of ['dataDir', 'dataLogDir']) checkDirectory(document, key, root[key], findings);
+  for (const key of ['dataDir', 'dataLogDir']) checkDirectory(document, [key], root[key], findings);
+  const backups = wellFormed(settingsSchema.shape.backups, root['backups']);
+  checkDirectory(document, ['backups', 'directory'], backups?.directory, findings);
   checkTls(document, root, findings);
   if (root['discovery'] !== undefined) return checkDiscovery(document, root, findings);
   checkPeerListen(document, root, findings);
@@ -154,13 +157,13 @@ function checkOwnClientPort(port: Placed<number>, own: MemberConfig, findings: F
 
 function checkDirectory(
   document: YamlDocument,
-  key: string,
+  path: readonly string[],
   directory: unknown,
   findings: Findings,
 ): void {
   const slip = typeof directory === 'string' ? pathSlip(directory) : undefined;
   if (slip === undefined) return;
-  findings.error(document.placeOf([key]), `${key} is ${JSON.stringify(directory)}`, slip);
+  findings.error(document.placeOf(path), `${path.join('.')} is ${JSON.stringify(directory)}`, slip);
 }
 
 function checkPeerListen(
@@ -206,6 +209,8 @@ function resolveSettings(settings: Settings, file: string): NodeConfig {
     removeDeadAfterMs: settings.removeDeadAfterMs,
     replaceDeadAfterMs: settings.replaceDeadAfterMs,
     retention: settings.retention,
+    history: settings.history,
+    backups: settings.backups && resolveBackups(settings.backups, dirname(file)),
     selfRepair: settings.selfRepair,
     zone: settings.zone,
     reconfig: settings.client?.reconfig === true ? 'allowed' : 'refused',

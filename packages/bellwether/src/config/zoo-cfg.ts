@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { suggestion } from '@bellwether/basics';
 import type { MemberConfig, NodeConfig, PeerListenConfig, SessionConfig } from '../node-config.ts';
+import { readZooBackups } from './backup-settings.ts';
 import { checkMembers, checkPortsDiffer, checkSession, type Placed } from './checks.ts';
 import { FOUR_LETTER_WORDS_DEFAULT } from './defaults.ts';
 import { readZooDigest } from './digest-settings.ts';
@@ -124,6 +125,7 @@ function readOwnKeys(settings: ZooSettings, findings: Findings) {
     ...zone,
     spread: readZooSpread(settings, findings),
     retention: readZooRetention(settings),
+    ...readZooBackups(settings, findings),
     selfRepair: settings.switch('bellwether.selfRepair'),
   };
 }

@@ -36,8 +36,13 @@ export const USED: readonly string[] = [
   // ZooKeeper writes it into that file.
   'version',
   // Ours: ZooKeeper passes over them, so that one file does for both.
+  'bellwether.backups.directory',
+  'bellwether.backups.everyMs',
+  'bellwether.backups.keep',
   'bellwether.healthAddress',
   'bellwether.healthPort',
+  'bellwether.history.ageMsMax',
+  'bellwether.history.bytesMax',
   'bellwether.linearizablePort',
   'bellwether.reads',
   'bellwether.removeDeadAfterMs',

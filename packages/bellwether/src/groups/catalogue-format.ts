@@ -7,7 +7,7 @@
  *
  * A cluster that never had a group writes neither.
  */
-import type { Catalogue } from '@bellwether/cluster/internal';
+import { isClusterError, type Catalogue } from '@bellwether/cluster/internal';
 
 const MARK = 128;
 const PIECE_BYTES = 64 * 1024;
@@ -17,6 +17,15 @@ export const isOfCatalogue = (bytes: Uint8Array): boolean => bytes[0] === MARK;
 
 export const marked = (json: Uint8Array): Uint8Array => Buffer.concat([Buffer.of(MARK), json]);
 export const unmarked = (bytes: Uint8Array): Uint8Array => bytes.subarray(1);
+
+/** Applies the payload of an entry. A rejected command changes nothing. */
+export function applyMarked(catalogue: Catalogue, payload: Uint8Array): void {
+  try {
+    catalogue.apply(catalogue.codec.decode(unmarked(payload)));
+  } catch (error) {
+    if (!isClusterError(error, 'COMMAND_REJECTED')) throw error;
+  }
+}
 
 /** The catalogue as it is at this call, then the tree. */
 export function withCatalogue(

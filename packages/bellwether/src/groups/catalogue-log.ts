@@ -1,4 +1,3 @@
-import { isClusterError } from '@bellwether/cluster';
 import { Catalogue, type CatalogueCommand } from '@bellwether/cluster/internal';
 import type { CommittedBatch, Consensus } from '@bellwether/cluster/internal';
 import type { LogIndex, NodeId, RequestId } from '@bellwether/raft';
@@ -6,7 +5,7 @@ import { Refusal } from '../dashboard/refusal.ts';
 import { serverIdOf } from '../server-id.ts';
 import { MessageKind } from '../server/message-kinds.ts';
 import { until } from '../server/until.ts';
-import { marked, unmarked } from './catalogue-format.ts';
+import { applyMarked, marked, unmarked } from './catalogue-format.ts';
 import { SERVER_GROUP_LIMITS } from './limits.ts';
 
 const { changeMsMax, rollCallMsMax } = SERVER_GROUP_LIMITS;
@@ -49,11 +48,7 @@ export class CatalogueLog {
   /** The entry at which the batch stands. */
   apply({ payload, isOwn, sequence }: CommittedBatch): void {
     if (isOwn) this.#ownSequence = sequence;
-    try {
-      this.catalogue.apply(this.catalogue.codec.decode(unmarked(payload)));
-    } catch (error) {
-      if (!isClusterError(error, 'COMMAND_REJECTED')) throw error;
-    }
+    applyMarked(this.catalogue, payload);
   }
 
   /** False when somebody else has asked. */

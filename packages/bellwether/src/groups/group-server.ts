@@ -80,12 +80,14 @@ export class GroupServer {
   }
 }
 
-function settingsOf({ name, founders }: GroupRecord, port: number, node: NodeConfig): NodeConfig {
+function settingsOf(group: GroupRecord, port: number, node: NodeConfig): NodeConfig {
+  const { name, id, founders } = group;
   const { admin } = node;
   return {
     ...node,
     ...doorOfGroup(node, port),
     groupName: name,
+    groupId: id,
     members: founders.map(memberConfigOf),
     admin: admin && { ...admin, commandPath: `${admin.commandPath}/groups/${name}` },
     linearizablePort: undefined,

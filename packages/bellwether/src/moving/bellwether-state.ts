@@ -113,7 +113,8 @@ function restore(coordinator: Coordinator, log: LogStore, progress: Progress): v
   coordinator.restoreEnd(index);
 }
 
-function applyEntry(
+/** Applies an entry as a node does, and notes its term and time in `applied`. */
+export function applyEntry(
   coordinator: Coordinator,
   { kind, index, term, data }: Entry,
   applied: { lastTerm: number; lastTimeMs: number },

@@ -3,6 +3,7 @@ import { ConsensusClient, GroupChannels, newIncarnation } from '@bellwether/clus
 import { ProcessChannel, WorkerChannel } from '@bellwether/cluster/internal';
 import type { ConsensusOptions, ListenAddress } from '@bellwether/cluster/internal';
 import { withDefaults } from '../config/complete-config.ts';
+import { HISTORY_DEFAULT } from '../config/defaults.ts';
 import { consensusLines } from '../log/consensus-lines.ts';
 import { createLogger } from '../logger.ts';
 import type { NodeConfig, PeerListenConfig } from '../node-config.ts';
@@ -59,6 +60,7 @@ export function consensusOptionsOf(config: NodeConfig, tls: PeerTls | undefined)
     incarnation: newIncarnation(),
     timing,
     retention: withDefaults(DEFAULT_RETENTION, config.retention),
+    history: withDefaults(HISTORY_DEFAULT, config.history),
     tls,
     snapshotsWhenQuiet: true,
   };

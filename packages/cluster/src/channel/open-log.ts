@@ -1,12 +1,13 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { LogStore, RealFileSystem, SharedLog } from '@bellwether/storage';
+import { LogStore, RealFileSystem, RetiringFileSystem, SharedLog } from '@bellwether/storage';
 import type { LogStoreOptions, SharedLogOptions } from '@bellwether/storage';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { ClusterError } from '../errors.ts';
 import { asInput } from '../transport/input.ts';
 import { DedicatedIo } from './io-thread.ts';
+import { historyOf } from './kept-history.ts';
 
 const GROUPS_FOLDER = '/groups';
 
@@ -45,7 +46,7 @@ function openIn<Opened>(
   if (!isMainThread) io ??= new DedicatedIo();
   try {
     return open({
-      fileSystem: new RealFileSystem(asInput, io),
+      fileSystem: fileSystemOf(options),
       directory: dataDirectory + folder,
       logDirectory: isSame(dataDirectory, logDirectory) ? undefined : logDirectory + folder,
       clusterId: options.clusterId,
@@ -58,6 +59,13 @@ function openIn<Opened>(
     const message = `the data directory ${directories} can't be used: ${error.message}`;
     throw new ClusterError('DATA_DIR_FAILED', message, { cause: error });
   }
+}
+
+function fileSystemOf(options: ConsensusOptions): RealFileSystem {
+  const { dataDirectory, logDirectory = dataDirectory, history } = options;
+  if (history === undefined) return new RealFileSystem(asInput, io);
+  const others = isSame(dataDirectory, logDirectory) ? [] : [logDirectory];
+  return new RetiringFileSystem(historyOf([dataDirectory, ...others], history), asInput, io);
 }
 
 /** Two ways of writing one directory, or a link to it. */

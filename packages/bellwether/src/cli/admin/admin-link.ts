@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { GroupReport } from '../../groups/group-report.ts';
+import type { HistoryReport } from '../../history/changes.ts';
 import type { BackupContent } from '../../moving/backup/backup-content.ts';
 import { nameOf } from '../ask-word.ts';
 import { NoAnswer } from '../no-answer.ts';
@@ -34,8 +35,24 @@ export class AdminLink {
   }
 
   /** Gives `use` the cluster's state as it arrives. */
-  async snapshot<T>(use: (content: BackupContent) => Promise<T>): Promise<T> {
-    const response = await this.#ask('GET', 'snapshot?streaming=true');
+  snapshot<T>(use: (content: BackupContent) => Promise<T>): Promise<T> {
+    return this.#download('snapshot?streaming=true', use);
+  }
+
+  /** The same for a past state. */
+  snapshotAt<T>(point: string, use: (content: BackupContent) => Promise<T>): Promise<T> {
+    return this.#download(`snapshot_at?at=${encodeURIComponent(point)}`, use);
+  }
+
+  async history(query: URLSearchParams): Promise<HistoryReport> {
+    const response = await this.#ask('GET', `history?${query.toString()}`);
+    const fields = await fieldsOf(response);
+    if (Array.isArray(fields['ranges'])) return fields as unknown as HistoryReport;
+    throw this.#refusal(response, fields);
+  }
+
+  async #download<T>(command: string, use: (content: BackupContent) => Promise<T>): Promise<T> {
+    const response = await this.#ask('GET', command);
     try {
       const zxid = Number(response.headers['last_zxid']);
       const bytes = Number(response.headers['snapshot_size']);
@@ -96,6 +113,7 @@ export class AdminLink {
     const isOwn = typeof error === 'string';
     let why = isOwn ? error : `it answers HTTP ${statusCode}, and does not say why`;
     if (statusCode === 501) why = 'this node is too old for backups and restores: upgrade it';
+    if (why.startsWith('Unknown command')) why += ' (this node is too old, or lacks that group)';
     const { auth, sasl } = this.#options;
     const needsLogin = (statusCode === 401 || statusCode === 403) && !auth && !sasl;
     const advice = needsLogin ? '; to log in, set BELLWETHER_AUTH or BELLWETHER_SASL' : '';

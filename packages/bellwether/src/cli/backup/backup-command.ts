@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
 import { withCluster } from '../admin/admin-options.ts';
 import { directoryArgument, memberIdArgument } from '../arguments.ts';
+import { withPointInTime, withSubtree } from '../history/history-command.ts';
 import type { BackupOptions } from './backup.ts';
 import type { RestoreOptions } from './restore.ts';
 
@@ -20,7 +21,9 @@ FILE is a backup, or a snapshot of ZooKeeper 3.4 to 3.9. Its sessions and epheme
 "-" is standard input.
 
 Without --to, it replaces all znodes of the running cluster in one step, and all sessions end. The command
-first says what will be lost, asks, and writes a backup of what is there. See docs/backup.md.`;
+first says what will be lost, asks, and writes a backup of what is there. See docs/backup.md.
+
+With --subtree, it only brings back that part, while all else keeps running. See docs/point-in-time.md.`;
 
 /** bellwether backup, bellwether restore. */
 export function addBackup(program: Command, onExitCode: (code: number) => void): void {
@@ -33,7 +36,7 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         'read stopped nodes instead: the data directories of a majority',
       ).conflicts('admin'),
     );
-  withCluster(backup)
+  withCluster(withPointInTime(backup))
     .addHelpText('after', BACKUP_HELP)
     .action(async (file: string, options: BackupOptions) => {
       const { runBackup } = await import('./backup.ts');
@@ -56,7 +59,7 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         .conflicts(['save', 'absent', 'admin']),
     )
     .option('--cluster-id <id>', 'with --to: as in their settings', CLUSTER_ID_DEFAULT);
-  withCluster(restore)
+  withCluster(withSubtree(restore))
     .addHelpText('after', RESTORE_HELP)
     .action(async (file: string, options: RestoreOptions) => {
       const { runRestore } = await import('./restore.ts');

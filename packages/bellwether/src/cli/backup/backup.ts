@@ -1,5 +1,6 @@
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_DONE, EXIT_USAGE } from '../../exit-codes.ts';
+import type { PointInTime } from '../../history/point-in-time.ts';
 import type { BackupContent } from '../../moving/backup/backup-content.ts';
 import { backupPath, saveBackup, type SavedBackup } from '../../moving/backup/backup-file.ts';
 import { unfinishedPath } from '../../moving/backup/backup-output.ts';
@@ -12,10 +13,13 @@ import { UserError } from '../user-error.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
+import { withPastTree } from '../history/past-tree.ts';
 import { counted } from './restore-text.ts';
 
 export interface BackupOptions extends ClusterOptions {
   readonly from?: readonly string[];
+  readonly at?: PointInTime;
+  readonly group?: string;
   readonly json: boolean;
 }
 
@@ -27,6 +31,9 @@ interface BackupReport extends SavedBackup {
 /** @throws UserError; the file is as it was then */
 export async function runBackup(wanted: string, options: BackupOptions): Promise<number> {
   if (wanted === '') throw new UserError('name a file to write', EXIT_USAGE);
+  if (options.group !== undefined && options.at === undefined) {
+    throw new UserError("--group needs --at; name a group's port with --server", EXIT_USAGE);
+  }
   const progress = new ProgressLine();
   const report = await explainingFiles(() => backUp(wanted, options, progress)).finally(() =>
     progress.end(),
@@ -43,6 +50,13 @@ async function backUp(
   options: BackupOptions,
   progress: Progress,
 ): Promise<BackupReport> {
+  if (options.at !== undefined) {
+    return await withPastTree(options.at, options, progress, async (content, from) => ({
+      ...(await save(content, wanted, progress)),
+      from,
+      notes: [],
+    }));
+  }
   if (options.from !== undefined) {
     const { content, ...origin } = await backupOfNodes(options.from, progress);
     return { ...(await save(content, wanted, progress)), ...origin };

@@ -1,8 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_USAGE } from '../../exit-codes.ts';
 import { backupPath } from '../../moving/backup/backup-file.ts';
 import { zxidAfterRestore, type BackupSummary } from '../../moving/backup/backup-reader.ts';
 import { loadBackup } from '../../moving/backup/loaded-backup.ts';
@@ -13,6 +11,7 @@ import { MovingError } from '../../moving/moving-error.ts';
 import type { Progress } from '../../moving/progress.ts';
 import { INDETERMINATE } from '../../server/backups/running-restore.ts';
 import { followLinks, isOpenAs, STANDARD_STREAM } from '../../user-paths.ts';
+import { confirm, UNCHANGED } from '../confirm.ts';
 import { UserError } from '../user-error.ts';
 import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
 import { save } from './backup.ts';
@@ -35,8 +34,6 @@ export interface Telling {
   readonly say: (text: string) => void;
 }
 
-const UNCHANGED = 'Nothing was changed.';
-
 /**
  * Says what will be lost, asks, saves what is there, and restores.
  *
@@ -52,7 +49,7 @@ export async function restoreCluster(
   const zxidMin = zxidAfterRestore(summary.zxid, Math.max(losses.present.zxid, options.above ?? 0));
   say(planText(summary, losses));
   if (options.check) return planFields(summary, losses);
-  if (!options.yes) await confirm(options);
+  if (!options.yes) await confirm('replace all znodes of the cluster', options);
   // Only now: a person may have thought for a long time.
   const saved = await savePresent(link, file, options, progress);
   say(`The present state is saved in ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
@@ -94,19 +91,6 @@ function queryOf({ above, absent }: LiveRestoreOptions): URLSearchParams {
     ...(above !== undefined && { above: zxidText(above) }),
     ...(absent !== undefined && { absent: absent.join(',') }),
   });
-}
-
-async function confirm({ json }: LiveRestoreOptions): Promise<void> {
-  if (json || !process.stdin.isTTY) {
-    throw new UserError(`say --yes to replace all znodes of the cluster. ${UNCHANGED}`, EXIT_USAGE);
-  }
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await new Promise<string>((resolve) => {
-    lines.on('close', () => resolve(''));
-    lines.question('Replace all znodes of the cluster? Type "yes": ', resolve);
-  });
-  lines.close();
-  if (answer.trim().toLowerCase() !== 'yes') throw new UserError(UNCHANGED);
 }
 
 /** @returns the file */

@@ -50,7 +50,7 @@ function stateText({ znodes, zxid, newestMs }: BackupSummary): string {
 const ownedText = ({ sessions, ephemerals }: BackupSummary): string =>
   `${counted(sessions, 'session')} with ${counted(ephemerals, 'ephemeral')}`;
 
-function affectedText({ count, paths }: Affected): string {
+export function affectedText({ count, paths }: Affected): string {
   if (count === 0) return 'nothing';
   const named = paths.join(', ').replaceAll(/\p{Cc}/gu, '?');
   return `${counted(count, 'znode')}: ${named}${count > paths.length ? ', ...' : ''}`;

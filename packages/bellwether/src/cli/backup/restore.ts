@@ -11,29 +11,32 @@ import {
 import { openInput } from '../../moving/input-file.ts';
 import { ProgressLine } from '../../moving/progress.ts';
 import { isStandardOutput } from '../../user-paths.ts';
+import { restoreSubtree, type SubtreeRestoreOptions } from '../history/restore-subtree.ts';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
-import { restoreCluster, type LiveRestoreOptions, type Telling } from './restore-cluster.ts';
+import { restoreCluster, type Telling } from './restore-cluster.ts';
 import { planFields, planText } from './restore-text.ts';
 
-export interface RestoreOptions extends LiveRestoreOptions {
+export interface RestoreOptions extends SubtreeRestoreOptions {
+  readonly subtree?: string;
   readonly to?: string;
   readonly clusterId: string;
 }
 
 /** @throws UserError, which says whether anything was changed */
 export async function runRestore(file: string, options: RestoreOptions): Promise<number> {
-  const { to, json, check } = options;
+  const { to, subtree, json, check } = options;
   const progress = new ProgressLine();
   const out = isStandardOutput(options.save ?? '') ? process.stderr : process.stdout;
   const say = (text: string): void => {
     progress.end();
     if (!json) out.write(`${text}\n`);
   };
-  const fields = await explainingFiles(() =>
-    to === undefined
+  const fields = await explainingFiles(() => {
+    if (subtree !== undefined) return restoreSubtree(file, subtree, options, { progress, say });
+    return to === undefined
       ? restoreCluster(file, options, { progress, say })
-      : restoreDirectory(file, resolve(to), options, { progress, say }),
-  ).finally(() => progress.end());
+      : restoreDirectory(file, resolve(to), options, { progress, say });
+  }).finally(() => progress.end());
   if (check) say('Nothing was changed.');
   const report = { restored: !check, ...fields };
   if (json) out.write(`${JSON.stringify(report, undefined, 2)}\n`);

@@ -56,17 +56,17 @@ export async function lossesOf(
   return { present: reader.end(), deleted, changed, created, rootAclChanges };
 }
 
-const none = (): Affected => ({ count: 0, paths: [] });
+export const none = (): Affected => ({ count: 0, paths: [] });
 
-function note(affected: Affected, path: string): void {
+export function note(affected: Affected, path: string): void {
   if (affected.count++ < PATHS_NAMED) affected.paths.push(path);
 }
 
-function isSameData(one: Uint8Array | null, other: Uint8Array | null): boolean {
+export function isSameData(one: Uint8Array | null, other: Uint8Array | null): boolean {
   return one === null || other === null ? one === other : Buffer.compare(one, other) === 0;
 }
 
-function isSameAcl(one: readonly Acl[], other: readonly Acl[]): boolean {
+export function isSameAcl(one: readonly Acl[], other: readonly Acl[]): boolean {
   const isSame = ({ perms, scheme, id }: Acl, at: number): boolean =>
     perms === other[at]?.perms && scheme === other[at].scheme && id === other[at].id;
   return one.length === other.length && one.every(isSame);

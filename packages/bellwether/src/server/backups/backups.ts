@@ -47,14 +47,21 @@ export class Backups {
    * @throws Refusal; what `use` throws
    */
   backUp<T>(caller: readonly Identity[], use: (content: BackupContent) => Promise<T>): Promise<T> {
-    return this.#alone(async () => {
-      checkMayReadAll(this.#coordinator, caller);
+    return this.read(caller, async () => {
       const state = freeze(this.#coordinator);
       try {
         return await use(await backupOf(state));
       } finally {
         state.release();
       }
+    });
+  }
+
+  /** Runs `work` on an up-to-date state, if the caller may read all of it. @throws Refusal */
+  read<T>(caller: readonly Identity[], work: () => Promise<T>): Promise<T> {
+    return this.#alone(() => {
+      checkMayReadAll(this.#coordinator, caller);
+      return work();
     });
   }
 

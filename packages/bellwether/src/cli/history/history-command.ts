@@ -1,0 +1,87 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { POINT_IN_TIME_LIMITS } from '../../history/limits.ts';
+import { CHANGE_KINDS, parsePoint, type PointInTime } from '../../history/point-in-time.ts';
+import { parseDuration } from '../../report/duration.ts';
+import { withCluster } from '../admin/admin-options.ts';
+import { wholeArgument } from '../arguments.ts';
+import type { HistoryOptions } from './history.ts';
+
+const POINT_HELP =
+  'a zxid (0x1f4), a time (2026-03-01T14:05:00Z, or "2026-03-01 14:05" in local time), or an age ("10m ago")';
+
+const HISTORY_HELP = `
+Shows how far back a node can rebuild the tree, and the changes at PATH (default: /) and below it.
+Changes of one kind that a session made without a pause share a row. WHEN is
+${POINT_HELP}.
+
+To undo an accidental delete:
+  bellwether history /app --kind deleted
+  bellwether backup before.snapshot --at ZXID
+  bellwether restore before.snapshot --subtree /app
+
+You need the rights for a backup. See docs/point-in-time.md.`;
+
+/** bellwether history. */
+export function addHistory(program: Command, onExitCode: (code: number) => void): void {
+  const { burstsListedDefault, burstsListedMax } = POINT_IN_TIME_LIMITS;
+  const limitArgument = (text: string): number => wholeArgument(text, 1, burstsListedMax);
+  const history = program
+    .command('history')
+    .argument('[PATH]', 'a znode, which may have been deleted', znodeArgument, '/')
+    .description('show when znodes were changed or deleted, and how far back they can be restored')
+    .option('--since <when>', 'list changes from then on', pointArgument)
+    .addOption(new Option('--kind <kind>', 'list only these changes').choices(CHANGE_KINDS))
+    .option('--limit <n>', 'list at most this many rows', limitArgument, burstsListedDefault)
+    .addOption(new Option('--from <dir>', 'read a data directory instead').conflicts('admin'))
+    .option('--group <name>', 'a named group instead of the default one');
+  withCluster(history)
+    .addHelpText('after', HISTORY_HELP)
+    .action(async (path: string, options: HistoryOptions) => {
+      const { showHistory } = await import('./history.ts');
+      onExitCode(await showHistory(path, options));
+    });
+}
+
+/** The options of `backup` for a past tree. */
+export function withPointInTime(backup: Command): Command {
+  return backup
+    .option('--at <when>', `one tree as it was at ${POINT_HELP}`, pointArgument)
+    .option('--group <name>', 'with --at: a named group instead of the default one');
+}
+
+/** The options of `restore` for a part of the tree. */
+export function withSubtree(restore: Command): Command {
+  const subtree = new Option(
+    '--subtree <path>',
+    'only create what is missing at this path and below it; no session ends',
+  );
+  return restore
+    .addOption(
+      subtree.argParser(znodeArgument).conflicts(['to', 'save', 'absent', 'above', 'admin']),
+    )
+    .option('--overwrite', "with --subtree: give existing znodes the backup's data and ACL", false)
+    .option(
+      '--all-counters',
+      'with --subtree: advance every sequence counter that is behind',
+      false,
+    )
+    .hook('preAction', (_, command) => {
+      const { subtree: path, overwrite, allCounters } = command.opts();
+      if (path !== undefined || (overwrite !== true && allCounters !== true)) return;
+      command.error('error: --overwrite and --all-counters need --subtree');
+    });
+}
+
+function pointArgument(text: string): PointInTime {
+  const point = parsePoint(text);
+  if (point !== undefined) return point;
+  const ageMs = parseDuration(text.toLowerCase().replaceAll(/^-|\s|ago$/g, '')) ?? Infinity;
+  if (ageMs <= Date.now()) return { timeMs: Math.floor(Date.now() - ageMs) };
+  throw new InvalidArgumentError(`It must be ${POINT_HELP}.`);
+}
+
+function znodeArgument(text: string): string {
+  const path = text.replace(/(?<=.)\/$/, '');
+  if (path === '/' || /^(\/[^/]+)+$/.test(path)) return path;
+  throw new InvalidArgumentError('It must be the path of a znode, like /app.');
+}

@@ -1,0 +1,85 @@
+import { zxidText } from '@bellwether/zookeeper-files';
+import { EXIT_DONE } from '../../exit-codes.ts';
+import { searchHistory } from '../../history/changes.ts';
+import type { Burst, ChangeQuery, HistoryReport } from '../../history/changes.ts';
+import { pointText, rangeText, timeText, type Position } from '../../history/point-in-time.ts';
+import { storedHistory } from '../../history/stored-history.ts';
+import { ProgressLine } from '../../moving/progress.ts';
+import { textTable } from '../../report/text-table.ts';
+import { counted } from '../backup/restore-text.ts';
+import { explainingFiles } from '../moving-trouble.ts';
+import { linkToHistory, type HistorySource } from './past-tree.ts';
+
+export interface HistoryOptions extends HistorySource, Omit<ChangeQuery, 'path'> {
+  readonly from?: string;
+  readonly json: boolean;
+}
+
+/** Whoever can read the files can read every znode. */
+const OWNER_OF_FILES = [{ scheme: 'super', id: '' }];
+
+/** @throws UserError */
+export async function showHistory(path: string, options: HistoryOptions): Promise<number> {
+  const { from, json } = options;
+  const query = { ...options, path };
+  const report = await (from === undefined ? askNode(query) : readDirectory(from, query));
+  const text = json ? JSON.stringify(report, withHexZxids, 2) : textOf(report, path);
+  process.stdout.write(`${text}\n`);
+  return EXIT_DONE;
+}
+
+type Found = HistoryReport & { readonly from: string };
+
+async function askNode(options: HistoryOptions & ChangeQuery): Promise<Found> {
+  const { path, since, kind, limit } = options;
+  const query = new URLSearchParams({
+    path,
+    limit: String(limit),
+    ...(since && { since: pointText(since) }),
+    ...(kind && { kind }),
+  });
+  const link = await linkToHistory(options);
+  const { ranges, changes, omitted, largestDeletion } = await link.history(query);
+  return { from: link.name, ranges, changes, omitted, largestDeletion };
+}
+
+function readDirectory(from: string, query: HistoryOptions & ChangeQuery): Promise<Found> {
+  const progress = new ProgressLine();
+  return explainingFiles(async () => {
+    const history = storedHistory(from, query.group, progress);
+    return { from, ...(await searchHistory(history, query, OWNER_OF_FILES)) };
+  }).finally(() => progress.end());
+}
+
+const withHexZxids = (key: string, value: unknown): unknown =>
+  key === 'zxid' ? zxidText(value as number) : value;
+
+function textOf(found: Found, path: string): string {
+  const { from, ranges, changes, omitted, largestDeletion } = found;
+  const covered = ranges.length === 0 ? ['nothing'] : ranges.map(rangeText);
+  const head = textTable([['from', from], ...covered.map((text) => ['covers', text])]);
+  if (changes.length === 0) return [...head, '', `No such changes at ${path} or below.`].join('\n');
+  const rows = [['time', 'zxid before', 'session', 'change', 'znodes', 'at or below']];
+  return [
+    ...head,
+    '',
+    ...textTable([...rows, ...changes.map(rowOf)]),
+    ...(omitted > 0 ? [`${counted(omitted, 'earlier row')} not shown: raise --limit.`] : []),
+    ...(largestDeletion ? ['', ...undoText(largestDeletion)] : []),
+  ].join('\n');
+}
+
+const zxidBefore = ({ zxid }: Position): string => zxidText(zxid - 1);
+
+function rowOf({ first, session, kind, count, path }: Burst): readonly string[] {
+  return [timeText(first.timeMs), zxidBefore(first), session, kind, String(count), path];
+}
+
+function undoText({ first, count, path }: Burst): readonly string[] {
+  const quoted = /^[\w./:@=-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+  return [
+    `The largest deletion took ${counted(count, 'znode')} at ${timeText(first.timeMs)}. To undo it, with the same servers and group:`,
+    `  bellwether backup before.snapshot --at ${zxidBefore(first)}`,
+    `  bellwether restore before.snapshot --subtree ${quoted}`,
+  ];
+}

@@ -1,0 +1,55 @@
+import { freeze } from '@bellwether/coordination';
+import { pointText, type PointInTime } from '../../history/point-in-time.ts';
+import { storedHistory } from '../../history/stored-history.ts';
+import { backupOf, type BackupContent } from '../../moving/backup/backup-content.ts';
+import { MovingError } from '../../moving/moving-error.ts';
+import type { Progress } from '../../moving/progress.ts';
+import { AdminLink } from '../admin/admin-link.ts';
+import type { ClusterOptions } from '../admin/admin-options.ts';
+import { findAdmin } from '../admin/find-admin.ts';
+import { UserError } from '../user-error.ts';
+
+export interface HistorySource extends ClusterOptions {
+  readonly group?: string;
+}
+
+/** The admin server of a node, for the tree that the options name. @throws UserError */
+export async function linkToHistory(options: HistorySource): Promise<AdminLink> {
+  const { group } = options;
+  const endpoint = await findAdmin(options, '\n--from reads a data directory, without a cluster');
+  if (group === undefined) return new AdminLink(endpoint, options);
+  const link = new AdminLink(endpoint, options);
+  if (!(await link.groups()).some(({ name }) => name === group)) {
+    const advice = '--from DIR can read the history of a removed one';
+    throw new UserError(`${link.name}: there is no group ${JSON.stringify(group)}; ${advice}`);
+  }
+  const path = `${endpoint.path.replace(/\/groups\/[^/]+$/, '')}/groups/${group}`;
+  return new AdminLink({ ...endpoint, path }, options);
+}
+
+/**
+ * Gives `use` the tree as it was at `point`, from a node or from the first directory that has it.
+ *
+ * @throws UserError; MovingError; StorageError
+ */
+export async function withPastTree<T>(
+  point: PointInTime,
+  options: HistorySource & { readonly from?: readonly string[] },
+  progress: Progress,
+  use: (content: BackupContent, from: string) => Promise<T>,
+): Promise<T> {
+  if (options.from === undefined) {
+    const link = await linkToHistory(options);
+    return await link.snapshotAt(pointText(point), (content) => use(content, link.name));
+  }
+  const refusals: string[] = [];
+  for (const directory of options.from) {
+    const history = storedHistory(directory, options.group, progress);
+    const tree = await history.treeAt(point).catch((error: unknown) => {
+      if (!(error instanceof MovingError)) throw error;
+      refusals.push(`${directory}: ${error.message}`);
+    });
+    if (tree !== undefined) return await use(await backupOf(freeze(tree)), directory);
+  }
+  throw new MovingError(refusals.join('\n'));
+}

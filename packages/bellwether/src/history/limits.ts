@@ -1,0 +1,17 @@
+/** The bounds of searches in the history, and of subtree restores. */
+export const POINT_IN_TIME_LIMITS = {
+  /** Changes of one kind by one session are listed as one, unless it paused for longer. */
+  burstPauseMsMax: 2_000,
+  burstsListedDefault: 20,
+  burstsListedMax: 10_000,
+  /** A node that is replaying signals this often that it is still working. */
+  keepAliveMs: 1_000,
+  /** One transaction of a subtree restore. Other clients' writes wait behind no more. */
+  batchOperationsMax: 500,
+  batchBytesMax: 128 * 1024,
+  batchBytesMin: 512,
+  /** Znodes that a subtree restore reads or overwrites at a time. */
+  inFlightMax: 256,
+  /** Of one write whose connection is lost. */
+  attemptsMax: 12,
+} as const;
