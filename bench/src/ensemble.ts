@@ -9,6 +9,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CertificateAuthority, findFreePorts, signalNode } from '@bellwether/testbed';
@@ -171,6 +172,15 @@ export class Ensemble {
     if (!hasEnded(server.child)) await once(server.child, 'exit');
     server.child = this.#spawn(server);
     server.isToEnd = false;
+  }
+
+  /** Kills a server, removes its data, and starts it again. */
+  async wipe(position: number): Promise<void> {
+    const { child, plan } = this.#servers[position]!;
+    this.crash(position);
+    await once(child, 'exit');
+    await rm(join(plan.directory, 'bellwether'), { recursive: true, maxRetries: 5 });
+    await this.restart(position);
   }
 
   /** Throws when a server has ended that should run, with the end of what it wrote. */

@@ -14,6 +14,7 @@ const HELP: Readonly<Record<string, string>> = {
   'bench:clients': 'bench/src/clients/run.ts',
   'bench:failover': 'bench/src/failover/options.ts',
   'bench:locks': 'bench/src/locks/run.ts',
+  'bench:repair': 'bench/src/repair/run.ts',
   'bench:size': 'bench/src/size/run.ts',
   'bench:warm-up': 'bench/src/warm-up/run.ts',
   crosscheck: 'interop/crosscheck/src/options.ts',
