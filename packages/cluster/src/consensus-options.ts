@@ -18,6 +18,8 @@ export interface ConsensusOptions {
   readonly members: readonly ConsensusMember[];
   /** 'joins': the cluster exists; this node begins with nothing and waits until it is made a member. */
   readonly start: 'founds' | 'joins';
+  /** 'starts': a node without data votes at once, at the risk of losing acknowledged writes. */
+  readonly emptyVoter?: 'waits' | 'starts' | undefined;
   /** The founders that must be heard before an empty one is elected; 'majority' when absent. */
   readonly firstElection?: 'majority' | 'all' | undefined;
   /** Where to listen for the peers; undefined when this is the only member. */

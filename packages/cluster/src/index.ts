@@ -53,3 +53,4 @@ export type {
   RestoreSink,
   StateMachine,
 } from './internal.ts';
+export type { ForeignPeer, HistoryStatus, RepairStatus } from './history/history-status.ts';

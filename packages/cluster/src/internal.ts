@@ -83,3 +83,7 @@ export type * from './transport/transport.ts';
 export type { ConsensusWork, MeasuredPeer } from './work/consensus-work.ts';
 export type { ForwardCommands, PeerMessage, ServiceMessage } from './wire/peer-message.ts';
 export { participants } from './membership/members.ts';
+export { identityStoreOf } from './history/node-history.ts';
+export type { HistoryOptions } from './history/history.ts';
+export type { PeerHistories } from './transport/transport.ts';
+export { statusOf } from './driver/status.ts';

@@ -193,6 +193,10 @@ export const LIMITS = {
   membershipCheckTicks: 10,
   /** Checks in a row at which a newcomer had kept up before it may vote: two seconds. */
   promotionChecks: 20,
+  /** A node with an empty disk repeats its inquiry after this many ticks. */
+  inquiryTicks: 5,
+  /** A node of another history is reported for this long after it was last refused. */
+  foreignPeerMs: 10_000,
   hostCharactersMax: 255,
   memberNoteCharactersMax: 1_024,
 } as const;

@@ -3,9 +3,12 @@ import type { NodeId } from '@bellwether/raft';
 /** What a line for the log is about. */
 export type LogNoteEvent =
   | 'aloneWithoutPort'
+  | 'damageFound'
   | 'deadNodeRemoved'
   | 'deadNodeReplaced'
   | 'founderAwaited'
+  | 'historyConflict'
+  | 'identityStored'
   | 'leaderSuspected'
   | 'logRepaired'
   | 'logRestarted'
@@ -16,6 +19,9 @@ export type LogNoteEvent =
   | 'peerRefused'
   | 'peerTls'
   | 'peerUnreachable'
+  | 'repairBlocked'
+  | 'repairDone'
+  | 'repairProgress'
   | 'slowFlush'
   | 'snapshotFailed'
   | 'snapshotMoved'

@@ -11,6 +11,7 @@ import type {
 } from '@bellwether/raft';
 import type { Failover } from './failover/failover.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
+import type { HistoryStatus, RepairStatus } from './history/history-status.ts';
 import type { Members, MembersChange, MembersOutcome } from './membership/members.ts';
 import type { PeerVitals, Vitals } from './detection/vitals.ts';
 import type { ConsensusWork } from './work/consensus-work.ts';
@@ -113,7 +114,7 @@ export interface Service {
   onRestoreBegin(): void;
   /** Behind a ProcessChannel the chunk is overwritten when this returns. */
   onRestoreChunk(chunk: Uint8Array): void;
-  /** The state is that of `appliedIndex`; entries follow from there. */
+  /** The state is that of `appliedIndex`; entries follow. 0, after no chunk: the empty state. */
   onRestoreEnd(appliedIndex: LogIndex): void;
   /** The node can't go on (a failed flush, a corrupt log): say so and end the process. */
   onFatal(error: Error): void;
@@ -207,6 +208,10 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
   /** The connected peers with whom this node speaks in clear; undefined when it has no TLS. */
   readonly peersInClear?: readonly NodeId[] | undefined;
+  /** Undefined for a named group, which belongs to the history of its node. */
+  readonly history?: HistoryStatus | undefined;
+  /** Undefined unless the node is repairing itself. */
+  readonly repair?: RepairStatus | undefined;
   readonly logBytes: number;
   readonly flushes: number;
   readonly flushMsMean: number;

@@ -32,6 +32,8 @@ function fixture(earlier: readonly Entry[], firstIndex = 1) {
     role: 'leader' as const,
     term: TERM,
     termStartIndex: firstIndex + earlier.length,
+    commitIndex: 0,
+    state: { foundingIndex: -1 },
     propose: (data: Uint8Array) => (proposed.push(data), { outcome: 'accepted' }),
   };
   const log = {

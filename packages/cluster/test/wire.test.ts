@@ -182,7 +182,7 @@ describe('messages between peers', () => {
 
   it('of a type that is not known are passed over', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 19, max: 255 }), bytes, (code, rest) => {
+      fc.property(fc.integer({ min: 20, max: 255 }), bytes, (code, rest) => {
         expect(readMessage(Buffer.concat([Uint8Array.of(code), rest]), 1, 2)).toBeUndefined();
       }),
     );
@@ -298,8 +298,9 @@ describe('the handshake', () => {
   });
 
   it('carries the reason of a refusal back', () => {
-    expect(readAnswer(written((w) => writeAccept(w, PEER_PROTOCOL)))).toBeUndefined();
-    expect(readAnswer(written((w) => writeAccept(w, PEER_PROTOCOL, 'x :7')))).toBe('x :7');
+    expect(readAnswer(written((w) => writeAccept(w, PEER_PROTOCOL)))).toEqual({});
+    const own = { run: 'x :7', history: '{}' };
+    expect(readAnswer(written((w) => writeAccept(w, PEER_PROTOCOL, own)))).toEqual(own);
     expect(() => readAnswer(written((w) => writeRefusal(w, 'other cluster')))).toThrow(
       'refused: other cluster',
     );

@@ -325,12 +325,14 @@ export class Coordinator {
 
   /**
    * The state is that of `index`. Watches fire for what has changed since this node's former state.
-   * The session listener is not called: look at `sessions`. Throws SnapshotError.
+   * The session listener is not called: look at `sessions`. Index 0 is the empty state, which
+   * needs no chunk. Throws SnapshotError.
    */
   restoreEnd(index: number): void {
     assert(this.restore !== undefined, 'a restore has begun');
     const { reader, catchUp } = this.restore;
-    reader.finish();
+    if (index > 0) reader.finish();
+    else this.install({ tree: new Tree(), sessions: new Map() });
     this.restore = undefined;
     this.appliedIndex = index;
     catchUp.fire(this.tree, index + this.tree.zxidLead);

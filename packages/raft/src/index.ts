@@ -8,6 +8,7 @@
 export * from './types.ts';
 export type * from './messages.ts';
 export type * from './ready.ts';
+export { assumePromises, dropUncommitted, forgetPromises, type Promises } from './amnesia.ts';
 export { AssertionFailure } from './assert.ts';
 export { checkNodeInvariants } from './invariants.ts';
 export type { InvariantSnapshot } from './invariants.ts';

@@ -107,13 +107,14 @@ function checkProgress(state: RaftState, peer: Progress): void {
 /**
  * What a leader commits by counting is durable on a majority of its voters. Checked unless the
  * membership has changed in this term: then the majority that counted was another. A voter that
- * lost its disk while it was needed shows here, and rightly so.
+ * has lost its disk since counts with what it had.
  */
 function checkCommitQuorum(state: RaftState): void {
   const { membership, tracker, log } = state;
   if (isJoint(membership) || state.memberships.currentIndex > log.commitIndex) return;
   if (state.memberships.currentIndex > state.termStartIndex) return;
-  const matches = membership.voters.map((id) => (tracker.get(id) as Progress).match);
+  const voters = membership.voters.map((id) => tracker.get(id) as Progress);
+  const matches = voters.map(({ match, lostMatch }) => Math.max(match, lostMatch));
   assert(majorityValue(matches) >= log.commitIndex, 'commit is on a majority');
 }
 

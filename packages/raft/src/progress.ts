@@ -19,6 +19,8 @@ export class Progress {
    * (see `lose`). match < next.
    */
   match: LogIndex = 0;
+  /** The highest `match` that the member has lost again. Counts for nothing; for invariants. */
+  lostMatch: LogIndex = 0;
   /** First entry of the next AppendEntries. */
   next: LogIndex;
   state: ProgressState = 'probe';
@@ -108,6 +110,7 @@ export class Progress {
    * safe side: what is no longer there must not count for the next commit.
    */
   lose(hint: LogIndex): void {
+    this.lostMatch = Math.max(this.lostMatch, this.match);
     this.match = Math.max(0, Math.min(this.match, hint));
     this.becomeProbe(this.match + 1);
   }

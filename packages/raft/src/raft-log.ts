@@ -117,6 +117,12 @@ export class RaftLog {
     return id.term > lastTerm || (id.term === lastTerm && id.index >= this.lastIndex);
   }
 
+  /** Whether this log is at least as complete as one that ends with `id`. */
+  reaches(id: EntryId): boolean {
+    const lastTerm = this.lastTerm;
+    return lastTerm > id.term || (lastTerm === id.term && this.lastIndex >= id.index);
+  }
+
   /**
    * The largest index <= `index` whose term is at most `term`: everything above surely differs from
    * a log with that term at `index` (Raft section 5.3, the faster way back). firstIndex - 2 if

@@ -8,6 +8,7 @@ import { ProgressTracker } from './progress-tracker.ts';
 import { RaftLog } from './raft-log.ts';
 import { ReadQueue } from './read-queue.ts';
 import type {
+  EntryId,
   HardState,
   LogIndex,
   LogReader,
@@ -58,6 +59,8 @@ export class RaftState {
   leaderSilenceTicks: number;
   /** The runtime found this node unfit to lead: it does not campaign. */
   isHeldBack = false;
+  /** Set while this node may lack what it has promised: see amnesia.ts. */
+  amnesia: { readonly floor: EntryId | undefined } | undefined;
   /**
    * The newest request for a pre-vote, if it was refused because the leader was heard; and when.
    */
@@ -94,6 +97,7 @@ export class RaftState {
   // What the last Ready said.
   readyNumber: ReadyNumber = 0;
   hardStateSaid: HardState;
+  wasAmnesiac = false;
   /** The newest term that went, or goes, to the disk with a flush. */
   flushedTerm: Term;
   softStateSaid: SoftState = { leaderId: NO_NODE, role: 'follower' };
@@ -154,12 +158,14 @@ export class RaftState {
   }
 
   /**
-   * Whether this node may become leader: it is a voter, and its priority is not 0. One that is
-   * about to be removed counts as a voter for this purpose until it knows its removal committed: it
-   * may be the only one whose log can win (dissertation 4.2.2). Its own vote does not count then.
+   * Whether this node may become leader: it is a voter without amnesia, and its priority is not 0.
+   * One that is about to be removed counts as a voter for this purpose until it knows its removal
+   * committed: it may be the only one whose log can win (dissertation 4.2.2). Its own vote does not
+   * count then.
    */
   get isPromotable(): boolean {
     const { memberships, log, id } = this;
+    if (this.amnesia !== undefined) return false;
     return memberships.isVoterSince(log.commitIndex, id) && this.priorityOf(id) > 0;
   }
 }

@@ -32,6 +32,8 @@ export function buildReady(state: RaftState): Ready {
   const committedEntries = log.takeCommitted(state.config.committedBytesMax);
   releaseUncommitted(state, committedEntries);
   const isNewVote = isElectoralNews(state) && state.vote !== NO_NODE;
+  const hasRecovered = state.wasAmnesiac && state.amnesia === undefined;
+  state.wasAmnesiac = state.amnesia !== undefined;
   const hardState = takeHardState(state);
   state.readyNumber += 1;
   const entries = log.takePending(state.readyNumber, state.ownVoteTerm);
@@ -40,7 +42,8 @@ export function buildReady(state: RaftState): Ready {
   const messagesAfterPersist = outbox.takeAfterPersist();
   // A term in which nothing was promised may be forgotten: it is as if nobody had told of it.
   const isPromise = messagesAfterPersist.length > 0 && state.flushedTerm !== state.term;
-  const mustFlush = entries.length > 0 || snapshot !== undefined || isNewVote || isPromise;
+  const isWritten = entries.length > 0 || snapshot !== undefined;
+  const mustFlush = isWritten || isNewVote || isPromise || (hasRecovered && state.term > 0);
   if (mustFlush) state.flushedTerm = state.term;
   return {
     number: state.readyNumber,
@@ -66,6 +69,7 @@ function releaseUncommitted(state: RaftState, committed: readonly Entry[]): void
 
 function isElectoralNews(state: RaftState): boolean {
   const said = state.hardStateSaid;
+  if (state.amnesia !== undefined) return said.term !== 0;
   return said.term !== state.term || said.vote !== state.vote;
 }
 
@@ -75,7 +79,7 @@ function isHardStateNews(state: RaftState): boolean {
 
 function takeHardState(state: RaftState): HardState | undefined {
   if (!isHardStateNews(state)) return undefined;
-  const { term, vote } = state;
+  const { term, vote } = state.amnesia === undefined ? state : { term: 0, vote: NO_NODE };
   state.hardStateSaid = { term, vote, commit: state.log.deliverableIndex };
   return state.hardStateSaid;
 }

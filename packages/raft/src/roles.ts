@@ -77,7 +77,9 @@ function lead(state: RaftState, supporters: readonly NodeId[]): void {
   }
   // So far only the settings of its first members say who they are; a log says it to everybody.
   if (state.log.lastIndex === state.foundingIndex) {
-    appendOwn(state, 'membership', encodeMembership(state.membership));
+    const { foundingContext: context } = state.config;
+    const first = context === undefined ? state.membership : { ...state.membership, context };
+    appendOwn(state, 'membership', encodeMembership(first));
   }
   appendOwn(state, 'noop', NO_DATA);
 }

@@ -1,3 +1,4 @@
+import { endAmnesiaIfDue } from './amnesia.ts';
 import { handleAppendEntriesResponse } from './handlers/append-entries-response.ts';
 import { handleAppendEntries } from './handlers/append-entries.ts';
 import { handleCommitNotice } from './handlers/commit-notice.ts';
@@ -24,9 +25,11 @@ import { NO_NODE } from './types.ts';
 export function step(state: RaftState, message: Message): void {
   if (message.to !== state.id || message.from === state.id) return;
   if (!(message.term >= 0 && message.term <= TERM_MAX)) return;
+  if (state.amnesia !== undefined && state.amnesia.floor === undefined) return;
   if (message.term > state.term && !enterNewerTerm(state, message)) return;
   if (message.term < state.term && !answerOlderTerm(state, message)) return;
   dispatch(state, message);
+  if (state.amnesia !== undefined) endAmnesiaIfDue(state);
 }
 
 /** Returns whether the message is to be handled. */

@@ -123,6 +123,8 @@ export interface RaftConfig {
    * Ignored once the log or a snapshot says who they are. Empty on a node that is to join.
    */
   readonly initialMembership: Membership;
+  /** Takes the place of the context of `initialMembership` in that first entry. */
+  readonly foundingContext?: Uint8Array | undefined;
   /** Shortest time without a leader before an election, in ticks; > heartbeatTicks. */
   readonly electionTicksMin: number;
   /**

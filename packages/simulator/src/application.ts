@@ -75,6 +75,8 @@ export interface Application {
   readonly name: string;
   /** Whether the nodes carry named groups, which the clients open. */
   readonly hasGroups?: boolean;
+  /** Whether any number of nodes may lose their data. The service is a Register. */
+  readonly hasDisasters?: boolean;
   /** The service of one process; `consensus`, which is always given, is started with it. */
   createService(place: ServicePlace, consensus?: Consensus): SimulatedService;
   createClients(stage: Stage): Clients;

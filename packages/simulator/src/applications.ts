@@ -1,3 +1,4 @@
+import { disastersApplication } from './disasters/disasters-application.ts';
 import { groupsApplication } from './groups/groups-application.ts';
 import { registerApplication } from './services/register-application.ts';
 import {
@@ -11,6 +12,7 @@ export const APPLICATIONS = {
   linearizable: linearizableApplication,
   register: registerApplication,
   groups: groupsApplication,
+  disasters: disastersApplication,
 } as const;
 
 export type ApplicationName = keyof typeof APPLICATIONS;

@@ -29,7 +29,7 @@ export interface ClusterSettings {
   readonly actIntervalMs: number;
   /** Whether reads may rest on leases. Those need clocks, so faults that break clocks are left out. */
   readonly leaseReads: boolean;
-  /** Whether what lies on disks goes bad. Nobody can be made a member again then without harm. */
+  /** Whether disks are damaged and wiped. */
   readonly rotsDisks: boolean;
   /** Between two faults, on average. */
   readonly faultIntervalMs: number;

@@ -1,5 +1,7 @@
 import type { Application, Clients, OperationCounts } from './application.ts';
 import { describeConditions, drawConditions, type Conditions } from './conditions.ts';
+import { Aftermath } from './disasters/aftermath.ts';
+import { awaitConvergenceOrHalt } from './disasters/halt.ts';
 import { EventLog } from './event-log.ts';
 import { Invariants } from './invariants/invariants.ts';
 import { awaitConvergence, type Bounds, describeNodes } from './liveness.ts';
@@ -96,6 +98,7 @@ class Simulation {
   readonly #nemesis: Nemesis;
   readonly #clients: Clients;
   readonly #clientCount: number;
+  readonly #aftermath: Aftermath | undefined;
   #recovery: Bounds | undefined;
 
   constructor(options: SimulationOptions) {
@@ -106,7 +109,9 @@ class Simulation {
     world.note(describeConditions(conditions));
     const application = options.application ?? registerApplication();
     const drawn = drawSettings(random.fork('settings'), options.nodes ?? 3, conditions);
-    const settings = { ...drawn, clients: options.clients ?? drawn.clients };
+    const { hasDisasters = false } = application;
+    const rotsDisks = drawn.rotsDisks || hasDisasters;
+    const settings = { ...drawn, rotsDisks, clients: options.clients ?? drawn.clients };
     const configOf = drawConfig(random.fork('config'), settings, conditions);
     this.#application = application;
     this.#world = world;
@@ -114,6 +119,10 @@ class Simulation {
     this.#network = new Network(world, settings.nodeIds);
     const wellness = wellnessOf(world, this.#network, () => this.#nodes);
     this.#invariants = new Invariants(wellness);
+    const aftermath = hasDisasters
+      ? new Aftermath(this.#invariants, world, this.#network)
+      : undefined;
+    this.#aftermath = aftermath;
     this.#nodes = settings.nodeIds.map(
       (id) =>
         new SimulatedNode({
@@ -125,7 +134,8 @@ class Simulation {
           storageLimits: settings.storageLimits,
           retention: settings.retention,
           hasZones: settings.hasZones,
-          observer: this.#invariants,
+          firstElection: () => (rotsDisks && aftermath?.hasBegun !== true ? 'all' : 'majority'),
+          observer: aftermath?.observer ?? this.#invariants,
           experiments: options.experiments ?? {},
           application,
         }),
@@ -143,6 +153,7 @@ class Simulation {
       press: (node: SimulatedNode, count: number) => this.#clients.press(node, count),
       evict: (node: SimulatedNode) => this.#clients.evict?.(node),
       world,
+      hasDisasters,
       network: this.#network,
       nodes: this.#nodes,
       random: random.fork('nemesis'),
@@ -161,6 +172,7 @@ class Simulation {
     try {
       this.#safetyPhase();
       this.#livenessPhase();
+      this.#aftermath?.run(this.#nodes, this.#clients);
     } catch (error) {
       failure = this.#failure(error);
     }
@@ -181,7 +193,8 @@ class Simulation {
   #livenessPhase(): void {
     this.#nemesis.healAll();
     this.#clients.finish();
-    this.#recovery = awaitConvergence(this.#world, this.#nodes, this.#clients);
+    const converge = this.#aftermath === undefined ? awaitConvergence : awaitConvergenceOrHalt;
+    this.#recovery = converge(this.#world, this.#nodes, this.#clients);
     this.#checkEverything();
     this.#clients.check();
   }

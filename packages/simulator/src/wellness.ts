@@ -18,6 +18,7 @@ export function wellnessOf(
     },
     roundTripMs: world.conditions.roundTripMs,
     nodeDisturbedMs: (nodeId) => nodeOf(nodeId)?.disturbedMs ?? Infinity,
+    isSpoiled: (nodeId) => nodeOf(nodeId)?.disk.isSpoiled === true,
     linkDisturbedMs: (one, other) =>
       Math.max(network.link(one, other).disturbedMs, network.link(other, one).disturbedMs),
   };

@@ -74,10 +74,9 @@ export function isDiskFull(error: unknown): error is Error {
 }
 
 const REBUILD =
-  'Nothing was changed. The other nodes have what is lost here. Once all of them run and are in step ' +
-  '(mntr on the leader: zk_synced_followers counts all others), move this directory away and start ' +
-  'this node with an empty one: the leader fills it. Never do that on two nodes at once, and do not ' +
-  'delete single files. docs/recovery.md says why.';
+  'Nothing was changed. If other nodes have the data, move this directory away and start this node ' +
+  'with an empty one: it copies from them. If none has, run `bellwether recover` on this directory, ' +
+  'or restore a backup. Do not delete single files. See docs/recovery.md.';
 
 export function lockedError(file: string, holder: string): StorageError {
   return new StorageError(
@@ -235,3 +234,6 @@ export function ioFailedError(file: string, doing: string, cause: unknown): Stor
 export function closedError(file: string): StorageError {
   return new StorageError('closed', file, 0, `${file}: the log was closed.`);
 }
+
+/** The message without its advice, for a caller that repairs the damage. */
+export const findingOf = ({ message }: StorageError): string => message.replace(REBUILD, '').trim();

@@ -8,7 +8,13 @@
 export type { BackgroundIo, DurableWrite } from './background-io.ts';
 export { crcOfRange } from './crc.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
-export { isDiskFull, isFileDamage, StorageError, type StorageErrorCode } from './errors.ts';
+export {
+  findingOf,
+  isDiskFull,
+  isFileDamage,
+  StorageError,
+  type StorageErrorCode,
+} from './errors.ts';
 export type * from './file-system.ts';
 export { HistoryKeeper, RetiringFileSystem, type HistoryBounds } from './history/history-keeper.ts';
 export { HISTORY_LIMITS } from './history/limits.ts';
@@ -37,3 +43,5 @@ export { asideDirectory, DAMAGED_FOLDER } from './set-aside.ts';
 export { DamagedFiles } from './upkeep/damaged-files.ts';
 export { Scrubber, type ScrubPace, type ScrubProgress } from './upkeep/scrubber.ts';
 export { noUpkeep, type Damage, type LogUpkeep } from './upkeep/upkeep.ts';
+export { openLogForRepair, type DeferredRepair, type OpenedLog } from './deferred-log.ts';
+export { openJournalForRepair, type JournalRepair } from './shared/journal-repair.ts';

@@ -21,6 +21,7 @@ import { ROLLBACK_GUARD, tryRename } from './legacy-names.ts';
 
 const ELSEWHERE = 'log-elsewhere';
 const LEGACY_ELSEWHERE = 'log-elsewhere.snap';
+export const ELSEWHERE_NAMES = [LEGACY_ELSEWHERE, ELSEWHERE];
 const ELSEWHERE_TEMPORARY = 'log-elsewhere.tmp';
 /** Beside a copy that is not whole; removed with all that is temporary. */
 const MOVING = 'log-move.tmp';
@@ -84,7 +85,7 @@ function readElsewhere(place: DataDirectory): string | undefined {
 /** Where both exist, the legacy one was written last, after a rollback. */
 function markerIn({ fileSystem, directory }: DataDirectory): string | undefined {
   const names = fileSystem.list(directory);
-  return [LEGACY_ELSEWHERE, ELSEWHERE].find((name) => names.includes(name));
+  return ELSEWHERE_NAMES.find((name) => names.includes(name));
 }
 
 const segmentsIn = (fileSystem: FileSystem, directory: string): readonly string[] =>

@@ -10,7 +10,7 @@
  */
 import { writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type LogStore, StorageError } from '@bellwether/storage';
+import { StorageError } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
 import { rehearse } from '../rehearsal/rehearsal.ts';
 import { readToConsensus } from './channel-frames.ts';
@@ -20,7 +20,7 @@ import { SERVICE_FD } from './consensus-child.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { fatalMessage, type ToConsensus } from '../messages.ts';
 import { exitWithoutTerminal } from './lost-terminal.ts';
-import { openLog } from './open-log.ts';
+import { openLog, type NodeLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
 import { ServiceLink } from './service-link.ts';
 import { collectAll, shrinkWhenIdle } from './young-collector.ts';
@@ -58,14 +58,15 @@ class ConsensusProcess {
   }
 
   async #begin(options: ConsensusOptions): Promise<void> {
-    const log = await this.#openLog(options);
-    if (log === undefined) return;
+    const opened = await this.#openLog(options);
+    if (opened === undefined) return;
+    const { log } = opened;
     // The segments that were read would stay in memory until the node has much to do.
     if (log.lastIndex() > 0) collectAll();
     const changes = rehearse(LIMITS.rehearsedChanges);
     // Nobody misses a node that has never run, and its first clients then have the processor.
     if (log.lastIndex() === 0) Array.from(changes);
-    const consensus = new RunningConsensus(options, log, {
+    const consensus = new RunningConsensus(options, opened, {
       post: (message) => this.#link.post(message),
       deliver: (entries) => this.#link.deliver(entries),
       close: () => this.#onEnded(),
@@ -83,7 +84,7 @@ class ConsensusProcess {
    *
    * @returns undefined when it can't be had: the service has been told why, and ends
    */
-  async #openLog(options: ConsensusOptions): Promise<LogStore | undefined> {
+  async #openLog(options: ConsensusOptions): Promise<NodeLog | undefined> {
     const untilMs = performance.now() + LIMITS.lockFreeMsMax;
     for (let attempt = 1; ; attempt += 1) {
       try {

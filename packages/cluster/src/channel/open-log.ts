@@ -1,10 +1,19 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { LogStore, RealFileSystem, RetiringFileSystem, SharedLog } from '@bellwether/storage';
-import type { LogStoreOptions, SharedLogOptions } from '@bellwether/storage';
+import { findingOf, openJournalForRepair, openLogForRepair } from '@bellwether/storage';
+import {
+  RealFileSystem,
+  RetiringFileSystem,
+  type LogStore,
+  type SharedLog,
+} from '@bellwether/storage';
+import type { LogStoreOptions, SharedLogOptions, StorageError } from '@bellwether/storage';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { ClusterError } from '../errors.ts';
+import type { HistoryOptions } from '../history/history.ts';
+import { historyOptionsOf, identityStoreOf, mayRepair } from '../history/node-history.ts';
+import type { OnEvent } from '../log-note.ts';
 import { asInput } from '../transport/input.ts';
 import { DedicatedIo } from './io-thread.ts';
 import { historyOf } from './kept-history.ts';
@@ -14,23 +23,40 @@ const GROUPS_FOLDER = '/groups';
 /** Of a consensus thread. The server's consensus process has libuv's pool to itself. */
 let io: DedicatedIo | undefined;
 
+export interface NodeLog {
+  readonly log: LogStore;
+  readonly history: HistoryOptions;
+}
+
 /**
  * The log of one node in production.
  *
- * @throws StorageError: another process has the directory, it is corrupt, or it belongs to another
- *   node
+ * @throws StorageError: another process has the directory, it belongs to another node, or it is
+ *   damaged and the node does not repair itself
  * @throws ClusterError DATA_DIR_FAILED: the system refuses the directory
  */
-export function openLog(options: ConsensusOptions): LogStore {
-  return openIn(options, '', (place) => LogStore.open(place));
+export function openLog(options: ConsensusOptions): NodeLog {
+  return openIn(options, '', (place) => {
+    const { log, damage } = openLogForRepair(place, { mayRepair: mayRepair(options) });
+    const identity = identityStoreOf(place.fileSystem, place.directory);
+    return { log, history: historyOptionsOf(options, identity, damage) };
+  });
 }
 
 /** The log of its named groups. Throws as `openLog` does. */
 export function openSharedLog(
   options: ConsensusOptions,
   events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>,
+  onEvent: OnEvent,
 ): SharedLog {
-  return openIn(options, GROUPS_FOLDER, (place) => new SharedLog({ ...place, ...events }));
+  const onSetAside = (error: StorageError, aside: string): void => {
+    const remedy = `The files are kept in ${aside}, and each group copies from its peers`;
+    onEvent(`${findingOf(error)} ${remedy}`, { event: 'damageFound' });
+  };
+  const repair = { mayRepair: mayRepair(options), nowMs: Date.now(), onSetAside };
+  return openIn(options, GROUPS_FOLDER, (place) =>
+    openJournalForRepair({ ...place, ...events }, repair),
+  );
 }
 
 /** Whether the node has ever had a named group. */

@@ -18,7 +18,7 @@ import type { TransportHandler } from '../transport/transport.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { fatalMessage, type ToConsensus, type ToService } from '../messages.ts';
 import { News } from './news.ts';
-import { hasSharedLog, openSharedLog } from './open-log.ts';
+import { hasSharedLog, openSharedLog, type NodeLog } from './open-log.ts';
 import { QuietSnapshots } from './quiet-snapshots.ts';
 import { raftConfig } from './raft-config.ts';
 import { Ticker } from './ticker.ts';
@@ -52,8 +52,8 @@ export class RunningConsensus {
   #isLeaving = false;
   #isStopping = false;
 
-  /** @param log of this node, which is closed in the end */
-  constructor(options: ConsensusOptions, log: LogStore, end: ServiceEnd) {
+  /** The log is closed in the end. */
+  constructor(options: ConsensusOptions, { log, history }: NodeLog, end: ServiceEnd) {
     this.#options = options;
     this.#end = end;
     this.#news = new News(
@@ -64,7 +64,7 @@ export class RunningConsensus {
     this.#recoveredIndex = log.hardState().commit;
     this.#delay = new LoopDelay(options.timing.tickMs);
     this.#reportRecovery();
-    this.#driver = this.#makeDriver({
+    this.#driver = this.#makeDriver(history, {
       deliver: (entries) => end.deliver(entries),
       post: (message) => this.#post(message),
     });
@@ -188,12 +188,13 @@ export class RunningConsensus {
     }
   }
 
-  #makeDriver(service: ServicePort): ConsensusDriver {
+  #makeDriver(history: NodeLog['history'], service: ServicePort): ConsensusDriver {
     const options = this.#options;
     const onEvent = this.#onEvent;
     return new ConsensusDriver({
       config: raftConfig(options),
       log: this.#log,
+      history,
       service,
       clock: systemClock,
       planWork: (work) => this.#planWork(work),
@@ -213,14 +214,17 @@ export class RunningConsensus {
           id: options.id,
           timing: options.timing,
           selfRepair: options.selfRepair,
+          emptyVoter: options.emptyVoter,
           clock: systemClock,
           random: Math.random,
-          openLog: (events) => openSharedLog(options, events),
+          openLog: (events) => openSharedLog(options, events, onEvent),
           unnamed,
           handler: this.#guarded(unnamed),
           post: (message) => this.#post(message),
-          connect: (router) =>
-            (this.#transport = new TcpTransport({ ...options, onEvent }, router)),
+          connect: (router) => {
+            const { identity: histories } = unnamed.history;
+            return (this.#transport = new TcpTransport({ ...options, histories, onEvent }, router));
+          },
         });
         return this.#groups.host.transport;
       },

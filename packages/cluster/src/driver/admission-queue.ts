@@ -71,7 +71,9 @@ export class AdmissionQueue {
       seenIndex === undefined
         ? undefined
         : this.#earlier.newestTimeMs(seenIndex, this.#core.termStartIndex);
-    this.#isOpen = timeMs !== undefined;
+    // No command comes before the cluster's identity is committed: see history/claims.ts.
+    const isFounded = this.#core.commitIndex > this.#core.state.foundingIndex;
+    this.#isOpen = timeMs !== undefined && isFounded;
     if (timeMs !== undefined) this.onCommittedTime(timeMs);
     const { sendings, cutShort } = this.#besideVotes.take();
     for (const sending of sendings) this.#admit(sending);

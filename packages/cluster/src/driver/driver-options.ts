@@ -2,6 +2,7 @@ import type { RaftConfig, RaftNode, Random } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import type { DetectionTiming } from '../detection/limits.ts';
+import type { History, HistoryOptions } from '../history/history.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { PeerAddress, Transport, TransportHandler } from '../transport/transport.ts';
 import type { WorkListener } from '../work/no-counts.ts';
@@ -14,6 +15,7 @@ import type { LogRetention } from './snapshot-taker.ts';
 export interface ConnectingDriver extends TransportHandler {
   readonly core: RaftNode;
   readonly health: DriverHealth;
+  readonly history: History;
 }
 
 /** What a node's consensus is made of. */
@@ -31,6 +33,8 @@ export interface DriverOptions extends MembershipSettings {
   readonly retention?: LogRetention | undefined;
   /** False: the node stops instead of repairing itself. True when absent. */
   readonly selfRepair?: boolean | undefined;
+  /** Identity, and the checks of an empty log; none when absent. */
+  readonly history?: HistoryOptions | undefined;
   /** Where peers are by this node's own settings. */
   readonly seeds?: readonly PeerAddress[];
   readonly detection: DetectionTiming;

@@ -2,9 +2,9 @@ import type { InstallSnapshot, Message, NodeId, Ready } from '@bellwether/raft';
 import { campaign, NO_NODE, RaftNode } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
-import { commitAllowanceMs } from '../detection/stall.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
+import { History, withFoundingIdentity } from '../history/history.ts';
 import type { Leadership, Recovered } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
 import type { SnapshotSink, Transport, TransportHandler } from '../transport/transport.ts';
@@ -15,20 +15,18 @@ import { AdmissionQueue } from './admission-queue.ts';
 import type { SuspicionCause } from './campaign-plan.ts';
 import { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
+import { membershipDutiesOf, waitsOf, type Waits } from './driver-parts.ts';
 import { observeEntry } from './entry-observers.ts';
 import { Health, type DriverHealth } from './health.ts';
-import { HoldRenewal, RENEWAL_REQUEST } from './hold-renewal.ts';
 import { timelineOf, watchLeadership, type LeadershipWatch } from './leadership.ts';
-import { MembershipDuties } from './membership-duties.ts';
+import type { MembershipDuties } from './membership-duties.ts';
 import { Persister } from './persister.ts';
-import { PendingReads } from './pending-reads.ts';
 import { Restorer } from './restorer.ts';
 import type { ServicePort } from './service-port.ts';
 import { ServiceRequests } from './service-requests.ts';
 import { receiveSnapshot, streamSnapshot } from './snapshot-transfer.ts';
 import { DEFAULT_RETENTION, SnapshotTaker } from './snapshot-taker.ts';
 import { takeMessage } from './take-message.ts';
-import { Transfers } from './transfers.ts';
 
 /**
  * Drives one node's core: inputs from the peers, the service and the clock go in, and the
@@ -42,6 +40,7 @@ export class ConsensusDriver implements TransportHandler {
   readonly transport: Transport;
   readonly membership: MembershipDuties;
   readonly health: DriverHealth;
+  readonly history: History;
   readonly work: WorkListener;
   readonly #options: DriverOptions;
   readonly #service: ServicePort;
@@ -50,11 +49,9 @@ export class ConsensusDriver implements TransportHandler {
   readonly #admission: AdmissionQueue;
   readonly #delivery: Delivery;
   readonly persister: Persister;
-  readonly #reads: PendingReads;
-  readonly #holds: HoldRenewal;
+  readonly #waits: Waits;
   readonly #leadership: LeadershipWatch;
   readonly #timeline: FailoverTimeline;
-  readonly #transfers: Transfers;
   readonly #requests: ServiceRequests;
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
@@ -71,21 +68,11 @@ export class ConsensusDriver implements TransportHandler {
     this.#clock = options.clock;
     this.log = options.log;
     const priorities = new Map(options.config.priorities);
-    this.core = new RaftNode({ ...options.config, priorities }, options.log, options.random);
+    const config = withFoundingIdentity({ ...options.config, priorities }, options);
+    this.core = new RaftNode(config, options.log, options.random);
+    this.history = new History(this, options);
     const logTimeMs = (newestMs: number): number => this.health.logTimeMs(newestMs);
-    const allowanceMs = (): number => commitAllowanceMs(this.health.vitals);
-    this.membership = new MembershipDuties(this, {
-      seeds: options.seeds ?? [],
-      priorities,
-      incarnation: options.incarnation,
-      clock: this.#clock,
-      logTimeMs,
-      commitAllowanceMs: allowanceMs,
-      onEvent: (text, note) => options.onEvent?.(text, note),
-      settings: options,
-      onOutcome: (requestId, outcome) =>
-        this.#service.post({ type: 'membersOutcome', requestId, outcome }),
-    });
+    this.membership = membershipDutiesOf(this, options, priorities);
     this.#admission = new AdmissionQueue(this.core, this.log, logTimeMs);
     const start = this.log.snapshot();
     this.work =
@@ -102,28 +89,20 @@ export class ConsensusDriver implements TransportHandler {
       onFailed: (error) => this.#fail(error),
       onEvent: options.onEvent,
     });
-    this.#holds = new HoldRenewal(this, this.#clock, this.#service);
-    this.#reads = new PendingReads(this.core, options.incarnation, (requestId, index) => {
-      if (requestId === RENEWAL_REQUEST) this.#holds.onConfirmed();
-      else this.#service.post({ type: 'readIndex', requestId, index });
-    });
     const retention = options.retention ?? DEFAULT_RETENTION;
     this.snapshots = new SnapshotTaker(this, retention, this.#service, (error) => {
       options.onEvent?.(`no snapshot: ${error.message}`, { event: 'snapshotFailed' });
     });
     this.restorer = new Restorer(this.log, this.#service, this.#onRestored);
     this.#timeline = timelineOf(this, options);
-    const allowanceTicks = (): number => allowanceMs() / options.detection.tickMs;
-    this.#transfers = new Transfers(this, this.health.succession, allowanceTicks);
+    this.#waits = waitsOf(this, options);
     const parts = {
+      ...this.#waits,
       service: this.#service,
       timeline: this.#timeline,
       admission: this.#admission,
       delivery: this.#delivery,
       commands: this.#commands,
-      reads: this.#reads,
-      transfers: this.#transfers,
-      holds: this.#holds,
     };
     this.#requests = new ServiceRequests(this, parts);
     this.#leadership = watchLeadership(this, parts);
@@ -150,9 +129,9 @@ export class ConsensusDriver implements TransportHandler {
 
   /** What the service's requests, and what it is yet to be told, depend on. */
   get waitsFor(): 'time' | 'peers' | 'nothing' {
-    if (this.#transfers.isWaiting || this.#leadership.isUntold) return 'time';
-    if (this.membership.isReporting) return 'time';
-    const isAsking = this.#reads.isWaiting || this.membership.isWaiting;
+    if (this.#waits.transfers.isWaiting || this.#leadership.isUntold) return 'time';
+    if (this.membership.isReporting || this.history.needsTicks) return 'time';
+    const isAsking = this.#waits.reads.isWaiting || this.membership.isWaiting;
     return isAsking || this.#commands.bytes > 0 ? 'peers' : 'nothing';
   }
 
@@ -163,6 +142,7 @@ export class ConsensusDriver implements TransportHandler {
     const replayIndex = isOnlyVoter ? lastIndex : this.#delivery.recoveredIndex;
     this.#isStarted = true;
     if (this.log.snapshot().index > 0) this.#restore();
+    else this.restorer.beginEmpty();
     if (isOnlyVoter) campaign(this.core);
     this.#schedule();
     return { replayIndex, lastIndex, lastTerm: this.log.term(lastIndex) };
@@ -171,7 +151,7 @@ export class ConsensusDriver implements TransportHandler {
   /** Ends all work; what is being flushed may still be flushed. */
   stop(): void {
     this.isStopped = true;
-    this.#holds.stop();
+    this.#waits.holds.stop();
     this.transport.close();
   }
 
@@ -179,13 +159,14 @@ export class ConsensusDriver implements TransportHandler {
 
   tick(): void {
     if (this.isStopped || !this.#isStarted) return;
+    this.history.tick();
     this.core.tick();
     this.health.tick();
     this.persister.tick();
-    this.#reads.tick();
+    this.#waits.reads.tick();
     this.#leadership.tick();
     this.membership.tick();
-    this.#transfers.tick();
+    this.#waits.transfers.tick();
     this.#schedule();
   }
 
@@ -199,7 +180,7 @@ export class ConsensusDriver implements TransportHandler {
   /** The service is gone, and this node goes as soon as another one leads, or none can. */
   leave(onDone: () => void): void {
     this.health.leave();
-    this.#transfers.add({ target: undefined, whenUnfit: 'answer', onOutcome: onDone });
+    this.#waits.transfers.add({ target: undefined, whenUnfit: 'answer', onOutcome: onDone });
     this.#schedule();
   }
 
@@ -214,6 +195,7 @@ export class ConsensusDriver implements TransportHandler {
 
   onMessage(message: PeerMessage): void {
     if (this.isStopped) return;
+    if (!this.history.onMessage(message)) return this.#schedule();
     this.#timeline.onMessage(message);
     this.health.beforeMessage(message);
     this.work.onMessage(message);
@@ -224,6 +206,7 @@ export class ConsensusDriver implements TransportHandler {
   }
 
   onConnected(peer: NodeId): void {
+    this.history.onConnected(peer);
     this.health.onConnected(peer);
     this.work.onConnected(peer);
     this.#commands.onConnected(peer);
@@ -233,7 +216,8 @@ export class ConsensusDriver implements TransportHandler {
   onDisconnected(peer: NodeId): void {
     if (this.isStopped) return;
     this.core.reportUnreachable(peer);
-    this.#holds.onDisconnected(peer);
+    this.history.onDisconnected(peer);
+    this.#waits.holds.onDisconnected(peer);
     this.health.onDisconnected(peer);
     this.work.onDisconnected(peer);
     this.#schedule();
@@ -254,6 +238,7 @@ export class ConsensusDriver implements TransportHandler {
   }
 
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined {
+    if (!this.history.onSnapshot(offer.from)) return undefined;
     return receiveSnapshot(this, offer, () => this.#schedule());
   }
 
@@ -286,6 +271,7 @@ export class ConsensusDriver implements TransportHandler {
     this.#isWorkScheduled = false;
     if (this.isStopped) return;
     this.#admission.retry();
+    this.history.look();
     while (this.core.hasReady()) this.#handle(this.core.ready());
     // A delivery or a restore may have made this node ready to serve.
     this.#leadership.look();
@@ -300,7 +286,7 @@ export class ConsensusDriver implements TransportHandler {
 
   /** Does the work of one Ready, in the order that its contract demands. */
   #handle(ready: Ready): void {
-    this.#holds.checkRole();
+    this.#waits.holds.checkRole();
     if (ready.snapshot !== undefined) {
       this.log.installSnapshot(ready.snapshot);
       const sequence = this.#commands.onStateReplaced(ready.snapshot);
@@ -316,7 +302,7 @@ export class ConsensusDriver implements TransportHandler {
     this.persister.add(ready);
     this.work.onReady(ready);
     this.#delivery.onCommitted(ready.committedEntries);
-    for (const state of ready.readStates) this.#reads.onReadState(state);
+    for (const state of ready.readStates) this.#waits.reads.onReadState(state);
     this.membership.look();
     this.#leadership.look();
   }

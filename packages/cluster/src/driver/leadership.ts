@@ -142,7 +142,8 @@ export function watchLeadership(
   },
 ): LeadershipWatch {
   const { service, timeline, admission, delivery, commands, reads, transfers } = parts;
-  const isServing = (): boolean => commands.isOpen && !restorer.isRestoring;
+  const isServing = (): boolean =>
+    commands.isOpen && !restorer.isRestoring && core.state.amnesia === undefined;
   return new LeadershipWatch(core, isServing, {
     onElected: (term) => {
       admission.onElected(term, restorer.isRestoring ? undefined : delivery.deliveredIndex);

@@ -179,7 +179,8 @@ export class MembershipLeader {
   #decide(wish: Wish, step: MembershipStep, current: Members): Members | undefined {
     const { core } = this.#owner;
     const next = this.#nextMembers(wish, current, core.lastIndex + 1);
-    const result = core.changeMembership({ ...step, context: encodeMembers(next) });
+    const context = encodeMembers(next, core.membership.context);
+    const result = core.changeMembership({ ...step, context });
     if (result.outcome !== 'accepted') return undefined;
     this.#isArrived = false;
     this.#tell(`members as of version ${versionText(next.version)}: ${listed(next.members)}`);

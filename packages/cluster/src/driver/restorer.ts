@@ -46,6 +46,15 @@ export class Restorer {
     this.#goOn();
   }
 
+  /** At a start without a snapshot. What the service has read by itself is from a damaged directory. */
+  beginEmpty(): void {
+    this.#hasBegun = true;
+    if (this.#early === undefined) return;
+    this.#early = undefined;
+    this.#service.post({ type: 'restoreBegin' });
+    this.#service.post({ type: 'restoreEnd', appliedIndex: 0 });
+  }
+
   /** The service has begun to read a snapshot by itself, or has come to an end. */
   onEarly(early: Early): void {
     if (this.#hasBegun && this.#early === undefined) return;

@@ -70,7 +70,7 @@ export class SelfReports {
     if (members.every((member, at) => member === before[at])) return;
     const { core } = this.#owner;
     const { voters, learners } = core.membership;
-    const context = encodeMembers({ ...current, members });
+    const context = encodeMembers({ ...current, members }, core.membership.context);
     if (core.changeMembership({ voters, learners, context }).outcome !== 'accepted') return;
     members.forEach((member, at) => this.#log(before[at] as Member, member));
   }

@@ -23,6 +23,8 @@ export function statusOf(driver: ConsensusDriver): NodeStatus {
       silentMs: driver.health.silentMsOf(id),
     })),
     peersInClear: driver.transport.peersInClear?.(),
+    history: driver.history.identity?.status(peers.map(({ id }) => id)),
+    repair: driver.history.repair,
     logBytes: driver.log.logBytes,
     flushes,
     flushMsMean: flushes === 0 ? 0 : msTotal / flushes,

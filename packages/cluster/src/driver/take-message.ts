@@ -17,7 +17,8 @@ export function takeMessage(
       return membership.onMessage(from, message.bytes);
     case 'Zone':
       return membership.reports.onMessage(message);
-    // Failure detection and the host of groups have seen these.
+    // Other parts have seen these.
+    case 'History':
     case 'Vitals':
     case 'Groups':
       return;

@@ -12,7 +12,13 @@ export type Placement = 'spread' | 'manual';
 export type GroupSettings = Pick<
   ConsensusOptions,
   'members' | 'start' | 'incarnation' | 'retention' | 'stateMachineVersion'
->;
+> & {
+  /**
+   * Decides what an empty log means. created: the group is younger than this process, so this node
+   * has promised nothing. founded: the group has had a leader. Unknown when absent.
+   */
+  readonly age?: 'created' | 'founded' | undefined;
+};
 
 /** Who the members of a group are to be. `version` counts the group's moves. */
 export interface Place {
@@ -34,6 +40,8 @@ export type Order =
 export type Outcome =
   /** This node leads the group, whose members are those of that version. */
   | { readonly type: 'placed'; readonly group: GroupId; readonly version: number }
+  /** This node leads the group, and its first entry is committed. */
+  | { readonly type: 'founded'; readonly group: GroupId }
   | { readonly type: 'left' };
 
 export function writeWord(writer: ByteWriter, word: Order | Outcome): void {

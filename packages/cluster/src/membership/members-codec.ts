@@ -1,14 +1,26 @@
 /*
- * Members as the context of a membership entry: JSON in UTF-8, the fields of `Members`. There is little
- * of it, it is seldom read, and a person who looks at the log can read it too.
+ * Members as the context of a membership entry: JSON in UTF-8, the fields of `Members`, and the
+ * cluster's `identity`. It is small, seldom read, and readable by a person who looks at the log.
  */
 import { decodeMembership } from '@bellwether/raft';
+import { identityIn, type Identity } from '@bellwether/storage';
 import { isCount, isMembers, isRecord, parseJson, writeJson } from './json.ts';
 import { mistakesIn } from './members-check.ts';
 import type { Members } from './members.ts';
 
-export function encodeMembers(members: Members): Uint8Array {
-  return writeJson(members);
+/** @param previous the context that this one replaces, whose identity it keeps */
+export function encodeMembers(members: Members, previous?: Uint8Array): Uint8Array {
+  return writeJson({ ...members, identity: identityInContext(previous) });
+}
+
+export function identityInContext(context: Uint8Array | undefined): Identity | undefined {
+  const value = context && parseJson(context);
+  const identity = isRecord(value) ? identityIn(value['identity']) : undefined;
+  return identity?.id === undefined ? undefined : identity;
+}
+
+export function withIdentity(context: Uint8Array, identity: Identity): Uint8Array {
+  return writeJson({ ...decodeMembers(context), identity });
 }
 
 /** The members in a context; undefined when there is none, or one that was not written by us. */

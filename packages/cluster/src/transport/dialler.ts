@@ -4,7 +4,7 @@ import type { InstallSnapshot } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
-import { readAnswer, writeHello, type Hello } from '../wire/handshake.ts';
+import { readAnswer, readRefusedHistory, writeHello, type Hello } from '../wire/handshake.ts';
 import { FrameSocket } from './frame-socket.ts';
 import type { OpenSockets } from './open-sockets.ts';
 import type { PeerLink } from './peer-link.ts';
@@ -96,7 +96,8 @@ export class Dialler {
     const { host, port } = link.address;
     const to = { host, port, noDelay: true, lookup: lookupIn(this.#names, link.rounds) };
     const { id: from, clusterId, protocol, run } = self;
-    const hello: Hello = { protocol, run, clusterId, from, to: link.id, offer };
+    const history = self.histories?.claim();
+    const hello: Hello = { protocol, run, history, clusterId, from, to: link.id, offer };
     const introduce = (): void => this.#introduce(socket, hello, () => onIntroduced(), then);
     const isSecure = security.calls === 'tls';
     const socket: Socket = isSecure
@@ -107,13 +108,17 @@ export class Dialler {
   }
 
   #introduce(socket: Socket, hello: Hello, onIntroduced: () => void, then: OnOpened): void {
-    const { protocol } = this.#options.self;
+    const { protocol, histories } = this.#options.self;
     const frames = new FrameSocket(socket, {
       onFrame: (body) => {
-        const run = readAnswer(body, protocol);
+        const foreign = readRefusedHistory(body);
+        if (foreign !== undefined) histories?.refusalOf(hello.to, foreign);
+        const answer = readAnswer(body, protocol);
+        const refusal = histories?.refusalOf(hello.to, answer.history);
+        if (refusal !== undefined) throw new ClusterError('PEER_PROTOCOL', refusal);
         onIntroduced();
         frames.onIntroduced();
-        then.onReady(frames, speakerOf(socket, run));
+        then.onReady(frames, speakerOf(socket, answer));
       },
       onClose: (error) => then.onFailed(error ?? new Error(CLOSED)),
     });

@@ -8,7 +8,7 @@ import type { PeerMessage } from '../wire/peer-message.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import type { Speaker } from './speaker.ts';
 import { Told } from './told.ts';
-import type { PeerAddress, TransportHandler } from './transport.ts';
+import type { PeerAddress, PeerHistories, TransportHandler } from './transport.ts';
 import { TwinWatch } from './twin-watch.ts';
 
 /** The messages to and from one peer, over whatever connection there is at the moment. */
@@ -23,6 +23,7 @@ export class PeerLink {
   readonly #ownId: NodeId;
   readonly #handler: TransportHandler;
   readonly #frames: PeerFrames;
+  readonly #histories: PeerHistories | undefined;
   #queue: PeerMessage[] = [];
   readonly #writeQueue = (writer: ByteWriter): void => {
     for (const message of this.#queue) this.#frames.write(writer, message);
@@ -45,12 +46,14 @@ export class PeerLink {
     ownId: NodeId,
     handler: TransportHandler,
     frames: PeerFrames,
+    histories?: PeerHistories,
   ) {
     this.id = id;
     this.addresses = addresses;
     this.#ownId = ownId;
     this.#handler = handler;
     this.#frames = frames;
+    this.#histories = histories;
   }
 
   get isConnected(): boolean {
@@ -122,6 +125,7 @@ export class PeerLink {
         onLost(error);
       },
     };
+    this.#histories?.onConnected(this.id, speaker.history);
     this.#handler.onConnected(this.id);
   }
 

@@ -26,13 +26,19 @@ const LOOKUP_PAUSE_MS = 200;
 /** The codes of name servers that fail or don't answer. */
 const OUTAGES = ['EAI_AGAIN', 'ESERVFAIL', 'ETIMEOUT', 'ECONNREFUSED'];
 
+export interface Refusal {
+  readonly reason: string;
+  /** This node's, if the caller holds another. */
+  readonly history?: string | undefined;
+}
+
 export interface PeerPortOptions {
   readonly lookup: Lookup;
   readonly self: Self;
   readonly sockets: OpenSockets;
   readonly security: PeerSecurity;
   /** Why whoever introduces itself is not let in; undefined: it is. */
-  readonly refusalOf: (hello: Hello, speaker: Speaker) => string | undefined;
+  readonly refusalOf: (hello: Hello, speaker: Speaker) => Refusal | undefined;
   /** It was let in, and messages follow. */
   readonly onPeer: (from: NodeId, socket: FrameSocket, speaker: Speaker) => void;
   /** A snapshot is offered; undefined refuses. */
@@ -116,12 +122,12 @@ export class PeerPort {
     const { socket, name } = stranger;
     const frames = new FrameSocket(socket, {
       onFrame: (body) => {
-        const speaker = speakerOf(socket, undefined);
+        const speaker = speakerOf(socket, {});
         const why = speaker.certificate === undefined ? undefined : readRefusal(body);
         if (why !== undefined) return this.#tellOnce(name, `${name} refuses this node: ${why}`);
         const greeting = readHello(body, this.#options.self.protocol);
         if (greeting.kind === 'hello') this.#onHello(frames, greeting.hello, stranger);
-        else this.#refuse(frames, 'node of another build', greeting.reason);
+        else this.#refuse(frames, 'node of another build', greeting);
       },
       onClose: (error) => {
         if (!(error instanceof ClusterError)) return;
@@ -131,9 +137,9 @@ export class PeerPort {
   }
 
   #onHello(frames: FrameSocket, hello: Hello, { socket, name, onIntroduced }: Stranger): void {
-    const speaker = speakerOf(socket, hello.run);
-    const reason = this.#options.refusalOf(hello, speaker);
-    if (reason !== undefined) return this.#refuse(frames, `node ${hello.from}`, reason);
+    const speaker = speakerOf(socket, hello);
+    const refusal = this.#options.refusalOf(hello, speaker);
+    if (refusal !== undefined) return this.#refuse(frames, `node ${hello.from}`, refusal);
     onIntroduced();
     frames.onIntroduced();
     this.#told.forget(name);
@@ -146,14 +152,14 @@ export class PeerPort {
   }
 
   #accept(socket: FrameSocket): void {
-    const { protocol, run } = this.#options.self;
-    socket.write((writer) => writeAccept(writer, protocol, run));
+    const { protocol, run, histories } = this.#options.self;
+    socket.write((writer) => writeAccept(writer, protocol, { run, history: histories?.claim() }));
   }
 
   /** It stays a stranger until it has hung up, and is not heard any more. */
-  #refuse(socket: FrameSocket, name: string, reason: string): void {
+  #refuse(socket: FrameSocket, name: string, { reason, history }: Refusal): void {
     socket.handler = DEAF;
-    socket.write((writer) => writeRefusal(writer, reason));
+    socket.write((writer) => writeRefusal(writer, reason, history));
     socket.end();
     this.#tellOnce(name, `refused ${name}: ${reason}`);
   }

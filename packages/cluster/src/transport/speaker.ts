@@ -2,14 +2,16 @@ import { randomUUID, type X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { NodeId } from '@bellwether/raft';
-import type { PeerProtocol } from '../wire/handshake.ts';
+import type { Introduction, PeerProtocol } from '../wire/handshake.ts';
 import { certificateOf } from '@bellwether/basics';
-import type { ListenAddress } from './transport.ts';
+import type { ListenAddress, PeerHistories } from './transport.ts';
 
 /** Who is at the other end of a connection. */
 export interface Speaker {
   /** This run of the node, from its start to its end, has it alone; older builds don't say it. */
   readonly run: string | undefined;
+  /** See PeerHistories. */
+  readonly history?: string | undefined;
   /** `host:port` where it listens, for people. */
   readonly address: string;
   /** By which it has shown who it is; undefined when it speaks in clear. */
@@ -23,6 +25,7 @@ export interface Self {
   readonly protocol: PeerProtocol;
   /** See nameRun. */
   readonly run: string;
+  readonly histories?: PeerHistories | undefined;
 }
 
 const EVERY_INTERFACE = new Set(['0.0.0.0', '::']);
@@ -34,13 +37,12 @@ export function nameRun(listenOn: ListenAddress | undefined): string {
   return `${randomUUID()} ${isEverywhere ? '' : bracketed(host)}:${port ?? 0}`;
 }
 
-/** @param run as the other side says it */
-export function speakerOf(socket: Socket, run: string | undefined): Speaker {
+export function speakerOf(socket: Socket, { run, history }: Introduction): Speaker {
   const seen = callerAddress(socket);
   const said = run?.split(' ')[1] ?? '';
   const address = said === '' || said.startsWith(':') ? `${seen}${said}` : said;
   const isSecure = socket instanceof TLSSocket;
-  return { run, address, certificate: isSecure ? certificateOf(socket) : undefined };
+  return { run, history, address, certificate: isSecure ? certificateOf(socket) : undefined };
 }
 
 /** For people. */

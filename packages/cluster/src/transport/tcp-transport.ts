@@ -14,7 +14,7 @@ import { OpenSockets } from './open-sockets.ts';
 import type { KnownHosts } from './peer-identity.ts';
 import { areSeparated, type PartitionTable } from './partition-table.ts';
 import { PeerLink } from './peer-link.ts';
-import { PeerPort } from './peer-port.ts';
+import { PeerPort, type Refusal } from './peer-port.ts';
 import { PeerSecurity } from './peer-security.ts';
 import type { PeerTls } from './peer-tls.ts';
 import type { SnapshotOutcome } from './snapshot-stream.ts';
@@ -23,6 +23,7 @@ import { nameRun, type Self, type Speaker } from './speaker.ts';
 import type {
   ListenAddress,
   PeerAddress,
+  PeerHistories,
   SnapshotSource,
   Transport,
   TransportHandler,
@@ -43,6 +44,8 @@ export interface TcpTransportOptions {
   readonly lookup?: Lookup;
   /** Only in tests of users' programs. */
   readonly partitionTable?: PartitionTable | undefined;
+  /** Without it every history is accepted. */
+  readonly histories?: PeerHistories | undefined;
   /** A line for the log: what happened with which peer. */
   readonly onEvent: OnEvent;
 }
@@ -68,8 +71,8 @@ export class TcpTransport implements Transport {
   constructor(options: TcpTransportOptions, handler: TransportHandler) {
     this.#options = options;
     this.#handler = handler;
-    const { id, clusterId, protocol = PEER_PROTOCOL, onEvent } = options;
-    const self: Self = { id, clusterId, protocol, run: nameRun(options.listenOn) };
+    const { id, clusterId, protocol = PEER_PROTOCOL, histories, onEvent } = options;
+    const self: Self = { id, clusterId, protocol, histories, run: nameRun(options.listenOn) };
     this.#security = new PeerSecurity(options.tls);
     const shared = { self, sockets: this.#sockets, security: this.#security, onEvent };
     this.#port = new PeerPort({
@@ -151,6 +154,10 @@ export class TcpTransport implements Transport {
     return this.#links.get(peer)?.isConnected ?? false;
   }
 
+  breakOff(peer: NodeId): void {
+    this.#links.get(peer)?.breakOff(new Error('it holds another history'));
+  }
+
   queuedBytes(peer: NodeId): number {
     return this.#links.get(peer)?.queuedBytes ?? 0;
   }
@@ -202,7 +209,8 @@ export class TcpTransport implements Transport {
   // --- links ---
 
   #addLink(id: NodeId, addresses: readonly PeerAddress[]): PeerLink {
-    const link = new PeerLink(id, addresses, this.#options.id, this.#handler, this.#frames);
+    const { id: ownId, histories } = this.#options;
+    const link = new PeerLink(id, addresses, ownId, this.#handler, this.#frames, histories);
     this.#links.set(id, link);
     return link;
   }
@@ -246,19 +254,31 @@ export class TcpTransport implements Transport {
 
   // --- those who call ---
 
-  #refusalOf(hello: Hello, speaker: Speaker): string | undefined {
+  /** The histories are compared only with a caller that has shown who it is. */
+  #refusalOf(hello: Hello, speaker: Speaker): Refusal | undefined {
+    const { histories } = this.#options;
+    const wrong = this.#mistakeIn(hello, speaker);
+    if (wrong !== undefined) return { reason: wrong };
+    const foreign = histories?.refusalOf(hello.from, hello.history);
+    if (foreign !== undefined) return { reason: foreign, history: histories?.claim() };
+    const reason = this.#refusalOfNode(hello.from, speaker);
+    return reason === undefined ? undefined : { reason };
+  }
+
+  #mistakeIn(hello: Hello, speaker: Speaker): string | undefined {
     const { id, clusterId } = this.#options;
     if (hello.clusterId !== clusterId) {
       return `cluster '${hello.clusterId}', but this node belongs to '${clusterId}'`;
     }
     if (hello.to !== id) return `node ${hello.to} was meant, but this is node ${id}`;
     if (this.#isSeparatedFrom(hello.from)) return PARTITIONED;
-    const link = this.#links.get(hello.from);
-    const otherName = this.#security.refusalOfCaller(speaker, this.#hostsFor(link));
-    if (otherName !== undefined) return otherName;
+    return this.#security.refusalOfCaller(speaker, this.#hostsFor(this.#links.get(hello.from)));
+  }
+
+  #refusalOfNode(from: NodeId, speaker: Speaker): string | undefined {
+    const link = this.#links.get(from);
     if (link !== undefined) return link.refusalOf(speaker, systemClock.nowMs());
-    const isKnown = this.#handler.mayBeMember(hello.from);
-    return isKnown ? undefined : `node ${hello.from} is not a member known here`;
+    return this.#handler.mayBeMember(from) ? undefined : `node ${from} is not a member known here`;
   }
 
   /** A node that knows no peer has only its own host to compare with. */

@@ -49,6 +49,16 @@ export interface TransportHandler {
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined;
 }
 
+/** The node's side of the handshake's check that two nodes hold the same history. */
+export interface PeerHistories {
+  /** What this node says of its data. */
+  claim(): string;
+  /** Why the peer must be refused; undefined when it need not. `claim` is absent from older builds. */
+  refusalOf(peer: NodeId, claim: string | undefined): string | undefined;
+  /** Called just before the handler's `onConnected`. */
+  onConnected(peer: NodeId, claim: string | undefined): void;
+}
+
 /**
  * Carries messages to the peers, in order while a connection lasts, or not at all: loss is the
  * core's business. Nothing is sent before flush().
@@ -74,6 +84,8 @@ export interface Transport {
     onDone: (outcome: 'installed' | 'failed') => void,
   ): void;
   isConnected(peer: NodeId): boolean;
+  /** Closes the connection. The handler learns of it later, as of any other loss. */
+  breakOff?(peer: NodeId): void;
   /** Bytes that were flushed for the peer and that the kernel has not taken. */
   queuedBytes?(peer: NodeId): number;
   /** The connected peers with whom this node speaks in clear; undefined when it has no TLS. */

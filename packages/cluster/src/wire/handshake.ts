@@ -3,8 +3,9 @@
  *
  * Dialer:   'H' | magic u32 | version u8 | oldest u8 | clusterId text | from u32 | to u32
  *           | the InstallSnapshot message that is offered, as bytes; none for a connection of messages
- *           | run text
- * Acceptor: 'A' | version u8 | oldest u8 | run text, or 'R' | reason text, and then it closes
+ *           | run text | history text
+ * Acceptor: 'A' | version u8 | oldest u8 | run text | history text,
+ *           or 'R' | reason text, and then it closes; after the reason comes its history text if that is the cause
  *
  * The offer of a named group begins with 0xff | group u32. That is no type of message, so a build
  * without groups refuses it, and never takes the snapshot for its own.
@@ -14,6 +15,8 @@
  * `run` is another each time a node starts, so that two with one id are told apart; older builds leave
  * it out. It is a name by chance, a space, and where the node listens for its peers: `host:port`, or
  * `:port` on every interface.
+ *
+ * `history` says which data the node holds (see history/claims.ts); older builds leave it out.
  *
  * What either speaks is a range of versions; over the connection the newest is spoken that both know. Up
  * to the version this layout stays as it is for ever, and so does a refusal, so that any two builds can say
@@ -45,15 +48,21 @@ export interface PeerProtocol {
 /** This build's. */
 export const PEER_PROTOCOL: PeerProtocol = { version: 4, oldest: 4 };
 
-export interface Hello {
+/** What either side says of itself. Older builds say less. */
+export interface Introduction {
+  /** Which run of that node it is, and where. */
+  readonly run?: string | undefined;
+  /** Said only after `run`. */
+  readonly history?: string | undefined;
+}
+
+export interface Hello extends Introduction {
   readonly protocol: PeerProtocol;
   readonly clusterId: string;
   readonly from: NodeId;
   readonly to: NodeId;
   /** Present when the connection carries a snapshot instead of messages. */
   readonly offer: SnapshotOffer | undefined;
-  /** Which run of that node it is, and where; older builds don't say. */
-  readonly run?: string | undefined;
 }
 
 /** The newest version that both speak; undefined when there is none. */
@@ -72,7 +81,7 @@ const rangeOf = ({ version, oldest }: PeerProtocol): string =>
   oldest === version ? String(version) : `${oldest} to ${version}`;
 
 export function writeHello(writer: ByteWriter, hello: Hello): void {
-  const { protocol, offer, run } = hello;
+  const { protocol, offer } = hello;
   writer.u8(HELLO);
   writer.u32(MAGIC);
   writer.u8(protocol.version);
@@ -88,7 +97,13 @@ export function writeHello(writer: ByteWriter, hello: Hello): void {
   }
   if (offer !== undefined) writeMessage(writer, offer);
   writer.setU32(lengthAt, writer.length - offerAt);
-  if (run !== undefined) writer.text(run);
+  writeIntroduction(writer, hello);
+}
+
+function writeIntroduction(writer: ByteWriter, { run, history }: Introduction): void {
+  if (run === undefined) return;
+  writer.text(run);
+  if (history !== undefined) writer.text(history);
 }
 
 /** A hello, or the reason why one of another build can't be read further. */
@@ -113,11 +128,15 @@ export function readHello(body: Uint8Array, own: PeerProtocol = PEER_PROTOCOL): 
   const from = reader.u32();
   const to = reader.u32();
   const offer = readOffer(reader.bytes(), from, to);
-  const run = readRun(reader);
-  return { kind: 'hello', hello: { protocol, clusterId, from, to, offer, run } };
+  const hello = { protocol, clusterId, from, to, offer, ...readIntroduction(reader) };
+  return { kind: 'hello', hello };
 }
 
-function readRun(reader: ByteReader): string | undefined {
+function readIntroduction(reader: ByteReader): Introduction {
+  return { run: readOptional(reader), history: readOptional(reader) };
+}
+
+function readOptional(reader: ByteReader): string | undefined {
   return reader.remaining < TEXT_LENGTH_BYTES ? undefined : reader.text();
 }
 
@@ -137,17 +156,30 @@ function readProtocol(reader: ByteReader): PeerProtocol {
   return { version, oldest: version < 3 ? version : reader.u8() };
 }
 
-/** @param run of this node; older builds leave it out */
-export function writeAccept(writer: ByteWriter, protocol: PeerProtocol, run?: string): void {
+export function writeAccept(
+  writer: ByteWriter,
+  protocol: PeerProtocol,
+  own: Introduction = {},
+): void {
   writer.u8(ACCEPT);
   writer.u8(protocol.version);
   writer.u8(protocol.oldest);
-  if (run !== undefined) writer.text(run);
+  writeIntroduction(writer, own);
 }
 
-export function writeRefusal(writer: ByteWriter, reason: string): void {
+/** @param history of this node, if that is the cause */
+export function writeRefusal(writer: ByteWriter, reason: string, history?: string): void {
   writer.u8(REFUSE);
   writer.text(reason);
+  if (history !== undefined) writer.text(history);
+}
+
+/** The acceptor's history, if it has refused for that cause. */
+export function readRefusedHistory(body: Uint8Array): string | undefined {
+  const reader = new ByteReader(body);
+  if (reader.u8() !== REFUSE) return undefined;
+  reader.text();
+  return readOptional(reader);
 }
 
 /** Why the other side does not want to talk; undefined when it says something else. */
@@ -156,20 +188,14 @@ export function readRefusal(body: Uint8Array): string | undefined {
   return reader.u8() === REFUSE ? reader.text() : undefined;
 }
 
-/**
- * @returns the acceptor's run; older builds don't say it
- * @throws ClusterError PEER_PROTOCOL with the acceptor's reason when it refused.
- */
-export function readAnswer(
-  body: Uint8Array,
-  own: PeerProtocol = PEER_PROTOCOL,
-): string | undefined {
+/** @throws ClusterError PEER_PROTOCOL with the acceptor's reason when it refused. */
+export function readAnswer(body: Uint8Array, own: PeerProtocol = PEER_PROTOCOL): Introduction {
   const reader = new ByteReader(body);
   const refusal = readRefusal(body);
   if (refusal !== undefined) throw new ClusterError('PEER_PROTOCOL', `refused: ${refusal}`);
   if (reader.u8() !== ACCEPT)
     throw new ClusterError('PEER_PROTOCOL', 'this is not a Bellwether peer');
   const protocol = { version: reader.u8(), oldest: reader.u8() };
-  if (commonVersion(own, protocol) !== undefined) return readRun(reader);
+  if (commonVersion(own, protocol) !== undefined) return readIntroduction(reader);
   throw new ClusterError('PEER_PROTOCOL', describeMismatch(own, protocol));
 }

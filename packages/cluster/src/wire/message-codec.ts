@@ -286,6 +286,10 @@ const CODECS: Codecs = {
     write: (writer, message) => writer.bytes(message.bytes),
     read: (reader, type, from, to) => ({ type, from, to, bytes: reader.bytes() }),
   },
+  History: {
+    write: (writer, message) => writer.bytes(message.bytes),
+    read: (reader, type, from, to) => ({ type, from, to, bytes: reader.bytes() }),
+  },
 };
 
 /** The number of a type on the wire is its position here. New ones come last. */
@@ -309,6 +313,7 @@ const TYPES = [
   'Vitals',
   'Zone',
   'Groups',
+  'History',
 ] as const satisfies readonly PeerMessage['type'][];
 
 /** Appends the message's body to `writer`. */

@@ -57,6 +57,14 @@ export interface GroupsMessage {
   readonly bytes: Uint8Array;
 }
 
+/** About the sender's data (see history/history-message.ts). Older releases pass over it. */
+export interface HistoryMessage {
+  readonly type: 'History';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly bytes: Uint8Array;
+}
+
 /** Opens the connection on which a snapshot travels. */
 export interface SnapshotOffer extends InstallSnapshot {
   /** Absent for the group without a name. */
@@ -71,4 +79,5 @@ export type PeerMessage =
   | MembersMessage
   | VitalsMessage
   | ZoneMessage
-  | GroupsMessage;
+  | GroupsMessage
+  | HistoryMessage;

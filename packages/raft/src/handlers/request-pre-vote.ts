@@ -1,3 +1,4 @@
+import { isBelowFloor } from '../amnesia.ts';
 import { yieldsTo } from '../election.ts';
 import type { RequestPreVote } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
@@ -55,7 +56,8 @@ function hasBetterLog({ log }: RaftState, message: RequestPreVote): boolean {
 function wouldVote(state: RaftState, message: RequestPreVote): boolean {
   if (!isElectionTerm(message.term)) return false;
   if (state.hasLiveLeader || state.hasPromisedLease) return false;
-  if (!state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm })) return false;
+  const last = { index: message.lastIndex, term: message.lastTerm };
+  if (!state.log.isUpToDate(last) || isBelowFloor(state, last)) return false;
   if (message.term > state.term) return state.role !== 'candidate' || hasBetterLog(state, message);
   if (message.term < state.term) return false;
   return state.vote === message.from || (state.vote === NO_NODE && state.leaderId === NO_NODE);

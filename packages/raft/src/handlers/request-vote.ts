@@ -1,3 +1,4 @@
+import { isBelowFloor } from '../amnesia.ts';
 import type { RequestVote } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
 import { becomeFollower } from '../roles.ts';
@@ -30,6 +31,7 @@ export function handleRequestVote(state: RaftState, message: RequestVote): void 
 function mayVote(state: RaftState, message: RequestVote): boolean {
   if (!isElectionTerm(message.term)) return false;
   if (state.hasPromisedLease && !message.isTransfer) return false;
-  if (!state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm })) return false;
+  const last = { index: message.lastIndex, term: message.lastTerm };
+  if (!state.log.isUpToDate(last) || isBelowFloor(state, last)) return false;
   return state.vote === message.from || (state.vote === NO_NODE && state.leaderId === NO_NODE);
 }

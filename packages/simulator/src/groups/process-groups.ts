@@ -49,12 +49,13 @@ export class ProcessGroups {
   }
 
   /** On the consensus thread. */
-  open(number: GroupId, observer: Observer): Replica {
+  open(number: GroupId, observer: Observer, age: 'founded' | undefined): Replica {
     const { options, random, createService } = this.#parts;
     const id = { nodeId: options.config.id, incarnation: random.below(2 ** 32) };
     const service = createService(id, observer);
     const group: HostedGroup = this.host.open({
       group: number,
+      age,
       config: { ...options.config, leaseReads: false },
       service: service.port(),
       incarnation: id.incarnation,

@@ -111,7 +111,8 @@ export class SimulatedGroup {
       if (this.#replicaOn(node) !== undefined) continue;
       node.process?.consensus.run(() => {
         if (this.#replicaOn(node) !== undefined) return;
-        node.process?.groups?.open(this.number, this.invariants).group.moveTo(this.#place);
+        const age = this.invariants.committed.lastIndex > 0 ? 'founded' : undefined;
+        node.process?.groups?.open(this.number, this.invariants, age).group.moveTo(this.#place);
       });
     }
     world.after(this.#random.range(1, OPEN_MS_MAX), () => this.#openWhereMissing());

@@ -1,4 +1,6 @@
 import type { HardState, LogIndex, Membership, NodeId, Term } from '@bellwether/raft';
+import type { Log } from '@bellwether/storage';
+import type { LogMirror } from './log-mirror.ts';
 import { Violation } from './violation.ts';
 
 /** What a node's disk holds for certain, also while the node is down. */
@@ -26,6 +28,23 @@ export class DurableQuorum {
   readonly #disks = new Map<NodeId, DurableState>();
   /** What was on the disk of a node when it was started. */
   readonly #found = new Map<NodeId, DurableState | undefined>();
+  readonly #lost: { readonly nodeId: NodeId; readonly disk: DurableState }[] = [];
+
+  /** What the disk held still counts: a leader may have been told of it. */
+  onDiskLost(nodeId: NodeId): void {
+    const disk = this.#disks.get(nodeId);
+    if (disk !== undefined) this.#lost.push({ nodeId, disk });
+  }
+
+  onVoteInRepair(nodeId: NodeId, term: Term, vote: NodeId): void {
+    this.#lost.push({ nodeId, disk: { hardState: { term, vote, commit: 0 }, holds: () => false } });
+  }
+
+  #disksOf(id: NodeId): DurableState[] {
+    const lost = this.#lost.filter(({ nodeId }) => nodeId === id).map(({ disk }) => disk);
+    const present = this.#disks.get(id);
+    return present === undefined ? lost : [present, ...lost];
+  }
 
   /** From now on this is what the node's disk holds. */
   onStarted(nodeId: NodeId, disk: DurableState): void {
@@ -45,7 +64,7 @@ export class DurableQuorum {
   /** The leader commits an entry of its own term. */
   onCommitted(leader: CountingLeader, index: LogIndex): void {
     const { nodeId, term } = leader;
-    const holds = (id: NodeId): boolean => this.#disks.get(id)?.holds(index, term) ?? false;
+    const holds = (id: NodeId): boolean => this.#disksOf(id).some((it) => it.holds(index, term));
     if (isMajority(leader, holds)) return;
     const who = [...this.#disks.keys()].filter(holds).join(', ');
     const what = `commits ${term}/${index}, which is on the disks of ${who || 'nobody'} alone`;
@@ -55,15 +74,38 @@ export class DurableQuorum {
   /** A node leads a term. Its voters may be in a later term by now. */
   onElected(leader: CountingLeader): void {
     const { nodeId, term } = leader;
-    const voted = (id: NodeId): boolean => {
-      const { term: newest, vote } = this.#disks.get(id)?.hardState ?? { term: 0, vote: 0 };
-      return newest > term || (newest === term && vote === nodeId);
-    };
+    const voted = (id: NodeId): boolean =>
+      this.#disksOf(id).some(({ hardState: { term: newest, vote } }) => {
+        return newest > term || (newest === term && vote === nodeId);
+      });
     if (isMajority(leader, voted)) return;
     const who = [...this.#disks.keys()].filter(voted).join(', ');
     const what = `leads term ${term} by the votes of ${who || 'nobody'}`;
     throw new Violation('durableQuorum', `node ${nodeId} ${what}: ${describe(leader)}`);
   }
+}
+
+export function diskUnder(log: Log): DurableState {
+  return {
+    get hardState() {
+      return log.persistedHardState;
+    },
+    holds: (index, term) => {
+      if (index > log.persistedIndex) return false;
+      return index < log.firstIndex() || log.term(index) === term;
+    },
+  };
+}
+
+/** When its process has ended: the log can't be asked any more. */
+export function diskLeftBy(log: Log, mirror: LogMirror): DurableState {
+  const { persistedHardState: hardState, persistedIndex } = log;
+  const firstIndex = log.firstIndex();
+  const holds = (index: LogIndex, term: number): boolean => {
+    if (index > persistedIndex) return false;
+    return index < firstIndex || mirror.get(index)?.term === term;
+  };
+  return { hardState, holds };
 }
 
 function isMajority({ memberships }: CountingLeader, test: (id: NodeId) => boolean): boolean {

@@ -16,7 +16,7 @@ import type { AppliedEntry, Observer, ProcessId } from '../node/observer.ts';
 import { hashBytes, hashText } from '../random.ts';
 import { CommitOfOwnTerm } from './commit-of-own-term.ts';
 import { CommittedLog } from './committed-log.ts';
-import { DurableQuorum, type DurableState } from './durable-quorum.ts';
+import { diskLeftBy, diskUnder, DurableQuorum } from './durable-quorum.ts';
 import { ElectionSafety } from './election-safety.ts';
 import { ExactSnapshots } from './exact-snapshots.ts';
 import { ExactlyOnce } from './exactly-once.ts';
@@ -69,12 +69,16 @@ export class Invariants implements Observer {
   readonly #time = new TimeNeverDecreases();
   readonly #quorums = new DurableQuorum();
   readonly #snapshots = new ExactSnapshots();
+  readonly #wellness: Wellness;
   readonly #reign: StableLeader;
   readonly #watched = new Map<NodeId, Watched>();
+  /** Nodes that have copied from a leader in this run, after a start with an empty log. */
+  readonly #repairing = new Set<NodeId>();
   #readsDone = 0;
 
   /** @param wellness what the world knows of how its nodes fare */
   constructor(wellness: Wellness) {
+    this.#wellness = wellness;
     this.#reign = new StableLeader(wellness);
   }
 
@@ -86,6 +90,10 @@ export class Invariants implements Observer {
   onStarted(process: ProcessId, log: Log): void {
     const { nodeId, incarnation } = process;
     const recovered = { hardState: log.hardState(), lastIndex: log.lastIndex() };
+    if (recovered.hardState.term === 0 && this.#wellness.isSpoiled?.(nodeId) === true) {
+      this.#promises.onDiskLost(nodeId);
+      this.#quorums.onDiskLost(nodeId);
+    }
     this.#promises.onRecovered(nodeId, recovered);
     this.#applied.onStarted(nodeId);
     this.commands.onStarted(nodeId, incarnation);
@@ -113,6 +121,7 @@ export class Invariants implements Observer {
     const isUnseen = log.lastIndex() > 0 && !mirror.hasLooked;
     this.#quorums.onEnded(nodeId, isUnseen ? undefined : diskLeftBy(log, mirror));
     this.#watched.delete(nodeId);
+    this.#repairing.delete(nodeId);
     this.#leases.onEnded(nodeId);
     this.#reign.onLeadsNoMore(nodeId);
     this.commands.onEnded(nodeId, incarnation);
@@ -121,6 +130,7 @@ export class Invariants implements Observer {
   onEvent({ nodeId }: ProcessId, driver: ConsensusDriver): void {
     const watched = this.#of(nodeId);
     const { core } = driver;
+    if (core.state.amnesia?.floor !== undefined) this.#repairing.add(nodeId);
     watched.ownState = checkNodeInvariants(core, watched.ownState);
     watched.monotonic.observe(core.term, core.commitIndex);
     this.#leases.onState(nodeId, core.term, core.holdsLease);
@@ -151,15 +161,20 @@ export class Invariants implements Observer {
   }
 
   onSend({ nodeId }: ProcessId, driver: ConsensusDriver, message: PeerMessage): void {
-    if (message.type === 'RequestVoteResponse' && message.granted) {
-      const { persistedHardState } = this.#of(nodeId).log;
+    const isVote = message.type === 'RequestVoteResponse' && message.granted;
+    if (!isVote && (message.type !== 'AppendEntriesResponse' || !message.accepted)) return;
+    const { persistedHardState, persistedIndex } = this.#of(nodeId).log;
+    // A node in repair writes no term, and asks its peers again after a restart.
+    const isInRepair = persistedHardState.term === 0 && this.#repairing.has(nodeId);
+    if (isVote && isInRepair) this.#quorums.onVoteInRepair(nodeId, message.term, message.to);
+    else if (isVote) {
       this.#promises.onVoteLeaving(nodeId, message.term, message.to, persistedHardState);
       this.#promises.onVote(nodeId, message.term, message.to);
     }
-    if (message.type !== 'AppendEntriesResponse' || !message.accepted) return;
+    if (message.type !== 'AppendEntriesResponse') return;
     const { term } = driver.core;
-    const { persistedIndex } = this.#of(nodeId).log;
     this.#promises.onAcknowledged(nodeId, message.term, message.index, { term, persistedIndex });
+    if (isInRepair) this.#promises.onDiskLost(nodeId);
   }
 
   onProposed(process: ProcessId, sequence: number, payload: Uint8Array): void {
@@ -301,29 +316,6 @@ export class Invariants implements Observer {
     assert(watched !== undefined, 'events come from nodes that run');
     return watched;
   }
-}
-
-function diskUnder(log: Log): DurableState {
-  return {
-    get hardState() {
-      return log.persistedHardState;
-    },
-    holds: (index, term) => {
-      if (index > log.persistedIndex) return false;
-      return index < log.firstIndex() || log.term(index) === term;
-    },
-  };
-}
-
-/** When its process has ended: the log can't be asked any more. */
-function diskLeftBy(log: Log, mirror: LogMirror): DurableState {
-  const { persistedHardState: hardState, persistedIndex } = log;
-  const firstIndex = log.firstIndex();
-  const holds = (index: LogIndex, term: number): boolean => {
-    if (index > persistedIndex) return false;
-    return index < firstIndex || mirror.get(index)?.term === term;
-  };
-  return { hardState, holds };
 }
 
 function leaderLog(log: Log): {

@@ -76,6 +76,11 @@ export class PersistedBeforeSent {
     }
   }
 
+  /** Its promises are gone with it. The other invariants judge what the node does then. */
+  onDiskLost(nodeId: NodeId): void {
+    this.#promises.delete(nodeId);
+  }
+
   /** The node starts again with what its disk holds. */
   onRecovered(nodeId: NodeId, { hardState, lastIndex }: RecoveredLog): void {
     const { voteTerm, vote, ackTerm, ackIndex } = this.#of(nodeId);

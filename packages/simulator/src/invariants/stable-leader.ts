@@ -22,6 +22,8 @@ export interface Wellness {
    */
   nodeDisturbedMs(nodeId: NodeId): number;
   linkDisturbedMs(one: NodeId, other: NodeId): number;
+  /** Whether the node's disk has ever lost or damaged something that was durable. */
+  isSpoiled?(nodeId: NodeId): boolean;
 }
 
 interface Reign {

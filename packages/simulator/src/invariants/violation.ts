@@ -22,6 +22,7 @@ export type InvariantName =
   | 'replicasAgree'
   | 'oneLeaseHolder'
   | 'groupsRest'
+  | 'oneHistory'
   | 'convergence'
   /** An invariant of a user's state machine: see machine/. */
   | `stateMachine.${string}`;

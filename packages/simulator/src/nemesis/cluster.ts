@@ -18,6 +18,8 @@ export interface Victim {
   readonly network: Network;
   readonly nodes: readonly SimulatedNode[];
   readonly random: RandomSource;
+  /** Any number of nodes may lose data. */
+  readonly hasDisasters?: boolean | undefined;
   /** How fast nodes' clocks may run: the fault's own range when absent. */
   readonly clockRates?: { readonly min: number; readonly max: number };
 }

@@ -1,6 +1,5 @@
-import type { DiskOperation, FaultyFileSystem } from '@bellwether/storage/testing';
-import { DATA_DIRECTORY, GOOD_DISK } from '../node/disk.ts';
-import type { RandomSource } from '../random.ts';
+import type { DiskOperation } from '@bellwether/storage/testing';
+import { GOOD_DISK } from '../node/disk.ts';
 import type { Fault } from './cluster.ts';
 import { pickRunning } from './cluster.ts';
 import { crash } from './process-faults.ts';
@@ -11,9 +10,6 @@ const STUCK_MS_MAX = 3000;
 const FULL_MS_MAX = 1000;
 const FAILING_MS_MAX = 500;
 const AMBUSH_MS = 2000;
-const SECTOR_BYTES = 512;
-/** The newest segment is written to, and the next one is prepared. */
-const SEGMENTS_IN_USE = 2;
 
 /** Each of them happens now and then. */
 const OPERATIONS: readonly DiskOperation[] = [
@@ -128,62 +124,3 @@ export const DISK_FAULTS: readonly Fault[] = [
   stuckDisk,
   fullDisk,
 ];
-
-/** Damages a file of a node's, of those that it must be able to notice. */
-const rot = (name: string, damage: (place: Rot) => void): Fault => ({
-  name,
-  weight: 2,
-  strike: ({ world, random, nodes, network }) => {
-    const spoiled = nodes.filter(({ disk }) => disk.isSpoiled);
-    const spoiledMax = Math.floor((network.nodeIds.length - 1) / 2);
-    const node = random.pick(spoiled.length < spoiledMax ? nodes : spoiled);
-    const { fileSystem } = node.disk;
-    const path = fileThatMayRot(fileSystem, random);
-    if (path === undefined) return false;
-    const length = fileSystem.contentOf(path).length;
-    node.disk.isSpoiled = true;
-    const offset = random.below(length);
-    world.note(`${node.id} disk rots: ${name} in ${path} at ${offset}`);
-    damage({ fileSystem, path, offset, length, random });
-    return true;
-  },
-});
-
-interface Rot {
-  readonly fileSystem: FaultyFileSystem;
-  readonly path: string;
-  readonly offset: number;
-  readonly length: number;
-  readonly random: RandomSource;
-}
-
-/**
- * A snapshot, or a segment of the log that is full: damage at the log's end can't be told from a
- * write that the power cut tore.
- */
-function fileThatMayRot(fileSystem: FaultyFileSystem, random: RandomSource): string | undefined {
-  const names = fileSystem.list(DATA_DIRECTORY);
-  const segments = names.filter((name) => name.endsWith('.seg')).slice(0, -SEGMENTS_IN_USE);
-  const snapshots = names.filter((name) => name.endsWith('.state'));
-  const files = [...segments, ...snapshots];
-  return files.length === 0 ? undefined : `${DATA_DIRECTORY}/${random.pick(files)}`;
-}
-
-const bitFlip = rot('bitFlip', ({ fileSystem, path, offset, random }) => {
-  fileSystem.flipBit(path, offset, random.below(8));
-});
-
-/** What belonged elsewhere was written here. */
-const misdirectedWrite = rot('misdirectedWrite', ({ fileSystem, path, offset, length, random }) => {
-  const to = offset - (offset % SECTOR_BYTES);
-  const from = random.below(length);
-  const elsewhere = fileSystem.contentOf(path).slice(from - (from % SECTOR_BYTES));
-  fileSystem.overwrite(path, to, elsewhere.subarray(0, Math.min(SECTOR_BYTES, length - to)));
-});
-
-/** Can't be read any more. */
-const latentSectorError = rot('latentSectorError', ({ fileSystem, path, offset }) => {
-  fileSystem.makeUnreadable(path, offset);
-});
-
-export const ROT_FAULTS: readonly Fault[] = [bitFlip, misdirectedWrite, latentSectorError];

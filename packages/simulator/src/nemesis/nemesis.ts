@@ -2,7 +2,8 @@ import { GOOD_LINK } from '../network/link.ts';
 import { GOOD_DISK } from '../node/disk.ts';
 import type { ClusterSettings } from '../settings.ts';
 import type { Fault, Victim } from './cluster.ts';
-import { DISK_FAULTS, ROT_FAULTS } from './disk-faults.ts';
+import { DISK_FAULTS } from './disk-faults.ts';
+import { LOSS_FAULTS } from './loss-faults.ts';
 import { CLOCK_FAULTS } from './clock-faults.ts';
 import { FOLLOWER_SCHEMES } from './follower-schemes.ts';
 import { changedUnderFire, LEADER_SCHEMES } from './leader-schemes.ts';
@@ -18,7 +19,7 @@ export const ALL_FAULTS: readonly Fault[] = [
   ...PROCESS_FAULTS,
   ...PAUSE_FAULTS,
   ...DISK_FAULTS,
-  ...ROT_FAULTS,
+  ...LOSS_FAULTS,
   ...CLOCK_FAULTS,
   ...NETWORK_FAULTS,
   ...MEMBERSHIP_FAULTS,
@@ -59,8 +60,12 @@ export class Nemesis {
     // A caller that names faults wants to see those.
     const leftOut = faults.length < ALL_FAULTS.length ? 0 : victim.random.pick(LEFT_OUT);
     this.#faults = faults
-      .filter(() => !victim.random.chance(leftOut))
-      .filter((fault) => isSurvived(fault, options.settings));
+      .filter(
+        (fault) =>
+          !victim.random.chance(leftOut) ||
+          (victim.hasDisasters === true && LOSS_FAULTS.includes(fault)),
+      )
+      .filter((fault) => isSurvived(fault, options.settings, victim));
   }
 
   /** How often each kind struck. */
@@ -123,11 +128,17 @@ function pickFault(faults: readonly Fault[], at: number): Fault | undefined {
 }
 
 /**
- * Leases need clocks that run, and what was acknowledged by disks that rot must not be counted on.
+ * Leases need clocks that run. After a change of members, the nodes that lose data may be a majority
+ * of the voters.
  */
-function isSurvived(fault: Fault, { leaseReads, rotsDisks }: ClusterSettings): boolean {
+function isSurvived(
+  fault: Fault,
+  { leaseReads, rotsDisks }: ClusterSettings,
+  { hasDisasters }: Pick<Victim, 'hasDisasters'>,
+): boolean {
   const isOf = (kinds: readonly Fault[]): boolean => kinds.includes(fault);
-  if (isOf(ROT_FAULTS) && !rotsDisks) return false;
-  if (rotsDisks && (isOf(MEMBERSHIP_FAULTS) || fault === changedUnderFire)) return false;
+  if (isOf(LOSS_FAULTS) && !rotsDisks) return false;
+  const changesMembers = isOf(MEMBERSHIP_FAULTS) || fault === changedUnderFire;
+  if (changesMembers && rotsDisks && hasDisasters !== true) return false;
   return !(leaseReads && (isOf(CLOCK_FAULTS) || isOf(PAUSE_FAULTS)));
 }

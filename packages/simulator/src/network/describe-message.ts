@@ -51,6 +51,8 @@ export function describeMessage(message: PeerMessage): string {
     case 'MembersMessage':
     case 'Groups':
       return `${way} ${message.type} ${message.bytes.length} B`;
+    case 'History':
+      return `${way} History ${Buffer.from(message.bytes).toString()}`;
     case 'Zone':
       return `${way} Zone ${message.zone}`;
     case 'Vitals':

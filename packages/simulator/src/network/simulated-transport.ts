@@ -1,4 +1,5 @@
 import type {
+  PeerHistories,
   PeerMessage,
   SnapshotSource,
   Transport,
@@ -35,6 +36,7 @@ export class SimulatedTransport implements Transport {
   readonly thread: SimulatedThread;
   readonly handler: TransportHandler;
   readonly edition: Edition;
+  readonly histories: PeerHistories | undefined;
   readonly #network: Network;
   readonly #random: RandomSource;
   readonly #ends = new Map<NodeId, ConnectionEnd>();
@@ -48,7 +50,9 @@ export class SimulatedTransport implements Transport {
     network: Network,
     process: { nodeId: NodeId; thread: SimulatedThread; random: RandomSource; edition: Edition },
     handler: TransportHandler,
+    histories?: PeerHistories,
   ) {
+    this.histories = histories;
     this.#network = network;
     this.nodeId = process.nodeId;
     this.thread = process.thread;
@@ -95,6 +99,11 @@ export class SimulatedTransport implements Transport {
     return this.#ends.has(peer);
   }
 
+  breakOff(peer: NodeId): void {
+    const end = this.#ends.get(peer);
+    this.thread.post(0, () => (end?.isOpen === true ? end.breakOff() : undefined));
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const end of this.#ends.values()) end.close();
@@ -122,7 +131,7 @@ export class SimulatedTransport implements Transport {
   }
 
   /** The side that was dialled goes on over `end`. */
-  attach(end: ConnectionEnd, onLost: () => void): void {
+  attach(end: ConnectionEnd, claim: string | undefined, onLost: () => void): void {
     const peer = end.peerId;
     const older = this.#ends.get(peer);
     if (older !== undefined) {
@@ -141,6 +150,7 @@ export class SimulatedTransport implements Transport {
       onLost();
     };
     this.#network.world.note(`${this.nodeId} connected to ${peer}`);
+    this.histories?.onConnected(peer, claim);
     this.handler.onConnected(peer);
   }
 
@@ -249,14 +259,18 @@ export class SimulatedTransport implements Transport {
     };
     own.onLost = fail;
     this.thread.post(LIMITS.handshakeMsMax, fail);
+    const hello = this.histories?.claim();
     own.send(() => {
       if (target.isGone || !understandEachOther(this.edition, target.edition)) return other.close();
+      const answer = target.histories?.claim();
+      const isRefused = target.histories?.refusalOf(this.nodeId, hello) !== undefined;
       other.send(() => {
         if (isSettled) return;
+        if (this.histories?.refusalOf(peer, answer) !== undefined || isRefused) return fail();
         isSettled = true;
-        this.attach(own, () => this.#redial(peer, LIMITS.reconnectMsMin, 0));
+        this.attach(own, answer, () => this.#redial(peer, LIMITS.reconnectMsMin, 0));
       });
-      target.attach(other, () => {});
+      if (!isRefused) target.attach(other, hello, () => {});
     });
     // A process that dies before it answers: its kernel says so when the hello arrives.
     there.send(() => {

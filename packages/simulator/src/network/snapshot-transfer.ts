@@ -45,11 +45,15 @@ export class SnapshotTransfer {
     const { offer } = this.#task;
     this.#network.addTransfer(this);
     this.#note('offered');
+    const hello = this.#network.transportOf(offer.from)?.histories?.claim();
     this.#there.send(() => {
       const target = this.#network.transportOf(offer.to);
       if (target === undefined) return this.fail();
       this.#receiver = target.thread;
-      target.thread.run(() => this.#onOffer(target.handler.onSnapshot(offer)));
+      target.thread.run(() => {
+        const isRefused = target.histories?.refusalOf(offer.from, hello) !== undefined;
+        this.#onOffer(isRefused ? undefined : target.handler.onSnapshot(offer));
+      });
     });
   }
 

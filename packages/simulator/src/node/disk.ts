@@ -16,8 +16,9 @@ export const GOOD_DISK: DiskSpeed = { flushMsMin: 0.1, flushMsMax: 2 };
 
 /** A machine's disk, which outlives its processes. */
 export class SimulatedDisk {
-  readonly fileSystem: FaultyFileSystem;
+  fileSystem: FaultyFileSystem;
   readonly #random: RandomSource;
+  readonly #survival: RandomSource;
   readonly #nowMs: () => number;
   readonly #usualFlushMs: number;
   speed: DiskSpeed = GOOD_DISK;
@@ -26,8 +27,10 @@ export class SimulatedDisk {
   thread: SimulatedThread | undefined;
   /** The next write of the log fails, or has failed: its process is expected to end. */
   isFailing = false;
-  /** Something on it is not what was written: its node may refuse to use it, for good. */
+  /** It has lost or damaged something that was durable, at some time. */
   isSpoiled = false;
+  /** Its node has never stored a term on it. Peers cannot tell such a disk from a wiped one. */
+  isUnused = true;
   /** Some write may have failed for want of room. */
   wasFull = false;
   /** What to do in the next operation of a kind, if anything. */
@@ -41,9 +44,20 @@ export class SimulatedDisk {
     this.#usualFlushMs = usualFlushMs;
     this.#random = random;
     this.#nowMs = nowMs;
-    const survival = random.fork('survival');
-    this.fileSystem = new FaultyFileSystem({
-      random: () => survival.next(),
+    this.#survival = random.fork('survival');
+    this.fileSystem = this.#emptyFileSystem();
+  }
+
+  /** An empty disk takes the place of this one. Its node is down. */
+  wipe(): void {
+    this.isSpoiled = true;
+    this.isFailing = false;
+    this.fileSystem = this.#emptyFileSystem();
+  }
+
+  #emptyFileSystem(): FaultyFileSystem {
+    return new FaultyFileSystem({
+      random: () => this.#survival.next(),
       schedule: (run) => this.thread?.post(this.#flushMs(), run),
       onOperation: (kind) => this.#onOperation(kind),
     });

@@ -41,6 +41,10 @@ export class ObservedTransport implements Transport {
     return this.#transport.isConnected(peer);
   }
 
+  breakOff(peer: NodeId): void {
+    this.#transport.breakOff?.(peer);
+  }
+
   close(): void {
     this.#transport.close();
   }

@@ -1,19 +1,18 @@
-import type { LogRetention } from '@bellwether/cluster';
-import type { DriverOptions, Transport, TransportHandler } from '@bellwether/cluster/internal';
-import { ConsensusDriver, silenceBoundsFor } from '@bellwether/cluster/internal';
-import type { NodeId, RaftConfig } from '@bellwether/raft';
-import type { FileSystem, LogStoreOptions, StorageLimits } from '@bellwether/storage';
-import { LogStore, StorageError } from '@bellwether/storage';
-import type { Application, ServicePlace } from '../application.ts';
+import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/internal';
+import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
+import { ConsensusDriver, identityStoreOf, silenceBoundsFor } from '@bellwether/cluster/internal';
+import type { NodeId } from '@bellwether/raft';
+import type { LogStore, LogStoreOptions, OpenedLog } from '@bellwether/storage';
+import { openLogForRepair, StorageError } from '@bellwether/storage';
+import type { ServicePlace } from '../application.ts';
 import { assert } from '../assert.ts';
 import { ProcessGroups } from '../groups/process-groups.ts';
-import type { Network } from '../network/network.ts';
 import type { Edition } from '../network/edition.ts';
 import { SimulatedTransport } from '../network/simulated-transport.ts';
 import type { RandomSource } from '../random.ts';
 import { SimulatedThread, ThreadHop } from '../thread.ts';
-import type { World } from '../world.ts';
 import { DATA_DIRECTORY, SimulatedDisk } from './disk.ts';
+import type { NodeOptions } from './node-options.ts';
 import type { Observer, ProcessId } from './observer.ts';
 import { ObservedTransport } from './observed-transport.ts';
 import { MachineClock } from './machine-clock.ts';
@@ -31,27 +30,7 @@ const DAMAGES_MAX = 5;
 const ZONES = ['a', 'a', 'a', 'b'];
 const REPLACE_DEAD_MS = 100;
 
-/** What tests put between a node and its world, to see a broken one caught. */
-export interface Experiments {
-  readonly log?: (log: LogStore) => LogStore;
-  readonly fileSystem?: (fileSystem: FileSystem) => FileSystem;
-  readonly transport?: (transport: Transport) => Transport;
-}
-
-export interface NodeOptions {
-  readonly world: World;
-  readonly network: Network;
-  readonly config: RaftConfig;
-  /** With which it begins. */
-  readonly edition: Edition;
-  readonly tickMs: number;
-  readonly storageLimits: Partial<StorageLimits>;
-  readonly retention: LogRetention;
-  readonly hasZones?: boolean | undefined;
-  readonly observer: Observer;
-  readonly experiments: Experiments;
-  readonly application: Pick<Application, 'createService' | 'hasGroups'>;
-}
+export type { Experiments, NodeOptions } from './node-options.ts';
 
 /** One run of a node: everything in it is lost when it ends. */
 export interface SimulatedProcess {
@@ -108,7 +87,8 @@ export class SimulatedNode {
   get disturbedMs(): number {
     const { disk, clock } = this;
     if (this.#process === undefined) return Infinity;
-    const { consensus, service } = this.#process;
+    const { consensus, service, driver } = this.#process;
+    if (driver.history.repair !== undefined) return Infinity;
     const parts = [consensus, service, disk, clock].map(({ disturbedMs }) => disturbedMs);
     return Math.max(this.#disturbedMs, ...parts);
   }
@@ -129,20 +109,22 @@ export class SimulatedNode {
     const id: ProcessId = { nodeId: this.id, incarnation: this.#random.below(2 ** 32) };
     const check = (): void => {
       if (this.#process?.id !== id) return;
+      if (this.#process.log.persistedHardState.term > 0) this.disk.isUnused = false;
       observer.onEvent(id, this.#process.driver);
       this.#process.groups?.check();
     };
     const consensus = new SimulatedThread(world, check, (error) => this.#onFatal(id, error));
     const service = new SimulatedThread(world, check);
     this.disk.thread = consensus;
-    const log = this.#openLog();
+    const opened = this.#openLog();
+    const { log } = opened;
     this.#disturbedMs = world.nowMs;
     const range = `log ${log.firstIndex()}..${log.lastIndex()}`;
     world.note(`${this.id} starts: ${range}, ${this.edition.name}`);
     observer.onStarted(id, log);
     const threads = { id, consensus, service };
     const host = this.#createHost(threads, id, observer);
-    const { driver, groups, listen } = this.#createConsensus(threads, log, host);
+    const { driver, groups, listen } = this.#createConsensus(threads, opened, host);
     host.connect(driver);
     this.#process = { ...threads, log, driver, host, groups };
     groups?.host.useLog();
@@ -181,6 +163,15 @@ export class SimulatedNode {
     else this.disk.fileSystem.killProcess();
     this.#options.observer.onEnded(process.id);
     process.groups?.onEnded();
+  }
+
+  /** The machine is replaced by one with an empty disk. */
+  wipe(): void {
+    if (this.#process !== undefined) this.crash('power');
+    this.#options.world.note(`${this.id} loses its disk`);
+    this.disk.wipe();
+    this.#refusal = undefined;
+    this.#damages = 0;
   }
 
   /** A disk that fails ends the process, as it should; somebody starts it again. */
@@ -224,9 +215,9 @@ export class SimulatedNode {
     this.#options.world.note(`${this.id} does not start: ${error.message}`);
   }
 
-  #openLog(): LogStore {
-    const log = LogStore.open(this.#logPlace());
-    return this.#options.experiments.log?.(log) ?? log;
+  #openLog(): OpenedLog<LogStore> {
+    const { log, damage } = openLogForRepair(this.#logPlace(), { mayRepair: true });
+    return { log: this.#options.experiments.log?.(log) ?? log, damage };
   }
 
   #logPlace(): LogStoreOptions {
@@ -275,7 +266,7 @@ export class SimulatedNode {
 
   #createConsensus(
     threads: Threads,
-    log: LogStore,
+    { log, damage }: OpenedLog<LogStore>,
     host: ServiceHost,
   ): Pick<SimulatedProcess, 'driver' | 'groups'> & { readonly listen: () => void } {
     const { id, consensus: thread } = threads;
@@ -283,18 +274,21 @@ export class SimulatedNode {
     const random = this.#random.fork(`driver ${id.incarnation}`);
     let groups: ProcessGroups | undefined;
     let transport: SimulatedTransport | undefined;
-    const connect = (handler: TransportHandler): Transport => {
+    const connect = (handler: TransportHandler, { history }: ConnectingDriver): Transport => {
       const { id: nodeId, edition } = this;
       const place = { nodeId, edition, thread, random: random.fork('transport') };
-      transport = new SimulatedTransport(network, place, handler);
+      transport = new SimulatedTransport(network, place, handler, history.identity);
       const observed = new ObservedTransport(transport, (message) => {
         if (this.#process?.id === id) observer.onSend(id, this.#process.driver, message);
       });
       return experiments.transport?.(observed) ?? observed;
     };
+    const newId = (): string => `${this.id}.${id.incarnation}`;
+    const identity = identityStoreOf(this.disk.fileSystem, DATA_DIRECTORY, newId);
     const options: DriverOptions = {
       config,
       log,
+      history: { bootstrap: this.#options.firstElection?.() ?? 'majority', identity, damage },
       service: host.port(),
       clock: new ProcessClock(thread, this.clock, random.fork('clock')),
       random: () => random.next(),
@@ -306,11 +300,11 @@ export class SimulatedNode {
       }),
       detection: { tickMs, ...silenceBoundsFor(config.heartbeatTicks * tickMs) },
       connect: (unnamed) => {
-        if (application.hasGroups !== true) return connect(unnamed);
+        if (application.hasGroups !== true) return connect(unnamed, unnamed);
         groups = new ProcessGroups({
           options,
           unnamed,
-          connect,
+          connect: (handler) => connect(handler, unnamed),
           logPlace: this.#logPlace(),
           random: random.fork('groups'),
           createService: (ofGroup, judge) => this.#createHost(threads, ofGroup, judge),

@@ -1,3 +1,4 @@
+import { deferredLog, isDamage, type OpenedLog } from '../deferred-log.ts';
 import { missingSegmentError } from '../errors.ts';
 import type { OnDone } from '../file-system.ts';
 import { isSnapshotName, segmentName, sequenceOfName } from '../format.ts';
@@ -7,6 +8,7 @@ import { logDirectoryOf } from '../log-place.ts';
 import { LogStore, type LogStoreOptions } from '../log-store.ts';
 import type { Log } from '../log.ts';
 import type { LogUpkeep } from '../upkeep/upkeep.ts';
+import { completeMove, placeOfGroups, setAside } from '../set-aside.ts';
 import { Compaction } from './compaction.ts';
 import { GroupLog } from './group-log.ts';
 import { Journal } from './journal.ts';
@@ -73,6 +75,22 @@ export class SharedLog {
     return new GroupLog(this.#journal, this.#journal.mapOf(group), place, this.#onFlushWanted);
   }
 
+  /** As `open`, but damage to the group's own files is returned: see `openLogForRepair`. */
+  openForRepair(group: GroupId): OpenedLog<Log> {
+    const place = placeOfGroups(this.#options, `/${group}`);
+    try {
+      completeMove(place);
+      return { log: this.open(group) };
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      return deferredLog(error, (nowMs) => {
+        const aside = setAside(place, nowMs);
+        this.#journal.erase(group);
+        return { aside, log: this.open(group) };
+      });
+    }
+  }
+
   /** Removes the data of a group that is not open, and will never be opened again. */
   erase(group: GroupId): void {
     const { fileSystem } = this.#options;
@@ -137,7 +155,8 @@ export class SharedLog {
     if (names.some((name) => sequenceOfName(name) !== undefined || isSnapshotName(name))) return;
     // LogStore has the more precise error for a log whose disk is missing.
     if (logDirectoryOf({ fileSystem, directory }) !== directory) return;
-    if (!names.some((name) => /^\d+$/.test(name))) return;
+    const hasFiles = (name: string): boolean => fileSystem.list(`${directory}/${name}`).length > 0;
+    if (!names.some((name) => /^\d+$/.test(name) && hasFiles(name))) return;
     throw missingSegmentError(`${logDirectory}/${segmentName(1)}`, undefined);
   }
 }

@@ -4,6 +4,7 @@ import { assert } from '../../assert.ts';
 import type { Clock } from '../../clock.ts';
 import { fasterOf, isFit, stallOf } from '../../detection/stall.ts';
 import type { Vitals } from '../../detection/vitals.ts';
+import type { History } from '../../history/history.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 import type { Placement } from '../orders.ts';
@@ -17,7 +18,11 @@ import { SharedTransport } from './shared-transport.ts';
 
 export interface GroupHostOptions extends Pick<SharedParts, 'id' | 'clock' | 'random' | 'timing'> {
   /** The driver of the group without a name, which is being made. */
-  readonly unnamed: { readonly health: NodeHealth; readonly core: RaftNode };
+  readonly unnamed: {
+    readonly health: NodeHealth;
+    readonly core: RaftNode;
+    readonly history?: History | undefined;
+  };
   /** Gets what the transport tells that group. */
   readonly handler: TransportHandler;
   readonly connect: (handler: TransportHandler) => Transport;
@@ -69,6 +74,10 @@ export class GroupHost implements SharedParts {
     this.transport = new SharedTransport(options.connect(this.#router));
   }
 
+  isLegacy(peer: NodeId): boolean {
+    return this.#options.unnamed.history?.identity?.isLegacy(peer) === true;
+  }
+
   /** Opens it if need be, which blocks and may throw. */
   useLog(): SharedLog {
     this.#disk ??= new SharedDisk(this.#options.openLog(), () => this.health.nowMs, this.planTurn);
@@ -79,7 +88,10 @@ export class GroupHost implements SharedParts {
   open(options: HostedGroupOptions): HostedGroup {
     assert(!this.groups.has(options.group), 'a group is open once');
     assert(!options.config.leaseReads, 'a lease would never end for a group at rest');
-    const group = new HostedGroup(options, this.useLog().open(options.group), this, this.awake);
+    const shared = this.useLog();
+    const { group: id, selfRepair } = options;
+    const opened = selfRepair === false ? { log: shared.open(id) } : shared.openForRepair(id);
+    const group = new HostedGroup(options, opened, this, this.awake);
     this.groups.set(group.id, group);
     return group;
   }

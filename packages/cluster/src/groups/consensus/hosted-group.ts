@@ -1,14 +1,15 @@
 import type { InstallSnapshot, LogIndex, NodeId } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
-import type { GroupId, Log } from '@bellwether/storage';
+import type { GroupId, Log, OpenedLog } from '@bellwether/storage';
 import type { DriverOptions } from '../../driver/driver-options.ts';
 import { ConsensusDriver } from '../../driver/driver.ts';
+import type { HistoryOptions } from '../../history/history.ts';
 import { participants } from '../../membership/members.ts';
 import type { Leadership, Recovered } from '../../service.ts';
 import type { SnapshotSink, Transport } from '../../transport/transport.ts';
 import { NO_COUNTS } from '../../work/no-counts.ts';
 import { GROUP_LIMITS } from '../limits.ts';
-import type { Place } from '../orders.ts';
+import type { GroupSettings, Place } from '../orders.ts';
 import { GroupHealth } from './group-health.ts';
 import { GroupMembers } from './group-members.ts';
 import { GroupTransport } from './group-transport.ts';
@@ -25,6 +26,9 @@ export interface HostedGroupOptions extends Pick<
   | 'onEvent'
 > {
   readonly group: GroupId;
+  readonly age?: GroupSettings['age'];
+  /** Called once, when this node first serves as its leader. */
+  readonly onFounded?: (() => void) | undefined;
   /** Its status has changed. */
   readonly onNews?: () => void;
   /** This node leads, and the members are those of that version of the place. */
@@ -46,6 +50,7 @@ export class HostedGroup {
   readonly #awake: Set<HostedGroup>;
   readonly #members: GroupMembers;
   readonly #onNews: (() => void) | undefined;
+  #onFounded: (() => void) | undefined;
   #health: GroupHealth | undefined;
   #leadership: Leadership | undefined;
   #commitIndex: LogIndex = 0;
@@ -58,12 +63,18 @@ export class HostedGroup {
   #stuckLooks = 0;
 
   /** @param awake the groups that the node looks at with the next tick */
-  constructor(options: HostedGroupOptions, log: Log, node: SharedParts, awake: Set<HostedGroup>) {
+  constructor(
+    options: HostedGroupOptions,
+    { log, damage }: OpenedLog<Log>,
+    node: SharedParts,
+    awake: Set<HostedGroup>,
+  ) {
     const { clock } = node;
     this.id = options.group;
     this.#node = node;
     this.#awake = awake;
     this.#onNews = options.onNews;
+    this.#onFounded = options.onFounded;
     this.transport = new GroupTransport(this.id, node, () => {
       const { role, term } = this.driver.core;
       return role === 'leader' ? term : 0;
@@ -71,6 +82,12 @@ export class HostedGroup {
     this.driver = new ConsensusDriver({
       ...options,
       log,
+      history: {
+        bootstrap: bootstrapOf(options, log),
+        isJoining: options.config.initialMembership.voters.length === 0,
+        damage,
+        isLegacy: (peer) => node.isLegacy(peer),
+      },
       work: NO_COUNTS,
       random: node.random,
       detection: node.timing,
@@ -171,6 +188,10 @@ export class HostedGroup {
       // Those who count in ticks have to see the change.
       this.#ticksOwed = Math.max(1, this.#ticksOwed);
       this.#members.onChange();
+      if (leadership.role === 'leader' && leadership.isServing) {
+        this.#onFounded?.();
+        this.#onFounded = undefined;
+      }
     }
     const progress = core.commitIndex + core.appliedIndex + log.firstIndex();
     if (core.commitIndex !== this.#commitIndex) this.#stuckLooks = 0;
@@ -200,4 +221,12 @@ export class HostedGroup {
     }
     return false;
   }
+}
+
+/** What the group does if its log is empty. An initial snapshot is there to be bootstrapped on. */
+function bootstrapOf({ age }: HostedGroupOptions, log: Log): HistoryOptions['bootstrap'] {
+  if (age === 'created') return 'unchecked';
+  const { index, membership } = log.snapshot();
+  if (index > 0 && membership.voters.length === 0) return 'majority';
+  return age === 'founded' ? 'never' : 'majority';
 }

@@ -11,6 +11,7 @@ import { GroupNews, groupStatus } from './group-news.ts';
 interface Surroundings extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
   readonly timing: ConsensusTiming;
   readonly selfRepair?: boolean | undefined;
+  readonly emptyVoter?: 'waits' | 'starts' | undefined;
   readonly openLog: (events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>) => SharedLog;
   /** To the service. */
   readonly post: (message: ToService) => void;
@@ -21,10 +22,11 @@ export class RunningGroups {
   readonly host: GroupHost;
   readonly #timing: ConsensusTiming;
   readonly #selfRepair: boolean | undefined;
+  readonly #emptyVoter: Surroundings['emptyVoter'];
   readonly #outgoing: Bundle;
   readonly #news: GroupNews;
 
-  constructor({ post, openLog, selfRepair, ...surroundings }: Surroundings) {
+  constructor({ post, openLog, selfRepair, emptyVoter, ...surroundings }: Surroundings) {
     const onFatal = (error: Error): void => post(fatalMessage(error));
     const onNotCompacted = (error: unknown): void => {
       const text = `the groups' log keeps its size: ${String(error)}`;
@@ -32,6 +34,7 @@ export class RunningGroups {
     };
     this.#timing = surroundings.timing;
     this.#selfRepair = selfRepair;
+    this.#emptyVoter = emptyVoter;
     this.host = new GroupHost({
       ...surroundings,
       openLog: () => openLog({ onFatal, onNotCompacted }),
@@ -81,7 +84,7 @@ export class RunningGroups {
   }
 
   #open(id: GroupId, settings: GroupSettings): void {
-    const { members, start, incarnation, retention, stateMachineVersion } = settings;
+    const { members, start, incarnation, retention, stateMachineVersion, age } = settings;
     try {
       const group = this.host.open({
         group: id,
@@ -90,6 +93,7 @@ export class RunningGroups {
         retention,
         selfRepair: this.#selfRepair,
         stateMachineVersion,
+        age: this.#emptyVoter === 'starts' ? 'created' : age,
         service: {
           deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),
           post: (message) =>
@@ -97,6 +101,7 @@ export class RunningGroups {
         },
         onEvent: (text, note) => this.#news.add(id, { type: 'event', text, note }),
         onNews: () => this.#news.onChanged(id),
+        onFounded: age === 'founded' ? undefined : () => this.#tell({ type: 'founded', group: id }),
         onPlaced: (version) => this.#tell({ type: 'placed', group: id, version }),
       });
       this.#post(id, groupStatus(group));

@@ -23,6 +23,8 @@ export interface SharedParts {
   readonly awake: { readonly size: number };
   /** How this node was at the last tick, with the shared log's disk. */
   readonly vitals: Vitals;
+  /** See ClusterIdentity.isLegacy. */
+  isLegacy(peer: NodeId): boolean;
   /** Runs `action` in the next turn, at whose end all groups' output leaves together. */
   soon(action: () => void): void;
 }

@@ -64,6 +64,10 @@ export class SharedTransport implements Transport {
     return this.#inner.isConnected(peer);
   }
 
+  breakOff(peer: NodeId): void {
+    this.#inner.breakOff?.(peer);
+  }
+
   queuedBytes(peer: NodeId): number {
     return this.#inner.queuedBytes?.(peer) ?? 0;
   }

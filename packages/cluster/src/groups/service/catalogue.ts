@@ -26,6 +26,8 @@ export interface GroupRecord extends GroupPlan {
   readonly leaving?: readonly NodeId[] | undefined;
   /** Nodes that it has left. One that gets it back joins, and does not found it a second time. */
   readonly left: readonly NodeId[];
+  /** It has had a leader: members that are all empty have lost its data, and do not begin anew. */
+  readonly isFounded?: true | undefined;
 }
 
 /** JSON in the log of the group without a name. */
@@ -45,6 +47,8 @@ export type CatalogueCommand =
       readonly name: string;
       readonly id: GroupId;
       readonly version: number;
+      /** With a version that no group has, so that older releases pass over the command. */
+      readonly isFounded?: true;
     };
 
 interface State {
@@ -79,7 +83,9 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
     }
     if (command.type === 'move') return group && this.#move(group, command.nodes, command.all);
     if (command.type !== 'placed') throw new TypeError('this is no command about groups');
-    if (group?.id !== command.id || group.version !== command.version) return group;
+    if (group?.id !== command.id) return group;
+    if (command.isFounded === true) return this.#put({ ...group, isFounded: true });
+    if (group.version !== command.version) return group;
     const { leaving = [], ...placed } = group;
     return this.#put({ ...placed, left: [...new Set([...group.left, ...leaving])] });
   }

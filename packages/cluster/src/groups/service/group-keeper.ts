@@ -35,6 +35,8 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   readonly #replicas = new Map<GroupId, Promise<Replica>>();
   readonly #closing = new Map<GroupId, Promise<void>>();
   #known = new Map<GroupId, GroupRecord>();
+  /** The newest group when the catalogue became current. */
+  #newestAtStart = Infinity;
   #phase: 'behind' | 'current' | 'stopping' = 'behind';
   #isLookPlanned = false;
   #membersVersion: number | undefined;
@@ -51,6 +53,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   begin(): void {
     if (this.#phase !== 'behind') return;
     this.#phase = 'current';
+    this.#newestAtStart = this.#options.catalogue.newest;
     this.#isLookPlanned = true;
     this.#look();
     this.#eraseRemoved();
@@ -109,7 +112,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   }
 
   #consensusOf(
-    { id, founders: members, left }: GroupRecord,
+    { id, founders: members, left, isFounded }: GroupRecord,
     options: ConsensusOptions,
     onEvent: OnEvent,
     onClosed: () => void,
@@ -119,6 +122,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     const settings: GroupSettings = {
       members,
       start: founds ? 'founds' : 'joins',
+      age: id > this.#newestAtStart ? 'created' : isFounded && 'founded',
       incarnation: newIncarnation(),
       retention: options.retention,
       stateMachineVersion: options.stateMachineVersion,
@@ -187,8 +191,11 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   #onOutcome(outcome: Outcome): void {
     if (outcome.type === 'left') return this.#onLeft?.();
     const group = this.#known.get(outcome.group);
-    if (group?.leaving === undefined) return;
-    const { name, id } = group;
-    this.#options.propose({ type: 'placed', name, id, version: outcome.version });
+    if (group === undefined) return;
+    const { propose } = this.#options;
+    const command = { type: 'placed', name: group.name, id: group.id } as const;
+    if (outcome.type === 'placed') {
+      if (group.leaving !== undefined) propose({ ...command, version: outcome.version });
+    } else if (group.isFounded !== true) propose({ ...command, version: -1, isFounded: true });
   }
 }

@@ -1,0 +1,295 @@
+import type { Membership, NodeId } from '@bellwether/raft';
+import { dropUncommitted } from '@bellwether/raft';
+import type { Identity } from '@bellwether/storage';
+import type { LocalNode } from '../driver/local-node.ts';
+import type { OnEvent } from '../log-note.ts';
+import { identityInContext, withIdentity } from '../membership/members-codec.ts';
+import { participants } from '../membership/members.ts';
+import type { PeerHistories } from '../transport/transport.ts';
+import type { PeerMessage } from '../wire/peer-message.ts';
+import { areForeign, decodeClaim, describeClaim, encodeClaim, hasCommitted } from './claims.ts';
+import { replacesAnother, type Claim } from './claims.ts';
+import { ForeignPeers } from './foreign-peers.ts';
+import { encodeHistoryWord } from './history-message.ts';
+import type { HistoryStatus } from './history-status.ts';
+
+/** The identity file of a node. */
+export interface IdentityStore {
+  /** What it had at the start. */
+  readonly stored: Identity | undefined;
+  /** Durable when it returns. Throws the system's error. */
+  write(identity: Identity): void;
+  /** Returns a unique id. */
+  newId(): string;
+}
+
+/** The messages with which a node leads, or asks to. */
+const LEADING: ReadonlySet<PeerMessage['type']> = new Set([
+  'AppendEntries',
+  'Heartbeat',
+  'CommitNotice',
+  'HandOver',
+  'RequestPreVote',
+  'RequestVote',
+]);
+
+/**
+ * Knows which history this node holds, and which its peers do. The identity is decided like any
+ * other value: it is in the context of a membership entry, and counts once that is committed.
+ */
+export class ClusterIdentity implements PeerHistories {
+  readonly #node: LocalNode;
+  readonly #store: IdentityStore;
+  readonly #onEvent: OnEvent;
+  readonly #foreign: ForeignPeers;
+  /** Of the connected peers; undefined for one of an older release. */
+  readonly #claims = new Map<NodeId, Claim | undefined>();
+  /** Connected peers with a first entry other than this node's, or with another history. */
+  readonly #differing = new Map<NodeId, 'entry' | 'history'>();
+  /** Without `id` until the cluster has one. Undefined for data of older releases, and for none. */
+  #identity: Identity | undefined;
+  #isStored = true;
+  #claim: Claim = { state: 'empty' };
+  #seen: { current?: Membership; committed?: Membership; hasCommitted?: boolean } = {};
+
+  /** @param identity see `startingIdentity` */
+  constructor(
+    node: LocalNode,
+    identity: Identity | undefined,
+    parts: { store: IdentityStore; onEvent: OnEvent; nowMs: () => number },
+  ) {
+    this.#node = node;
+    this.#identity = identity;
+    this.#store = parts.store;
+    this.#onEvent = parts.onEvent;
+    this.#foreign = new ForeignPeers(parts.nowMs, parts.onEvent);
+  }
+
+  get id(): string | undefined {
+    return this.#identity?.id;
+  }
+
+  get isNamed(): boolean {
+    return this.id !== undefined;
+  }
+
+  status(peers: readonly NodeId[]): HistoryStatus {
+    const { state, identity } = this.#claim;
+    const id = state === 'named' ? identity?.id : undefined;
+    const foreign = this.#foreign.among(peers);
+    return { id, origin: identity?.origin, description: describeClaim(this.#claim), foreign };
+  }
+
+  // --- the handshake ---
+
+  claim(): string {
+    return encodeClaim(this.#claim);
+  }
+
+  refusalOf(peer: NodeId, said: string | undefined): string | undefined {
+    const claim = decodeClaim(said);
+    if (!areForeign(this.#claim, claim)) {
+      this.#foreign.delete(peer);
+      return undefined;
+    }
+    this.#foreign.add(peer, this.#claim, claim);
+    const own = `node ${this.#node.id} has ${describeClaim(this.#claim)}`;
+    return `${own}, and node ${peer} has ${describeClaim(claim)}`;
+  }
+
+  onConnected(peer: NodeId, said: string | undefined): void {
+    this.#claims.set(peer, decodeClaim(said));
+    // The claim may have changed since the hello was sent.
+    this.#announceTo(peer);
+    this.#compare(peer);
+  }
+
+  onDisconnected(peer: NodeId): void {
+    this.#claims.delete(peer);
+    this.#differing.delete(peer);
+  }
+
+  onAnnouncement(peer: NodeId, claim: Claim): void {
+    this.#claims.set(peer, claim);
+    this.#compare(peer);
+  }
+
+  /** Whether the peer is connected, and runs a release that neither has an identity nor reports. */
+  isLegacy(peer: NodeId): boolean {
+    return this.#claims.has(peer) && this.#claims.get(peer) === undefined;
+  }
+
+  isForeign(peer: NodeId): boolean {
+    return this.#differing.get(peer) === 'history';
+  }
+
+  // --- messages ---
+
+  /**
+   * Whether the message may be taken. Two first entries can have the same index and term, if the
+   * voters lost their disks in between, so Raft's own comparison of logs is not relied on.
+   */
+  admits(message: PeerMessage): boolean {
+    if (this.#differing.size === 0) return true;
+    this.look();
+    const difference = this.#differing.get(message.from);
+    if (difference === undefined) return true;
+    if (difference === 'history') return false;
+    if (!LEADING.has(message.type)) return true;
+    const { core } = this.#node;
+    if (this.#seen.hasCommitted === true) return false;
+    const isFromLeader = message.type === 'AppendEntries' || message.type === 'Heartbeat';
+    if (isFromLeader && message.term >= core.term) dropUncommitted(core);
+    this.look();
+    return true;
+  }
+
+  /** This empty node is about to copy from these peers. False when their histories differ. */
+  adoptFrom(peers: readonly NodeId[]): boolean {
+    const claims = peers.flatMap((peer) => this.#claims.get(peer) ?? []);
+    if (claims.some((one) => claims.some((other) => areForeign(one, other)))) return false;
+    const named = claims.find(({ state }) => state === 'named')?.identity;
+    if (!this.isNamed && named !== undefined) this.#adopt(named);
+    return true;
+  }
+
+  /** The snapshot that this node is about to take may be the initial one, which has no identity. */
+  onSnapshot(peer: NodeId): void {
+    const identity = this.#claims.get(peer)?.identity;
+    if (this.#claim.state !== 'empty' || identity?.baseIndex === undefined) return;
+    this.#adopt({ ...identity, id: undefined });
+  }
+
+  #adopt(identity: Identity): void {
+    this.#set(identity);
+    this.#update();
+  }
+
+  // --- the log ---
+
+  /** Called before the core's messages leave, so that peers and file learn of a change first. */
+  look(): void {
+    const { core } = this.#node;
+    const { membership: current, commitIndex } = core;
+    const isSettled = core.membershipIndex <= commitIndex;
+    const committed = isSettled ? current : core.membershipAt(commitIndex);
+    const isBeyondBase = commitIndex > (this.#identity?.baseIndex ?? 0);
+    const seen = this.#seen;
+    const isSame = seen.current === current && seen.committed === committed;
+    if (isSame && seen.hasCommitted === isBeyondBase) return;
+    this.#seen = { current, committed, hasCommitted: isBeyondBase };
+    if (isBeyondBase) this.#onCommitted(identityInContext(committed.context));
+    this.#update();
+  }
+
+  /** Called every `LIMITS.membershipCheckTicks`. */
+  check(): void {
+    if (!this.#isStored) this.#write();
+    const { core } = this.#node;
+    const { voters, learners, context } = core.membership;
+    if (core.role !== 'leader' || context === undefined || this.#isRecorded) return;
+    const identity = this.#identityToRecord();
+    if (identity === undefined) return;
+    core.changeMembership({ voters, learners, context: withIdentity(context, identity) });
+  }
+
+  get #isRecorded(): boolean {
+    return identityInContext(this.#node.core.membership.context) !== undefined;
+  }
+
+  /**
+   * A leader of an older release drops the identity when it changes the members. So a cluster gets
+   * its first one only when every member is known to keep it.
+   */
+  #identityToRecord(): Identity | undefined {
+    if (this.isNamed) return this.#identity;
+    const { id, core } = this.#node;
+    const others = [...participants(core.membership)].filter((member) => member !== id);
+    const claims = others.map((peer) => this.#claims.get(peer));
+    if (claims.includes(undefined)) return undefined;
+    const named = claims.find((claim) => claim?.state === 'named')?.identity;
+    const own = this.#identity;
+    const origin = own !== undefined && replacesAnother(own) ? own.origin : 'upgrade';
+    return named ?? { ...own, origin, id: this.#store.newId() };
+  }
+
+  #onCommitted(recorded: Identity | undefined): void {
+    const own = this.#identity;
+    if (recorded !== undefined && recorded.id !== own?.id) return this.#set(recorded);
+    // An older release has dropped it, so a member that only ever ran that release has none.
+    const isDropped = recorded === undefined && own?.id !== undefined;
+    if (isDropped && own.origin !== 'upgrade' && !replacesAnother(own)) {
+      this.#set({ ...own, origin: 'upgrade' });
+    }
+  }
+
+  #set(identity: Identity): void {
+    const isNews = identity.id !== undefined && identity.id !== this.#identity?.id;
+    this.#identity = identity;
+    this.#write();
+    if (!isNews) return;
+    const text = `this node holds ${describeClaim({ state: 'named', identity })}`;
+    this.#onEvent(text, { event: 'identityStored' });
+  }
+
+  /** The log has the identity too, so a failure only leads to another attempt. */
+  #write(): void {
+    try {
+      if (this.#identity !== undefined) this.#store.write(this.#identity);
+      this.#isStored = true;
+    } catch (error) {
+      if (!(error instanceof Error && 'code' in error)) throw error;
+      this.#isStored = false;
+    }
+  }
+
+  #update(): void {
+    const before = this.claim();
+    this.#claim = this.#currentClaim();
+    const isNews = this.claim() !== before;
+    for (const peer of this.#claims.keys()) {
+      if (isNews) this.#announceTo(peer);
+      this.#compare(peer);
+    }
+  }
+
+  #currentClaim(): Claim {
+    const identity = this.#identity;
+    const { core } = this.#node;
+    if (this.isNamed) return { state: 'named', identity };
+    if (this.#seen.hasCommitted === true) return { state: 'unnamed', identity };
+    if (core.lastIndex <= (identity?.baseIndex ?? 0)) {
+      return { state: identity === undefined ? 'empty' : 'initial', identity };
+    }
+    return { state: 'proposed', identity: identityInContext(core.membership.context) ?? identity };
+  }
+
+  #announceTo(to: NodeId): void {
+    if (this.isLegacy(to)) return;
+    const { id: from, transport } = this.#node;
+    const bytes = encodeHistoryWord({ kind: 'claim', claim: this.#claim });
+    transport.send({ type: 'History', from, to, bytes });
+  }
+
+  #compare(peer: NodeId): void {
+    const claim = this.#claims.get(peer);
+    this.#differing.delete(peer);
+    if (areForeign(this.#claim, claim)) {
+      this.#differing.set(peer, 'history');
+      this.#foreign.add(peer, this.#claim, claim);
+      this.#node.transport.breakOff?.(peer);
+    } else if (claim !== undefined && this.#hasOtherFirstEntry(claim)) {
+      this.#differing.set(peer, 'entry');
+    }
+  }
+
+  #hasOtherFirstEntry(other: Claim): boolean {
+    const { core } = this.#node;
+    if (other.state !== 'proposed' && !hasCommitted(other)) return false;
+    if (this.#seen.hasCommitted === true) {
+      return other.state === 'proposed' && other.identity?.id !== this.#identity?.id;
+    }
+    const proposed = identityInContext(core.membership.context)?.id;
+    return proposed !== undefined && proposed !== other.identity?.id;
+  }
+}

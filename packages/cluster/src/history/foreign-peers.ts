@@ -1,0 +1,45 @@
+import type { NodeId } from '@bellwether/raft';
+import { LIMITS } from '../limits.ts';
+import type { OnEvent } from '../log-note.ts';
+import { describeClaim, type Claim } from './claims.ts';
+import type { ForeignPeer } from './history-status.ts';
+
+/** The nodes that were refused lately because they hold another history. */
+export class ForeignPeers {
+  readonly #refused = new Map<NodeId, { readonly peer: ForeignPeer; readonly atMs: number }>();
+  readonly #nowMs: () => number;
+  readonly #onEvent: OnEvent;
+
+  constructor(nowMs: () => number, onEvent: OnEvent) {
+    this.#nowMs = nowMs;
+    this.#onEvent = onEvent;
+  }
+
+  /** @param theirs undefined for a node of an older release */
+  add(nodeId: NodeId, own: Claim, theirs: Claim | undefined): void {
+    this.#expire();
+    const description = describeClaim(theirs);
+    const before = this.#refused.get(nodeId)?.peer;
+    if (before === undefined && this.#refused.size >= LIMITS.strangersMax) return;
+    const id = theirs?.state === 'named' ? theirs.identity?.id : undefined;
+    this.#refused.set(nodeId, { peer: { nodeId, id, description }, atMs: this.#nowMs() });
+    if (before?.description === description) return;
+    const text = `node ${nodeId} has ${description}, and this node has ${describeClaim(own)}: they refuse each other`;
+    this.#onEvent(text, { event: 'historyConflict', peer: nodeId });
+  }
+
+  delete(nodeId: NodeId): void {
+    this.#refused.delete(nodeId);
+  }
+
+  among(peers: readonly NodeId[]): ForeignPeer[] {
+    this.#expire();
+    return peers.flatMap((id) => this.#refused.get(id)?.peer ?? []);
+  }
+
+  /** A refused node that runs keeps trying. */
+  #expire(): void {
+    const oldestMs = this.#nowMs() - LIMITS.foreignPeerMs;
+    for (const [id, { atMs }] of this.#refused) if (atMs < oldestMs) this.#refused.delete(id);
+  }
+}

@@ -1,0 +1,51 @@
+/* What a node with an empty disk concludes from its peers' reports. See docs/internals/identity.md. */
+import type { EntryId, NodeId, Promises } from '@bellwether/raft';
+import type { Report } from './history-message.ts';
+
+/** The reports of one round, by sender. */
+export type Round = ReadonlyMap<NodeId, Report>;
+
+const NOTHING: EntryId = { index: 0, term: 0 };
+
+/** The report of the most complete log. */
+function bestOf(reports: Iterable<Report>): Report | undefined {
+  const order = (a: Report, b: Report): number =>
+    b.last.term - a.last.term || b.last.index - a.last.index;
+  return [...reports].sort(order)[0];
+}
+
+/** The members by the most complete log; the initial voters where no report names any. */
+export function membersIn(round: Round, founders: readonly NodeId[]): readonly NodeId[] {
+  const best = bestOf([...round.values()].filter(({ hasHistory }) => hasHistory));
+  if (best === undefined || best.voters.length === 0) return founders;
+  return [...new Set([...best.voters, ...best.votersOutgoing, ...best.learners])];
+}
+
+/**
+ * The voters that may have lost what they acknowledged, if they are a quorum: then an entry may
+ * have been on their disks alone. Empty otherwise.
+ */
+export function lostQuorum(
+  rounds: readonly Round[],
+  self: NodeId,
+  founders: readonly NodeId[],
+): NodeId[] {
+  const best = bestOf(rounds.flatMap((round) => [...round.values()]).filter((it) => it.hasHistory));
+  const hasAmnesia = (id: NodeId): boolean =>
+    id === self || rounds.some((round) => round.get(id)?.hasAmnesia === true);
+  const isKnown = best !== undefined && best.voters.length > 0;
+  for (const voters of isKnown ? [best.voters, best.votersOutgoing] : [founders]) {
+    const lost = voters.filter(hasAmnesia);
+    if (lost.length > voters.length / 2) return lost;
+  }
+  return [];
+}
+
+/** The highest term and the most complete log in the rounds. */
+export function boundsOf(rounds: readonly Round[]): Promises {
+  const reports = rounds.flatMap((round) => [...round.values()]);
+  // The term of an initial snapshot is not one in which a vote was asked for.
+  const terms = reports.map((it) => (it.hasHistory || it.term > it.last.term ? it.term : 0));
+  const floor = bestOf(reports.filter(({ hasHistory }) => hasHistory))?.last ?? NOTHING;
+  return { term: Math.max(0, ...terms), floor };
+}

@@ -1,0 +1,280 @@
+import type { EntryId, NodeId, Promises } from '@bellwether/raft';
+import { assumePromises, forgetPromises, NO_NODE } from '@bellwether/raft';
+import { findingOf, type DeferredRepair } from '@bellwether/storage';
+import type { LocalNode } from '../driver/local-node.ts';
+import { LIMITS } from '../limits.ts';
+import type { OnEvent } from '../log-note.ts';
+import { encodeHistoryWord, type Report } from './history-message.ts';
+import type { RepairStatus } from './history-status.ts';
+import { boundsOf, lostQuorum, membersIn, type Round } from './promise-bounds.ts';
+
+export interface RejoinOptions {
+  /**
+   * Whether empty nodes may bootstrap: when a majority of the initial voters has no data and the
+   * others have had time to answer, when all of them have no data, or never.
+   */
+  readonly bootstrap: 'majority' | 'all' | 'never';
+  /** The node is yet to be added, so an empty disk is no fault. */
+  readonly isJoining?: boolean | undefined;
+  readonly damage?: DeferredRepair | undefined;
+  readonly incarnation: number;
+  readonly wallMs: () => number;
+  readonly isLegacy: (peer: NodeId) => boolean;
+  /** Called before the node takes anything from these peers. False: it must not. */
+  readonly adoptFrom: (peers: readonly NodeId[]) => boolean;
+  readonly onEvent: OnEvent;
+}
+
+const NO_PROMISES: Promises = { term: 0, floor: { index: 0, term: 0 } };
+
+/**
+ * Lets a node with an empty disk take part without losing a write or voting twice. It asks its
+ * peers, in rounds, until one of these holds (docs/internals/identity.md has the reasons):
+ *
+ * - None has any data: the cluster is new.
+ * - All members have answered twice, and those with amnesia are no quorum.
+ * - The leader has committed a new entry without this node.
+ */
+export class Rejoin {
+  readonly #node: LocalNode;
+  readonly #options: RejoinOptions;
+  readonly #founders: readonly NodeId[];
+  readonly #connected = new Set<NodeId>();
+  /** bootstrapping: it takes part in a first election, with the peers that have no data. */
+  #phase: 'asking' | 'bootstrapping' | 'copying' | 'done' = 'asking';
+  #hasSeenHistory: boolean;
+  #roundNumber = 0;
+  #round = new Map<NodeId, Report>();
+  /** The last round in which all members answered. */
+  #complete: Round | undefined;
+  /** The end of a leader's log, as it reported after this start. */
+  #fence: (EntryId & { readonly leaderId: NodeId }) | undefined;
+  #floor: EntryId | undefined;
+  #obstacle: string | undefined;
+  #ticks = 0;
+  #logged = '';
+
+  constructor(node: LocalNode, options: RejoinOptions) {
+    this.#node = node;
+    this.#options = options;
+    this.#founders = node.core.state.config.initialMembership.voters;
+    const { lastIndex, state } = node.core;
+    const hasEntries = lastIndex > state.foundingIndex;
+    this.#hasSeenHistory = hasEntries || options.bootstrap === 'never';
+    if (options.damage !== undefined)
+      options.onEvent(damageText(options.damage), { event: 'damageFound' });
+    forgetPromises(node.core);
+    this.#decide();
+  }
+
+  get isDone(): boolean {
+    return this.#phase === 'done';
+  }
+
+  /** Whether the node takes nothing from its peers yet. */
+  get isAsking(): boolean {
+    return this.#phase === 'asking';
+  }
+
+  get needsTicks(): boolean {
+    return this.#phase === 'asking' || this.#phase === 'bootstrapping';
+  }
+
+  get status(): RepairStatus | undefined {
+    const { damage, isJoining } = this.#options;
+    const cause = damage === undefined ? 'emptyDisk' : 'damage';
+    if (!this.#hasSeenHistory || this.isDone || (isJoining === true && !damage)) return undefined;
+    if (this.#floor !== undefined) {
+      const message = `copying from the leader, up to entry ${this.#floor.index}`;
+      return { cause, phase: 'copying', message, targetIndex: this.#floor.index };
+    }
+    if (this.#obstacle !== undefined) return { cause, phase: 'blocked', message: this.#obstacle };
+    const missing = this.#missing.join(', ');
+    const members = missing === '' ? 'the other members' : `node ${missing}`;
+    const message = `waiting for a leader with a quorum of other nodes, or for an answer from ${members}`;
+    return { cause, phase: 'waiting', message };
+  }
+
+  /** A peer that has not answered may have data, so it has no say in a bootstrap. */
+  admits(peer: NodeId): boolean {
+    return (
+      this.#phase !== 'bootstrapping' || this.#round.has(peer) || this.#complete?.has(peer) === true
+    );
+  }
+
+  onConnected(peer: NodeId): void {
+    this.#connected.add(peer);
+    if (!this.needsTicks) return;
+    // An older release does not answer. A node without damage then starts as that release does.
+    if (!this.#options.isLegacy(peer)) this.#ask(peer);
+    else if (this.#options.damage === undefined) this.#assume(NO_PROMISES, 'done');
+  }
+
+  onDisconnected(peer: NodeId): void {
+    this.#connected.delete(peer);
+    this.#round.delete(peer);
+    this.#obstacle = undefined;
+  }
+
+  onReport(peer: NodeId, report: Report): void {
+    this.look();
+    if (!this.needsTicks || report.round !== this.#roundName) return;
+    this.#round.set(peer, report);
+    this.#hasSeenHistory ||= report.hasHistory;
+    if (this.#phase === 'bootstrapping' && this.#hasSeenHistory) {
+      forgetPromises(this.#node.core);
+      this.#phase = 'asking';
+    }
+    if (report.isLeader && this.#passesFence(peer, report)) return;
+    // While nothing can be concluded, rounds follow the ticks.
+    if (this.#obstacle !== undefined) return;
+    const round = this.#roundNumber;
+    this.#decide();
+    if (this.#roundNumber !== round) this.#askAll();
+  }
+
+  tick(): void {
+    this.#ticks += 1;
+    this.look();
+    if (this.#ticks % LIMITS.inquiryTicks !== 0 || !this.needsTicks) return;
+    this.#decide();
+    if (this.needsTicks) this.#askAll();
+    if (this.#ticks >= this.#node.core.state.config.electionTicksMin) this.#log();
+  }
+
+  /** After the core has worked. */
+  look(): void {
+    const { core } = this.#node;
+    if (this.#phase === 'bootstrapping') {
+      if (core.vote !== NO_NODE || core.leaderId !== NO_NODE) this.#phase = 'done';
+    } else if (this.#phase === 'copying' && core.state.amnesia === undefined) {
+      const isReported = this.status !== undefined;
+      this.#phase = 'done';
+      if (!isReported) return;
+      const text = `this node has caught up to entry ${core.lastIndex}, and takes part fully`;
+      this.#options.onEvent(text, { event: 'repairDone' });
+    }
+  }
+
+  get #roundName(): string {
+    return `${this.#options.incarnation}.${this.#roundNumber}`;
+  }
+
+  get #missing(): NodeId[] {
+    const members = membersIn(this.#round, this.#founders);
+    return members.filter((id) => id !== this.#node.id && !this.#round.has(id));
+  }
+
+  #askAll(): void {
+    for (const peer of this.#connected) this.#ask(peer);
+  }
+
+  #ask(to: NodeId): void {
+    const { id: from, transport, core } = this.#node;
+    // An entry is only asked for when the members have had time to answer.
+    const isDue = 2 * this.#ticks >= core.state.config.electionTicksMin;
+    const fence = isDue && this.#fence?.leaderId === to ? this.#fence : undefined;
+    const bytes = encodeHistoryWord({ kind: 'inquiry', round: this.#roundName, fence });
+    transport.send({ type: 'History', from, to, bytes });
+  }
+
+  #passesFence(leaderId: NodeId, { term, last, commit }: Report): boolean {
+    const fence = this.#fence;
+    if (fence?.leaderId !== leaderId || fence.term !== term) {
+      this.#fence = { leaderId, term, index: last.index };
+      return false;
+    }
+    return commit > fence.index && this.#copy({ term, floor: { term, index: commit } }, [leaderId]);
+  }
+
+  #decide(): void {
+    const isAlone = this.#founders.every((id) => id === this.#node.id);
+    if (isAlone && !this.#hasSeenHistory) return this.#assume(NO_PROMISES, 'done');
+    const members = membersIn(this.#round, this.#founders);
+    if (members.length === 0 || this.#missing.length > 0) {
+      if (this.#mayBootstrapWithoutAll()) this.#assume(boundsOf([this.#round]), 'bootstrapping');
+      return;
+    }
+    if (this.#complete !== undefined && this.#conclude([this.#complete, this.#round])) return;
+    this.#complete = this.#round;
+    this.#round = new Map();
+    this.#roundNumber += 1;
+  }
+
+  #mayBootstrapWithoutAll(): boolean {
+    const { core } = this.#node;
+    if (this.#hasSeenHistory) return false;
+    const hasImport =
+      core.lastIndex > 0 || [...this.#round.values()].some((it) => it.last.index > 0);
+    if (this.#options.bootstrap === 'all' && !hasImport) return false;
+    // Just before the first election timeout. Every node that runs has connected by then.
+    return this.#ticks + LIMITS.inquiryTicks >= core.state.config.electionTicksMin;
+  }
+
+  #conclude(rounds: readonly [Round, Round]): boolean {
+    this.#obstacle = undefined;
+    if (!this.#hasSeenHistory) {
+      this.#assume(boundsOf(rounds), 'done');
+      return true;
+    }
+    const lostIn = (...some: Round[]): NodeId[] => lostQuorum(some, this.#node.id, this.#founders);
+    const lost = lostIn(...rounds);
+    if (lost.length === 0) return this.#copy(boundsOf(rounds), [...rounds[1].keys()]);
+    // In one round alone it may be the end of a bootstrap, or of another node's repair.
+    return rounds.every((round) => lostIn(round).length > 0) && this.#block(lostQuorumText(lost));
+  }
+
+  #block(obstacle: string): false {
+    this.#obstacle = obstacle;
+    return false;
+  }
+
+  #copy(promises: Promises, sources: readonly NodeId[]): boolean {
+    const { damage, adoptFrom, onEvent } = this.#options;
+    if (!adoptFrom(sources)) return this.#block(TWO_HISTORIES);
+    try {
+      const aside = damage?.repair(this.#options.wallMs());
+      if (aside) onEvent(`the damaged files are kept in ${aside}`, { event: 'repairProgress' });
+    } catch (error) {
+      if (!(error instanceof Error && 'code' in error)) throw error;
+      return this.#block(`the damaged files cannot be moved aside: ${error.message}`);
+    }
+    this.#obstacle = undefined;
+    this.#floor = promises.floor;
+    this.#assume(promises, 'copying');
+    this.#log();
+    return true;
+  }
+
+  #assume(promises: Promises, phase: 'bootstrapping' | 'copying' | 'done'): void {
+    assumePromises(this.#node.core, promises);
+    this.#phase = phase;
+  }
+
+  #log(): void {
+    const { status } = this;
+    const [peer] = this.#missing;
+    const awaitsFounder = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
+    const text = awaitsFounder
+      ? `the first election waits for node ${peer}, which may have data`
+      : status && `this node's ${CAUSES[status.cause]}: ${status.message}`;
+    if (text === undefined || text === this.#logged) return;
+    this.#logged = text;
+    const { onEvent } = this.#options;
+    if (awaitsFounder) onEvent(text, { event: 'founderAwaited', peer });
+    else onEvent(text, { event: status?.phase === 'blocked' ? 'repairBlocked' : 'repairProgress' });
+  }
+}
+
+const CAUSES = { emptyDisk: 'data directory is empty', damage: 'data is damaged' };
+
+const TWO_HISTORIES =
+  'the other nodes hold different histories. `bellwether health` says how to keep one of them';
+
+const lostQuorumText = (lost: readonly NodeId[]): string =>
+  `a majority of the voters (${lost.join(', ')}) has no intact data, so acknowledged writes may be lost. ` +
+  'Bring back their disks, or stop all nodes and run `bellwether recover` on the remaining data directories, ' +
+  'or restore a backup (docs/recovery.md)';
+
+const damageText = ({ error }: DeferredRepair): string =>
+  `${findingOf(error)} The files stay as they are until the node can safely copy from its peers`;

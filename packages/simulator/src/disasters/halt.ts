@@ -1,0 +1,42 @@
+import { statusOf } from '@bellwether/cluster/internal';
+import type { Clients } from '../application.ts';
+import { Violation } from '../invariants/violation.ts';
+import { awaitConvergence, type Bounds } from '../liveness.ts';
+import type { SimulatedNode } from '../node/simulated-node.ts';
+import type { World } from '../world.ts';
+
+const hasGivenUp = ({ process, refusal }: SimulatedNode): boolean =>
+  refusal !== undefined || (process && statusOf(process.driver).repair?.phase) === 'blocked';
+
+/** Whether, by some node's membership, the voters that never lost data are no majority. */
+function isQuorumSpoiled(nodes: readonly SimulatedNode[]): boolean {
+  const intact = nodes.filter(({ disk }) => !disk.isSpoiled && !disk.isUnused).map(({ id }) => id);
+  const lacksQuorum = (voters: readonly number[]): boolean =>
+    voters.length > 0 && 2 * voters.filter((id) => intact.includes(id)).length <= voters.length;
+  return nodes.some(({ process }) => {
+    const { voters = [], votersOutgoing = [] } = process?.driver.core.membership ?? {};
+    return process === undefined || lacksQuorum(voters) || lacksQuorum(votersOutgoing);
+  });
+}
+
+/**
+ * The liveness phase after a disaster: the cluster converges, or it has too little intact data and
+ * a node says that an operator is needed.
+ *
+ * @returns undefined when it has halted
+ */
+export function awaitConvergenceOrHalt(
+  world: World,
+  nodes: readonly SimulatedNode[],
+  clients: Clients,
+): Bounds | undefined {
+  try {
+    return awaitConvergence(world, nodes, clients);
+  } catch (error) {
+    const isStuck = error instanceof Violation && error.invariant === 'convergence';
+    const agree = isStuck && !error.message.includes('states differ');
+    if (!agree || !nodes.some(hasGivenUp) || !isQuorumSpoiled(nodes)) throw error;
+    world.note('the cluster has halted, and says so');
+    return undefined;
+  }
+}

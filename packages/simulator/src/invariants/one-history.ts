@@ -1,0 +1,66 @@
+import { statusOf, type ConsensusDriver } from '@bellwether/cluster/internal';
+import type { LogIndex, NodeId } from '@bellwether/raft';
+import type { SimulatedService } from '../application.ts';
+import type { AppliedEntry, Observer, ProcessId } from '../node/observer.ts';
+import { Violation } from './violation.ts';
+
+/**
+ * Two histories never mix: a process keeps the identity that it has, a command is applied under one
+ * identity only, and nodes of one identity have the same state at an index.
+ */
+export class OneHistory implements Partial<Observer> {
+  readonly #drivers = new Map<NodeId, ConsensusDriver>();
+  readonly #identities = new Map<NodeId, string>();
+  /** By the command's unique text. */
+  readonly #commands = new Map<string, string>();
+  /** By identity and index. */
+  readonly #digests = new Map<string, string>();
+
+  onEnded({ nodeId }: ProcessId): void {
+    this.#drivers.delete(nodeId);
+    this.#identities.delete(nodeId);
+  }
+
+  onEvent({ nodeId }: ProcessId, driver: ConsensusDriver): void {
+    this.#drivers.set(nodeId, driver);
+    const id = driver.history.identity?.id;
+    const before = this.#identities.get(nodeId) ?? id;
+    if (before !== id) fail(`node ${nodeId} went from history ${before} to ${id}`);
+    if (id !== undefined) this.#identities.set(nodeId, id);
+  }
+
+  onApplied({ nodeId }: ProcessId, { kind, payload }: AppliedEntry): void {
+    if (kind !== 'command') return;
+    const id = this.#identities.get(nodeId);
+    const command = Buffer.from(payload).toString('latin1').replace(/\.*$/, '');
+    if (id === undefined) fail(`node ${nodeId} applies ${command} without an identity`);
+    const first = this.#commands.get(command) ?? id;
+    if (first !== id) fail(`node ${nodeId} of history ${id} applies ${command} of ${first}`);
+    this.#commands.set(command, id);
+  }
+
+  onState({ nodeId }: ProcessId, index: LogIndex, service: SimulatedService): void {
+    const id = this.#identities.get(nodeId);
+    if (id === undefined) return;
+    const digest = service.digest();
+    const first = this.#digests.get(`${id} ${index}`) ?? digest;
+    if (first !== digest) fail(`node ${nodeId} has another state at ${index} of history ${id}`);
+    this.#digests.set(`${id} ${index}`, digest);
+  }
+
+  /** With all links up: each node reports the members that hold another history. */
+  checkReported(): void {
+    for (const [nodeId, own] of this.#identities) {
+      const { peers, history } = statusOf(this.#drivers.get(nodeId) as ConsensusDriver);
+      for (const { nodeId: peer } of peers) {
+        const isForeign = (this.#identities.get(peer) ?? own) !== own;
+        if (!isForeign || history?.foreign.some((it) => it.nodeId === peer) === true) continue;
+        fail(`node ${nodeId} does not report that node ${peer} holds another history`);
+      }
+    }
+  }
+}
+
+function fail(what: string): never {
+  throw new Violation('oneHistory', what);
+}

@@ -1,0 +1,145 @@
+import { readIdentity } from '@bellwether/storage';
+import type { FaultyFileSystem } from '@bellwether/storage/testing';
+import { DATA_DIRECTORY } from '../node/disk.ts';
+import type { SimulatedNode } from '../node/simulated-node.ts';
+import type { RandomSource } from '../random.ts';
+import { leaderOf, type Fault, type Victim } from './cluster.ts';
+import { crash } from './process-faults.ts';
+import { later, pressOn } from './steps.ts';
+
+const SECTOR_BYTES = 512;
+/** The newest segment is written to, and the next one is prepared. */
+const SEGMENTS_IN_USE = 2;
+const REPLACED_MS_MAX = 400;
+const CUT_MS_MAX = 1500;
+
+/** Only a minority of the nodes ever loses data, unless the run is one of disasters. */
+function maySpoil({ nodes, hasDisasters }: Victim, node: SimulatedNode): boolean {
+  const spoiled = nodes.filter(({ disk }) => disk === node.disk || disk.isSpoiled || disk.isUnused);
+  return hasDisasters === true || node.disk.isSpoiled || 2 * spoiled.length < nodes.length;
+}
+
+function pickSpoilable(victim: Victim): SimulatedNode | undefined {
+  const nodes = victim.nodes.filter((node) => maySpoil(victim, node));
+  return nodes.length === 0 ? undefined : victim.random.pick(nodes);
+}
+
+/** Damages a file of a node's, of those that it must be able to notice. */
+const rot = (name: string, damage: (place: Rot) => void): Fault => ({
+  name,
+  weight: 2,
+  strike: (victim) => {
+    const { world, random } = victim;
+    const node = pickSpoilable(victim);
+    if (node === undefined) return false;
+    const { fileSystem } = node.disk;
+    const path = fileThatMayRot(fileSystem, random);
+    if (path === undefined) return false;
+    const length = fileSystem.contentOf(path).length;
+    node.disk.isSpoiled = true;
+    const offset = random.below(length);
+    world.note(`${node.id} disk rots: ${name} in ${path} at ${offset}`);
+    damage({ fileSystem, path, offset, length, random });
+    if (node.process !== undefined && random.chance(0.5)) crash(victim, node, 'kill');
+    return true;
+  },
+});
+
+interface Rot {
+  readonly fileSystem: FaultyFileSystem;
+  readonly path: string;
+  readonly offset: number;
+  readonly length: number;
+  readonly random: RandomSource;
+}
+
+/**
+ * A snapshot, or a segment of the log that is full: damage at the log's end can't be told from a
+ * write that the power cut tore.
+ */
+function fileThatMayRot(fileSystem: FaultyFileSystem, random: RandomSource): string | undefined {
+  const names = fileSystem.list(DATA_DIRECTORY);
+  const segments = names.filter((name) => name.endsWith('.seg')).slice(0, -SEGMENTS_IN_USE);
+  const snapshots = names.filter((name) => name.endsWith('.state'));
+  const files = [...segments, ...snapshots];
+  return files.length === 0 ? undefined : `${DATA_DIRECTORY}/${random.pick(files)}`;
+}
+
+const bitFlip = rot('bitFlip', ({ fileSystem, path, offset, random }) => {
+  fileSystem.flipBit(path, offset, random.below(8));
+});
+
+/** What belonged elsewhere was written here. */
+const misdirectedWrite = rot('misdirectedWrite', ({ fileSystem, path, offset, length, random }) => {
+  const to = offset - (offset % SECTOR_BYTES);
+  const from = random.below(length);
+  const elsewhere = fileSystem.contentOf(path).slice(from - (from % SECTOR_BYTES));
+  fileSystem.overwrite(path, to, elsewhere.subarray(0, Math.min(SECTOR_BYTES, length - to)));
+});
+
+/** Can't be read any more. */
+const latentSectorError = rot('latentSectorError', ({ fileSystem, path, offset }) => {
+  fileSystem.makeUnreadable(path, offset);
+});
+
+/** The last trace of a cluster is left: a second history is the subject of disasters/. */
+function wipe(victim: Victim, node: SimulatedNode): boolean {
+  const others = victim.nodes.filter((other) => other !== node);
+  const isNamed = ({ disk }: SimulatedNode): boolean =>
+    readIdentity(disk.fileSystem, DATA_DIRECTORY) !== undefined;
+  if (others.some(({ disk }) => disk.isSpoiled) && !others.some(isNamed)) return false;
+  node.wipe();
+  victim.world.after(victim.random.range(0, victim.random.pick([5, REPLACED_MS_MAX])), () => {
+    if (node.process === undefined) node.start();
+  });
+  return true;
+}
+
+const wipedDisk: Fault = {
+  name: 'wipedDisk',
+  weight: 2,
+  strike: (victim) => {
+    const node = pickSpoilable(victim);
+    return node !== undefined && wipe(victim, node);
+  },
+};
+
+/** What a vote right after a wipe would lose: writes that only the leader and that node have. */
+const wipedWitness: Fault = {
+  name: 'wipedWitness',
+  weight: 2,
+  strike: (victim) => {
+    const { world, random, nodes, network } = victim;
+    const leader = leaderOf(victim);
+    const witness = pickSpoilable(victim);
+    if (leader === undefined || witness === undefined || leader === witness) return false;
+    const others = random.shuffled(nodes.filter((node) => node !== leader && node !== witness));
+    const behind = others.slice(0, Math.floor((nodes.length - 1) / 2));
+    const cutFrom = (some: readonly SimulatedNode[]): void => {
+      const links = some.flatMap(({ id }) => [
+        network.link(leader.id, id),
+        network.link(id, leader.id),
+      ]);
+      for (const link of links) link.cut();
+      later(victim, REPLACED_MS_MAX + random.range(0, CUT_MS_MAX), () => {
+        for (const link of links) link.heal();
+      });
+    };
+    world.note(`${witness.id} is the witness of ${leader.id}`);
+    cutFrom(behind);
+    pressOn(victim, leader, 3, 5);
+    later(victim, random.range(20, 60), () => {
+      cutFrom([witness, ...others.slice(behind.length)]);
+      if (maySpoil(victim, witness)) wipe(victim, witness);
+    });
+    return true;
+  },
+};
+
+export const LOSS_FAULTS: readonly Fault[] = [
+  bitFlip,
+  misdirectedWrite,
+  latentSectorError,
+  wipedDisk,
+  wipedWitness,
+];

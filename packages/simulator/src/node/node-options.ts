@@ -1,0 +1,33 @@
+import type { LogRetention } from '@bellwether/cluster';
+import type { Transport } from '@bellwether/cluster/internal';
+import type { RaftConfig } from '@bellwether/raft';
+import type { FileSystem, LogStore, StorageLimits } from '@bellwether/storage';
+import type { Application } from '../application.ts';
+import type { Edition } from '../network/edition.ts';
+import type { Network } from '../network/network.ts';
+import type { World } from '../world.ts';
+import type { Observer } from './observer.ts';
+
+/** What tests put between a node and its world, to see a broken one caught. */
+export interface Experiments {
+  readonly log?: (log: LogStore) => LogStore;
+  readonly fileSystem?: (fileSystem: FileSystem) => FileSystem;
+  readonly transport?: (transport: Transport) => Transport;
+}
+
+export interface NodeOptions {
+  readonly world: World;
+  readonly network: Network;
+  readonly config: RaftConfig;
+  /** With which it begins. */
+  readonly edition: Edition;
+  readonly tickMs: number;
+  readonly storageLimits: Partial<StorageLimits>;
+  readonly retention: LogRetention;
+  readonly hasZones?: boolean | undefined;
+  /** Whose answers empty nodes need for a bootstrap, asked at each start; a majority's when absent. */
+  readonly firstElection?: () => 'majority' | 'all';
+  readonly observer: Observer;
+  readonly experiments: Experiments;
+  readonly application: Pick<Application, 'createService' | 'hasGroups'>;
+}

@@ -1,0 +1,98 @@
+import { isFileDamage, StorageError, type StorageErrorCode } from './errors.ts';
+import { SEGMENT_BYTES_MIN } from './limits.ts';
+import { LogStore, type LogStoreOptions } from './log-store.ts';
+import type { Log } from './log.ts';
+import { MemoryFileSystem } from './memory-file-system.ts';
+import { completeMove, isBeingMoved, setAside, type AsidePlace } from './set-aside.ts';
+
+const LOSSES: readonly StorageErrorCode[] = ['missingSegment', 'missingEntries'];
+
+/** Whether the error is about data that was durable once, and that a peer may still have. */
+export const isDamage = (error: unknown): error is StorageError =>
+  (error instanceof StorageError && LOSSES.includes(error.code)) || isFileDamage(error);
+
+/** Damage that was found when a log was opened. */
+export interface DeferredRepair {
+  readonly error: StorageError;
+  /**
+   * Moves the files aside, and puts a new log on the disk behind the one that was returned.
+   *
+   * @returns where the files are
+   * @throws the system's error; it may be called again
+   */
+  repair(nowMs: number): string;
+}
+
+export interface OpenedLog<Kind extends Log> {
+  /** With `damage`: an empty one in memory, to which nothing may be written before the repair. */
+  readonly log: Kind;
+  readonly damage?: DeferredRepair | undefined;
+}
+
+/**
+ * As LogStore.open, but damage is returned and not thrown. The directory stays locked and unchanged
+ * until the caller knows that a repair is safe.
+ *
+ * @param mayRepair false: damage is thrown
+ */
+export function openLogForRepair(
+  options: LogStoreOptions,
+  { mayRepair }: { readonly mayRepair: boolean },
+): OpenedLog<LogStore> {
+  const { fileSystem, directory } = options;
+  const place: AsidePlace = { ...options, folder: '' };
+  fileSystem.makeDirectory(directory);
+  if (isBeingMoved(place)) whileLocked(place, () => completeMove(place));
+  try {
+    return { log: LogStore.open(options) };
+  } catch (error) {
+    if (!mayRepair || !isDamage(error)) throw error;
+    let unlock: (() => void) | undefined = fileSystem.lock(directory);
+    const release = (): void => {
+      unlock?.();
+      unlock = undefined;
+    };
+    let aside: string | undefined;
+    const replace = (nowMs: number): Replacement<LogStore> => {
+      aside ??= setAside(place, nowMs);
+      release();
+      return { aside, log: LogStore.open(options) };
+    };
+    return deferredLog(error, replace, release);
+  }
+}
+
+export function whileLocked({ fileSystem, directory, folder }: AsidePlace, work: () => void): void {
+  const unlock = fileSystem.lock(directory + folder);
+  try {
+    work();
+  } finally {
+    unlock();
+  }
+}
+
+interface Replacement<Kind> {
+  readonly aside: string;
+  readonly log: Kind;
+}
+
+/** A log that is empty and in memory until `replace` has made the one that stands behind it. */
+export function deferredLog<Kind extends Log>(
+  error: StorageError,
+  replace: (nowMs: number) => Replacement<Kind>,
+  onClosedUnrepaired: () => void = () => {},
+): OpenedLog<Kind> {
+  const fileSystem = new MemoryFileSystem(queueMicrotask);
+  const limits = { segmentBytes: SEGMENT_BYTES_MIN };
+  const empty = LogStore.open({ fileSystem, directory: '/log', clusterId: '', nodeId: 0, limits });
+  let replacement: Replacement<Kind> | undefined;
+  const log = new Proxy({} as Kind, {
+    get: (_, name) => {
+      if (name === 'close' && replacement === undefined) onClosedUnrepaired();
+      const target = replacement?.log ?? empty;
+      const value: unknown = Reflect.get(target, name);
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value;
+    },
+  });
+  return { log, damage: { error, repair: (nowMs) => (replacement ??= replace(nowMs)).aside } };
+}

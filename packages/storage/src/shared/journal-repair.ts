@@ -1,0 +1,27 @@
+import { isDamage, whileLocked } from '../deferred-log.ts';
+import type { StorageError } from '../errors.ts';
+import { completeMove, isBeingMoved, placeOfGroups, setAside } from '../set-aside.ts';
+import { SharedLog, type SharedLogOptions } from './shared-log.ts';
+
+export interface JournalRepair {
+  /** False: damage is thrown. */
+  readonly mayRepair: boolean;
+  readonly nowMs: number;
+  readonly onSetAside: (error: StorageError, aside: string) => void;
+}
+
+/**
+ * As `new SharedLog`, but a damaged journal is moved aside with the snapshots of its groups. Each
+ * group then finds its log empty.
+ */
+export function openJournalForRepair(options: SharedLogOptions, repair: JournalRepair): SharedLog {
+  const place = placeOfGroups(options);
+  if (isBeingMoved(place)) whileLocked(place, () => completeMove(place));
+  try {
+    return new SharedLog(options);
+  } catch (error) {
+    if (!repair.mayRepair || !isDamage(error)) throw error;
+    whileLocked(place, () => repair.onSetAside(error, setAside(place, repair.nowMs)));
+    return new SharedLog(options);
+  }
+}
