@@ -35,6 +35,7 @@ const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   removeDeadAfterMs: 'positive',
   replaceDeadAfterMs: 'positive',
   zone: true,
+  firstElection: ['majority', 'all'],
   selfRepair: 'flag',
   retention: true,
   onLeadership: true,

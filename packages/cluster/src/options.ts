@@ -93,6 +93,12 @@ export interface ClusterOptions<
    */
   readonly zone?: string | undefined;
   /**
+   * When nodes with empty directories bootstrap a new cluster: once a majority of the voters in
+   * `peers` is there and has no data, or only once all are. With 'all', two nodes that have lost
+   * their disks cannot begin a second history while the third is down. 'majority' when absent.
+   */
+  readonly firstElection?: 'majority' | 'all' | undefined;
+  /**
    * Whether the node repairs a damaged data directory or a diverged state by itself, and waits for
    * space on a full disk. With false it stops, or refuses to start. True when absent.
    */

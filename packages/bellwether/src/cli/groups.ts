@@ -68,7 +68,7 @@ function tableOf(groups: readonly GroupReport[]): string {
   const rows = groups.map(({ name, state, leader, nodes, sessions, servers }) =>
     [name, STATES[state], leader ?? '-', nodes.join(','), sessions ?? '-', servers].map(String),
   );
-  return textTable([['group', 'state', 'leader', 'nodes', 'sessions', 'servers'], ...rows]).join(
-    '\n',
-  );
+  const repairs = groups.flatMap(({ name, repair }) => (repair ? `${name}: ${repair}` : []));
+  const headings = ['group', 'state', 'leader', 'nodes', 'sessions', 'servers'];
+  return [...textTable([headings, ...rows]), ...repairs].join('\n');
 }

@@ -1,5 +1,6 @@
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
 import { NO_NODE, type LogIndex } from '@bellwether/raft';
+import { serverIdOf, withServerIds } from '../server-id.ts';
 import { assert } from '../server/assert.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
 import { HEALTH_LIMITS } from './limits.ts';
@@ -114,7 +115,7 @@ export class Condition {
     const { phase, isAlive } = this;
     if (!isAlive) return 'its consensus does not answer';
     if (this.waitsFor !== undefined) return `it is waiting: ${this.waitsFor}`;
-    if (phase !== 'serving') return PHASES[phase];
+    if (phase !== 'serving') return this.#dataTrouble(phase) ?? PHASES[phase];
     if (this.serves('leader')) return 'it leads';
     return this.serves('follower') ? 'it follows' : 'its leader is being replaced';
   }
@@ -128,6 +129,19 @@ export class Condition {
     const { status } = this.#node.inspection;
     this.#silentLooks = status === this.#newest ? this.#silentLooks + 1 : 0;
     this.#newest = status;
+  }
+
+  #dataTrouble(phase: Phase): string | undefined {
+    if (phase === 'starting' || phase === 'stopping') return undefined;
+    const { history, repair } = this.#node.inspection.status ?? {};
+    const [foreign] = history?.foreign ?? [];
+    if (foreign !== undefined && phase === 'leaderless') {
+      const other = `node ${serverIdOf(foreign.nodeId)} has ${foreign.description}`;
+      return `it is refused: it has ${history?.description}, and ${other}`;
+    }
+    const doing =
+      repair?.phase === 'blocked' ? 'it cannot repair itself' : 'it is repairing itself';
+    return repair && `${doing}: ${withServerIds(repair.message)}`;
   }
 
   #isNoMember(status: NodeStatus | undefined): boolean {

@@ -31,7 +31,7 @@ import { refuseMissingProtection } from './zoo-security.ts';
 import { ZooSettings } from './zoo-settings.ts';
 import { readZooRetention } from './retention.ts';
 import { readZooZone } from './zone-settings.ts';
-import { readZooSpread } from './zoo-spread.ts';
+import { SPREAD_MODES } from './value-rules.ts';
 import { readZooTiming } from './zoo-timing.ts';
 
 /** ZooKeeper's, in ms. */
@@ -98,7 +98,9 @@ export function readZooConfig(
     members: resolveMembers(members, nodeId.value, client.port.value),
     // ZooKeeper's servers that are to join list the members, and themselves: they can't win an election.
     start: 'founds',
-    firstElection: hasZooKeeperData(dataDir.value) ? 'all' : undefined,
+    firstElection:
+      settings.choice('bellwether.firstElection', ['majority', 'all']) ??
+      (hasZooKeeperData(dataDir.value) ? 'all' : undefined),
     reconfig,
     readOnly,
     ...reads,
@@ -123,7 +125,7 @@ function readOwnKeys(settings: ZooSettings, findings: Findings) {
   const zone = readZooZone(settings, findings);
   return {
     ...zone,
-    spread: readZooSpread(settings, findings),
+    spread: settings.choice('bellwether.spread', SPREAD_MODES),
     retention: readZooRetention(settings),
     ...readZooBackups(settings, findings),
     selfRepair: settings.switch('bellwether.selfRepair'),

@@ -61,6 +61,18 @@ export class ZooSettings {
     return value;
   }
 
+  /** One of these words, in any letter case. Undefined when it is missing or wrong. */
+  choice<Word extends string>(key: string, words: readonly Word[]): Word | undefined {
+    const text = this.text(key);
+    if (text === undefined || text.value === '') return undefined;
+    const word = words.find((one) => one === text.value.toLowerCase());
+    if (word === undefined) {
+      const advice = `it must be one of ${words.join(', ')}`;
+      this.#findings.error(text.place, `${key} is "${text.value}"`, advice);
+    }
+    return word;
+  }
+
   /**
    * A size in bytes, in decimal or hexadecimal, as Java takes it. More than `max` is `max`, and
    * said. Undefined when it is missing or wrong.

@@ -48,8 +48,9 @@ export function firstStart(known: Surroundings): Beginning | Waiting {
   const views = known.views.filter((view) => view.voters.length > 0 && view.waitsFor === undefined);
   const [newest] = views.sort((a, b) => b.term - a.term || b.applied - a.applied);
   if (newest === undefined) return founding(known);
-  // It may have lost what it acknowledged, and would help to elect a leader that lacks it too.
-  const isEmptyVoter = !hasData && newest.voters.includes(id);
+  // It may have lost what it acknowledged. The consensus sees to that, unless a peer is too old.
+  const hasOlderPeer = views.some(({ history }) => history === undefined);
+  const isEmptyVoter = !hasData && newest.voters.includes(id) && hasOlderPeer;
   const isLed = views.some(({ mode }) => mode === 'leader');
   if (isEmptyVoter && !isLed && discovery.emptyVoter === 'waits') {
     if (newest.term > 0) {

@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import { livesOn, type GroupRecord } from '@bellwether/cluster/internal';
 import { NO_NODE } from '@bellwether/raft';
-import { serverIdOf } from '../server-id.ts';
+import { serverIdOf, withServerIds } from '../server-id.ts';
 import { doorsOf } from './group-ports.ts';
 import type { GroupFigures } from '../server/reports/server-report.ts';
 import type { GroupServer } from './group-server.ts';
@@ -16,6 +16,8 @@ export type GroupReport = {
   readonly state: 'serving' | 'moving' | 'noLeader' | 'noPort' | 'opening' | 'elsewhere';
   readonly leader: number | null;
   readonly sessions: number | null;
+  /** What a repair of its data on this node is doing, or waits for; absent without one. */
+  readonly repair?: string;
 };
 
 interface Node {
@@ -36,6 +38,7 @@ export function reportOf(
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const leaderId = server?.service.leadership.leaderId ?? NO_NODE;
   const away = group.leaving === undefined ? 'elsewhere' : 'moving';
+  const repair = server?.options.consensus.status.repair;
   const without = livesOn(group, node.status.raft.id) ? 'opening' : away;
   return {
     name: group.name,
@@ -44,6 +47,7 @@ export function reportOf(
     state: server === undefined ? without : stateOf(server, voters),
     leader: leaderId === NO_NODE ? null : serverIdOf(leaderId),
     sessions: server?.service.coordinator.sessions.size ?? null,
+    ...(repair && { repair: withServerIds(repair.message) }),
   };
 }
 
@@ -58,6 +62,7 @@ export function figuresOf(name: string, server: GroupServer | undefined): GroupF
     isServing: leadership.isServing && server.portTrouble === undefined,
     sessions: coordinator.sessions.size,
     commits: stats.commits,
+    repair: server.options.consensus.status.repair,
   };
 }
 

@@ -1,4 +1,5 @@
 import { nameOf } from '../cli/ask-word.ts';
+import type { RepairSeen } from '../server/reports/node-view.ts';
 import type { FoundNode } from './found-nodes.ts';
 import { behind, layoutAmong, leaderAmong, witnessAmong } from './observation.ts';
 import type { ServerAnswer } from './server-answer.ts';
@@ -30,6 +31,10 @@ export interface NodeHealth {
   readonly reason: string | null;
   /** Named groups that live there and do not serve; absent when there is none. */
   readonly groupsWaiting?: number;
+  /** The identity of the history that it holds; absent where it has none, or does not say. */
+  readonly history?: string;
+  /** Absent unless it is repairing itself, or needs a repair. */
+  readonly repair?: RepairSeen;
 }
 
 export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): NodeHealth {
@@ -40,7 +45,7 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
   const isCompared = state === 'serving' && leader !== undefined && answer?.progress !== undefined;
   const isHeard = state === 'heard' && member !== undefined;
   const node = member?.id ?? answer?.id ?? null;
-  const groupsWaiting = answer?.view?.groupsWaiting;
+  const { groupsWaiting, history, repair } = answer?.view ?? {};
   return {
     node,
     zone: layoutAmong(answers)?.nodes.find((one) => one.node === node)?.zone ?? null,
@@ -52,6 +57,8 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
     behind: isCompared ? behind(leader, answer) : isHeard ? heardBehind(member.id, answers) : null,
     reason: answer?.failure?.reason ?? answer?.starting ?? null,
     ...(groupsWaiting !== undefined && { groupsWaiting }),
+    ...(history?.id && { history: history.id }),
+    ...(repair && { repair }),
   };
 }
 
@@ -80,7 +87,8 @@ function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]
 }
 
 /** The state in words, for a table. */
-export function stateText({ state, reason }: NodeHealth): string {
+export function stateText({ state, reason, repair }: NodeHealth): string {
+  if (repair !== undefined) return repair.phase === 'blocked' ? 'needs recovery' : 'repairing';
   switch (state) {
     case 'serving':
       return 'serving';

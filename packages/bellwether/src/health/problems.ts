@@ -1,6 +1,8 @@
 import type { Stall } from '@bellwether/cluster/internal';
 import { CLOSED, REFUSED } from '../cli/no-answer.ts';
 import { digits } from '../report/digits.ts';
+import { areForeign, hasDataProblem, lastingOutage } from './data-problems.ts';
+import { repairs, twoHistories } from './data-problems.ts';
 import { expiryProblems } from './expiries.ts';
 import type { FoundNode } from './found-nodes.ts';
 import type { NodeHealth } from './node-health.ts';
@@ -26,9 +28,15 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
   );
   // Nobody is there to say more.
   if (nodes.every(({ health }) => health.state === 'silent')) return nodes.flatMap(silence);
+  const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
+  const histories = twoHistories(views, quorum);
+  const isExplained = quorum.tolerance >= 0 && views.some(hasDataProblem);
   return [
-    ...(isServing || isStarting ? [] : [leaderless(nodes, quorum)]),
-    ...(leaders.length > 1 ? [severalClusters(leaders)] : []),
+    ...histories,
+    ...(isServing || isStarting || isExplained ? [] : [leaderless(nodes, quorum)]),
+    ...(isServing ? [] : lastingOutage(views)),
+    ...(leaders.length > 1 && histories.length === 0 ? [severalClusters(leaders)] : []),
+    ...views.flatMap(repairs),
     ...nodes.flatMap((node) => [
       ...(isServing || isStarting ? [...silence(node), ...isolation(node)] : []),
       ...unfinishedStart(node),
@@ -114,6 +122,7 @@ function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
 
 function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
   if (health.state !== 'waiting' || answer?.starting !== undefined) return [];
+  if (hasDataProblem(answer?.view)) return [];
   return [
     {
       what: `${nodeName(health)} answers, and follows no leader`,
@@ -208,7 +217,7 @@ function cutLinks(from: ExaminedNode, nodes: readonly ExaminedNode[]): readonly 
   return lost.flatMap(({ node }) => {
     const to = nodes.find(({ member }) => member?.id === node);
     const isAlive = to?.health.state === 'serving' || to?.health.state === 'waiting';
-    if (!isAlive || to.member === undefined) return [];
+    if (!isAlive || to.member === undefined || areForeign(answer?.view, to.answer?.view)) return [];
     return [
       {
         what: `${nodeName(health)} has no connection to node ${node}`,

@@ -259,7 +259,7 @@ export class ZookeeperServer implements Service {
     this.#leadership = leadership;
     this.#upkeep.onLeadership(leadership);
     this.#readOnly.onLeadership(leadership);
-    this.inspection.onLeading(leadership.role === 'leader' && leadership.isServing);
+    this.inspection.onLeadership(leadership);
     this.onLeadershipChange();
   }
 

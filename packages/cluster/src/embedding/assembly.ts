@@ -117,6 +117,7 @@ function consensusOptions<Command, Result, Query, Answer>(
     removeDeadAfterMs,
     replaceDeadAfterMs,
     zone: options.zone,
+    firstElection: options.firstElection,
     selfRepair: options.selfRepair,
     retention: withDefaults(DEFAULT_RETENTION, options.retention ?? {}),
     clusterId: options.clusterId ?? 'bellwether',

@@ -70,6 +70,7 @@ export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   removeDeadAfterMs: true,
   replaceDeadAfterMs: true,
   zone: true,
+  firstElection: true,
   selfRepair: true,
   retention: true,
   onEvent: true,

@@ -1,5 +1,5 @@
 import { daysLeft, type DatedCertificate } from '@bellwether/basics';
-import type { FailoverReport, NodeStatus } from '@bellwether/cluster';
+import type { FailoverReport, Leadership, NodeStatus } from '@bellwether/cluster';
 import type { Consensus } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { MemberConfig, NodeConfig } from '../../node-config.ts';
@@ -67,6 +67,7 @@ export class Inspection {
   readonly #nowMs: () => number;
   readonly #wallMs: () => number;
   readonly #startedMs: number;
+  #leaderlessSinceMs: number | undefined;
   #leading: { readonly sinceMs: number; readonly wallMs: number } | undefined;
 
   constructor(parts: {
@@ -96,11 +97,13 @@ export class Inspection {
     this.#nowMs = parts.nowMs;
     this.#wallMs = parts.wallMs;
     this.#startedMs = parts.nowMs();
+    this.#leaderlessSinceMs = this.#startedMs;
   }
 
-  /** This node leads and serves since now, or does not any more. */
-  onLeading(isLeading: boolean): void {
-    if (!isLeading) this.#leading = undefined;
+  onLeadership({ role, isServing }: Pick<Leadership, 'role' | 'isServing'>): void {
+    if (isServing) this.#leaderlessSinceMs = undefined;
+    else this.#leaderlessSinceMs ??= this.#nowMs();
+    if (role !== 'leader' || !isServing) this.#leading = undefined;
     else this.#leading ??= { sinceMs: this.#nowMs(), wallMs: this.#wallMs() };
     this.onChange();
   }
@@ -137,6 +140,12 @@ export class Inspection {
   /** Since when this node leads and serves, ms since 1970; undefined when it doesn't. */
   get leadingSinceMs(): number | undefined {
     return this.#leading?.wallMs;
+  }
+
+  /** For how long no leader has served this node; undefined while one does. */
+  get leaderlessMs(): number | undefined {
+    const sinceMs = this.#leaderlessSinceMs;
+    return sinceMs === undefined ? undefined : this.#nowMs() - sinceMs;
   }
 
   /** undefined while nothing is served. */

@@ -1,11 +1,11 @@
 import { statfsSync } from 'node:fs';
 import { daysLeft, overdueMs, realTime, type DatedCertificate } from '@bellwether/basics';
-import { type PeerStatus } from '@bellwether/cluster';
+import type { HistoryStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
 import { type Stall, stallOf } from '@bellwether/cluster/internal';
 import { lastZxid } from '@bellwether/coordination';
 import { type Membership, NO_NODE, type Term } from '@bellwether/raft';
 import { finiteOrNull, type ZoneLayout } from '../../health/zone-layout.ts';
-import { serverIdOf } from '../../server-id.ts';
+import { serverIdOf, withServerIds } from '../../server-id.ts';
 import { serverLine } from '../members/member-note.ts';
 import { membershipLines } from './configuration-report.ts';
 import type { Inspection } from './inspection.ts';
@@ -38,6 +38,17 @@ export type Expiry = {
   /** It should have been renewed by now. */
   readonly isOverdue: boolean;
 };
+
+/** The history that a node holds, and the members that it refuses for holding another. */
+export type HistorySeen = {
+  readonly id: string | null;
+  readonly description: string;
+  readonly foreign: { readonly node: number; readonly description: string }[];
+};
+
+export type RepairSeen = Pick<RepairStatus, 'cause' | 'phase' | 'message'>;
+
+const GROUP_REPAIRS_MAX = 20;
 
 /** The log warns from then on. */
 const EXPIRY_DAYS_SHOWN = 30;
@@ -85,6 +96,14 @@ export interface NodeView {
   readonly groupsWaiting?: number;
   /** A directory with data of ZooKeeper that is not served; absent when there is none. */
   readonly unimportedData?: string;
+  /** Absent in older releases. */
+  readonly history?: HistorySeen;
+  /** Absent unless the node is repairing itself, or needs a repair. */
+  readonly repair?: RepairSeen;
+  /** The same for its first 20 named groups that have one. */
+  readonly groupRepairs?: (RepairSeen & { readonly group: string })[];
+  /** For how long no leader has served this node; absent while one does. */
+  readonly leaderlessMs?: number;
   /** Present only while the node waits in discovery, and so belongs to no cluster. */
   readonly waitsFor?: string;
 }
@@ -117,8 +136,37 @@ export function nodeView(inspection: Inspection): NodeView {
     layout: layoutOf(inspection),
     ...(groupsWaiting > 0 && { groupsWaiting }),
     ...(unimported !== undefined && { unimportedData: unimported }),
+    ...dataSeen(inspection),
   };
 }
+
+function dataSeen(inspection: Inspection): Partial<NodeView> {
+  const { status, leaderlessMs } = inspection;
+  const groupRepairs = inspection
+    .groups()
+    .flatMap(({ name, repair }) => (repair ? [{ group: name, ...repairSeen(repair) }] : []))
+    .slice(0, GROUP_REPAIRS_MAX);
+  return {
+    ...(status?.history && { history: historySeen(status.history) }),
+    ...(status?.repair && { repair: repairSeen(status.repair) }),
+    ...(groupRepairs.length > 0 && { groupRepairs }),
+    ...(leaderlessMs !== undefined && { leaderlessMs: Math.round(leaderlessMs) }),
+  };
+}
+
+function historySeen({ id, description, foreign }: HistoryStatus): HistorySeen {
+  const refused = foreign.map((it) => ({
+    node: serverIdOf(it.nodeId),
+    description: it.description,
+  }));
+  return { id: id ?? null, description, foreign: refused };
+}
+
+const repairSeen = ({ cause, phase, message }: RepairStatus): RepairSeen => ({
+  cause,
+  phase,
+  message: withServerIds(message),
+});
 
 function expiringIn(certificates: readonly DatedCertificate[]): Expiry[] {
   const nowMs = realTime.wallMs();

@@ -1,5 +1,5 @@
 import type { DatedCertificate } from '@bellwether/basics';
-import type { FailoverReport, NodeStatus } from '@bellwether/cluster';
+import type { FailoverReport, NodeStatus, RepairStatus } from '@bellwether/cluster';
 import { ephemeralCount, lastZxid, type Coordinator } from '@bellwether/coordination';
 import type { WatchEventType } from '@bellwether/protocol';
 import { openFileCount, openFileLimit } from './open-files.ts';
@@ -157,4 +157,5 @@ export interface GroupFigures {
   readonly isServing: boolean;
   readonly sessions: number;
   readonly commits: number;
+  readonly repair?: RepairStatus | undefined;
 }
