@@ -51,5 +51,6 @@ export type {
   ReadOptions,
   ReportedMembers,
   RestoreSink,
+  ScrubPace,
   StateMachine,
 } from '@bellwether/cluster';

@@ -1,4 +1,4 @@
-import type { LogRetention, Placement } from '@bellwether/cluster';
+import type { LogRetention, ScrubPace, Placement } from '@bellwether/cluster';
 import type { NodeId } from '@bellwether/raft';
 import type { GroupId, HistoryBounds } from '@bellwether/storage';
 import type { LogSettings } from './logger.ts';
@@ -195,6 +195,8 @@ export interface NodeConfig {
   readonly history?: { readonly [Key in keyof HistoryBounds]?: number | undefined } | undefined;
   /** undefined: none are scheduled. */
   readonly backups?: BackupsConfig | undefined;
+  /** The pace of the background check of the files; DEFAULT_SCRUB for what is absent. */
+  readonly scrub?: { readonly [Key in keyof ScrubPace]?: number | undefined } | undefined;
   /** What this node fails together with; undefined: that of its entry in `members`, if any. */
   readonly zone?: string | undefined;
   /** Whether clients who may write /zookeeper/config can change the members by reconfig. */

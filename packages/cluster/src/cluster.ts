@@ -53,6 +53,7 @@ export class Cluster<
     this.#notifier = new Notifier(this, options);
     this.#parts = assemble(options, {
       onLeadership: (leadership) => this.#onLeadership(leadership),
+      onRepair: (repair) => this.#notifier.onRepair(repair),
       onFatal: (error) => this.#onFatal(error),
     });
     this.#guard();
@@ -300,6 +301,7 @@ export class Cluster<
       comparison,
       consensus,
       onDivergence: (divergence, message) => this.#notifier.onDivergence(divergence, message),
+      onRebuild: () => service.onOutage('rebuild'),
       onOutvoted: (error) => service.onOutvoted(error),
     });
     this.#stopped.signal.addEventListener('abort', end);

@@ -1,5 +1,6 @@
+import type { Given } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
-import type { HistoryBounds } from '@bellwether/storage';
+import type { HistoryBounds, ScrubPace } from '@bellwether/storage';
 import type { DetectionTiming } from './detection/limits.ts';
 import type { LogRetention } from './driver/snapshot-taker.ts';
 import type { PartitionTable } from './transport/partition-table.ts';
@@ -46,6 +47,8 @@ export interface ConsensusOptions {
   readonly replaceDeadAfterMs?: number | undefined;
   /** False: the node stops, or refuses to start, instead of repairing itself. True when absent. */
   readonly selfRepair?: boolean | undefined;
+  /** DEFAULT_SCRUB for what is absent. */
+  readonly scrub?: Given<ScrubPace> | undefined;
   /** This node's; that of its entry in `members` when absent. */
   readonly zone?: string | undefined;
   /** The version that this node's state machine declares. */

@@ -51,6 +51,7 @@ export type {
   ReadOptions,
   ReportedMembers,
   RestoreSink,
+  ScrubPace,
   StateMachine,
 } from './internal.ts';
 export type { ForeignPeer, HistoryStatus, RepairStatus } from './history/history-status.ts';

@@ -3,7 +3,7 @@ import type { LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';
 import type { Failover } from './failover/failover.ts';
 import type { LogNote } from './log-note.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
-import type { Leadership, NodeStatus, Recovered, TransferOutcome } from './service.ts';
+import type { Leadership, NodeStatus, Outage, Recovered, TransferOutcome } from './service.ts';
 import { isError, traitsOf, type ErrorTraits } from './traits.ts';
 
 /*
@@ -65,6 +65,8 @@ export type ServiceRequest =
       /** Shared memory cannot travel in a bundle, so a named group sends this message by itself. */
       readonly group?: number;
     }
+  /** See `Consensus.rebuild`. */
+  | { readonly type: 'rebuild'; readonly reason: string; readonly donors: readonly NodeId[] }
   /** To `restoreChunk`. */
   | { readonly type: 'chunkRestored' };
 
@@ -117,6 +119,7 @@ export type ToService =
    * Own commands up to `sequence` may or may not be part of the snapshot that is being restored.
    */
   | { readonly type: 'outcomesUnknown'; readonly sequence: number }
+  | { readonly type: 'outage'; readonly outage: Outage | undefined }
   | { readonly type: 'restoreBegin' }
   | { readonly type: 'restoreChunk'; readonly chunk: Uint8Array }
   | { readonly type: 'restoreEnd'; readonly appliedIndex: LogIndex }

@@ -2,6 +2,7 @@ import { isAsyncFunction } from 'node:util/types';
 import { kindOf, mistakeInOptions, type KnownOptions, type OptionRule } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import { CLUSTER_ID_BYTES_MAX, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from '@bellwether/storage';
+import type { ScrubPace } from '@bellwether/storage';
 import type { ConsensusMember, ConsensusTiming } from './consensus-options.ts';
 import type { LogRetention } from './driver/snapshot-taker.ts';
 import { EMBEDDING_LIMITS } from './embedding/limits.ts';
@@ -37,6 +38,7 @@ const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   zone: true,
   firstElection: ['majority', 'all'],
   selfRepair: 'flag',
+  scrub: true,
   retention: true,
   onLeadership: true,
   onDivergence: true,
@@ -70,6 +72,7 @@ const RETENTION: KnownOptions<LogRetention> = {
   entriesKept: true,
   segmentBytes: 'positive',
 };
+const SCRUB: KnownOptions<ScrubPace> = { intervalMs: 'positive', bytesPerSecond: 'positive' };
 
 type Mistakes = readonly string[];
 
@@ -131,6 +134,7 @@ function mistakesWithin<Command, Result, Query, Answer>(
       : [`zone: it must be ${ZONE_RULE}`]),
     ...(tls === undefined ? [] : mistakesInTls(tls)),
     ...byName('limits: ', limits ?? {}, EMBEDDING),
+    ...byName('scrub: ', options.scrub ?? {}, SCRUB),
     ...mistakesInTiming(timing),
     ...mistakesInRetention(retention),
   ];

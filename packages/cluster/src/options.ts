@@ -1,5 +1,6 @@
 import type { Given } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
+import type { ScrubPace } from '@bellwether/storage';
 import { silenceBoundsFor } from './detection/limits.ts';
 import type { LogRetention } from './driver/snapshot-taker.ts';
 import { EMBEDDING_LIMITS } from './embedding/limits.ts';
@@ -103,6 +104,8 @@ export interface ClusterOptions<
    * space on a full disk. With false it stops, or refuses to start. True when absent.
    */
   readonly selfRepair?: boolean | undefined;
+  /** The pace of the background check of this node's files: every 5 minutes, at 1 MiB/s. */
+  readonly scrub?: Given<ScrubPace> | undefined;
   /** When snapshots are taken and what of the log is kept; DEFAULT_RETENTION for what is absent. */
   readonly retention?: Partial<LogRetention>;
   /**

@@ -9,11 +9,13 @@ import type {
   Role,
   Term,
 } from '@bellwether/raft';
+import type { ScrubProgress } from '@bellwether/storage';
 import type { Failover } from './failover/failover.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
 import type { HistoryStatus, RepairStatus } from './history/history-status.ts';
 import type { Members, MembersChange, MembersOutcome } from './membership/members.ts';
 import type { PeerVitals, Vitals } from './detection/vitals.ts';
+import type { RepairCounts } from './repair/repair-log.ts';
 import type { ConsensusWork } from './work/consensus-work.ts';
 
 /** Who leads, as this node sees it. */
@@ -66,6 +68,14 @@ export interface Recovered {
   readonly lastTerm: Term;
 }
 
+/**
+ * Why a node that runs cannot serve.
+ *
+ * - rebuild: its state is lost or wrong, and must not be read until a restore has ended.
+ * - diskFull: its state is valid, and does not advance.
+ */
+export type Outage = 'rebuild' | 'diskFull';
+
 /** Thrown by a snapshot of a service that can go on without it. The consensus retries later. */
 export class SnapshotFailure extends Error {}
 
@@ -116,6 +126,8 @@ export interface Service {
   onRestoreChunk(chunk: Uint8Array): void;
   /** The state is that of `appliedIndex`; entries follow. 0, after no chunk: the empty state. */
   onRestoreEnd(appliedIndex: LogIndex): void;
+  /** An outage has begun; undefined when it has ended. */
+  onOutage?(outage: Outage | undefined): void;
   /** The node can't go on (a failed flush, a corrupt log): say so and end the process. */
   onFatal(error: Error): void;
 }
@@ -178,6 +190,13 @@ export interface Consensus {
    * `onMembersOutcome`, once it is decided for good; joining and leaving then go on by themselves.
    */
   changeMembers(change: MembersChange): RequestId;
+  /**
+   * A majority has another state: has this node's replaced by that of one of `donors`. A restore
+   * follows.
+   *
+   * @returns false if the node has to stop instead: self-repair is off, or it keeps diverging
+   */
+  rebuild?(reason: string, donors: readonly NodeId[]): boolean;
   /** The newest report of the consensus thread, at most `STATUS_INTERVAL_MS` old. */
   readonly status: NodeStatus;
   /** Every change of leadership that this node has seen since it started. */
@@ -212,6 +231,10 @@ export interface NodeStatus {
   readonly history?: HistoryStatus | undefined;
   /** Undefined unless the node is repairing itself. */
   readonly repair?: RepairStatus | undefined;
+  /** The repairs that it has begun while running, since it started. */
+  readonly repairs?: RepairCounts;
+  /** Of the files of all its groups; absent from the status of a named group. */
+  readonly scrub?: ScrubProgress | undefined;
   readonly logBytes: number;
   readonly flushes: number;
   readonly flushMsMean: number;

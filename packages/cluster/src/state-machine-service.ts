@@ -3,8 +3,9 @@ import { NO_NODE } from '@bellwether/raft';
 import { Asked } from './embedding/asked.ts';
 import { frameCommand } from './embedding/command-frame.ts';
 import { Machine } from './embedding/machine.ts';
-import { Proposals } from './embedding/proposals.ts';
+import { Proposals, unknownOutcome } from './embedding/proposals.ts';
 import { Reads } from './embedding/reads.ts';
+import { RebuildWait } from './embedding/rebuild-wait.ts';
 import { Replica, type ReplicaOptions } from './embedding/replica.ts';
 import { RestartBarrier } from './embedding/restart-barrier.ts';
 import { VersionGate } from './embedding/version-gate.ts';
@@ -13,7 +14,7 @@ import { ClusterError } from './errors.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
 import type { EmbeddingLimits } from './options.ts';
 import type { CommittedBatch, Consensus, Leadership, Service, TransferOutcome } from './service.ts';
-import type { Recovered } from './service.ts';
+import type { NodeStatus, Outage, Recovered } from './service.ts';
 import type { StateMachine } from './state-machine.ts';
 import { isError } from './traits.ts';
 
@@ -41,6 +42,7 @@ export interface StateMachineServiceOptions<
   readonly limits: EmbeddingLimits;
   readonly leaseReads: boolean;
   readonly onHoldChanged?: () => void;
+  readonly onRepair?: (repair: NodeStatus['repair']) => void;
   readonly onLeadership: (leadership: Leadership) => void;
   /** The node can't go on. The consensus has to be stopped before anything else happens. */
   readonly onFatal: (error: ClusterError) => void;
@@ -55,6 +57,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   readonly #versions: VersionGate<Result>;
   readonly #reads: Reads;
   readonly #restart = new RestartBarrier();
+  readonly #rebuild = new RebuildWait();
   readonly #changes = new Asked<MembersOutcome>();
   readonly #transfers = new Asked<TransferOutcome>();
   readonly #consensus: Consensus;
@@ -105,6 +108,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   /** Resolves when the state has all that the local log is known to have committed. */
   awaitReplay(waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
+    this.#rebuild.onLong = () => waiter.resolve();
     return this.#awaitApplied(this.#replayIndex, waiter);
   }
 
@@ -193,7 +197,14 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   onStatus(): void {
+    const { repair } = this.#consensus.status;
     this.#versions.onStatus();
+    this.#rebuild.onStatus(repair);
+    this.#options.onRepair?.(repair);
+  }
+
+  onOutage(outage: Outage | undefined): void {
+    if (outage === 'rebuild') this.#rebuild.isActive = true;
   }
 
   onHoldChanged(): void {
@@ -243,9 +254,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   onOutcomesUnknown(sequence: number): void {
-    const message = 'this node was brought up by a snapshot, which may contain the command';
-    const error = new ClusterError('OUTCOME_UNKNOWN', message, { indeterminate: true });
-    this.#proposals.giveUp(sequence, error);
+    this.#proposals.giveUp(sequence, unknownOutcome('snapshot'));
   }
 
   onRestoreBegin(): void {
@@ -258,6 +267,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
   onRestoreEnd(appliedIndex: LogIndex): void {
     this.#replica.endRestore();
+    this.#rebuild.isActive = false;
     if (this.#failure !== undefined) return;
     this.#appliedIndex = appliedIndex;
     this.#onApplied();
@@ -283,13 +293,14 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     const applied = this.#replica.apply(batch);
     if (applied === undefined || !batch.isOwn) return;
     const waiter = this.#proposals.take(batch.sequence);
-    if (applied.outcome === 'done') waiter?.resolve(applied.result);
+    if (this.#rebuild.isActive) waiter?.reject(unknownOutcome('rebuild'));
+    else if (applied.outcome === 'done') waiter?.resolve(applied.result);
     else waiter?.reject(applied.error);
   }
 
   #onApplied(): void {
     this.#restart.onProgress(this.#appliedIndex, this.#leadership);
-    this.#reads.onApplied(this.#appliedIndex);
+    if (!this.#rebuild.isActive) this.#reads.onApplied(this.#appliedIndex);
   }
 
   #fail(error: ClusterError): void {
@@ -308,7 +319,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   #awaitApplied(index: LogIndex, waiter: Waiter<void>): Forget {
-    if (index <= this.#appliedIndex && !this.#machine.isRestoring) {
+    if (index <= this.#appliedIndex && !this.#machine.isRestoring && !this.#rebuild.isActive) {
       waiter.resolve();
       return forgotten;
     }

@@ -30,7 +30,8 @@ async function node() {
     );
   };
   const onDone = vi.fn<() => void>();
-  const restorer = new Restorer(log, { post, deliver: () => undefined }, onDone);
+  const repairs = { onStateLost: (error: Error) => expect.fail(error.message) };
+  const restorer = new Restorer({ log, repairs }, { post, deliver: () => undefined }, onDone);
   return { options: { dataDirectory: directory, clusterId }, told, post, restorer, onDone };
 }
 

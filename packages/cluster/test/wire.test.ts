@@ -182,7 +182,7 @@ describe('messages between peers', () => {
 
   it('of a type that is not known are passed over', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 20, max: 255 }), bytes, (code, rest) => {
+      fc.property(fc.integer({ min: 21, max: 255 }), bytes, (code, rest) => {
         expect(readMessage(Buffer.concat([Uint8Array.of(code), rest]), 1, 2)).toBeUndefined();
       }),
     );

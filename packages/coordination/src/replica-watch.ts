@@ -83,7 +83,7 @@ export class ReplicaWatch {
       sameAt: Math.min(...differing.map(([, { sameAt }]) => sameAt)),
       differsAt: Math.min(...differing.map(([, peer]) => peer.differing[0]!.index)),
       differing: differing.map(([id]) => id),
-      verdict: this.isOutvoted() ? 'outvoted' : 'undecided',
+      verdict: this.majorityAgainst().length > 0 ? 'outvoted' : 'undecided',
     };
   }
 
@@ -106,18 +106,18 @@ export class ReplicaWatch {
     peer.waiting = peer.waiting.filter(({ index }) => index > lastAppliedIndex);
   }
 
-  /** More than half of the voters are elsewhere, and together. */
-  private isOutvoted(): boolean {
+  /** More than half of the voters, if they agree on another state than this node's; else empty. */
+  majorityAgainst(): readonly number[] {
     const voters = this.voters();
-    const votes = new Map<string, number>();
+    const votes = new Map<string, number[]>();
     for (const [id, { differing }] of this.peers) {
       if (!voters.includes(id)) continue;
       for (const { index, a, b } of differing) {
         const opinion = `${index} ${a} ${b}`;
-        votes.set(opinion, (votes.get(opinion) ?? 0) + 1);
+        votes.set(opinion, [...(votes.get(opinion) ?? []), id]);
       }
     }
-    return Math.max(0, ...votes.values()) * 2 > voters.length;
+    return [...votes.values()].find((ids) => ids.length * 2 > voters.length) ?? [];
   }
 }
 

@@ -41,7 +41,12 @@ export { identityIn, readIdentity, writeIdentity } from './identity-file.ts';
 export type { Identity, IdentityOrigin } from './identity-file.ts';
 export { asideDirectory, DAMAGED_FOLDER } from './set-aside.ts';
 export { DamagedFiles } from './upkeep/damaged-files.ts';
-export { Scrubber, type ScrubPace, type ScrubProgress } from './upkeep/scrubber.ts';
+export {
+  Scrubber,
+  type ScrubPace,
+  type ScrubProgress,
+  type ScrubTarget,
+} from './upkeep/scrubber.ts';
 export { noUpkeep, type Damage, type LogUpkeep } from './upkeep/upkeep.ts';
 export { openLogForRepair, type DeferredRepair, type OpenedLog } from './deferred-log.ts';
 export { openJournalForRepair, type JournalRepair } from './shared/journal-repair.ts';

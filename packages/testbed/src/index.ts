@@ -16,7 +16,7 @@ export { NameServer } from './name-server.ts';
 export { Network, type Heal, type Slowness } from './network.ts';
 export { NodeFaults, type NodeFault } from './node-faults.ts';
 export { isInstalled, whyNoNetworks } from './requirements.ts';
-export { SmallDisk } from './small-disk.ts';
+export { SmallDisk, whyNoMounts } from './small-disk.ts';
 export { WallClocks, whyNoWallClocks } from './wall-clocks.ts';
 export {
   consensusProcess,

@@ -9,6 +9,7 @@ import { SERVER_LIMITS } from '../server/limits.ts';
 import { isHost, PORT_MAX } from './addresses.ts';
 import { BACKUP_RANGES } from './backup-settings.ts';
 import { RETENTION_RANGES } from './retention.ts';
+import { SCRUB_MINIMUMS } from './scrub.ts';
 import {
   AUTH_SCHEMES,
   CONTAINER_CHECK_MS_MIN,
@@ -228,6 +229,11 @@ const retentionSchema = group({
   segmentBytes: whole(...RETENTION_RANGES.segmentBytes, ' (bytes)').optional(),
 });
 
+const scrubSchema = group({
+  intervalMs: wholeOrNever(SCRUB_MINIMUMS.intervalMs, ' (milliseconds)').optional(),
+  bytesPerSecond: whole(SCRUB_MINIMUMS.bytesPerSecond, Number.MAX_SAFE_INTEGER).optional(),
+});
+
 const historySchema = group({
   ageMsMax: whole(...BACKUP_RANGES.ageMsMax, ' (milliseconds)').optional(),
   bytesMax: whole(...BACKUP_RANGES.bytesMax, ' (bytes)').optional(),
@@ -269,6 +275,7 @@ export const settingsSchema = group({
   zone: zone.optional(),
   firstElection: oneOf(['majority', 'all']).optional(),
   selfRepair: z.boolean({ error: 'true or false' }).optional(),
+  scrub: scrubSchema.optional(),
   join: z.boolean({ error: 'true or false' }).optional(),
   peers: z.array(peerSchema, { error: PEERS_ERROR }).min(1, { error: PEERS_ERROR }).optional(),
   discovery: discoverySchema.optional(),

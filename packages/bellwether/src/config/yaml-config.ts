@@ -212,6 +212,7 @@ function resolveSettings(settings: Settings, file: string): NodeConfig {
     history: settings.history,
     backups: settings.backups && resolveBackups(settings.backups, dirname(file)),
     selfRepair: settings.selfRepair,
+    scrub: settings.scrub,
     zone: settings.zone,
     reconfig: settings.client?.reconfig === true ? 'allowed' : 'refused',
     readOnly,

@@ -30,6 +30,7 @@ import { readRequiredSchemes } from './zoo-required-schemes.ts';
 import { refuseMissingProtection } from './zoo-security.ts';
 import { ZooSettings } from './zoo-settings.ts';
 import { readZooRetention } from './retention.ts';
+import { readZooScrub } from './scrub.ts';
 import { readZooZone } from './zone-settings.ts';
 import { SPREAD_MODES } from './value-rules.ts';
 import { readZooTiming } from './zoo-timing.ts';
@@ -129,6 +130,7 @@ function readOwnKeys(settings: ZooSettings, findings: Findings) {
     retention: readZooRetention(settings),
     ...readZooBackups(settings, findings),
     selfRepair: settings.switch('bellwether.selfRepair'),
+    scrub: readZooScrub(settings),
   };
 }
 

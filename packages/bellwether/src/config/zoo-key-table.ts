@@ -51,6 +51,8 @@ export const USED: readonly string[] = [
   'bellwether.retention.entriesKept',
   'bellwether.retention.segmentBytes',
   'bellwether.retention.snapshotAfterBytes',
+  'bellwether.scrub.bytesPerSecond',
+  'bellwether.scrub.intervalMs',
   'bellwether.selfRepair',
   'bellwether.spread',
   'bellwether.zone',

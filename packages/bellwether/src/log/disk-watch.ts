@@ -12,7 +12,7 @@ export interface DiskSpace {
   readonly totalBytes: number;
 }
 
-/** Says in time that a disk is filling up: a node whose log can't be written stops. */
+/** Says in time that a disk is filling up: a node with a full disk does not serve. */
 export class DiskWatch {
   readonly #log: Logger;
   readonly #spaceOf: (directory: string) => Promise<DiskSpace>;

@@ -1,12 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import type { Failover, Leadership, NodeStatus } from '@bellwether/cluster';
-import type {
-  CommittedBatch,
-  Consensus,
-  MembersOutcome,
-  Service,
-  TransferOutcome,
-} from '@bellwether/cluster/internal';
+import type { CommittedBatch, Consensus, MembersOutcome } from '@bellwether/cluster/internal';
+import type { Outage, Service, TransferOutcome } from '@bellwether/cluster/internal';
 import { commitAllowanceMs } from '@bellwether/cluster/internal';
 import { Coordinator, type CloseCause, type Session } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
@@ -299,6 +294,12 @@ export class ZookeeperServer implements Service {
 
   /** The clients that wait were disconnected by the restore, and find out for themselves. */
   onOutcomesUnknown(): void {}
+
+  /** Clients go elsewhere: what they would read here is wrong, or only gets older. */
+  onOutage(outage: Outage | undefined): void {
+    this.#readOnly.onOutage(outage);
+    if (outage !== undefined) this.#connections.destroyAll();
+  }
 
   /** Clients go elsewhere: nothing can be read here, and replies may be lost with the entries. */
   onRestoreBegin(): void {

@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';
-import type { Given, KeyMaterial } from '@bellwether/basics';
+import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { BATCH_ITEM_HEADER_BYTES, COMMAND_HEADER_BYTES, writeItemHeader } from '../command.ts';
 import { ClusterError } from '../errors.ts';
@@ -8,14 +8,15 @@ import { FailoverHistory } from '../failover/failover-history.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { MembersChange } from '../membership/members.ts';
+import { DivergenceBudget } from '../repair/divergence-budget.ts';
 import type { Consensus, Leadership, NodeStatus, Service } from '../service.ts';
-import { SnapshotFailure } from '../service.ts';
 import { PackedBatch } from './committed-batch.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import type { HoldRequest, ToConsensus, ToService } from '../messages.ts';
 import type { ConsensusChannel } from './consensus-channel.ts';
 import { startError, withTraits } from '../traits.ts';
 import { checkRenewal } from '../transport/key-material.ts';
+import { SnapshotSteps } from './snapshot-steps.ts';
 import { isTravelling } from './travelling-buffers.ts';
 import { UnseenBatches } from './unseen-batches.ts';
 import { WorkerChannel } from './worker-channel.ts';
@@ -48,7 +49,8 @@ export class ConsensusClient implements Consensus {
   /** What was delivered in them is applied; they go back with the next report. */
   #emptied: ArrayBuffer[] = [];
   #stopReporting = (): void => undefined;
-  #snapshot: Iterator<Uint8Array> | undefined;
+  readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
+  readonly #divergences = new DivergenceBudget();
   #status: NodeStatus | undefined;
   readonly #failovers = new FailoverHistory();
   #isStopping = false;
@@ -161,6 +163,13 @@ export class ConsensusClient implements Consensus {
     return this.#requestId;
   }
 
+  rebuild(reason: string, donors: readonly NodeId[]): boolean {
+    const isAllowed =
+      this.#options.selfRepair !== false && this.#divergences.take(realTime.nowMs());
+    if (isAllowed) this.#post({ type: 'rebuild', reason, donors });
+    return isAllowed;
+  }
+
   /**
    * New connections to the peers are made with these from now on; those that stand keep what they
    * have.
@@ -241,14 +250,17 @@ export class ConsensusClient implements Consensus {
       case 'message':
         return service.onMessage(message.from, message.bytes);
       case 'beginSnapshot':
-        return this.#beginSnapshot(service);
+        return this.#snapshot.begin(service, this.#appliedIndex);
       case 'nextSnapshotChunk':
-        return this.#nextSnapshotChunk();
+        return this.#snapshot.next();
       case 'outcomesUnknown':
         this.#unseen.onSeen(message.sequence);
         return service.onOutcomesUnknown(message.sequence);
+      case 'outage':
+        return service.onOutage?.(message.outage);
       case 'restoreBegin':
-        return this.#onRestoreBegin(service);
+        this.#snapshot.abandon();
+        return service.onRestoreBegin();
       case 'restoreChunk':
         service.onRestoreChunk(message.chunk);
         return this.#post({ type: 'chunkRestored' });
@@ -313,35 +325,5 @@ export class ConsensusClient implements Consensus {
   #onExit(): void {
     this.#stopReporting();
     this.#settleStopped?.();
-  }
-
-  #beginSnapshot(service: Service): void {
-    this.#snapshotStep(() => {
-      this.#snapshot = service.beginSnapshot();
-      this.#post({ type: 'snapshotBegan', index: this.#appliedIndex });
-    });
-  }
-
-  #nextSnapshotChunk(): void {
-    this.#snapshotStep(() => {
-      const next = this.#snapshot?.next();
-      const chunk = next === undefined || next.done === true ? undefined : next.value;
-      this.#post({ type: 'snapshotChunk', chunk });
-    });
-  }
-
-  #snapshotStep(step: () => void): void {
-    try {
-      step();
-    } catch (error) {
-      if (!(error instanceof SnapshotFailure)) throw error;
-      this.#snapshot = undefined;
-      this.#post({ type: 'snapshotFailed', reason: error.message });
-    }
-  }
-
-  #onRestoreBegin(service: Service): void {
-    this.#snapshot = undefined;
-    service.onRestoreBegin();
   }
 }

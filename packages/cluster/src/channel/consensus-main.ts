@@ -13,6 +13,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { StorageError } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
 import { rehearse } from '../rehearsal/rehearsal.ts';
+import type { OnEvent } from '../log-note.ts';
+import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { readToConsensus } from './channel-frames.ts';
 import type { Begin } from './channel-frames.ts';
 import { ChannelSocket } from './channel-socket.ts';
@@ -88,7 +90,7 @@ class ConsensusProcess {
     const untilMs = performance.now() + LIMITS.lockFreeMsMax;
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return openLog(options);
+        return await openWhenSpace(() => openLog(options), options, this.#onEvent);
       } catch (error) {
         const isHeld = error instanceof StorageError && error.code === 'locked';
         if (!isHeld || performance.now() > untilMs) {
@@ -96,12 +98,13 @@ class ConsensusProcess {
           return undefined;
         }
         const text = `waiting for a process that is about to end: ${error.message}`;
-        const note = { event: 'waitingForLock' } as const;
-        if (attempt === 2) this.#link.post({ type: 'event', text, note });
+        if (attempt === 2) this.#onEvent(text, { event: 'waitingForLock' });
         await sleep(LOCK_POLL_MS);
       }
     }
   }
+
+  readonly #onEvent: OnEvent = (text, note) => this.#link.post({ type: 'event', text, note });
 
   /** The service, which was told all, ends now, and this process when it does. */
   #onEnded(): void {

@@ -2,7 +2,9 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../assert.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
+import type { OnEvent } from '../log-note.ts';
 import { fatalMessage, type ToConsensus } from '../messages.ts';
+import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { committedMessage } from './committed-batch.ts';
 import { openLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
@@ -19,7 +21,9 @@ try {
 
 async function start(options: ConsensusOptions): Promise<void> {
   const buffers = new TravellingBuffers();
-  const consensus = new RunningConsensus(options, openLog(options), {
+  const onEvent: OnEvent = (text, note) => port.postMessage({ type: 'event', text, note });
+  const log = await openWhenSpace(() => openLog(options), options, onEvent);
+  const consensus = new RunningConsensus(options, log, {
     post: (message) => port.postMessage(message),
     deliver: (entries) => {
       const message = committedMessage(entries, buffers);

@@ -77,6 +77,7 @@ function openIn<Opened>(
       logDirectory: isSame(dataDirectory, logDirectory) ? undefined : logDirectory + folder,
       clusterId: options.clusterId,
       nodeId: options.id,
+      whenFull: options.selfRepair === false ? 'fail' : 'wait',
       limits: { segmentBytes: retention.segmentBytes },
     });
   } catch (error) {

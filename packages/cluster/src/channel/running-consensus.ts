@@ -12,6 +12,8 @@ import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { FirstElection } from '../membership/first-election.ts';
 import { rehearseGroups } from '../rehearsal/group-rehearsal.ts';
+import { NodeFiles } from '../repair/node-files.ts';
+import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { afterInput, asInput } from '../transport/input.ts';
 import { TcpTransport } from '../transport/tcp-transport.ts';
 import type { TransportHandler } from '../transport/transport.ts';
@@ -41,6 +43,7 @@ export class RunningConsensus {
   readonly #news: News;
   readonly #log: LogStore;
   readonly #recoveredIndex: number;
+  readonly #files: NodeFiles;
   readonly #driver: ConsensusDriver;
   #transport: TcpTransport | undefined;
   /** Made with the transport, while the driver is. */
@@ -63,6 +66,7 @@ export class RunningConsensus {
     this.#log = log;
     this.#recoveredIndex = log.hardState().commit;
     this.#delay = new LoopDelay(options.timing.tickMs);
+    this.#files = new NodeFiles(options, log, () => this.#groups.host);
     this.#reportRecovery();
     this.#driver = this.#makeDriver(history, {
       deliver: (entries) => end.deliver(entries),
@@ -80,7 +84,8 @@ export class RunningConsensus {
   async start(): Promise<void> {
     try {
       // It blocks, so it is read before any peer counts on this node.
-      if (hasSharedLog(this.#options)) this.#groups.host.useLog();
+      const useLog = () => this.#isStopping || this.#groups.host.useLog();
+      if (hasSharedLog(this.#options)) await openWhenSpace(useLog, this.#options, this.#onEvent);
       await this.#transport?.listen();
       // A stop during the wait has closed the log, but not the port that opened since.
       if (this.#isStopping) return this.#transport?.close();
@@ -100,6 +105,7 @@ export class RunningConsensus {
       const nowMs = systemClock.nowMs();
       this.#delay.onTimer(nowMs);
       this.#ticks.onTimer(nowMs);
+      this.#files.tick(nowMs);
       collector.look();
       this.#rehearse();
     };
@@ -191,6 +197,7 @@ export class RunningConsensus {
   #makeDriver(history: NodeLog['history'], service: ServicePort): ConsensusDriver {
     const options = this.#options;
     const onEvent = this.#onEvent;
+    const { damagedFiles } = this.#files;
     return new ConsensusDriver({
       config: raftConfig(options),
       log: this.#log,
@@ -208,6 +215,7 @@ export class RunningConsensus {
       stateMachineVersion: options.stateMachineVersion,
       seeds: options.members.filter(({ port: peerPort }) => peerPort > 0),
       detection: options.timing,
+      damagedFiles,
       onEvent,
       connect: (unnamed) => {
         this.#groups = new RunningGroups({
@@ -218,6 +226,7 @@ export class RunningConsensus {
           clock: systemClock,
           random: Math.random,
           openLog: (events) => openSharedLog(options, events, onEvent),
+          repairLog: { onEvent, damagedFiles },
           unnamed,
           handler: this.#guarded(unnamed),
           post: (message) => this.#post(message),
@@ -248,7 +257,7 @@ export class RunningConsensus {
   #status(): ToService {
     const { used_heap_size: heapBytes, heap_size_limit: heapBytesMax } = getHeapStatistics();
     const loop = { delayMs: this.#delay.ms.measured, heapBytes, heapBytesMax };
-    return { type: 'status', status: { ...statusOf(this.#driver), loop } };
+    return { type: 'status', status: { ...this.#files.addTo(statusOf(this.#driver)), loop } };
   }
 
   #stop(): void {
@@ -261,6 +270,8 @@ export class RunningConsensus {
       this.#end.post({ type: 'stopped' });
       this.#end.close();
     };
+    this.#files.stop();
+    this.#log.upkeep.stopWaiting();
     // So that nothing that was written last is taken for torn at the next start.
     this.#log.confirm();
     this.#groups.host.stop(() => this.#log.flush(() => this.#log.close(onClosed)));

@@ -1,11 +1,18 @@
 import type { Entry, LogIndex, LogReader, RaftNode } from '@bellwether/raft';
 import { skipRecovered } from '@bellwether/raft';
+import { isFileDamage, type StorageError } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
 import type { ServicePort } from './service-port.ts';
 
 interface Batch {
   readonly lastIndex: LogIndex;
   readonly bytes: number;
+}
+
+interface Owner {
+  readonly core: RaftNode;
+  readonly log: LogReader;
+  readonly repairs: { onStateLost(error: StorageError): void };
 }
 
 /** Rough cost of an entry besides its data, so that many empty ones are bounded too. */
@@ -19,7 +26,7 @@ const costOf = (entries: readonly Entry[]): number =>
  * it has applied: a slow state machine makes entries wait in the log, not in a queue.
  */
 export class Delivery {
-  readonly #log: LogReader;
+  readonly #owner: Owner;
   readonly #service: ServicePort;
   readonly #observe: (entry: Entry) => void;
   readonly #batches: Batch[] = [];
@@ -35,22 +42,32 @@ export class Delivery {
 
   /** `observe` sees every entry right before it is delivered. */
   constructor(
-    { core, log }: { readonly core: RaftNode; readonly log: LogReader },
+    owner: Owner,
     service: ServicePort,
     appliedIndex: LogIndex,
     observe: (entry: Entry) => void,
   ) {
-    this.#log = log;
+    this.#owner = owner;
     this.#service = service;
     this.#observe = observe;
     this.#deliveredIndex = appliedIndex;
-    this.recoveredIndex = skipRecovered(core);
+    this.recoveredIndex = skipRecovered(owner.core);
     this.#committedIndex = this.recoveredIndex;
   }
 
   /** Everything up to here is on its way to the service, or there. */
   get deliveredIndex(): LogIndex {
     return this.#deliveredIndex;
+  }
+
+  /** Everything up to here is committed, and durable here. */
+  get committedIndex(): LogIndex {
+    return this.#committedIndex;
+  }
+
+  /** The core hands out no entries up to `index`: they are read from the log. */
+  onSkipped(index: LogIndex): void {
+    this.#committedIndex = index;
   }
 
   /** Entries that the core hands out as committed and durable here. */
@@ -107,7 +124,19 @@ export class Delivery {
       const isReplay = from <= this.recoveredIndex;
       if (isReplay && this.#bytes >= LIMITS.replayedBytesMax) return;
       const bytesMax = isReplay ? LIMITS.appliedReportBytes : LIMITS.committedBytesMax;
-      this.#deliver(this.#log.entries(from, this.#committedIndex, bytesMax));
+      this.#deliver(this.#read(from, bytesMax));
+    }
+  }
+
+  /** Damage pauses the delivery. */
+  #read(from: LogIndex, bytesMax: number): readonly Entry[] {
+    try {
+      return this.#owner.log.entries(from, this.#committedIndex, bytesMax);
+    } catch (error) {
+      if (!isFileDamage(error)) throw error;
+      this.pause();
+      this.#owner.repairs.onStateLost(error);
+      return [];
     }
   }
 

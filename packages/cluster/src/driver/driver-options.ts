@@ -4,6 +4,7 @@ import type { Clock } from '../clock.ts';
 import type { DetectionTiming } from '../detection/limits.ts';
 import type { History, HistoryOptions } from '../history/history.ts';
 import type { OnEvent } from '../log-note.ts';
+import type { RepairLogOptions } from '../repair/repair-log.ts';
 import type { PeerAddress, Transport, TransportHandler } from '../transport/transport.ts';
 import type { WorkListener } from '../work/no-counts.ts';
 import type { DriverHealth, HealthOwner } from './health.ts';
@@ -19,7 +20,7 @@ export interface ConnectingDriver extends TransportHandler {
 }
 
 /** What a node's consensus is made of. */
-export interface DriverOptions extends MembershipSettings {
+export interface DriverOptions extends MembershipSettings, RepairLogOptions {
   readonly config: RaftConfig;
   readonly log: Log;
   readonly service: ServicePort;

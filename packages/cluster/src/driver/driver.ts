@@ -5,6 +5,8 @@ import type { Clock } from '../clock.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import { History, withFoundingIdentity } from '../history/history.ts';
+import { REQUESTED_TERM } from '../repair/donor.ts';
+import { Repairs } from '../repair/repairs.ts';
 import type { Leadership, Recovered } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
 import type { SnapshotSink, Transport, TransportHandler } from '../transport/transport.ts';
@@ -47,7 +49,7 @@ export class ConsensusDriver implements TransportHandler {
   readonly #clock: Clock;
   readonly #commands: PendingCommands;
   readonly #admission: AdmissionQueue;
-  readonly #delivery: Delivery;
+  readonly delivery: Delivery;
   readonly persister: Persister;
   readonly #waits: Waits;
   readonly #leadership: LeadershipWatch;
@@ -55,6 +57,7 @@ export class ConsensusDriver implements TransportHandler {
   readonly #requests: ServiceRequests;
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
+  readonly repairs: Repairs;
   readonly mayBeMember = (stranger: NodeId): boolean => this.membership.mayBeMember(stranger);
   #isWorkScheduled = false;
   /** Until then inputs only accumulate: nothing is written, sent or delivered, and no time passes. */
@@ -81,19 +84,20 @@ export class ConsensusDriver implements TransportHandler {
       this.#forward({ type: 'ForwardCommands', from: this.id, to, term, seenIndex, batch });
     });
     this.health = options.healthOf?.(this) ?? new Health(this, options);
-    this.#delivery = new Delivery(this, this.#service, start.index, (entry) => {
+    this.delivery = new Delivery(this, this.#service, start.index, (entry) => {
       observeEntry(entry, options.incarnation, this, parts);
       if (entry.kind === 'noop') this.#schedule();
     });
     this.persister = new Persister(this, options.clock, {
-      onFailed: (error) => this.#fail(error),
+      onFailed: (error) => this.fail(error),
       onEvent: options.onEvent,
     });
     const retention = options.retention ?? DEFAULT_RETENTION;
     this.snapshots = new SnapshotTaker(this, retention, this.#service, (error) => {
       options.onEvent?.(`no snapshot: ${error.message}`, { event: 'snapshotFailed' });
     });
-    this.restorer = new Restorer(this.log, this.#service, this.#onRestored);
+    this.repairs = new Repairs(this, options);
+    this.restorer = new Restorer(this, this.#service, this.#onRestored);
     this.#timeline = timelineOf(this, options);
     this.#waits = waitsOf(this, options);
     const parts = {
@@ -101,7 +105,7 @@ export class ConsensusDriver implements TransportHandler {
       service: this.#service,
       timeline: this.#timeline,
       admission: this.#admission,
-      delivery: this.#delivery,
+      delivery: this.delivery,
       commands: this.#commands,
     };
     this.#requests = new ServiceRequests(this, parts);
@@ -130,8 +134,9 @@ export class ConsensusDriver implements TransportHandler {
   /** What the service's requests, and what it is yet to be told, depend on. */
   get waitsFor(): 'time' | 'peers' | 'nothing' {
     if (this.#waits.transfers.isWaiting || this.#leadership.isUntold) return 'time';
-    if (this.membership.isReporting || this.history.needsTicks) return 'time';
-    const isAsking = this.#waits.reads.isWaiting || this.membership.isWaiting;
+    const { membership, history, repairs } = this;
+    if (membership.isReporting || history.needsTicks || repairs.needsTicks) return 'time';
+    const isAsking = this.#waits.reads.isWaiting || membership.isWaiting;
     return isAsking || this.#commands.bytes > 0 ? 'peers' : 'nothing';
   }
 
@@ -139,7 +144,7 @@ export class ConsensusDriver implements TransportHandler {
   start(): Recovered {
     const lastIndex = this.log.lastIndex();
     const { isOnlyVoter } = this.membership;
-    const replayIndex = isOnlyVoter ? lastIndex : this.#delivery.recoveredIndex;
+    const replayIndex = isOnlyVoter ? lastIndex : this.delivery.recoveredIndex;
     this.#isStarted = true;
     if (this.log.snapshot().index > 0) this.#restore();
     else this.restorer.beginEmpty();
@@ -167,6 +172,7 @@ export class ConsensusDriver implements TransportHandler {
     this.#leadership.tick();
     this.membership.tick();
     this.#waits.transfers.tick();
+    this.repairs.tick();
     this.#schedule();
   }
 
@@ -239,6 +245,7 @@ export class ConsensusDriver implements TransportHandler {
 
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined {
     if (!this.history.onSnapshot(offer.from)) return undefined;
+    if (offer.term === REQUESTED_TERM) return this.repairs.onOffer(offer);
     return receiveSnapshot(this, offer, () => this.#schedule());
   }
 
@@ -272,26 +279,24 @@ export class ConsensusDriver implements TransportHandler {
     if (this.isStopped) return;
     this.#admission.retry();
     this.history.look();
-    while (this.core.hasReady()) this.#handle(this.core.ready());
+    if (!this.repairs.forEachReady(this.#handle)) return;
     // A delivery or a restore may have made this node ready to serve.
     this.#leadership.look();
     this.#timeline.afterWork(this.core);
     this.persister.flush();
     this.transport.flush();
     this.#leadership.tell();
-    this.#delivery.deliver();
+    this.delivery.deliver();
     this.transport.flush();
-    this.log.release(Math.min(this.#delivery.deliveredIndex, this.core.sentIndex));
+    this.log.release(Math.min(this.delivery.deliveredIndex, this.core.sentIndex));
   };
 
   /** Does the work of one Ready, in the order that its contract demands. */
-  #handle(ready: Ready): void {
+  readonly #handle = (ready: Ready): void => {
     this.#waits.holds.checkRole();
     if (ready.snapshot !== undefined) {
       this.log.installSnapshot(ready.snapshot);
-      const sequence = this.#commands.onStateReplaced(ready.snapshot);
-      this.#restore();
-      if (sequence !== undefined) this.#service.post({ type: 'outcomesUnknown', sequence });
+      this.replaceState();
     }
     if (ready.entries.length > 0) this.log.append(ready.entries);
     if (ready.hardState !== undefined) this.log.setHardState(ready.hardState);
@@ -301,11 +306,11 @@ export class ConsensusDriver implements TransportHandler {
     }
     this.persister.add(ready);
     this.work.onReady(ready);
-    this.#delivery.onCommitted(ready.committedEntries);
+    this.delivery.onCommitted(ready.committedEntries);
     for (const state of ready.readStates) this.#waits.reads.onReadState(state);
     this.membership.look();
     this.#leadership.look();
-  }
+  };
 
   #forward(commands: ForwardCommands): void {
     if (commands.to !== this.id) return this.transport.send(commands);
@@ -314,9 +319,16 @@ export class ConsensusDriver implements TransportHandler {
     this.work.onAdmissionEnd(this.#admission.waiting);
   }
 
+  /** Restores the service from the log's newest snapshot, which came from a peer. */
+  replaceState(): void {
+    const sequence = this.#commands.onStateReplaced(this.log.snapshot());
+    this.#restore();
+    if (sequence !== undefined) this.#service.post({ type: 'outcomesUnknown', sequence });
+  }
+
   #restore(): void {
     this.snapshots.abandon();
-    this.#delivery.pause();
+    this.delivery.pause();
     this.work.onRestoreBegin();
     this.restorer.begin();
   }
@@ -324,11 +336,13 @@ export class ConsensusDriver implements TransportHandler {
   readonly #onRestored = (index: number, timeMs: number, tookMs?: number): void => {
     this.work.onRestoreEnd(tookMs);
     this.#admission.onCommittedTime(timeMs);
-    this.#delivery.resume(index);
+    this.#admission.onTermOpened(this.log.snapshot().term);
+    this.repairs.onRestored(index);
+    this.delivery.resume(index);
     this.#schedule();
   };
 
-  #fail(error: Error): void {
+  fail(error: Error): void {
     if (this.isStopped) return;
     this.stop();
     this.#service.post(fatalMessage(error));

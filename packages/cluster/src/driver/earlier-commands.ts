@@ -1,4 +1,5 @@
-import type { LogIndex, LogReader, NodeId } from '@bellwether/raft';
+import type { Entry, LogIndex, LogReader, NodeId } from '@bellwether/raft';
+import { isFileDamage } from '@bellwether/storage';
 import { commandIncarnation, commandOrigin, commandSequence, commandTimeMs } from '../command.ts';
 import { LIMITS } from '../limits.ts';
 
@@ -44,7 +45,8 @@ export class EarlierCommands {
     if (before - after - 1 > LIMITS.earlierEntriesMax) return false;
     let bytesLeft: number = LIMITS.earlierBytesMax;
     for (let from = after + 1; from < before && bytesLeft >= 0;) {
-      const entries = log.entries(from, before - 1, LIMITS.committedBytesMax);
+      const entries = this.#read(from, before - 1);
+      if (entries === undefined) return false;
       for (const { kind, data } of entries) {
         bytesLeft -= data.length;
         if (kind === 'command') onCommand(data);
@@ -52,5 +54,15 @@ export class EarlierCommands {
       from += entries.length;
     }
     return bytesLeft >= 0;
+  }
+
+  /** Undefined for damaged entries, which the delivery will meet too. */
+  #read(from: LogIndex, to: LogIndex): readonly Entry[] | undefined {
+    try {
+      return this.#log.entries(from, to, LIMITS.committedBytesMax);
+    } catch (error) {
+      if (isFileDamage(error)) return undefined;
+      throw error;
+    }
   }
 }

@@ -39,6 +39,7 @@ export interface HealthOwner extends LocalNode {
   /** Bytes of own commands that are not in the committed log yet. */
   readonly loadBytes: number;
   readonly isStopped: boolean;
+  readonly repairs: { readonly isRebuilding: boolean };
   /** The leader is suspected from now on. */
   onSuspected(cause: SuspicionCause): void;
   /** This node has begun a campaign. */
@@ -115,6 +116,10 @@ export class Health {
 
   get transport(): Transport {
     return this.#owner.transport;
+  }
+
+  get isRebuilding(): boolean {
+    return this.#owner.repairs.isRebuilding;
   }
 
   mayLead(peer: NodeId): boolean {

@@ -2,7 +2,7 @@ import { NO_NODE, type RaftNode, type Role, type Term } from '@bellwether/raft';
 import { FailoverTimeline } from '../failover/failover-timeline.ts';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import { LIMITS } from '../limits.ts';
-import type { Leadership } from '../service.ts';
+import type { Leadership, Outage } from '../service.ts';
 import type { AdmissionQueue } from './admission-queue.ts';
 import type { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
@@ -110,6 +110,7 @@ export class LeadershipWatch {
 interface Owner {
   readonly core: RaftNode;
   readonly restorer: Restorer;
+  readonly repairs: { readonly outage: Outage | undefined };
   readonly health: DriverHealth;
   /** Bytes of own commands that are not in the committed log yet. */
   readonly loadBytes: number;
@@ -130,7 +131,7 @@ export function timelineOf(owner: Owner, options: DriverOptions): FailoverTimeli
 
 /** A watch of the core's leadership; all of these are told when it changes. */
 export function watchLeadership(
-  { core, restorer }: Owner,
+  { core, restorer, repairs }: Owner,
   parts: {
     readonly service: ServicePort;
     readonly timeline: FailoverTimeline;
@@ -143,7 +144,10 @@ export function watchLeadership(
 ): LeadershipWatch {
   const { service, timeline, admission, delivery, commands, reads, transfers } = parts;
   const isServing = (): boolean =>
-    commands.isOpen && !restorer.isRestoring && core.state.amnesia === undefined;
+    commands.isOpen &&
+    !restorer.isRestoring &&
+    core.state.amnesia === undefined &&
+    repairs.outage === undefined;
   return new LeadershipWatch(core, isServing, {
     onElected: (term) => {
       admission.onElected(term, restorer.isRestoring ? undefined : delivery.deliveredIndex);

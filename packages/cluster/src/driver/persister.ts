@@ -22,6 +22,13 @@ interface Waiting {
   readonly entries: number;
 }
 
+/** A full disk may last for days. Older messages are dropped meanwhile, as a network may do. */
+const joined = (older: Waiting, newer: Waiting): Waiting => ({
+  number: newer.number,
+  messages: newer.messages.length > 0 ? newer.messages : older.messages,
+  entries: older.entries + newer.entries,
+});
+
 export interface PersisterEvents {
   /** The node can't go on. */
   readonly onFailed: (error: Error) => void;
@@ -38,6 +45,8 @@ export class Persister {
   readonly #on: PersisterEvents;
   #waiting: Waiting[] = [];
   #isFlushing = false;
+  /** How many of `#waiting` the last flush was begun for. */
+  #flushing = 0;
   #ticksIdle = 0;
   /** Since when something waits for the next flush; undefined: nothing does. */
   #queuedSinceMs: number | undefined;
@@ -57,13 +66,23 @@ export class Persister {
   add(ready: Ready): void {
     const { number, mustFlush, messagesAfterPersist: messages, entries } = ready;
     if (mustFlush) this.#queuedSinceMs ??= this.#clock.nowMs();
-    this.#waiting.push({ number, messages, entries: entries.length });
+    const waiting = { number, messages, entries: entries.length };
+    const last = this.#owner.log.upkeep.fullDisk && this.#takeLastUnflushed();
+    this.#waiting.push(last ? joined(last, waiting) : waiting);
+  }
+
+  #takeLastUnflushed(): Waiting | undefined {
+    return this.#waiting.length > this.#flushing ? this.#waiting.pop() : undefined;
   }
 
   /** After a while without a write, what was written last is confirmed on the disk. */
   tick(): void {
     this.#ticksIdle = this.#isFlushing ? 0 : this.#ticksIdle + 1;
     if (this.#ticksIdle === LIMITS.confirmTicks) this.#owner.log.confirm();
+    // A flush that waits shows in the vitals, so that peers do not take this node for fit.
+    if (!this.#isFlushing && this.#owner.log.upkeep.fullDisk !== undefined) {
+      this.#queuedSinceMs ??= this.#clock.nowMs();
+    }
   }
 
   /** Starts the next flush unless one is under way; batches with nothing to flush pass at once. */
@@ -71,6 +90,7 @@ export class Persister {
     if (this.#isFlushing) return;
     if (this.#queuedSinceMs === undefined) return this.#passAtOnce();
     const count = this.#waiting.length;
+    this.#flushing = count;
     this.#isFlushing = true;
     this.#owner.health.disk.onAsked();
     this.#ticksIdle = 0;

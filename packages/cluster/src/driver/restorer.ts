@@ -1,5 +1,10 @@
 import type { LogIndex } from '@bellwether/raft';
-import type { Log, SnapshotReader } from '@bellwether/storage';
+import {
+  isFileDamage,
+  type Log,
+  type SnapshotReader,
+  type StorageError,
+} from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
 import type { ToConsensus } from '../messages.ts';
 import { decodePreamble } from './snapshot-preamble.ts';
@@ -10,12 +15,19 @@ type Early = Omit<Extract<ToConsensus, { type: 'earlyRestore' }>, 'type'>;
 /** `tookMs` is given where the service has read the snapshot by itself. */
 type OnDone = (appliedIndex: LogIndex, timeMs: number, tookMs?: number) => void;
 
+interface Owner {
+  readonly log: Log;
+  readonly repairs: { onStateLost(error: StorageError): void };
+}
+
 /** Feeds the newest snapshot to the service, a few chunks ahead of it. */
 export class Restorer {
-  readonly #log: Log;
+  readonly #owner: Owner;
   readonly #service: ServicePort;
   readonly #onDone: OnDone;
   #reader: SnapshotReader | undefined;
+  /** The service has no usable state, and there is no snapshot to give it one yet. */
+  #isSuspended = false;
   #timeMs = 0;
   /** Chunks given to the service and not yet restored, also those of a run that was cut short. */
   #inFlight = 0;
@@ -26,24 +38,33 @@ export class Restorer {
   /**
    * `onDone` gets the snapshot's index, and a time that is not before any command's up to there.
    */
-  constructor(log: Log, service: ServicePort, onDone: OnDone) {
-    this.#log = log;
+  constructor(owner: Owner, service: ServicePort, onDone: OnDone) {
+    this.#owner = owner;
     this.#service = service;
     this.#onDone = onDone;
   }
 
   get isRestoring(): boolean {
-    return this.#reader !== undefined;
+    return this.#reader !== undefined || this.#isSuspended;
   }
 
   /** Starts anew with the log's newest snapshot. */
   begin(): void {
-    this.#reader?.close();
-    this.#reader = this.#log.openSnapshot();
-    this.#timeMs = decodePreamble(this.#reader?.readChunk()).timeMs;
+    this.abandon();
+    this.#isSuspended = false;
     if (this.#hasBegun) this.#early = undefined;
     this.#hasBegun = true;
-    this.#goOn();
+    this.#read(() => {
+      this.#reader = this.#owner.log.openSnapshot();
+      this.#timeMs = decodePreamble(this.#reader?.readChunk()).timeMs;
+    });
+    if (!this.#isSuspended) this.#goOn();
+  }
+
+  /** Counts as restoring until the next `begin` has ended. */
+  suspend(): void {
+    this.abandon();
+    this.#isSuspended = true;
   }
 
   /** At a start without a snapshot. What the service has read by itself is from a damaged directory. */
@@ -59,7 +80,7 @@ export class Restorer {
   onEarly(early: Early): void {
     if (this.#hasBegun && this.#early === undefined) return;
     this.#early = early;
-    if (this.isRestoring) this.#goOn();
+    if (this.#reader !== undefined) this.#goOn();
   }
 
   #goOn(): void {
@@ -85,10 +106,23 @@ export class Restorer {
 
   #feed(): void {
     while (this.#reader !== undefined && this.#inFlight < LIMITS.restoreChunksInFlightMax) {
-      const chunk = this.#reader.readChunk();
+      const chunk = this.#read(() => this.#reader?.readChunk());
+      if (this.#isSuspended) return;
       if (chunk === undefined) return this.#end(this.#reader);
       this.#inFlight += 1;
       this.#service.post({ type: 'restoreChunk', chunk });
+    }
+  }
+
+  /** Chunks are checked as they are read, so damage may show in the middle of a restore. */
+  #read<Result>(read: () => Result): Result | undefined {
+    try {
+      return read();
+    } catch (error) {
+      if (!isFileDamage(error)) throw error;
+      this.suspend();
+      this.#owner.repairs.onStateLost(error);
+      return undefined;
     }
   }
 

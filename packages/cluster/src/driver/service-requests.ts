@@ -1,6 +1,7 @@
 import type { LogIndex } from '@bellwether/raft';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import type { ServiceRequest } from '../messages.ts';
+import type { Repairs } from '../repair/repairs.ts';
 import type { TransferOutcome } from '../service.ts';
 import type { AdmissionQueue } from './admission-queue.ts';
 import type { Delivery } from './delivery.ts';
@@ -20,6 +21,7 @@ interface Owner extends LocalNode {
   readonly health: DriverHealth;
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
+  readonly repairs: Repairs;
 }
 
 interface Parts {
@@ -70,6 +72,8 @@ export class ServiceRequests {
         return snapshots.fail(new Error(request.reason));
       case 'renewHold':
         return this.#parts.holds.onRequest(request.request);
+      case 'rebuild':
+        return this.#owner.repairs.onOutvoted(request);
       case 'chunkRestored':
         return restorer.onChunkRestored();
       default:

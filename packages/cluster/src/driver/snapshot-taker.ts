@@ -1,4 +1,4 @@
-import type { LogIndex, RaftNode } from '@bellwether/raft';
+import type { LogIndex, RaftNode, SnapshotMetadata } from '@bellwether/raft';
 import type { Log, SnapshotWriter } from '@bellwether/storage';
 import { STORAGE_LIMITS } from '@bellwether/storage';
 import { assert } from '../assert.ts';
@@ -24,6 +24,8 @@ export const DEFAULT_RETENTION: LogRetention = {
   segmentBytes: STORAGE_LIMITS.segmentBytes,
 };
 
+type MakeWriter = (metadata: SnapshotMetadata) => SnapshotWriter;
+
 interface Owner {
   readonly core: RaftNode;
   readonly log: Log;
@@ -45,6 +47,8 @@ export class SnapshotTaker {
   readonly #onFailed: (error: Error) => void;
   #isAsked = false;
   #writer: SnapshotWriter | undefined;
+  /** Set while the snapshot under way is not for the log. */
+  #elsewhere: MakeWriter | undefined;
   #bytes = 0;
 
   constructor(
@@ -91,18 +95,27 @@ export class SnapshotTaker {
     this.#service.post({ type: 'beginSnapshot' });
   }
 
+  /** Takes a snapshot that the log never sees. None may be under way. */
+  beginElsewhere(makeWriter: MakeWriter): void {
+    this.#isAsked = true;
+    this.#elsewhere = makeWriter;
+    this.#service.post({ type: 'beginSnapshot' });
+  }
+
   /**
    * The service's state is kept as it is at `index`; no command up to there is later than `timeMs`.
    */
   onBegan(index: LogIndex, timeMs: number): void {
-    if (!this.#isAsked || index <= this.#log.snapshot().index) return this.#giveUp();
+    const mayRepeat = this.#elsewhere !== undefined || this.#log.upkeep.damage?.isOfSnapshot;
+    const indexMin = Math.max(1, this.#log.snapshot().index + (mayRepeat === true ? 0 : 1));
+    if (!this.#isAsked || index < indexMin) return this.#giveUp();
     const metadata = {
       index,
       term: this.#log.term(index),
       membership: this.#core.membershipAt(index),
     };
     this.#attempt(() => {
-      this.#writer = this.#log.beginSnapshot(metadata);
+      this.#writer = this.#elsewhere?.(metadata) ?? this.#log.beginSnapshot(metadata);
       this.#writer.write(encodePreamble({ timeMs }));
     });
   }
@@ -145,12 +158,15 @@ export class SnapshotTaker {
 
   #giveUp(): void {
     this.#writer = undefined;
+    this.#elsewhere = undefined;
     this.#isAsked = false;
   }
 
   /** A newer snapshot may have come from a peer meanwhile; it is not installed yet. */
   #onDurable(snapshotIndex: LogIndex): void {
+    const isForLog = this.#elsewhere === undefined;
     this.#giveUp();
+    if (!isForLog) return;
     this.#owner.work.onSnapshotEnd();
     assert(snapshotIndex <= this.#log.lastIndex(), 'a snapshot lies within the log');
     const index = snapshotIndex - this.#retention.entriesKept;

@@ -1,6 +1,8 @@
 import type { InstallSnapshot } from '@bellwether/raft';
-import type { Log } from '@bellwether/storage';
-import type { SnapshotSink } from '../transport/transport.ts';
+import type { Log, SnapshotReader, StorageError } from '@bellwether/storage';
+import { isFileDamage } from '@bellwether/storage';
+import type { SnapshotOutcome } from '../transport/snapshot-stream.ts';
+import type { SnapshotSink, SnapshotSource } from '../transport/transport.ts';
 import type { WorkCounts } from '../work/work-counts.ts';
 import type { LocalNode } from './local-node.ts';
 
@@ -8,23 +10,61 @@ interface Owner extends LocalNode {
   readonly log: Log;
 }
 
-interface Sender extends Owner {
+export interface SnapshotSender extends Owner {
   readonly work: Pick<WorkCounts, 'onSnapshotSent'>;
+  readonly repairs: { onDamage(error: StorageError): void };
 }
 
 /** Sends the newest snapshot to a follower whose next entry is no longer in the log. */
-export function streamSnapshot(owner: Sender, offer: InstallSnapshot, onDone: () => void): void {
-  const source = owner.log.openSnapshot();
-  if (source === undefined) return owner.core.reportSnapshot(offer.to, 'failed');
-  owner.work.onSnapshotSent(offer.to);
-  // One that came from elsewhere does not say who the members are.
-  const { index, term } = source.metadata;
-  const membership = owner.core.membershipAt(index);
-  const message = { ...offer, snapshot: { index, term, membership } };
-  owner.transport.streamSnapshot(message, source, (outcome) => {
+export function streamSnapshot(
+  owner: SnapshotSender,
+  offer: InstallSnapshot,
+  onDone: () => void,
+): void {
+  sendNewestSnapshot(owner, offer, (outcome) => {
     owner.core.reportSnapshot(offer.to, outcome);
     onDone();
   });
+}
+
+/** Fails at once while that snapshot is known to be damaged: its repair is under way. */
+export function sendNewestSnapshot(
+  owner: SnapshotSender,
+  offer: InstallSnapshot,
+  onDone: (outcome: SnapshotOutcome) => void,
+): void {
+  const reader = openIntact(owner);
+  if (reader === undefined) return onDone('failed');
+  owner.work.onSnapshotSent(offer.to);
+  // One that came from elsewhere does not say who the members are.
+  const { index, term } = reader.metadata;
+  const membership = owner.core.membershipAt(index);
+  const source: SnapshotSource = {
+    metadata: reader.metadata,
+    readChunk: () => reportingDamage(owner, () => reader.readChunk()),
+    close: () => reader.close(),
+  };
+  const message = { ...offer, snapshot: { index, term, membership } };
+  owner.transport.streamSnapshot(message, source, onDone);
+}
+
+function openIntact(owner: SnapshotSender): SnapshotReader | undefined {
+  if (owner.log.upkeep.damage?.isOfSnapshot === true) return undefined;
+  try {
+    return reportingDamage(owner, () => owner.log.openSnapshot());
+  } catch (error) {
+    if (owner.log.upkeep.damage === undefined) throw error;
+    return undefined;
+  }
+}
+
+function reportingDamage<Result>({ repairs }: SnapshotSender, read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    if (isFileDamage(error)) repairs.onDamage(error);
+    throw error;
+  }
 }
 
 /**

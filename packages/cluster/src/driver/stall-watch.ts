@@ -10,6 +10,8 @@ import type { Succession } from './succession.ts';
 interface Evidence {
   readonly core: RaftNode;
   readonly vitals: Vitals;
+  /** Its service has no usable state, which its vitals do not show. */
+  readonly isRebuilding?: boolean;
 }
 
 /** This node leads and can't go on for that reason: `successor` is to lead. */
@@ -42,10 +44,10 @@ export class StallWatch {
 
   /** To be called when all that had arrived by the last tick was read. Undefined: go on. */
   judge(nowMs: number): Resignation | undefined {
-    const { core, vitals } = this.#evidence;
+    const { core, vitals, isRebuilding } = this.#evidence;
     this.#noteTerm(nowMs);
     if (this.#isLeaving) return undefined;
-    const stall = stallOf(vitals);
+    const stall = isRebuilding === true ? 'service' : stallOf(vitals);
     const isLeaderless = this.#isLongWithoutLeader(nowMs);
     if (stall === undefined) {
       // Held back until clearly well again, so that it does not go back and forth.
@@ -75,7 +77,8 @@ export class StallWatch {
   }
 
   #resign(stall: Stall, nowMs: number): Resignation | undefined {
-    const isEarly = nowMs - this.#sinceMs < STALL_LIMITS.graceMs || nowMs < this.#nextHandOverMs;
+    const graceMs = this.#evidence.isRebuilding === true ? 0 : STALL_LIMITS.graceMs;
+    const isEarly = nowMs - this.#sinceMs < graceMs || nowMs < this.#nextHandOverMs;
     const successor = isEarly ? undefined : this.#succession.fit[0];
     if (successor === undefined) return undefined;
     this.#nextHandOverMs = nowMs + STALL_LIMITS.handOverRetryMs;

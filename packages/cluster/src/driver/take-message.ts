@@ -1,11 +1,20 @@
 import type { RaftNode } from '@bellwether/raft';
+import type { Log } from '@bellwether/storage';
+import type { Repairs } from '../repair/repairs.ts';
 import type { ForwardCommands, PeerMessage } from '../wire/peer-message.ts';
 import type { MembershipDuties } from './membership-duties.ts';
 import type { ServicePort } from './service-port.ts';
 
+interface Owner {
+  readonly core: RaftNode;
+  readonly log: Log;
+  readonly membership: MembershipDuties;
+  readonly repairs: Repairs;
+}
+
 /** Brings a peer's message to the part that it is for. */
 export function takeMessage(
-  { core, membership }: { readonly core: RaftNode; readonly membership: MembershipDuties },
+  { core, log, membership, repairs }: Owner,
   service: ServicePort,
   message: Exclude<PeerMessage, ForwardCommands>,
 ): void {
@@ -15,6 +24,11 @@ export function takeMessage(
       return service.post({ type: 'message', from, bytes: new Uint8Array(message.bytes) });
     case 'MembersMessage':
       return membership.onMessage(from, message.bytes);
+    case 'SnapshotRequest':
+      return repairs.onSnapshotRequest(message);
+    case 'AppendEntries':
+      // On a full disk they would pile up in memory. The leader sends them again.
+      return log.upkeep.fullDisk === undefined ? core.step(message) : undefined;
     case 'Zone':
       return membership.reports.onMessage(message);
     // Other parts have seen these.

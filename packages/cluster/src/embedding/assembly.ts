@@ -4,7 +4,7 @@ import { completeTiming, DEFAULT_LIMITS, type ClusterOptions } from '../options.
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ClusterError } from '../errors.ts';
 import type { OnEvent } from '../log-note.ts';
-import type { Leadership } from '../service.ts';
+import type { Leadership, NodeStatus } from '../service.ts';
 import { StateMachineService } from '../state-machine-service.ts';
 import { ConsensusClient } from '../channel/consensus-client.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
@@ -30,6 +30,7 @@ export interface ClusterParts<Command, Result, Query, Answer> {
 
 interface Hooks {
   readonly onLeadership: (leadership: Leadership) => void;
+  readonly onRepair: (repair: NodeStatus['repair']) => void;
   readonly onFatal: (error: ClusterError) => void;
 }
 
@@ -71,7 +72,7 @@ function toldOnce(onEvent: ClusterOptions['onEvent']): OnEvent {
  */
 export function assemble<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
-  { onLeadership, onFatal }: Hooks,
+  { onLeadership, onRepair, onFatal }: Hooks,
 ): ClusterParts<Command, Result, Query, Answer> {
   const snapshotCheck = snapshotCheckFor(options);
   const make = makers.get(options) ?? ownConsensus;
@@ -94,6 +95,7 @@ export function assemble<Command, Result, Query, Answer>(
     onEvent: options.onEvent,
     onHoldChanged: () => terms.onHoldChanged(),
     onLeadership,
+    onRepair,
     onFatal,
   });
   const calls = callsWith(options.requestTimeoutMs);
@@ -119,6 +121,7 @@ function consensusOptions<Command, Result, Query, Answer>(
     zone: options.zone,
     firstElection: options.firstElection,
     selfRepair: options.selfRepair,
+    scrub: options.scrub,
     retention: withDefaults(DEFAULT_RETENTION, options.retention ?? {}),
     clusterId: options.clusterId ?? 'bellwether',
     members: peers,

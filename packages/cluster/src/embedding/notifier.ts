@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { realTime } from '@bellwether/basics';
 import type { ClusterError } from '../errors.ts';
+import type { RepairStatus } from '../history/history-status.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { Leadership } from '../service.ts';
 import type { Divergence } from './replica-comparison.ts';
@@ -11,6 +12,8 @@ export interface ClusterEvents {
   leadership: [leadership: Leadership];
   /** Replicas were found to differ. */
   divergence: [divergence: Divergence];
+  /** A repair has begun, or entered another phase; undefined when it has ended. */
+  repair: [repair: RepairStatus | undefined];
   /** The node can't go on: it has stopped, its promises are rejected. */
   error: [error: ClusterError];
 }
@@ -24,6 +27,7 @@ export class Notifier {
   /** False until the caller of `start` has the cluster and can listen to it. */
   #isStarted = false;
   #unannounced: Leadership | undefined;
+  #repair: RepairStatus | undefined;
 
   constructor(emitter: EventEmitter<ClusterEvents>, callbacks: Callbacks) {
     this.#emitter = emitter;
@@ -47,6 +51,14 @@ export class Notifier {
     if (!isHeard) process.emitWarning(message, 'ReplicaDivergenceWarning');
     onDivergence?.(divergence);
     this.#emitter.emit('divergence', divergence);
+  }
+
+  /** Called with every status. */
+  onRepair(repair: RepairStatus | undefined): void {
+    const isSame = repair?.cause === this.#repair?.cause && repair?.phase === this.#repair?.phase;
+    if (isSame || !this.#isStarted) return;
+    this.#repair = repair;
+    this.#emitter.emit('repair', repair);
   }
 
   /** During the start, `start` rejects with the error instead. */

@@ -141,3 +141,12 @@ function tooLarge({ length }: Uint8Array): ClusterError | undefined {
   const message = `a command of ${length} bytes exceeds ${commandBytesMax}`;
   return new ClusterError('PROPOSAL_TOO_LARGE', message);
 }
+
+const UNKNOWN_OUTCOMES = {
+  snapshot: 'this node was brought up by a snapshot, which may contain the command',
+  rebuild:
+    "the command was executed, but this node's state is being rebuilt: its result is unknown",
+};
+
+export const unknownOutcome = (why: keyof typeof UNKNOWN_OUTCOMES): ClusterError =>
+  new ClusterError('OUTCOME_UNKNOWN', UNKNOWN_OUTCOMES[why], { indeterminate: true });

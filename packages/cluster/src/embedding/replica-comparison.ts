@@ -54,6 +54,9 @@ export class ReplicaComparison {
   #isSecondLook = false;
   #toldVerdict: Divergence['verdict'] | undefined;
 
+  /** The majority of the last verdict. */
+  majority: readonly NodeId[] = [];
+
   constructor(options: ComparisonOptions) {
     this.#options = options;
   }
@@ -179,6 +182,7 @@ export class ReplicaComparison {
     }
     const winner = [...votes].find(([, count]) => count * 2 > voters.length);
     if (winner === undefined) return undefined;
+    this.majority = [...opinions.keys()].filter((id) => opinions.get(id) === winner[0]);
     return winner[0] === own ? 'outvotes' : 'outvoted';
   }
 }

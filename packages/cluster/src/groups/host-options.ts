@@ -72,6 +72,7 @@ export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   zone: true,
   firstElection: true,
   selfRepair: true,
+  scrub: true,
   retention: true,
   onEvent: true,
   onFatal: true,

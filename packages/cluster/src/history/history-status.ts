@@ -20,13 +20,14 @@ export interface ForeignPeer {
 
 /** A repair that a node is doing by itself. */
 export interface RepairStatus {
-  readonly cause: 'emptyDisk' | 'damage';
+  readonly cause: 'emptyDisk' | 'damage' | 'diverged' | 'diskFull';
   /**
-   * - waiting: for answers of its peers. It neither votes nor counts toward a quorum.
-   * - copying: from the leader.
+   * - waiting: for its peers, or for space on its disk.
+   * - copying: from a peer.
+   * - rewriting: a damaged file, from the state in memory. The node serves meanwhile.
    * - blocked: no safe repair exists, and an operator has to act.
    */
-  readonly phase: 'waiting' | 'copying' | 'blocked';
+  readonly phase: 'waiting' | 'copying' | 'rewriting' | 'blocked';
   /** What the node is doing, or what the operator can do. */
   readonly message: string;
   /** While it copies: the node is repaired when its log reaches this index. */

@@ -257,7 +257,8 @@ export class Rejoin {
     const awaitsFounder = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
     const text = awaitsFounder
       ? `the first election waits for node ${peer}, which may have data`
-      : status && `this node's ${CAUSES[status.cause]}: ${status.message}`;
+      : status &&
+        `this node's ${CAUSES[status.cause === 'damage' ? 'damage' : 'emptyDisk']}: ${status.message}`;
     if (text === undefined || text === this.#logged) return;
     this.#logged = text;
     const { onEvent } = this.#options;

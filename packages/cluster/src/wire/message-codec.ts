@@ -290,6 +290,15 @@ const CODECS: Codecs = {
     write: (writer, message) => writer.bytes(message.bytes),
     read: (reader, type, from, to) => ({ type, from, to, bytes: reader.bytes() }),
   },
+  SnapshotRequest: {
+    write(writer, message) {
+      writer.f64(message.indexMin);
+      writer.f64(message.indexMax);
+    },
+    read(reader, type, from, to) {
+      return { type, from, to, indexMin: reader.count(), indexMax: reader.count() };
+    },
+  },
 };
 
 /** The number of a type on the wire is its position here. New ones come last. */
@@ -314,6 +323,7 @@ const TYPES = [
   'Zone',
   'Groups',
   'History',
+  'SnapshotRequest',
 ] as const satisfies readonly PeerMessage['type'][];
 
 /** Appends the message's body to `writer`. */

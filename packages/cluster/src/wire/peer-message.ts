@@ -65,6 +65,15 @@ export interface HistoryMessage {
   readonly bytes: Uint8Array;
 }
 
+/** Asks for a snapshot within these indexes, inclusive. Best effort; repeated until one comes. */
+export interface SnapshotRequest {
+  readonly type: 'SnapshotRequest';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly indexMin: LogIndex;
+  readonly indexMax: LogIndex;
+}
+
 /** Opens the connection on which a snapshot travels. */
 export interface SnapshotOffer extends InstallSnapshot {
   /** Absent for the group without a name. */
@@ -80,4 +89,5 @@ export type PeerMessage =
   | VitalsMessage
   | ZoneMessage
   | GroupsMessage
-  | HistoryMessage;
+  | HistoryMessage
+  | SnapshotRequest;

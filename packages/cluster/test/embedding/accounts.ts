@@ -139,7 +139,7 @@ export async function bank(
     await vi.waitUntil(() => branches.every(hasMetAll), { timeout: 20_000 });
     return leaderFirst(branches, signal);
   };
-  return { start, startAll, signal, peers };
+  return { start, startAll, signal, peers, directory };
 }
 
 /** One cluster for all tests of a file; whoever leads comes first. */

@@ -28,11 +28,11 @@ class Wrong extends Accounts {
 }
 
 describe('state machines that do not do the same', () => {
-  it('are found by their results: who is outvoted stops, and says at which command', async () => {
+  it('are found by their results: without self-repair who is outvoted stops, and says at which command', async () => {
     const found: Divergence[] = [];
     const { startAll, signal } = await bank(3, {
       createAccounts: (id) => (id === 2 ? new Wrong() : new Accounts()),
-      more: { onDivergence: (divergence) => found.push(divergence) },
+      more: { selfRepair: false, onDivergence: (divergence) => found.push(divergence) },
     });
     const branches = await startAll();
     const wrong = branches.find(({ id }) => id === 2)!;
@@ -77,7 +77,7 @@ describe('state machines that do not do the same', () => {
   it('are found by their whole state where that is asked for', async () => {
     const { startAll, signal } = await bank(3, {
       createAccounts: (id) => (id === 3 ? new Generous() : new Accounts()),
-      more: { compareReplicas: 'state', onDivergence: () => undefined },
+      more: { compareReplicas: 'state', selfRepair: false, onDivergence: () => undefined },
     });
     const branches = await startAll();
     const generous = branches.find(({ id }) => id === 3)!;

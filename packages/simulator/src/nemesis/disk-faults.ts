@@ -101,7 +101,7 @@ const stuckDisk: Fault = {
   },
 };
 
-/** Nothing new can be written for a while: the node ends, and can't start before there is room. */
+/** Nothing new can be written for a while: the node waits, and can't start before there is room. */
 const fullDisk: Fault = {
   name: 'fullDisk',
   weight: 1,

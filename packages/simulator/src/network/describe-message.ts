@@ -53,6 +53,8 @@ export function describeMessage(message: PeerMessage): string {
       return `${way} ${message.type} ${message.bytes.length} B`;
     case 'History':
       return `${way} History ${Buffer.from(message.bytes).toString()}`;
+    case 'SnapshotRequest':
+      return `${way} SnapshotRequest ${message.indexMin}..${message.indexMax}`;
     case 'Zone':
       return `${way} Zone ${message.zone}`;
     case 'Vitals':

@@ -3,7 +3,7 @@ import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
 import { ConsensusDriver, identityStoreOf, silenceBoundsFor } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { LogStore, LogStoreOptions, OpenedLog } from '@bellwether/storage';
-import { openLogForRepair, StorageError } from '@bellwether/storage';
+import { openLogForRepair, Scrubber, StorageError } from '@bellwether/storage';
 import type { ServicePlace } from '../application.ts';
 import { assert } from '../assert.ts';
 import { ProcessGroups } from '../groups/process-groups.ts';
@@ -17,6 +17,7 @@ import type { Observer, ProcessId } from './observer.ts';
 import { ObservedTransport } from './observed-transport.ts';
 import { MachineClock } from './machine-clock.ts';
 import { ProcessClock } from './process-clock.ts';
+import { repeat } from './repeat.ts';
 import { ServiceHost } from './service-host.ts';
 
 const CLUSTER_ID = 'simulated';
@@ -29,6 +30,8 @@ const DAMAGES_MAX = 5;
 /** Mostly the same, so that a dead voter often has a standby. */
 const ZONES = ['a', 'a', 'a', 'b'];
 const REPLACE_DEAD_MS = 100;
+/** Slow enough that damage is often met by a reader or a start first. */
+const SCRUB = { intervalMs: 2_000, bytesPerSecond: 4 * 1024 * 1024 };
 
 export type { Experiments, NodeOptions } from './node-options.ts';
 
@@ -229,6 +232,7 @@ export class SimulatedNode {
       clusterId: CLUSTER_ID,
       nodeId: this.id,
       limits: storageLimits,
+      whenFull: 'wait',
     };
   }
 
@@ -318,26 +322,19 @@ export class SimulatedNode {
 
   #tickFor({ consensus, driver, groups }: SimulatedProcess): void {
     const { tickMs } = this.#options;
+    const files = () => [
+      ...driver.log.upkeep.scrubTargets(),
+      ...(groups?.host.scrubTargets() ?? []),
+    ];
+    const scrubber = new Scrubber(files, SCRUB, this.clock.nowMs());
     repeat(
       consensus,
       () => tickMs / this.clock.rate,
       () => {
         driver.tick();
         groups?.host.tick();
+        scrubber.tick(this.clock.nowMs());
       },
     );
   }
-}
-
-/** As a repeating timer does it: after a pause the missed ones are one. */
-function repeat(thread: SimulatedThread, intervalMs: () => number, action: () => void): () => void {
-  let isStopped = false;
-  const plan = (): void =>
-    thread.post(intervalMs(), () => {
-      if (isStopped) return;
-      action();
-      plan();
-    });
-  plan();
-  return () => (isStopped = true);
 }

@@ -1,4 +1,5 @@
 import type { Leadership } from '@bellwether/cluster';
+import type { Outage } from '@bellwether/cluster/internal';
 import { NO_NODE } from '@bellwether/raft';
 import type { Connection } from '../connections/connection.ts';
 import { SERVER_LIMITS } from '../limits.ts';
@@ -14,6 +15,7 @@ export class ReadOnlyMode {
   readonly #connections = new Set<Connection>();
   #leaderlessSinceMs: number | undefined;
   #isRestoring = false;
+  #outage: Outage | undefined;
 
   constructor(isAllowed: boolean, nowMs: () => number) {
     this.#isAllowed = isAllowed;
@@ -22,16 +24,17 @@ export class ReadOnlyMode {
   }
 
   get isActive(): boolean {
-    return this.#isAllowed && !this.#isRestoring && this.isAlone;
+    return this.#isAllowed && !this.isRestoring && this.isAlone;
   }
 
   /** The state is being replaced. */
   get isRestoring(): boolean {
-    return this.#isRestoring;
+    return this.#isRestoring || this.#outage === 'rebuild';
   }
 
-  /** There has been no leader for longer than a failover takes. */
+  /** There has been no leader for longer than a failover takes, or this node cannot follow one. */
   get isAlone(): boolean {
+    if (this.#outage !== undefined) return true;
     if (this.#leaderlessSinceMs === undefined) return false;
     return this.#nowMs() - this.#leaderlessSinceMs >= SERVER_LIMITS.readOnlyAfterMs;
   }
@@ -48,6 +51,10 @@ export class ReadOnlyMode {
   /** The state is being replaced: there is nothing to show. */
   onRestore(phase: 'begun' | 'ended'): void {
     this.#isRestoring = phase === 'begun';
+  }
+
+  onOutage(outage: Outage | undefined): void {
+    this.#outage = outage;
   }
 
   add(connection: Connection): void {

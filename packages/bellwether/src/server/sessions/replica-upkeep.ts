@@ -9,7 +9,7 @@ import type { ServerStats } from '../connections/server-stats.ts';
 
 /**
  * Tells the other nodes what this node's state comes to, and compares it with theirs. A node that a
- * majority contradicts stops: whatever it serves is not what the cluster agreed on.
+ * majority contradicts serves nothing until its state is rebuilt from theirs, or stops.
  */
 export class ReplicaUpkeep {
   readonly #watch: ReplicaWatch;
@@ -21,6 +21,7 @@ export class ReplicaUpkeep {
   #reportedMs: number;
   /** Where the replicas differed when that was reported last. */
   #warnedIndex = 0;
+  #isRebuilding = false;
 
   constructor(
     coordinator: Coordinator,
@@ -56,12 +57,13 @@ export class ReplicaUpkeep {
   /** The state was replaced. */
   onRestore(): void {
     this.#watch.onRestore();
+    this.#isRebuilding = false;
     this.#warnedIndex = 0;
   }
 
   tick(): void {
     const nowMs = this.#nowMs();
-    if (nowMs - this.#reportedMs < SERVER_LIMITS.digestReportMs) return;
+    if (this.#isRebuilding || nowMs - this.#reportedMs < SERVER_LIMITS.digestReportMs) return;
     this.#reportedMs = nowMs;
     const report = this.#watch.report();
     if (report !== undefined) this.#consensus.sendToPeers(report);
@@ -86,6 +88,9 @@ export class ReplicaUpkeep {
       differsAt,
     });
     if (verdict === 'undecided') return;
+    const reason = `the state differs from that of nodes ${nodes}: they parted ${where}`;
+    this.#isRebuilding = this.#consensus.rebuild?.(reason, this.#watch.majorityAgainst()) === true;
+    if (this.#isRebuilding) return;
     this.#onFatal(
       new Error(
         `This node's state is not the one that nodes ${nodes} agree on: they parted ${where}. It ` +

@@ -81,6 +81,10 @@ export class GroupHealth implements DriverHealth {
     return this.#node.health.timeMs;
   }
 
+  get isRebuilding(): boolean {
+    return this.#owner.repairs.isRebuilding;
+  }
+
   /** Whether time has to pass for this group: nobody leads it well, and that can be mended. */
   get isTroubled(): boolean {
     const { core } = this;

@@ -1,10 +1,11 @@
 import type { NodeId, RaftNode, Random } from '@bellwether/raft';
-import type { GroupId, SharedLog } from '@bellwether/storage';
+import type { GroupId, ScrubTarget, SharedLog } from '@bellwether/storage';
 import { assert } from '../../assert.ts';
 import type { Clock } from '../../clock.ts';
 import { fasterOf, isFit, stallOf } from '../../detection/stall.ts';
 import type { Vitals } from '../../detection/vitals.ts';
 import type { History } from '../../history/history.ts';
+import { RepairLog, type RepairLogOptions } from '../../repair/repair-log.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 import type { Placement } from '../orders.ts';
@@ -28,6 +29,8 @@ export interface GroupHostOptions extends Pick<SharedParts, 'id' | 'clock' | 'ra
   readonly connect: (handler: TransportHandler) => Transport;
   /** Called once, when the log is first needed. */
   readonly openLog: () => SharedLog;
+  /** For the repairs of the journal. */
+  readonly repairLog?: RepairLogOptions;
   /** All groups have done their work. */
   readonly onTurnEnd?: () => void;
 }
@@ -80,8 +83,22 @@ export class GroupHost implements SharedParts {
 
   /** Opens it if need be, which blocks and may throw. */
   useLog(): SharedLog {
-    this.#disk ??= new SharedDisk(this.#options.openLog(), () => this.health.nowMs, this.planTurn);
+    if (this.#disk !== undefined) return this.#disk.log;
+    const { openLog, repairLog = {} } = this.#options;
+    const nowMs = (): number => this.health.nowMs;
+    this.#disk = new SharedDisk(openLog(), nowMs, this.planTurn, new RepairLog(repairLog));
     return this.#disk.log;
+  }
+
+  /** Undefined until it is opened. */
+  get journal(): Pick<SharedDisk, 'repair' | 'counts'> | undefined {
+    return this.#disk;
+  }
+
+  /** The journal, and the snapshots of the open groups. */
+  scrubTargets(): readonly ScrubTarget[] {
+    const logs = [this.#disk?.log, ...Array.from(this.groups.values(), ({ driver }) => driver.log)];
+    return logs.flatMap((log) => log?.upkeep.scrubTargets() ?? []);
   }
 
   /** The group is yet to be started. Throws when its data can't be used. */

@@ -22,6 +22,7 @@ export interface HostedGroupOptions extends Pick<
   | 'incarnation'
   | 'retention'
   | 'selfRepair'
+  | 'damagedFiles'
   | 'stateMachineVersion'
   | 'onEvent'
 > {

@@ -1,8 +1,10 @@
-import type { GroupId, SharedLog, SharedLogOptions } from '@bellwether/storage';
+import type { DamagedFiles, GroupId, SharedLog, SharedLogOptions } from '@bellwether/storage';
+import { isDiskFull } from '@bellwether/storage';
 import { readToConsensus, writeCommitted, writeToService } from '../../channel/channel-frames.ts';
 import { raftConfig } from '../../channel/raft-config.ts';
 import type { ConsensusTiming } from '../../consensus-options.ts';
 import { fatalMessage, type ServiceRequest, type ToService } from '../../messages.ts';
+import { REPAIR_LIMITS } from '../../repair/limits.ts';
 import { Bundle, forEachItem, THE_NODE } from '../bundle.ts';
 import { readOrder, writeWord, type GroupSettings, type Order, type Outcome } from '../orders.ts';
 import { GroupHost, type GroupHostOptions } from './group-host.ts';
@@ -23,8 +25,14 @@ export class RunningGroups {
   readonly #timing: ConsensusTiming;
   readonly #selfRepair: boolean | undefined;
   readonly #emptyVoter: Surroundings['emptyVoter'];
+  readonly #damagedFiles: DamagedFiles | undefined;
   readonly #outgoing: Bundle;
   readonly #news: GroupNews;
+  /** Groups whose last flush is under way, and whether the service still waits for it. */
+  readonly #closing = new Map<GroupId, 'awaited' | 'reported'>();
+  /** Groups that a full disk keeps from opening. */
+  readonly #deferred = new Map<GroupId, GroupSettings>();
+  #retryMs = 0;
 
   constructor({ post, openLog, selfRepair, emptyVoter, ...surroundings }: Surroundings) {
     const onFatal = (error: Error): void => post(fatalMessage(error));
@@ -35,6 +43,7 @@ export class RunningGroups {
     this.#timing = surroundings.timing;
     this.#selfRepair = selfRepair;
     this.#emptyVoter = emptyVoter;
+    this.#damagedFiles = surroundings.repairLog?.damagedFiles;
     this.host = new GroupHost({
       ...surroundings,
       openLog: () => openLog({ onFatal, onNotCompacted }),
@@ -48,6 +57,7 @@ export class RunningGroups {
   tick(): void {
     this.host.tick();
     this.#news.tick();
+    if (this.#closing.size + this.#deferred.size > 0) this.#tickWaiting();
   }
 
   /** A bundle from the service. */
@@ -60,10 +70,33 @@ export class RunningGroups {
     const group = this.host.groups.get(id);
     const message = readToConsensus(body);
     if (message.type !== 'stop') return group?.driver.onRequest(message as ServiceRequest);
-    const onClosed = (): void => this.#post(id, { type: 'stopped' });
-    if (group === undefined) onClosed();
-    else this.host.close(group, onClosed);
+    this.#deferred.delete(id);
+    if (group === undefined) return this.#post(id, { type: 'stopped' });
+    this.#closing.set(id, 'awaited');
+    this.host.close(group, () => {
+      this.#reportClosed(id);
+      this.#closing.delete(id);
+    });
   };
+
+  #reportClosed(id: GroupId): void {
+    if (this.#closing.get(id) !== 'awaited') return;
+    this.#closing.set(id, 'reported');
+    this.#post(id, { type: 'stopped' });
+  }
+
+  /** A stop does not wait for space, and an opening does. */
+  #tickWaiting(): void {
+    if (this.host.journal?.repair?.cause === 'diskFull') {
+      for (const id of this.#closing.keys()) this.#reportClosed(id);
+    }
+    const nowMs = this.host.clock.nowMs();
+    if (nowMs < this.#retryMs) return;
+    this.#retryMs = nowMs + REPAIR_LIMITS.spaceRetryMs;
+    const deferred = [...this.#deferred];
+    this.#deferred.clear();
+    for (const [id, settings] of deferred) this.#open(id, settings);
+  }
 
   #onOrder(order: Order): void {
     switch (order.type) {
@@ -85,6 +118,7 @@ export class RunningGroups {
 
   #open(id: GroupId, settings: GroupSettings): void {
     const { members, start, incarnation, retention, stateMachineVersion, age } = settings;
+    if (this.#closing.has(id)) return void this.#deferred.set(id, settings);
     try {
       const group = this.host.open({
         group: id,
@@ -92,6 +126,7 @@ export class RunningGroups {
         incarnation,
         retention,
         selfRepair: this.#selfRepair,
+        damagedFiles: this.#damagedFiles,
         stateMachineVersion,
         age: this.#emptyVoter === 'starts' ? 'created' : age,
         service: {
@@ -107,7 +142,8 @@ export class RunningGroups {
       this.#post(id, groupStatus(group));
       this.#post(id, { type: 'started', recovered: group.start() });
     } catch (error) {
-      this.#post(id, fatalMessage(error));
+      if (this.#selfRepair !== false && isDiskFull(error)) this.#deferred.set(id, settings);
+      else this.#post(id, fatalMessage(error));
     }
   }
 

@@ -1,19 +1,29 @@
 import type { SharedLog } from '@bellwether/storage';
 import { AnswerTimer } from '../../detection/answer-timer.ts';
+import type { RepairStatus } from '../../history/history-status.ts';
 import { LIMITS } from '../../limits.ts';
+import { fileRepairOf, FileWatch } from '../../repair/file-watch.ts';
+import type { RepairCounts, RepairLog } from '../../repair/repair-log.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 
 /** Flushes the shared log: one flush at a time, for all groups that have asked since the last. */
 export class SharedDisk {
   readonly log: SharedLog;
   readonly timer: AnswerTimer;
+  readonly counts: RepairCounts;
+  readonly #files: FileWatch;
+  readonly #nowMs: () => number;
   readonly #onFlushed: () => void;
   #ticks = 0;
   #idleTicks = 0;
 
   /** @param onFlushed the next flush may begin */
-  constructor(log: SharedLog, nowMs: () => number, onFlushed: () => void) {
+  constructor(log: SharedLog, nowMs: () => number, onFlushed: () => void, record: RepairLog) {
     this.log = log;
+    this.counts = record.counts;
+    this.#files = new FileWatch(log, record, 'node');
+    log.upkeep.onDamage = (error) => record.onDamage(error);
+    this.#nowMs = nowMs;
     this.timer = new AnswerTimer(nowMs);
     this.#onFlushed = () => {
       this.timer.onAnswered();
@@ -21,14 +31,20 @@ export class SharedDisk {
     };
   }
 
+  get repair(): RepairStatus | undefined {
+    return fileRepairOf(this.log.upkeep);
+  }
+
+  /** On a full disk a flush always waits: that stalls the node, and wakes its groups. */
   flush(): void {
-    if (this.timer.isPending || !this.log.isFlushWanted) return;
+    if (this.timer.isPending || !(this.log.isFlushWanted || this.log.upkeep.fullDisk)) return;
     this.#idleTicks = 0;
     this.timer.onAsked();
     this.log.flush(this.#onFlushed);
   }
 
   tick(): void {
+    this.#files.tick(this.#nowMs());
     this.#idleTicks = this.timer.isPending ? 0 : this.#idleTicks + 1;
     if (this.#idleTicks === LIMITS.confirmTicks) this.log.confirm();
     if ((this.#ticks += 1) % GROUP_LIMITS.compactionTicks === 0) this.log.compact();

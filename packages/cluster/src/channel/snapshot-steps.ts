@@ -1,0 +1,42 @@
+import type { LogIndex } from '@bellwether/raft';
+import type { ToConsensus } from '../messages.ts';
+import { SnapshotFailure, type Service } from '../service.ts';
+
+/** Takes a service's snapshot chunk by chunk, as the consensus asks for them. */
+export class SnapshotSteps {
+  readonly #post: (message: ToConsensus) => void;
+  #chunks: Iterator<Uint8Array> | undefined;
+
+  constructor(post: (message: ToConsensus) => void) {
+    this.#post = post;
+  }
+
+  begin(service: Service, index: LogIndex): void {
+    this.#step(() => {
+      this.#chunks = service.beginSnapshot();
+      this.#post({ type: 'snapshotBegan', index });
+    });
+  }
+
+  next(): void {
+    this.#step(() => {
+      const next = this.#chunks?.next();
+      const chunk = next === undefined || next.done === true ? undefined : next.value;
+      this.#post({ type: 'snapshotChunk', chunk });
+    });
+  }
+
+  abandon(): void {
+    this.#chunks = undefined;
+  }
+
+  #step(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      if (!(error instanceof SnapshotFailure)) throw error;
+      this.abandon();
+      this.#post({ type: 'snapshotFailed', reason: error.message });
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import type { LogUpkeep } from '@bellwether/storage';
+import type { RepairStatus } from '../history/history-status.ts';
+import { REPAIR_LIMITS } from './limits.ts';
+import { faultOf, type RepairLog } from './repair-log.ts';
+
+/** The status of a log whose files need attention. */
+export function fileRepairOf({ fullDisk, damage }: LogUpkeep): RepairStatus | undefined {
+  if (fullDisk !== undefined) return fullDiskStatus(fullDisk);
+  if (damage === undefined) return undefined;
+  const message = `${faultOf(damage.error)}; a new snapshot will replace it`;
+  return { cause: 'damage', phase: 'rewriting', message };
+}
+
+export function fullDiskStatus(error: Error): RepairStatus {
+  const message = `the disk is full (${faultOf(error)}); the node resumes when there is space`;
+  return { cause: 'diskFull', phase: 'waiting', message };
+}
+
+/** Follows the files of one log: retries on a full disk, and logs when trouble begins and ends. */
+export class FileWatch {
+  readonly #log: { readonly upkeep: LogUpkeep };
+  readonly #record: RepairLog;
+  readonly #ownsDisk: boolean;
+  #isFull = false;
+  #damagedFile: string | undefined;
+  #retryMs = 0;
+
+  /** @param owner 'group' for a named group, whose journal has a watch of its own */
+  constructor(log: { readonly upkeep: LogUpkeep }, record: RepairLog, owner: 'node' | 'group') {
+    this.#log = log;
+    this.#record = record;
+    this.#ownsDisk = owner === 'node';
+  }
+
+  /** The end of some trouble is yet to be logged. */
+  get needsTicks(): boolean {
+    return this.#damagedFile !== undefined;
+  }
+
+  tick(nowMs: number): void {
+    const { upkeep } = this.#log;
+    const repaired = this.#damagedFile;
+    this.#damagedFile = upkeep.damage?.error.file;
+    if (repaired !== undefined && this.#damagedFile === undefined) {
+      this.#record.say('fileRepaired', `the damage in ${repaired} is repaired`);
+    }
+    if (this.#ownsDisk) this.#watchSpace(upkeep, nowMs);
+  }
+
+  #watchSpace(upkeep: LogUpkeep, nowMs: number): void {
+    const { fullDisk } = upkeep;
+    if (fullDisk === undefined) {
+      if (this.#isFull) this.#record.say('diskHasSpace', 'the disk has space again');
+    } else if (!this.#isFull) {
+      this.#record.counts.diskFull += 1;
+      this.#record.say('diskFull', fullDiskStatus(fullDisk).message);
+    } else if (nowMs >= this.#retryMs) {
+      this.#retryMs = nowMs + REPAIR_LIMITS.spaceRetryMs;
+      upkeep.retry();
+    }
+    this.#isFull = fullDisk !== undefined;
+  }
+}

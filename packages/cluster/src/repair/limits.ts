@@ -1,0 +1,31 @@
+import type { ScrubPace } from '@bellwether/storage';
+import { assert } from '../assert.ts';
+
+/** Bounds of the repairs of a running node. */
+export const REPAIR_LIMITS = {
+  /** Between two attempts to write to a full disk, or to start on one. */
+  spaceRetryMs: 500,
+  /** Between two requests for a peer's snapshot. */
+  askMs: 200,
+  /** A peer that has sent nothing for this long is passed over for the next one. */
+  donorMs: 3_000,
+  /** A rebuild that has waited this long for a snapshot is reported as blocked. */
+  blockedMs: 30_000,
+  /** Between two attempts to replace a damaged file by a new snapshot. */
+  snapshotRetryMs: 2_000,
+  /** A leader stops when an unreadable entry has kept it from committing for this long. */
+  uncommittedMsMax: 10_000,
+  /** A node that diverges more often than this within `divergenceWindowMs` stops. */
+  divergencesMax: 3,
+  divergenceWindowMs: 3_600_000,
+  /** Between two checks of the size of `damaged/`. */
+  pruneMs: 60_000,
+} as const;
+
+export const DEFAULT_SCRUB: ScrubPace = { intervalMs: 300_000, bytesPerSecond: 1024 * 1024 };
+
+assert(
+  REPAIR_LIMITS.donorMs > 2 * REPAIR_LIMITS.askMs,
+  'a donor is asked again after its snapshot',
+);
+assert(REPAIR_LIMITS.blockedMs > 4 * REPAIR_LIMITS.donorMs, 'all peers are asked before that');

@@ -1,0 +1,59 @@
+import { withDefaults } from '@bellwether/basics';
+import { DamagedFiles, RealFileSystem, Scrubber, type Log } from '@bellwether/storage';
+import { systemClock } from '../clock.ts';
+import type { ConsensusOptions } from '../consensus-options.ts';
+import type { GroupHost } from '../groups/consensus/group-host.ts';
+import type { NodeStatus } from '../service.ts';
+import { DEFAULT_SCRUB, REPAIR_LIMITS } from './limits.ts';
+
+/** The care of a node's files in production, once for all of its groups. */
+export class NodeFiles {
+  readonly damagedFiles: DamagedFiles;
+  readonly #groups: () => GroupHost;
+  readonly #scrubber: Scrubber | undefined;
+  #pruneMs = 0;
+
+  /** @param log of the default group */
+  constructor(options: ConsensusOptions, log: Log, groups: () => GroupHost) {
+    const { dataDirectory: directory, logDirectory, clusterId, scrub = {} } = options;
+    const wallMs = (): number => systemClock.wallMs();
+    const fileSystem = new RealFileSystem();
+    this.damagedFiles = new DamagedFiles({
+      fileSystem,
+      directory,
+      logDirectory,
+      clusterId,
+      wallMs,
+    });
+    this.#groups = groups;
+    if (options.selfRepair === false) return;
+    const targets = () => [...log.upkeep.scrubTargets(), ...groups().scrubTargets()];
+    this.#scrubber = new Scrubber(targets, withDefaults(DEFAULT_SCRUB, scrub), systemClock.nowMs());
+  }
+
+  tick(nowMs: number): void {
+    if (this.#scrubber === undefined) return;
+    this.#scrubber.tick(nowMs);
+    if (nowMs < this.#pruneMs) return;
+    this.#pruneMs = nowMs + REPAIR_LIMITS.pruneMs;
+    void this.damagedFiles.prune();
+  }
+
+  stop(): void {
+    this.#scrubber?.stop();
+  }
+
+  /** The default group's status also covers the groups' journal. */
+  addTo(status: NodeStatus): NodeStatus {
+    const scrub = this.#scrubber?.progress;
+    const journal = this.#groups().journal;
+    if (journal === undefined || status.repairs === undefined) return { ...status, scrub };
+    const { damage, diverged, diskFull } = status.repairs;
+    const repairs = {
+      damage: damage + journal.counts.damage,
+      diverged,
+      diskFull: diskFull + journal.counts.diskFull,
+    };
+    return { ...status, scrub, repairs, repair: status.repair ?? journal.repair };
+  }
+}

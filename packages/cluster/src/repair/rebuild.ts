@@ -1,0 +1,110 @@
+import type { InstallSnapshot, LogIndex, NodeId } from '@bellwether/raft';
+import type { RepairStatus } from '../history/history-status.ts';
+import { participants } from '../membership/members.ts';
+import type { SnapshotSink } from '../transport/transport.ts';
+import { REPAIR_LIMITS } from './limits.ts';
+import type { RepairedNode } from './repaired-node.ts';
+
+/** Why a node's state has to be replaced, and whose state may replace it. */
+export interface RebuildReason {
+  readonly cause: 'damage' | 'diverged';
+  readonly reason: string;
+  /** Any peer when absent. */
+  readonly donors?: readonly NodeId[] | undefined;
+}
+
+/**
+ * Fetches a peer's snapshot for a node whose state is lost or wrong. Its log and votes are intact,
+ * so it goes on replicating, and the snapshot must lie within what it knows to be committed: the
+ * core never hears of it.
+ */
+export class Rebuild {
+  readonly cause: RebuildReason['cause'];
+  readonly #node: RepairedNode;
+  readonly #why: RebuildReason;
+  readonly #onStored: () => void;
+  /** No entry is delivered twice, and the damaged ones are passed over. */
+  readonly #indexMin: LogIndex;
+  readonly #beganMs: number;
+  #askedMs = -Infinity;
+  #nowMs: number;
+  /** The peer whose snapshot is arriving, or being restored. */
+  #source: NodeId | undefined;
+
+  /** @param onStored a peer's snapshot is the log's newest */
+  constructor(node: RepairedNode, why: RebuildReason, nowMs: number, onStored: () => void) {
+    this.cause = why.cause;
+    this.#node = node;
+    this.#why = why;
+    this.#onStored = onStored;
+    this.#indexMin = node.delivery.committedIndex;
+    this.#beganMs = nowMs;
+    this.#nowMs = nowMs;
+  }
+
+  get status(): RepairStatus {
+    const { cause, reason } = this.#why;
+    const targetIndex = this.#indexMin;
+    if (this.#source !== undefined) {
+      const message = `${reason}; copying the state of node ${this.#source}`;
+      return { cause, phase: 'copying', message, targetIndex };
+    }
+    if (this.#nowMs - this.#beganMs < REPAIR_LIMITS.blockedMs) {
+      return { cause, phase: 'waiting', message: `${reason}; waiting for a peer's snapshot` };
+    }
+    const message =
+      `${reason}; no peer has sent its snapshot. Start the other nodes. If no node has an intact ` +
+      'state, run `bellwether recover` or restore a backup';
+    return { cause, phase: 'blocked', message };
+  }
+
+  /** Asks one peer after the other, again and again: peers keep nothing of a request. */
+  tick(nowMs: number): void {
+    const { id: from, transport, delivery, snapshots } = this.#node;
+    this.#nowMs = nowMs;
+    // The snapshot under way may be the evidence.
+    if (this.#source !== undefined || snapshots.isUnderWay) return;
+    if (nowMs - this.#askedMs < REPAIR_LIMITS.askMs) return;
+    const donors = this.#donors.filter((id) => transport.isConnected(id));
+    const turn = Math.floor((nowMs - this.#beganMs) / REPAIR_LIMITS.donorMs);
+    const to = donors[turn % donors.length];
+    if (to === undefined) return;
+    this.#askedMs = nowMs;
+    const range = { indexMin: this.#lowestIndex, indexMax: delivery.committedIndex };
+    transport.send({ type: 'SnapshotRequest', from, to, ...range });
+  }
+
+  /** @returns undefined if the snapshot is of no use */
+  onOffer({ from, snapshot }: InstallSnapshot): SnapshotSink | undefined {
+    const { log, delivery } = this.#node;
+    const fits = snapshot.index >= this.#lowestIndex && snapshot.index <= delivery.committedIndex;
+    if (this.#source !== undefined || !fits || !this.#donors.includes(from)) return undefined;
+    const writer = log.beginSnapshot(snapshot);
+    this.#source = from;
+    return {
+      write: (chunk) => writer.write(chunk),
+      abort: () => {
+        this.#source = undefined;
+        writer.abort();
+      },
+      commit: (onCommitted) =>
+        writer.commit((error) => {
+          onCommitted(error);
+          if (error === undefined && log.snapshot() === writer.metadata) this.#onStored();
+          else this.#source = undefined;
+        }),
+    };
+  }
+
+  get #lowestIndex(): LogIndex {
+    return Math.max(this.#indexMin, this.#node.log.snapshot().index);
+  }
+
+  /** The leader comes last, since it has the most to do. */
+  get #donors(): readonly NodeId[] {
+    const { id, core } = this.#node;
+    const peers = [...(this.#why.donors ?? participants(core.membership))];
+    const isLeader = (peer: NodeId): number => Number(peer === core.leaderId);
+    return peers.filter((peer) => peer !== id).sort((a, b) => isLeader(a) - isLeader(b));
+  }
+}

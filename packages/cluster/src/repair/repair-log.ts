@@ -1,0 +1,59 @@
+import type { SnapshotMetadata } from '@bellwether/raft';
+import type { DamagedFiles, GroupId, SnapshotWriter, StorageError } from '@bellwether/storage';
+import type { LogNoteEvent, OnEvent } from '../log-note.ts';
+
+/** Repairs that a running node has begun since it started, by cause. */
+export interface RepairCounts {
+  readonly damage: number;
+  readonly diverged: number;
+  readonly diskFull: number;
+}
+
+export interface RepairLogOptions {
+  readonly onEvent?: OnEvent | undefined;
+  /** Without it no evidence is kept. */
+  readonly damagedFiles?: DamagedFiles | undefined;
+  /** Absent for the default group, and for the groups' journal. */
+  readonly group?: GroupId | undefined;
+}
+
+/** The first sentence of the error: the rest is advice for a node that stops. */
+export const faultOf = (error: Error): string => error.message.split(/\.(?: |$)/, 1)[0] ?? '';
+
+/** Records repairs: lines for the log, counts, and evidence. A repair goes on without evidence. */
+export class RepairLog {
+  readonly counts = { damage: 0, diverged: 0, diskFull: 0 };
+  readonly #options: RepairLogOptions;
+
+  constructor(options: RepairLogOptions) {
+    this.#options = options;
+  }
+
+  say(event: LogNoteEvent, text: string): void {
+    this.#options.onEvent?.(text, { event });
+  }
+
+  onDamage(error: StorageError): void {
+    this.counts.damage += 1;
+    const fault = faultOf(error);
+    let kept = '';
+    try {
+      const folder = this.#options.damagedFiles?.keepFile(error.file, fault);
+      if (folder !== undefined) kept = `; the file is kept in ${folder}`;
+    } catch (failure) {
+      kept = `; the file could not be kept: ${(failure as Error).message}`;
+    }
+    this.say('fileDamaged', `${fault}${kept}`);
+  }
+
+  /** Makes writers for a snapshot of the differing state; undefined when no evidence is kept. */
+  stateKeeper(note: string): ((metadata: SnapshotMetadata) => SnapshotWriter) | undefined {
+    const { damagedFiles, group } = this.#options;
+    if (damagedFiles === undefined) return undefined;
+    return (metadata) => {
+      const { folder, writer } = damagedFiles.keepState(metadata, group, note);
+      this.say('rebuilding', `keeping the differing state in ${folder}`);
+      return writer;
+    };
+  }
+}

@@ -1,0 +1,217 @@
+import type { InstallSnapshot, Ready } from '@bellwether/raft';
+import { isFileDamage, type Damage, type LogUpkeep, type StorageError } from '@bellwether/storage';
+import type { DriverOptions } from '../driver/driver-options.ts';
+import type { SnapshotSender } from '../driver/snapshot-transfer.ts';
+import type { RepairStatus } from '../history/history-status.ts';
+import { participants } from '../membership/members.ts';
+import type { Outage } from '../service.ts';
+import type { SnapshotSink } from '../transport/transport.ts';
+import type { SnapshotRequest } from '../wire/peer-message.ts';
+import { Donor } from './donor.ts';
+import { fileRepairOf, FileWatch } from './file-watch.ts';
+import { REPAIR_LIMITS } from './limits.ts';
+import { Rebuild, type RebuildReason } from './rebuild.ts';
+import { faultOf, RepairLog, type RepairCounts } from './repair-log.ts';
+import type { RepairedNode } from './repaired-node.ts';
+import { UnreadableEntries } from './unreadable-entries.ts';
+
+/**
+ * The repairs of one running group. While the state in memory is good, a new snapshot replaces a
+ * damaged file. When it is lost or wrong, a peer's snapshot replaces it: see Rebuild.
+ */
+export class Repairs {
+  readonly #node: RepairedNode;
+  readonly #options: DriverOptions;
+  readonly #record: RepairLog;
+  readonly #files: FileWatch;
+  readonly #donor: Donor;
+  readonly #unreadable: UnreadableEntries;
+  #upkeep: LogUpkeep | undefined;
+  #rebuild: Rebuild | undefined;
+  /** Takes the snapshot of a differing state, once no other is under way. */
+  #keepState: ReturnType<RepairLog['stateKeeper']>;
+  #toldOutage: Outage | undefined;
+  #snapshotDueMs = 0;
+  #uncommittedSinceMs: number | undefined;
+
+  constructor(node: RepairedNode & SnapshotSender, options: DriverOptions) {
+    this.#node = node;
+    this.#options = options;
+    this.#record = new RepairLog(options);
+    this.#files = new FileWatch(node.log, this.#record, options.group ? 'group' : 'node');
+    this.#donor = new Donor(node);
+    this.#unreadable = new UnreadableEntries(node);
+    this.#listen();
+  }
+
+  get status(): RepairStatus | undefined {
+    const { upkeep } = this.#node.log;
+    return (upkeep.fullDisk ? undefined : this.#rebuild?.status) ?? fileRepairOf(upkeep);
+  }
+
+  get counts(): RepairCounts {
+    return { ...this.#record.counts };
+  }
+
+  get isRebuilding(): boolean {
+    return this.#rebuild !== undefined;
+  }
+
+  /** Why the node cannot serve. */
+  get outage(): Outage | undefined {
+    if (this.#rebuild !== undefined) return 'rebuild';
+    return this.#node.log.upkeep.fullDisk === undefined ? undefined : 'diskFull';
+  }
+
+  get needsTicks(): boolean {
+    const isOut = (this.outage ?? this.#toldOutage) !== undefined;
+    if (isOut || this.#files.needsTicks || this.#unreadable.hasPausedFollowers) return true;
+    return this.#node.log.upkeep.damage !== undefined;
+  }
+
+  tick(): void {
+    const { log, snapshots } = this.#node;
+    const nowMs = this.#options.clock.nowMs();
+    this.#listen();
+    this.#files.tick(nowMs);
+    this.#tellOutage();
+    if (this.#keepState !== undefined && !snapshots.isUnderWay) {
+      snapshots.beginElsewhere(this.#keepState);
+      this.#keepState = undefined;
+    }
+    this.#rebuild?.tick(nowMs);
+    const { damage, fullDisk } = log.upkeep;
+    if (damage === undefined) this.#unreadable.resumeFollowers();
+    else if (fullDisk === undefined) this.#replaceFile(damage, nowMs);
+    this.#watchCommit(damage, nowMs);
+  }
+
+  /** Takes all work of the core, whose log may be damaged. @returns false if the node has stopped */
+  forEachReady(handle: (ready: Ready) => void): boolean {
+    const node = this.#node;
+    while (!node.isStopped && node.core.hasReady()) {
+      const ready = this.#takeReady();
+      if (ready !== undefined) handle(ready);
+    }
+    return !node.isStopped;
+  }
+
+  /** A file is damaged, and the state does not depend on it. */
+  onDamage(error: StorageError): void {
+    if (this.#options.selfRepair !== false) this.#node.log.upkeep.report(error);
+  }
+
+  /** The snapshot or an entry that the state needs is damaged. */
+  onStateLost(error: StorageError): void {
+    if (!this.#canRebuild) return this.#node.fail(error);
+    this.#node.log.upkeep.report(error);
+    this.#begin({ cause: 'damage', reason: faultOf(error) });
+  }
+
+  /** The service has found that a majority has another state. */
+  onOutvoted({ reason, donors }: Omit<RebuildReason, 'cause'>): void {
+    if (this.#node.restorer.isRestoring) return;
+    this.#record.counts.diverged += 1;
+    this.#keepState = this.#record.stateKeeper(reason);
+    this.#begin({ cause: 'diverged', reason, donors });
+  }
+
+  onSnapshotRequest(request: SnapshotRequest): void {
+    if (this.#rebuild === undefined) this.#donor.onRequest(request);
+  }
+
+  /** A peer answers a request of this node. */
+  onOffer(offer: InstallSnapshot): SnapshotSink | undefined {
+    return this.#rebuild?.onOffer(offer);
+  }
+
+  /** The service has a state again, be it from the rebuild or from the leader's own initiative. */
+  onRestored(index: number): void {
+    if (this.#rebuild === undefined) return;
+    this.#rebuild = undefined;
+    this.#keepState = undefined;
+    this.#record.say('rebuilt', `the state is rebuilt from a peer's snapshot at index ${index}`);
+    this.#tellOutage();
+  }
+
+  /** A log that was damaged when it was opened gets another upkeep with its repair. */
+  #listen(): void {
+    const node = this.#node;
+    if (this.#upkeep === node.log.upkeep) return;
+    this.#upkeep = node.log.upkeep;
+    this.#upkeep.onSharedDamage = () => node.onPersisted();
+    this.#upkeep.onDamage = (error) => {
+      this.#record.onDamage(error);
+      node.onPersisted();
+    };
+  }
+
+  get #canRebuild(): boolean {
+    const { id, core } = this.#node;
+    const hasPeer = [...participants(core.membership)].some((peer) => peer !== id);
+    return hasPeer && this.#options.selfRepair !== false;
+  }
+
+  #begin(why: RebuildReason): void {
+    const node = this.#node;
+    node.delivery.pause();
+    node.restorer.suspend();
+    const rebuild: Rebuild = new Rebuild(node, why, this.#options.clock.nowMs(), () => {
+      if (this.#rebuild !== rebuild || node.isStopped) return;
+      node.core.onApplied(node.log.snapshot().index);
+      node.replaceState();
+      node.onPersisted();
+    });
+    this.#rebuild = rebuild;
+    this.#record.say('rebuilding', `rebuilding the state from a peer's snapshot: ${why.reason}`);
+    this.#tellOutage();
+    node.onPersisted();
+  }
+
+  #tellOutage(): void {
+    const { outage } = this;
+    if (outage === this.#toldOutage) return;
+    this.#toldOutage = outage;
+    this.#options.service.post({ type: 'outage', outage });
+  }
+
+  #takeReady(): Ready | undefined {
+    try {
+      return this.#node.core.ready();
+    } catch (error) {
+      if (!isFileDamage(error)) throw error;
+      if (!this.#avoid(error)) this.#node.fail(error);
+      return undefined;
+    }
+  }
+
+  /** @returns false if the core would meet the same damage again */
+  #avoid(error: StorageError): boolean {
+    if (!this.#canRebuild) return false;
+    const hasPaused = this.#unreadable.pauseFollowers();
+    if (!this.#unreadable.skipCommitted()) return hasPaused;
+    if (this.#rebuild === undefined) this.onStateLost(error);
+    return true;
+  }
+
+  #replaceFile(damage: Damage, nowMs: number): void {
+    const { log, delivery, snapshots } = this.#node;
+    log.upkeep.dropDamaged(delivery.deliveredIndex);
+    const needsSnapshot = damage.isOfSnapshot || log.snapshot().index < damage.index;
+    if (!needsSnapshot || delivery.deliveredIndex < damage.index) return;
+    if (snapshots.isUnderWay || nowMs < this.#snapshotDueMs) return;
+    this.#snapshotDueMs = nowMs + REPAIR_LIMITS.snapshotRetryMs;
+    snapshots.begin();
+  }
+
+  /** No snapshot can cover an entry that is not committed, and no follower can be sent it. */
+  #watchCommit(damage: Damage | undefined, nowMs: number): void {
+    const { role, commitIndex } = this.#node.core;
+    const isWaiting = role === 'leader' && this.#unreadable.hasPausedFollowers;
+    if (damage === undefined || !isWaiting || damage.index <= commitIndex) {
+      this.#uncommittedSinceMs = undefined;
+    } else if (nowMs - (this.#uncommittedSinceMs ??= nowMs) > REPAIR_LIMITS.uncommittedMsMax) {
+      this.#node.fail(damage.error);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import { mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { SmallDisk, whyNoMounts } from '@bellwether/testbed';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { bank, deposit } from '../embedding/accounts.ts';
+import { counter, counterOn, site } from '../groups/hosts.ts';
+
+const SUM = { sumOf: 'all' } as const;
+const LARGE = { ...deposit('a'), note: 'x'.repeat(10_000) };
+const POLL = { timeout: 20_000, interval: 20 };
+const obstacle = whyNoMounts();
+
+function smallDisk(directory: string): SmallDisk {
+  mkdirSync(directory);
+  const disk = new SmallDisk(directory, 4 * 1024 * 1024);
+  onTestFinished(() => disk.remove());
+  return disk;
+}
+
+describe.skipIf(obstacle)(`a full disk${obstacle ? ` (${obstacle})` : ''}`, () => {
+  it('makes a leader hand over and wait, also at its next start', async () => {
+    const { startAll, start, directory } = await bank(3);
+    const disks = [1, 2, 3].map((id) => smallDisk(join(directory, `${id}`)));
+    const [full, other] = await startAll();
+    const disk = disks[full.id - 1]!;
+    const causes: unknown[] = [];
+    full.cluster.on('repair', (repair) => causes.push(repair?.cause));
+    disk.fill();
+    await other!.cluster.propose(LARGE);
+    await expect
+      .poll(() => full.cluster.leadership, POLL)
+      .toMatchObject({ role: 'follower', isServing: false });
+    await other!.cluster.propose(LARGE);
+    disk.empty();
+    expect(await full.cluster.propose(LARGE)).toBe(3);
+    await expect.poll(() => causes, POLL).toEqual(['diskFull', undefined]);
+
+    disk.fill();
+    await other!.cluster.propose(LARGE);
+    await expect.poll(() => causes.at(-1), POLL).toBe('diskFull');
+    await full.cluster.stop();
+    disk.fill();
+    await expect(start(full.id, { selfRepair: false })).rejects.toThrow('ENOSPC');
+    expect(
+      readdirSync(join(directory, `${full.id}`)).filter((name) => name.includes('lock')),
+    ).toEqual([]);
+    const lines: string[] = [];
+    const starting = start(full.id, { onEvent: (line) => lines.push(line) });
+    await expect.poll(() => lines[0], POLL).toContain('the disk is full');
+    disk.empty();
+    expect(await (await starting).cluster.read(SUM)).toBe(4);
+    expect(full.failures).toEqual([]);
+  });
+
+  it('holds the writes of a group on a single node, and does not hold its stop', async () => {
+    const { start, directory } = await site(1, { stateMachineFor: counter, retention: {} });
+    const disk = smallDisk(join(directory, '1'));
+    const host = await start(1);
+    const group = await counterOn(host, 'g');
+    const fillAndWrite = async () => {
+      await group.readBarrier();
+      disk.fill();
+      const writes = Promise.allSettled(Array.from({ length: 500 }, () => group.propose(1)));
+      await expect.poll(() => group.status.repair?.cause, POLL).toBe('diskFull');
+      return { writes };
+    };
+    const { writes } = await fillAndWrite();
+    disk.empty();
+    await writes;
+    expect(await group.read(undefined)).toBe(500);
+    await expect.poll(() => group.status.repair, POLL).toBeUndefined();
+    await fillAndWrite();
+    await host.stop();
+  });
+});
