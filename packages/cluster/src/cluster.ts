@@ -1,6 +1,8 @@
 import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
+import type { BackupInfo } from './backup/backup-options.ts';
+import { ReplicaBackups } from './backup/running-node.ts';
 import { assemble, type ClusterParts } from './embedding/assembly.ts';
 import type { ReadOptions } from './embedding/calls.ts';
 import { lead } from './embedding/lead.ts';
@@ -46,6 +48,7 @@ export class Cluster<
   readonly #stopped = new AbortController();
   readonly #expiry: MaterialWatch | undefined;
   readonly #notifier: Notifier;
+  readonly #backups: ReplicaBackups;
 
   private constructor(options: ClusterOptions<Command, Result, Query, Answer>) {
     super();
@@ -56,6 +59,7 @@ export class Cluster<
       onRepair: (repair) => this.#notifier.onRepair(repair),
       onFatal: (error) => this.#onFatal(error),
     });
+    this.#backups = new ReplicaBackups(this, this.#parts, options.clusterId);
     this.#guard();
     const { tls, onEvent } = options;
     this.#expiry = tls && onEvent && new MaterialWatch(tls.material, onEvent);
@@ -260,6 +264,15 @@ export class Cluster<
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#parts.consensus.renewCertificates(material);
     this.#expiry?.renew(material);
+  }
+
+  /**
+   * Writes a verified backup with every write that was acknowledged before the call.
+   *
+   * @throws ClusterError BACKUP_FAILED, ABORTED, TIMED_OUT, or why this node has stopped
+   */
+  backup(file: string, options: CallOptions = NO_OPTIONS): Promise<BackupInfo> {
+    return this.#backups.write(file, options);
   }
 
   /** Leaves the cluster as a process would that is stopped; the data stays. */

@@ -25,6 +25,9 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - STATE_MACHINE_FAILED: the state machine of this node threw; the node has stopped.
  * - DIVERGED: the state machine of this node did something else than those of a majority; it has stopped.
  * - CONSENSUS_FAILED: log or disk of this node failed; the node has stopped, `cause` says more.
+ * - BAD_BACKUP: the file is not a backup, is damaged, or is a backup of something else.
+ * - BACKUP_FAILED: a backup could not be taken, written or read; an earlier file is unchanged.
+ * - RECOVERY_REFUSED: the directories hold no usable data, or data of several histories.
  * - `locked`, `wrongCluster`, `wrongNode`, `corruptSegment` and the other codes of the log: what is in the
  *   data directory can't be used by this node; the message says what to do, `cause` names file and offset.
  */
@@ -52,6 +55,9 @@ export type ClusterErrorCode =
   | 'STATE_MACHINE_FAILED'
   | 'DIVERGED'
   | 'CONSENSUS_FAILED'
+  | 'BAD_BACKUP'
+  | 'BACKUP_FAILED'
+  | 'RECOVERY_REFUSED'
   | StorageErrorCode;
 
 /** Errors that the client has too, by the client's code. */

@@ -1,5 +1,6 @@
 /** What programs use that are a cluster; the package `bellwether` offers the same. */
 export {
+  backupStoppedNodes,
   Cluster,
   ClusterError,
   ClusterHost,
@@ -7,15 +8,20 @@ export {
   DEFAULT_LIMITS,
   DEFAULT_RETENTION,
   DEFAULT_TIMING,
+  inspectBackup,
   isClusterError,
   jsonCodec,
   jsonRestore,
   jsonSnapshot,
+  recoverCluster,
+  restoreBackup,
   valueCodec,
   valueRestore,
   valueSnapshot,
 } from './internal.ts';
 export type {
+  BackedUpGroup,
+  BackupInfo,
   CallOptions,
   ClusterErrorCode,
   ClusterErrorDetails,
@@ -33,6 +39,7 @@ export type {
   FailoverReport,
   GroupInfo,
   GroupOptions,
+  HostBackupOptions,
   HostEvents,
   HostOptions,
   KeyMaterial,
@@ -41,6 +48,7 @@ export type {
   LogRetention,
   Member,
   Members,
+  NewNodesOptions,
   NodeOptions,
   NodeStatus,
   PeerStatus,
@@ -49,9 +57,14 @@ export type {
   Placement,
   ReadConsistency,
   ReadOptions,
+  RecoverOptions,
+  RecoveryResult,
   ReportedMembers,
   RestoreSink,
   ScrubPace,
   StateMachine,
+  StoppedNodesOptions,
+  SurvivingGroup,
+  SurvivorReport,
 } from './internal.ts';
 export type { ForeignPeer, HistoryStatus, RepairStatus } from './history/history-status.ts';

@@ -90,3 +90,4 @@ export { identityStoreOf } from './history/node-history.ts';
 export type { HistoryOptions } from './history/history.ts';
 export type { PeerHistories } from './transport/transport.ts';
 export { statusOf } from './driver/status.ts';
+export * from './backup/index.ts';

@@ -50,6 +50,8 @@ export interface StateMachineServiceOptions<
 
 /** Runs a user's state machine as the service of a node, and tells those who wait what became of it. */
 export class StateMachineService<Command, Result, Query, Answer> implements Service {
+  /** Gets the messages of peers on a node that does not compare replicas. */
+  onOtherMessage: (from: NodeId, bytes: Uint8Array) => unknown = () => undefined;
   readonly #options: StateMachineServiceOptions<Command, Result, Query, Answer>;
   readonly #machine: Machine<Command, Result, Query, Answer>;
   readonly #proposals: Proposals<Result>;
@@ -244,13 +246,13 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     this.#transfers.onAnswer(requestId, outcome);
   }
 
-  /** Embedded state machines exchange nothing beside the log but what they came to. */
   onMessage(from: NodeId, bytes: Uint8Array): void {
-    this.#options.comparison?.onReport(from, bytes);
+    if (this.#options.comparison === undefined) this.onOtherMessage(from, bytes);
+    else this.#options.comparison.onReport(from, bytes);
   }
 
-  beginSnapshot(): Iterator<Uint8Array> {
-    return this.#replica.beginSnapshot();
+  beginSnapshot(purpose: 'log' | 'backup' = 'log'): Iterator<Uint8Array> {
+    return this.#replica.beginSnapshot(purpose);
   }
 
   onOutcomesUnknown(sequence: number): void {

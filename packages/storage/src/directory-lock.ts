@@ -98,11 +98,21 @@ export function lockDirectory(directory: string, processes = SYSTEM_PROCESSES): 
   };
 }
 
+/** The id of the process that has the directory, if one has. Writes nothing. */
+export function lockHolder(directory: string, processes = SYSTEM_PROCESSES): number | undefined {
+  const path = `${directory}/lock`;
+  const holder = readHolder(path);
+  return isInForce(holder, path, processes) ? Number.parseInt(holder, 10) : undefined;
+}
+
+const isInForce = (holder: string, path: string, processes: ProcessTable): boolean =>
+  holder !== '' && isAlive(holder, path, processes) && !isBeforeBoot(path, processes);
+
 function putInPlace(own: string, path: string, processes: ProcessTable): void {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     if (linkedAs(own, path)) return;
     const holder = readHolder(path);
-    if (holder !== '' && isAlive(holder, path, processes) && !isBeforeBoot(path, processes)) {
+    if (isInForce(holder, path, processes)) {
       const [pid] = holder.split(' ');
       const hint = Number(pid) === processes.ownPid ? ' (another node in this process)' : '';
       throw lockedError(path, `process ${pid}${hint}`);

@@ -40,13 +40,17 @@ export function findDirectoryOwner(
   }
   const name = fileSystem.list(directory).findLast(isSnapshotName);
   if (name === undefined) return undefined;
-  const path = `${directory}/${name}`;
+  const clusterId = clusterIdOfSnapshot(fileSystem, `${directory}/${name}`);
+  return { clusterId, nodeId: 0, logDirectory };
+}
+
+/** As its header says; the checksum is verified when the snapshot is opened. */
+export function clusterIdOfSnapshot(fileSystem: FileSystem, path: string): string {
   const bytes = beginningOf(fileSystem, path, CLUSTER_ID_AT + CLUSTER_ID_BYTES_MAX);
-  // Whether it is whole is looked at when it is read.
   const length =
     bytes.length < CLUSTER_ID_AT ? 0 : viewOf(bytes).getUint16(CLUSTER_ID_AT - 2, true);
   const id = bytes.subarray(CLUSTER_ID_AT, CLUSTER_ID_AT + length);
-  return { clusterId: Buffer.from(id).toString('utf8'), nodeId: 0, logDirectory };
+  return Buffer.from(id).toString('utf8');
 }
 
 function beginningOf(fileSystem: FileSystem, path: string, length: number): Uint8Array {

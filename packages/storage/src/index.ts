@@ -7,6 +7,7 @@
 
 export type { BackgroundIo, DurableWrite } from './background-io.ts';
 export { crcOfRange } from './crc.ts';
+export { lockHolder } from './directory-lock.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
 export {
   findingOf,
@@ -19,7 +20,7 @@ export type * from './file-system.ts';
 export { HistoryKeeper, RetiringFileSystem, type HistoryBounds } from './history/history-keeper.ts';
 export { HISTORY_LIMITS } from './history/limits.ts';
 export { LogHistory, type HistoryBase } from './history/log-history.ts';
-export { beginInitialSnapshot, type InitialSnapshot } from './initial-snapshot.ts';
+export { beginInitialSnapshot, markNewLog, type InitialSnapshot } from './initial-snapshot.ts';
 export {
   CLUSTER_ID_BYTES_MAX,
   SEGMENT_BYTES_MAX,
@@ -28,16 +29,21 @@ export {
   type StorageLimits,
 } from './limits.ts';
 export { LogStore, type LogStoreOptions, type RecoveryReport } from './log-store.ts';
+export { logDirectoryOf } from './log-place.ts';
 export type { Log } from './log.ts';
 export { MemoryFileSystem } from './memory-file-system.ts';
 export { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
 export { RealFileSystem } from './real-file-system.ts';
 export type { RepairedTail } from './recovery.ts';
+export type { LogFragment } from './salvage/log-fragment.ts';
+export { salvageGroups } from './salvage/salvaged-groups.ts';
+export { salvageLog, type SalvagedLog } from './salvage/salvaged-log.ts';
+export type { IntactSnapshot } from './salvage/salvaged-snapshots.ts';
 export type { GroupId } from './shared/records.ts';
 export { SharedLog, type SharedLogOptions } from './shared/shared-log.ts';
 export { openNewestSnapshot, type SnapshotReader } from './snapshot-reader.ts';
 export type { SnapshotWriter } from './snapshot-writer.ts';
-export { identityIn, readIdentity, writeIdentity } from './identity-file.ts';
+export { IDENTITY_FILE, identityIn, readIdentity, writeIdentity } from './identity-file.ts';
 export type { Identity, IdentityOrigin } from './identity-file.ts';
 export { asideDirectory, DAMAGED_FOLDER } from './set-aside.ts';
 export { DamagedFiles } from './upkeep/damaged-files.ts';
@@ -50,3 +56,4 @@ export {
 export { noUpkeep, type Damage, type LogUpkeep } from './upkeep/upkeep.ts';
 export { openLogForRepair, type DeferredRepair, type OpenedLog } from './deferred-log.ts';
 export { openJournalForRepair, type JournalRepair } from './shared/journal-repair.ts';
+export * from './user-paths.ts';

@@ -5,7 +5,8 @@
  * cluster on it are they. A file `log-new` beside it says that segments were never there; without
  * it a node refuses a snapshot without segments, since they would have been lost. Nothing in the
  * directory names a node, so every founder can have a copy. The snapshot has its legacy name until
- * the log refers to it (see legacy-names.ts).
+ * the log refers to it (see legacy-names.ts). Named groups begin in the same way, each with a
+ * snapshot in `groups/<group>/` and one `log-new` in `groups/`.
  *
  * | on disk after a crash | at the next start |
  * |---|---|
@@ -28,14 +29,21 @@ export interface InitialSnapshot {
   readonly clusterId: string;
   readonly index: number;
   readonly term: number;
+  /** Such a group has no log in its directory: the journal's directory gets the mark instead. */
+  readonly isOfNamedGroup?: boolean;
+}
+
+/** Records that the log in this directory has never had a segment. */
+export function markNewLog(fileSystem: FileSystem, directory: string): void {
+  const mark = fileSystem.open(`${directory}/${NEW_LOG}`, 'create');
+  mark.sync();
+  mark.close();
 }
 
 /** The directory can be used once `commit` of the writer is done. */
 export function beginInitialSnapshot(initial: InitialSnapshot): SnapshotWriter {
   const { fileSystem, directory, clusterId, index, term } = initial;
-  const mark = fileSystem.open(`${directory}/${NEW_LOG}`, 'create');
-  mark.sync();
-  mark.close();
+  if (initial.isOfNamedGroup !== true) markNewLog(fileSystem, directory);
   const store = new SnapshotStore(
     { fileSystem, directory, clusterId, limits: storageLimits({}) },
     [],

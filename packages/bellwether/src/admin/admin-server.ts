@@ -23,7 +23,7 @@ import {
   findCommand,
   runAdminCommand,
 } from './admin-commands.ts';
-import { runBackupCommand } from './backup-commands.ts';
+import { findBackupCommand, runBackupCommand } from './backup-commands.ts';
 import { callerOf, isLoopback, readerOf, type Caller } from './caller.ts';
 import { CHANGE_NAMES, controlOf, refusalOf, runTransfer, type NodeControl } from './control.ts';
 import { GROUPS, serveGroups } from './groups-command.ts';
@@ -143,9 +143,9 @@ export class AdminServer {
     const name = path.slice(commandPath.length + 1);
     const ofGroup = isCommand ? this.#ofGroup(name) : undefined;
     if (ofGroup !== undefined) return ofGroup.#onRequest(request, response);
-    const streaming = isCommand ? BACKUP_COMMANDS.get(name) : undefined;
-    if (streaming !== undefined) {
-      const done = runBackupCommand(streaming, { request, query, response }, this.#parts);
+    const backup = isCommand ? findBackupCommand(name, this.#parts) : undefined;
+    if (backup !== undefined) {
+      const done = runBackupCommand(backup.command, { request, query, response }, backup.parts);
       return void done.then(() => limitBody(request.resume()));
     }
     limitBody(request);

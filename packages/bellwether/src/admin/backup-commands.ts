@@ -2,6 +2,7 @@ import { readdir, rm } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { encodeArchive, failureFrame } from '@bellwether/cluster/internal';
 import { ZookeeperFileError, zxidOfText, zxidText } from '@bellwether/zookeeper-files';
 import { Refusal } from '../dashboard/refusal.ts';
 import type { Logger } from '../logger.ts';
@@ -13,9 +14,10 @@ import type { NodeConfig } from '../node-config.ts';
 import type { AuditLog } from '../security/audit/audit-log.ts';
 import { nodeIdOf } from '../server-id.ts';
 import type { Backups } from '../server/backups/backups.ts';
+import type { ClusterBackups, TreeBackups } from '../server/backups/cluster-backups.ts';
 import type { RestoreWishes } from '../server/backups/running-restore.ts';
 import type { Inspection } from '../server/reports/inspection.ts';
-import type { BackupCommandName } from './admin-commands.ts';
+import { BACKUP_COMMANDS, type BackupCommandName } from './admin-commands.ts';
 import { checkMayUse } from './backup-rights.ts';
 import { callerOf, type Caller } from './caller.ts';
 import { sendJson } from './respond.ts';
@@ -26,6 +28,13 @@ export interface BackupParts {
   readonly backups: Backups;
   readonly log: Logger;
   readonly audit?: AuditLog | undefined;
+}
+
+/** For a group on other nodes, `inspection` is that of the default group. */
+interface CommandParts extends Omit<BackupParts, 'backups'> {
+  readonly backups: TreeBackups;
+  readonly isElsewhere?: boolean;
+  readonly groups?: { readonly backups: ClusterBackups } | undefined;
 }
 
 export interface Exchange {
@@ -39,20 +48,37 @@ const COMMANDS = {
   restore: { method: 'POST', run: restore },
 } as const;
 
+const STREAM_HEADERS = { 'Content-Type': 'application/octet-stream', 'Cache-Control': 'no-store' };
+
 /** Below the data directory: the newest backup that was not streamed. */
 const KEPT_DIRECTORY = 'backup';
 const KEPT_FILE = /^(snapshot\.[\da-f]+|\.snapshot\..*\.tmp)$/;
+
+/** `snapshot` or `restore` by any of its names, also below `groups/NAME/` for a group on other nodes. */
+export function findBackupCommand(
+  name: string,
+  parts: CommandParts,
+): { readonly command: BackupCommandName; readonly parts: CommandParts } | undefined {
+  const [, group, last = name] = /^groups\/([^/]+)\/([^/]+)$/.exec(name) ?? [];
+  const command = BACKUP_COMMANDS.get(last);
+  if (command === undefined) return undefined;
+  if (group === undefined) return { command, parts };
+  const backups = parts.groups?.backups.throughPeers(group);
+  const audit = parts.audit?.ofGroup(group);
+  return backups && { command, parts: { ...parts, backups, audit, isElsewhere: true } };
+}
 
 /** Answers `snapshot` or `restore` as ZooKeeper 3.9 does. Never rejects. */
 export async function runBackupCommand(
   command: BackupCommandName,
   exchange: Exchange,
-  parts: BackupParts,
+  parts: CommandParts,
 ): Promise<void> {
   const { request, query, response } = exchange;
   const { method, run } = COMMANDS[command];
   const caller = callerOf(request, parts.inspection.settings);
-  const operation = command === 'restore' && query.has('check') ? 'restoreCheck' : command;
+  const isCheck = query.has('check') && (command === 'restore' || query.has('all'));
+  const operation = isCheck ? `${command}Check` : command;
   try {
     response.setHeader('Allow', method);
     if (request.method !== method) throw new Refusal(405, `${command} is asked for with ${method}`);
@@ -74,16 +100,21 @@ function statusOf(command: BackupCommandName, error: unknown): number {
   return command === 'restore' && isAboutFile ? 400 : 500;
 }
 
-function snapshot(
-  { query, response }: Exchange,
-  caller: Caller,
-  parts: BackupParts,
-): Promise<void> {
+function snapshot(exchange: Exchange, caller: Caller, parts: CommandParts): Promise<void> {
+  const { query, response } = exchange;
   const { address: by, identities } = caller;
+  const isStreamed = (query.get('streaming') ?? 'true').toLowerCase() === 'true';
+  if (!isStreamed && (query.has('all') || parts.isElsewhere === true)) {
+    throw new Refusal(400, 'streaming=false is only for one group that lives on this node');
+  }
+  if (query.has('all')) return snapshotAll(exchange, caller, parts);
+  const isDefault = parts.inspection.settings.groupName === undefined && parts.isElsewhere !== true;
+  const leftOut = isDefault ? (parts.groups?.backups.groups.size ?? 0) : 0;
+  if (leftOut > 0) response.setHeader('groups_left_out', leftOut);
   return parts.backups.backUp(identities, async (content) => {
     const zxid = zxidText(content.zxid);
     response.setHeader('last_zxid', zxid).setHeader('snapshot_size', content.bytes);
-    if ((query.get('streaming') ?? 'true').toLowerCase() === 'true') {
+    if (isStreamed) {
       await stream(content, response);
     } else {
       const file = await keep(content, parts.inspection.settings);
@@ -93,16 +124,55 @@ function snapshot(
   });
 }
 
+/** A failure after the first byte is written into the stream, which is then cut. */
+async function snapshotAll(
+  { query, response }: Exchange,
+  { address: by, identities }: Caller,
+  { groups, inspection, isElsewhere, log }: CommandParts,
+): Promise<void> {
+  if (query.get('all') !== 'true') throw new Refusal(400, 'all can only be true');
+  if (groups === undefined || isElsewhere === true || inspection.settings.groupName !== undefined) {
+    throw new Refusal(400, 'all=true is for the commands of the default group');
+  }
+  const only = query.has('only') ? query.getAll('only') : undefined;
+  const image = await groups.backups.image(identities, only);
+  const { manifest } = image;
+  if (query.has('check'))
+    return sendJson(response, 200, { command: 'snapshot', error: null, manifest });
+  response.setTimeout(BACKUP_LIMITS.idleMsMax);
+  response.writeHead(200, { ...STREAM_HEADERS, backup_groups: manifest.groups.length });
+  let failure: Error | undefined;
+  let bytes = 0;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const chunk of encodeArchive(image)) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+    } catch (error) {
+      failure = error as Error;
+    }
+  }
+  await pipeline(chunks, response, { end: false });
+  if (failure !== undefined) {
+    const frame = failureFrame(failure.message);
+    await new Promise((resolve) => response.write(frame, resolve));
+    throw failure;
+  }
+  response.end();
+  log.event('backupTaken', 'backup of all groups taken', {
+    by,
+    groups: manifest.groups.length,
+    bytes,
+  });
+}
+
 export async function stream(
   { bytes, chunks }: BackupContent,
   response: ServerResponse,
 ): Promise<void> {
   response.setTimeout(BACKUP_LIMITS.idleMsMax);
-  response.writeHead(200, {
-    'Content-Type': 'application/octet-stream',
-    'Content-Length': bytes,
-    'Cache-Control': 'no-store',
-  });
+  response.writeHead(200, { ...STREAM_HEADERS, 'Content-Length': bytes });
   await pipeline(chunks, response);
 }
 
@@ -123,7 +193,7 @@ async function keep(content: BackupContent, { dataDir, groupName }: NodeConfig):
 async function restore(
   exchange: Exchange,
   caller: Caller,
-  { backups }: BackupParts,
+  { backups }: CommandParts,
 ): Promise<void> {
   const { request, query, response } = exchange;
   const done = { command: 'restore', error: null };

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
+import { unfinishedDirectory } from '@bellwether/cluster/internal';
 import { EXIT_DONE } from '../exit-codes.ts';
 import { importEnsemble, type ImportOptions, type ImportReport } from '../moving/import.ts';
-import { unfinishedDirectory } from '../moving/initial-directory.ts';
 import { withStreamsRead } from '../moving/input-file.ts';
 import { ProgressLine } from '../moving/progress.ts';
 import { findSources } from '../moving/sources.ts';

@@ -8,6 +8,7 @@ const INSPECT_HELP = `
 PATH is a data directory, one snapshot or log in it, or the zoo.cfg that names the directories; of
 ZooKeeper 3.4 to 3.9 or of Bellwether. Snapshot and log are read to the state with which a server would
 start. Logs in a directory of their own are named behind the other: inspect /data/zookeeper /log/zookeeper.
+A whole-cluster backup is verified, and its groups are listed.
 A snapshot, backup or log may also come from a pipe, or from standard input as "-".
 Nothing is written, and the server may be running.
 

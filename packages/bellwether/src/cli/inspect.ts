@@ -5,6 +5,7 @@ import type { PathEvent } from '../moving/path-history.ts';
 import { ProgressLine } from '../moving/progress.ts';
 import { findSources } from '../moving/sources.ts';
 import { textTable } from '../report/text-table.ts';
+import { inspectClusterBackup } from './backup/inspect-all.ts';
 import { explainingFiles } from './moving-trouble.ts';
 import { UserError } from './user-error.ts';
 
@@ -24,14 +25,18 @@ export async function showInspection(
   options: InspectOptions,
 ): Promise<number> {
   const progress = new ProgressLine();
-  const report = await explainingFiles(async () => {
-    const [source, other] = findSources(await withStreamsRead(paths));
+  const text = await explainingFiles(async () => {
+    const inputs = await withStreamsRead(paths);
+    const ofBackup = await inspectClusterBackup(inputs, options, progress);
+    if (ofBackup !== undefined) return ofBackup;
+    const [source, other] = findSources(inputs);
     if (source === undefined || other !== undefined) {
       throw new UserError(`${paths.join(' and ')} are of two servers: inspect one at a time`, 2);
     }
-    return await inspect(source, { ...options, progress });
+    const report = await inspect(source, { ...options, progress });
+    return options.json ? jsonOf(report) : textOf(report, options);
   }).finally(() => progress.end());
-  process.stdout.write(`${options.json ? jsonOf(report) : textOf(report, options)}\n`);
+  process.stdout.write(`${text}\n`);
   return EXIT_DONE;
 }
 

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { ClusterError } from '@bellwether/cluster/internal';
 import { StorageError } from '@bellwether/storage';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { fileTrouble } from '../file-trouble.ts';
@@ -10,7 +11,7 @@ export async function explainingFiles<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    const isKnown = [MovingError, ZookeeperFileError, StorageError].some(
+    const isKnown = [MovingError, ZookeeperFileError, StorageError, ClusterError].some(
       (each) => error instanceof each,
     );
     if (isKnown) throw new UserError((error as Error).message);
@@ -22,13 +23,13 @@ export async function explainingFiles<T>(work: () => Promise<T>): Promise<T> {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** A signal ends the command as always, after what `work` has begun at `path` is removed. */
+/** A signal ends the command as always, after what `work` has begun at `paths` is removed. */
 export async function removingOnSignal<T>(
-  path: string | undefined,
+  paths: string | readonly string[] | undefined,
   work: () => Promise<T>,
 ): Promise<T> {
   const onSignal = (signal: NodeJS.Signals): void => {
-    if (path !== undefined) rmSync(path, { recursive: true, force: true });
+    for (const path of [paths ?? []].flat()) rmSync(path, { recursive: true, force: true });
     process.kill(process.pid, signal);
   };
   for (const signal of SIGNALS) process.once(signal, onSignal);

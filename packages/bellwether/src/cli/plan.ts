@@ -24,7 +24,7 @@ import {
   writtenLayout,
 } from '../plan/plan-zones.ts';
 import { textbookText } from '../plan/textbook-text.ts';
-import { isStandardOutput } from '../user-paths.ts';
+import { isStandardOutput } from '@bellwether/storage';
 import type { TlsFlags } from './tls-flags.ts';
 import { UserError } from './user-error.ts';
 

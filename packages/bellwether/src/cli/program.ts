@@ -16,6 +16,7 @@ import { addMeasure } from './measure-command.ts';
 import { addMembers } from './members-command.ts';
 import { addPlan } from './plan-command.ts';
 import { addPrepareStop } from './prepare-stop-command.ts';
+import { addRecover } from './recover-command.ts';
 import { bareProgram } from './run-program.ts';
 import { addServe } from './serve-command.ts';
 import type { FailoversOptions } from './failovers.ts';
@@ -83,6 +84,7 @@ export function buildProgram(onExitCode: (code: number) => void): Command {
   addCertificates(program, onExitCode);
   addBackup(program, onExitCode);
   addHistory(program, onExitCode);
+  addRecover(program, onExitCode);
   addInspect(program, onExitCode);
   addImport(program, onExitCode);
   addTakeover(program, onExitCode);

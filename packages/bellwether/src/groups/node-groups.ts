@@ -1,6 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { GroupKeeper, livesOn } from '@bellwether/cluster/internal';
 import type { ConsensusClient, GroupChannels, GroupRecord } from '@bellwether/cluster/internal';
+import { ClusterBackups } from '../server/backups/cluster-backups.ts';
 import { SERVER_LIMITS } from '../server/limits.ts';
 import { GroupChanges } from './group-changes.ts';
 import { serversOfGroup } from './group-ports.ts';
@@ -20,6 +21,7 @@ export class NodeGroups {
   /** Undefined until the node accepts clients. */
   changes: GroupChanges | undefined;
   readonly removalRights: RemovalRights;
+  readonly backups: ClusterBackups;
   readonly #parts: NodeGroupsParts;
   readonly #keeper: GroupKeeper<GroupServer>;
   readonly #servers = new Map<string, GroupServer>();
@@ -34,7 +36,9 @@ export class NodeGroups {
       parts.consensus,
       (name) => this.#servers.get(name)?.service.backups,
     );
-    parts.unnamed.onGroupsMessage = (from, bytes) => this.removalRights.onMessage(from, bytes);
+    this.backups = new ClusterBackups(parts, (name) => this.#servers.get(name));
+    parts.unnamed.onGroupsMessage = (from, bytes) =>
+      this.removalRights.onMessage(from, bytes) || this.backups.onMessage(from, bytes);
     parts.unnamed.inspection.groups = () =>
       [...catalogueLog.catalogue.groups.values()]
         .filter((group) => livesOn(group, parts.consensus.nodeId))

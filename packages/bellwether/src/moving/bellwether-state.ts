@@ -1,8 +1,9 @@
-import { commandTimeMs, COMMAND_HEADER_BYTES, membersInEntry } from '@bellwether/cluster/internal';
+import { Catalogue, commandTimeMs, COMMAND_HEADER_BYTES } from '@bellwether/cluster/internal';
+import { membersInEntry } from '@bellwether/cluster/internal';
 import { Coordinator, type Outcome } from '@bellwether/coordination';
 import type { Entry, EntryId, SnapshotMetadata } from '@bellwether/raft';
-import { findDirectoryOwner, LogStore } from '@bellwether/storage';
-import { isOfCatalogue } from '../groups/catalogue-format.ts';
+import { findDirectoryOwner, LogStore, type SnapshotReader } from '@bellwether/storage';
+import { applyMarked, isOfCatalogue, unmarked } from '../groups/catalogue-format.ts';
 import { configurationOf } from '../server/members/known-members.ts';
 import { withoutStaleExpiry } from '../server/sessions/expiry-command.ts';
 import { MovingError } from './moving-error.ts';
@@ -26,6 +27,8 @@ export interface CommandWatcher {
 /** What the data directory of a node comes to. */
 export interface BellwetherState {
   readonly coordinator: Coordinator;
+  /** The named groups of the cluster. */
+  readonly catalogue: Catalogue;
   readonly clusterId: string;
   readonly nodeId: number;
   /** The term of the last entry that is known to be committed. */
@@ -57,7 +60,8 @@ export function loadBellwether(
   try {
     const coordinator = new Coordinator();
     const snapshot = log.snapshot();
-    restore(coordinator, log, progress);
+    const catalogue = new Catalogue();
+    restore({ coordinator, catalogue }, log, progress);
     const commit = entries === 'logged' ? log.lastIndex() : log.hardState().commit;
     const applied = { lastTerm: snapshot.term, lastTimeMs: 0 };
     const from = snapshot.index + 1;
@@ -65,13 +69,14 @@ export function loadBellwether(
     for (let next = from; next <= commit;) {
       for (const entry of log.entries(next, commit, READ_BYTES)) {
         applyEntry(coordinator, entry, applied, watcher);
+        applyToCatalogue(catalogue, entry);
         progress.add(entry.data.length);
         next = entry.index + 1;
       }
     }
     const undecided = log.lastIndex() - Math.max(commit, snapshot.index);
     const places = { snapshotIndex: snapshot.index, firstIndex: log.firstIndex() };
-    return { coordinator, clusterId, nodeId, ...applied, undecided, ...places };
+    return { coordinator, catalogue, clusterId, nodeId, ...applied, undecided, ...places };
   } finally {
     log.close();
   }
@@ -97,20 +102,48 @@ function openLog({ name }: BellwetherSource): Owner & { readonly log: LogStore }
   return { ...owner, log: LogStore.open({ fileSystem, directory: name, ...owner }) };
 }
 
-function restore(coordinator: Coordinator, log: LogStore, progress: Progress): void {
+function restore(state: DefaultGroup, log: LogStore, progress: Progress): void {
   const reader = log.openSnapshot();
   if (reader === undefined) return;
   const { index }: SnapshotMetadata = reader.metadata;
   progress.begin('reading the snapshot', reader.bytes);
   // The first chunk is the runtime's own.
   reader.readChunk();
-  coordinator.restoreBegin();
-  for (let chunk = reader.readChunk(); chunk !== undefined; chunk = reader.readChunk()) {
-    if (!isOfCatalogue(chunk)) coordinator.restoreChunk(chunk);
-    progress.add(chunk.length);
+  function* chunks(from: SnapshotReader): Generator<Uint8Array> {
+    for (let chunk = from.readChunk(); chunk !== undefined; chunk = from.readChunk()) {
+      yield chunk;
+      progress.add(chunk.length);
+    }
   }
+  restoreChunks(state, chunks(reader), index);
   reader.close();
+}
+
+type DefaultGroup = Pick<BellwetherState, 'coordinator' | 'catalogue'>;
+
+/** Restores the chunks of a snapshot that follow its preamble. */
+export function restoreChunks(
+  { coordinator, catalogue }: DefaultGroup,
+  chunks: Iterable<Uint8Array>,
+  index: number,
+): void {
+  const pieces: Uint8Array[] = [];
+  coordinator.restoreBegin();
+  for (const chunk of chunks) {
+    if (isOfCatalogue(chunk)) pieces.push(unmarked(chunk));
+    else coordinator.restoreChunk(chunk);
+  }
   coordinator.restoreEnd(index);
+  if (pieces.length === 0) return;
+  const sink = catalogue.restore();
+  sink.write(Buffer.concat(pieces));
+  sink.end();
+}
+
+/** Ignores an entry that is about anything else. */
+export function applyToCatalogue(catalogue: Catalogue, { kind, data }: Entry): void {
+  const payload = data.subarray(COMMAND_HEADER_BYTES);
+  if (kind === 'command' && isOfCatalogue(payload)) applyMarked(catalogue, payload);
 }
 
 /** Applies an entry as a node does, and notes its term and time in `applied`. */

@@ -17,7 +17,8 @@ export interface InputFile {
 }
 
 /** What a file begins with, whatever it is called. */
-export type FileKind = 'snapshot' | 'log' | 'gzip' | 'snappy' | 'bellwether' | 'empty' | 'other';
+export type FileKind =
+  'snapshot' | 'log' | 'gzip' | 'snappy' | 'bellwether' | 'cluster' | 'empty' | 'other';
 
 const BEGINNINGS: readonly (readonly [FileKind, string])[] = [
   ['snapshot', 'ZKSN'],
@@ -26,6 +27,7 @@ const BEGINNINGS: readonly (readonly [FileKind, string])[] = [
   ['snappy', '\u0082SNAPPY\0'],
   ['bellwether', 'BWSNAPSH'],
   ['bellwether', 'BWLOGSEG'],
+  ['cluster', 'BWBACKUP'],
 ];
 
 /** @throws the system's error */

@@ -73,7 +73,7 @@ export async function importEnsemble(
   const coordinator = settled(found, index);
   const timeMs = found.lastTimeMs;
   if (to !== undefined) {
-    await writeInitialDirectory(to, { coordinator, clusterId, timeMs }, progress);
+    await writeInitialDirectory(to, { coordinator, clusterId, origin: 'import', timeMs }, progress);
   }
   return {
     source: best.source.name,

@@ -1,5 +1,5 @@
 import { createReadStream, statSync } from 'node:fs';
-import { isOpenAs, isStream, STANDARD_STREAM } from '../user-paths.ts';
+import { isOpenAs, isStream, STANDARD_STREAM } from '@bellwether/storage';
 import { kindOfBytes, SAMPLE_BYTES, type InputFile } from './file-content.ts';
 import { MovingError } from './moving-error.ts';
 

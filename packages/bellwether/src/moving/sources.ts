@@ -75,6 +75,9 @@ function findSource(path: string): Source {
 function ofFile(file: StoredFile): Source {
   const { path } = file;
   const kind = kindOfInput(file);
+  if (kind === 'cluster') {
+    throw new MovingError(`${path}: this is a whole-cluster backup: use "bellwether restore"`);
+  }
   if (kind === 'bellwether' && file.content !== undefined) {
     throw new MovingError(`${path}: this is one file of a node: name its data directory`);
   }
@@ -119,6 +122,13 @@ export function findOwnSource(path: string): BellwetherSource {
   const own = ownIn(resolve(path));
   if (own === undefined) throw new MovingError(`${path} is no data directory of Bellwether`);
   return own;
+}
+
+/** The directory that holds a node's data, or would: a node may be empty, or have set it all aside. */
+export function ownDirectoryIn(path: string): string {
+  const below = join(resolve(path), OWN_SUBDIRECTORY);
+  const isBelow = statSync(below, { throwIfNoEntry: false })?.isDirectory() === true;
+  return ownIn(resolve(path))?.name ?? (isBelow ? below : resolve(path));
 }
 
 function ownIn(directory: string): BellwetherSource | undefined {

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeUserFile } from '../user-paths.ts';
+import { writeUserFile } from '@bellwether/storage';
 import { endMsOf } from '@bellwether/basics';
 import { fileTrouble } from '../file-trouble.ts';
 import { canSign, type Issuer, issueCa, issueCertificate } from './issue-certificate.ts';

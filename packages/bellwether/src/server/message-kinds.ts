@@ -1,6 +1,7 @@
 /**
  * The number with which a message between the services of two nodes begins. Two more are in the
  * package `coordination`: touched sessions begin with their count, and a report of digests with -1.
+ * The streams of whole-cluster backups, in the package `cluster`, begin with -50.
  */
 export const MessageKind = {
   contactQuestion: -2,

@@ -1,4 +1,5 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
+import { SnapshotTurns } from '../backup/snapshot-turns.ts';
 import { ClusterError, CommandRejected } from '../errors.ts';
 import { SnapshotFailure, type CommittedBatch } from '../service.ts';
 import { readFramedCommand } from './command-frame.ts';
@@ -33,7 +34,7 @@ export class Replica<Command, Result, Query, Answer> {
   readonly #node: Node;
   readonly #options: ReplicaOptions<Query>;
   readonly #skippedIndexes: ReadonlySet<LogIndex>;
-  #isSnapshotting = false;
+  readonly #snapshots = new SnapshotTurns();
 
   constructor(
     machine: Machine<Command, Result, Query, Answer>,
@@ -72,24 +73,20 @@ export class Replica<Command, Result, Query, Answer> {
   /** The check waits for a real snapshot to end, whose generator does not expect a restore. */
   afterBatch(): void {
     const { snapshotCheck } = this.#options;
-    if (snapshotCheck?.isDue !== true || this.#isSnapshotting) return;
+    if (snapshotCheck?.isDue !== true || this.#snapshots.isOpen) return;
     this.#guard(SNAPSHOT_CHECK, () => snapshotCheck.check());
   }
 
   /** @throws SnapshotFailure here or from `next()` */
-  beginSnapshot(): Iterator<Uint8Array> {
-    const chunks = this.#snapshotStep(() => this.#machine.snapshot());
-    this.#isSnapshotting = true;
-    return {
-      next: () => {
-        const next = this.#snapshotStep(() => chunks.next());
-        this.#isSnapshotting = next.done !== true;
-        return next;
-      },
-    };
+  beginSnapshot(purpose: 'log' | 'backup' = 'log'): Iterator<Uint8Array> {
+    return this.#snapshots.begin(purpose, () => {
+      const chunks = this.#snapshotStep(() => this.#machine.snapshot());
+      return { next: () => this.#snapshotStep(() => chunks.next()) };
+    });
   }
 
   beginRestore(): void {
+    this.#snapshots.beforeRestore();
     this.#options.snapshotCheck?.end();
     this.#guard({ where: 'restore()' }, () => this.#machine.beginRestore());
   }
@@ -127,7 +124,6 @@ export class Replica<Command, Result, Query, Answer> {
     try {
       return step();
     } catch (cause) {
-      this.#isSnapshotting = false;
       const message = `the state machine threw in snapshot(): ${String(cause)}`;
       const failure = new SnapshotFailure(message, { cause });
       this.#options.onSnapshotError?.(failure);

@@ -1,6 +1,8 @@
 import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, realTime, sleep, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
+import type { BackupInfo, HostBackupOptions } from '../backup/backup-options.ts';
+import { HostBackups } from '../backup/running-node.ts';
 import { Cluster } from '../cluster.ts';
 import type { ConsensusMember } from '../consensus-options.ts';
 import { withConsensus, type MakeConsensus } from '../embedding/assembly.ts';
@@ -42,6 +44,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #keeper: GroupKeeper<AnyGroup>;
   readonly #open = new Map<string, AnyGroup>();
   readonly #machines = new WeakMap<AnyGroup, AnyMachine>();
+  readonly #backups: HostBackups;
   #stopped: Promise<void> | undefined;
 
   private constructor(options: HostOptions, node: NodeSettings, parts: CatalogueCluster) {
@@ -56,6 +59,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       propose: (command) => void this.#cluster.propose(command).catch(ignore),
       onChange: (before, after) => this.#onChange(before, after),
     });
+    this.#backups = new HostBackups(parts.cluster, parts.catalogue, (name) => this.find(name));
     parts.channels.order({ type: 'placement', placement: options.placement ?? 'spread' });
     this.#cluster.on('error', (error) => this.#onFatal(error, undefined));
     this.#cluster.readBarrier().then(() => this.#keeper.begin(), ignore);
@@ -210,6 +214,11 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     this.#cluster.renewCertificates(material);
   }
 
+  /** As on `Cluster`, for all groups, also those that live on other nodes. */
+  backup(file: string, options: HostBackupOptions = NO_OPTIONS): Promise<BackupInfo> {
+    return this.#backups.write(file, options);
+  }
+
   /** Hands over the groups that this node leads, and stops all of them; the data stays. */
   stop(): Promise<void> {
     return (this.#stopped ??= this.#stop());
@@ -254,6 +263,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   async #create(name: string, { nodes }: GroupOptions, signal: AbortSignal): Promise<void> {
     const members = await this.#currentMembers(signal);
+    await this.#until(() => this.#catalogue.groups.get(name)?.founders.length !== 0, signal);
     if (this.#catalogue.groups.has(name)) return;
     checkGroupNodes(nodes, members);
     const plan = { name, nodes, founders: membersOfGroup({ name, nodes }, members) };

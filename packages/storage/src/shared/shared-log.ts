@@ -2,6 +2,7 @@ import { deferredLog, isDamage, type OpenedLog } from '../deferred-log.ts';
 import { missingSegmentError } from '../errors.ts';
 import type { OnDone } from '../file-system.ts';
 import { isSnapshotName, segmentName, sequenceOfName } from '../format.ts';
+import { NEW_LOG } from '../initial-snapshot.ts';
 import { renameLegacySnapshots } from '../legacy-names.ts';
 import { storageLimits, type StorageLimits } from '../limits.ts';
 import { logDirectoryOf } from '../log-place.ts';
@@ -38,6 +39,7 @@ export class SharedLog {
     const store = LogStore.open({ ...options, limits: this.#limits });
     try {
       this.#journal = new Journal(store, options.directory);
+      this.#noteInitialGroups();
       this.#renameLegacyFiles();
     } catch (error) {
       store.close();
@@ -140,6 +142,15 @@ export class SharedLog {
     return `${this.#options.directory}/${group}`;
   }
 
+  /** A group that is never opened here has only its initial snapshot, which must be erasable too. */
+  #noteInitialGroups(): void {
+    const { fileSystem, directory } = this.#options;
+    for (const name of fileSystem.list(directory)) {
+      if (!/^\d+$/.test(name) || this.#journal.maps.has(Number(name))) continue;
+      if (fileSystem.list(`${directory}/${name}`).length > 0) this.#journal.mapOf(Number(name));
+    }
+  }
+
   /** For all groups, since some are never opened. */
   #renameLegacyFiles(): void {
     const { fileSystem } = this.#options;
@@ -153,6 +164,7 @@ export class SharedLog {
     const { fileSystem, directory, logDirectory = directory } = this.#options;
     const names = [...fileSystem.list(directory), ...fileSystem.list(logDirectory)];
     if (names.some((name) => sequenceOfName(name) !== undefined || isSnapshotName(name))) return;
+    if (names.includes(NEW_LOG)) return;
     // LogStore has the more precise error for a log whose disk is missing.
     if (logDirectoryOf({ fileSystem, directory }) !== directory) return;
     const hasFiles = (name: string): boolean => fileSystem.list(`${directory}/${name}`).length > 0;

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { decodeArchive, type Image, type Manifest } from '@bellwether/cluster/internal';
 import type { GroupReport } from '../../groups/group-report.ts';
 import type { HistoryReport } from '../../history/changes.ts';
 import type { BackupContent } from '../../moving/backup/backup-content.ts';
@@ -22,7 +23,13 @@ export class AdminRefusal extends UserError {
 
 type Body = AsyncIterable<Uint8Array>;
 
-/** The admin commands `snapshot`, `restore` and `groups` of one node. All that it throws is a UserError. */
+const GROUP_PATH = /\/groups\/([^/]+)$/;
+const TOO_OLD = 'this node is too old for whole-cluster backups: upgrade it';
+
+/**
+ * The admin commands `snapshot`, `restore` and `groups` of one node. It throws UserErrors, and a
+ * ClusterError for a whole-cluster backup that fails on its way.
+ */
 export class AdminLink {
   readonly name: string;
   readonly #options: AdminOptions;
@@ -32,6 +39,45 @@ export class AdminLink {
     this.name = nameOf(endpoint);
     this.#endpoint = endpoint;
     this.#options = options;
+  }
+
+  /** The named group whose commands it reaches; null for the default group. */
+  get group(): string | null {
+    return GROUP_PATH.exec(this.#endpoint.path)?.[1] ?? null;
+  }
+
+  /** The commands of another group, at the same node. */
+  ofGroup(group: string | null): AdminLink {
+    const top = this.#endpoint.path.replace(GROUP_PATH, '');
+    const path = group === null ? top : `${top}/groups/${group}`;
+    return new AdminLink({ ...this.#endpoint, path }, this.#options);
+  }
+
+  /** Gives `use` the default group and all named ones, or `only` one of these, as they arrive. */
+  async cluster<T>(only: string | undefined, use: (image: Image) => Promise<T>): Promise<T> {
+    const query = new URLSearchParams({ all: 'true', ...(only !== undefined && { only }) });
+    const response = await this.#ask('GET', `snapshot?${query.toString()}`);
+    try {
+      if (response.headers['snapshot_size'] !== undefined) {
+        throw new UserError(`${this.name}: ${TOO_OLD}`);
+      }
+      if (response.headers['backup_groups'] === undefined) {
+        throw this.#refusal(response, await fieldsOf(response));
+      }
+      return await use(await decodeArchive(this.name, this.#chunksOf(response)));
+    } finally {
+      response.destroy();
+    }
+  }
+
+  /** The members and groups that a whole-cluster backup would list. */
+  async manifest(): Promise<Manifest> {
+    const response = await this.#ask('GET', 'snapshot?all=true&check=true');
+    if (response.headers['snapshot_size'] !== undefined) response.destroy();
+    const fields = await fieldsOf(response);
+    if (fields['manifest'] !== undefined) return fields['manifest'] as Manifest;
+    if (response.statusCode !== 200) throw this.#refusal(response, fields);
+    throw new UserError(`${this.name}: ${TOO_OLD}`);
   }
 
   /** Gives `use` the cluster's state as it arrives. */

@@ -1,6 +1,5 @@
 import { zxidOfText } from '@bellwether/zookeeper-files';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
 import { withCluster } from '../admin/admin-options.ts';
 import { directoryArgument, memberIdArgument } from '../arguments.ts';
 import { withPointInTime, withSubtree } from '../history/history-command.ts';
@@ -8,20 +7,24 @@ import type { BackupOptions } from './backup.ts';
 import type { RestoreOptions } from './restore.ts';
 
 const BACKUP_HELP = `
-FILE becomes a snapshot in ZooKeeper's format, exact at one zxid; the cluster serves meanwhile. A name that
-ends with .gz is packed. In a directory (DIR/) the file is called snapshot.<zxid>, as ZooKeeper wants it.
+With --all, FILE holds every group, with its name, nodes and port. Without it, FILE holds one tree as a
+snapshot in ZooKeeper's format. Each tree is exact at one zxid, and the cluster serves meanwhile.
+
+A name that ends with .gz is compressed. In a directory (DIR/) the file is called cluster-<time>.backup,
+or snapshot.<zxid> for one tree.
 "-" is standard output; the report then goes to standard error.
 
 A node is asked at its admin server, which takes this from its own machine only unless admin.snapshot says
-otherwise. You need all five permissions on / and read on every znode, or a super user.
+otherwise. You need all five permissions on / and read on every znode of each group, or a super user.
 See docs/backup.md.`;
 
 const RESTORE_HELP = `
 FILE is a backup, or a snapshot of ZooKeeper 3.4 to 3.9. Its sessions and ephemerals are left out.
 "-" is standard input.
 
-Without --to, it replaces all znodes of the running cluster in one step, and all sessions end. The command
-first says what will be lost, asks, and writes a backup of what is there. See docs/backup.md.
+Without --to, it replaces all znodes of the running cluster, each group's in one step, and their sessions
+end. Groups that the cluster lacks are added. The command first says what will be lost, asks, and writes a
+backup of what is there. See docs/backup.md.
 
 With --subtree, it only brings back that part, while all else keeps running. See docs/point-in-time.md.`;
 
@@ -29,7 +32,10 @@ With --subtree, it only brings back that part, while all else keeps running. See
 export function addBackup(program: Command, onExitCode: (code: number) => void): void {
   const backup = program
     .command('backup <FILE>')
-    .description("write all znodes of a cluster to a file, in ZooKeeper's format")
+    .description("write a cluster to a file: all groups, or one tree in ZooKeeper's format")
+    .addOption(
+      new Option('--all', 'the whole cluster, with all groups').default(false).conflicts('at'),
+    )
     .addOption(
       new Option(
         '--from <dir...>',
@@ -58,7 +64,13 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         .argParser(directoryArgument)
         .conflicts(['save', 'absent', 'admin']),
     )
-    .option('--cluster-id <id>', 'with --to: as in their settings', CLUSTER_ID_DEFAULT);
+    .option(
+      '--cluster-id <id>',
+      `with --to: as in their settings (default: the backup's, or "bellwether")`,
+    )
+    .addOption(
+      new Option('--group <name>', 'only this group of a whole-cluster backup').conflicts('to'),
+    );
   withCluster(withSubtree(restore))
     .addHelpText('after', RESTORE_HELP)
     .action(async (file: string, options: RestoreOptions) => {
@@ -72,7 +84,7 @@ export const idsArgument = (text: string, before: readonly number[] = []): reado
   ...text.split(',').map((id) => memberIdArgument(id.trim())),
 ];
 
-function zxidArgument(text: string): number {
+export function zxidArgument(text: string): number {
   const zxid = zxidOfText(text);
   if (zxid === undefined) throw new InvalidArgumentError('It must be a zxid, like 0x500000a1f.');
   return zxid;

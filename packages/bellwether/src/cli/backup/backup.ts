@@ -1,23 +1,25 @@
+import { unfinishedPath } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_DONE, EXIT_USAGE } from '../../exit-codes.ts';
 import type { PointInTime } from '../../history/point-in-time.ts';
 import type { BackupContent } from '../../moving/backup/backup-content.ts';
 import { backupPath, saveBackup, type SavedBackup } from '../../moving/backup/backup-file.ts';
-import { unfinishedPath } from '../../moving/backup/backup-output.ts';
 import { backupOfNodes } from '../../moving/backup/stopped-nodes.ts';
 import { ProgressLine, type Progress } from '../../moving/progress.ts';
 import { textTable } from '../../report/text-table.ts';
-import { isStandardOutput } from '../../user-paths.ts';
+import { isStandardOutput } from '@bellwether/storage';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
 import { UserError } from '../user-error.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { withPastTree } from '../history/past-tree.ts';
+import { backUpAll, type Report } from './backup-all.ts';
 import { counted } from './restore-text.ts';
 
 export interface BackupOptions extends ClusterOptions {
   readonly from?: readonly string[];
+  readonly all: boolean;
   readonly at?: PointInTime;
   readonly group?: string;
   readonly json: boolean;
@@ -26,7 +28,11 @@ export interface BackupOptions extends ClusterOptions {
 interface BackupReport extends SavedBackup {
   readonly from: string;
   readonly notes: readonly string[];
+  /** The named groups of the cluster, where the file has the default one. */
+  readonly groupsLeftOut?: readonly string[];
 }
+
+const GROUPS_NAMED = 5;
 
 /** @throws UserError; the file is as it was then */
 export async function runBackup(wanted: string, options: BackupOptions): Promise<number> {
@@ -35,14 +41,26 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
     throw new UserError("--group needs --at; name a group's port with --server", EXIT_USAGE);
   }
   const progress = new ProgressLine();
-  const report = await explainingFiles(() => backUp(wanted, options, progress)).finally(() =>
-    progress.end(),
-  );
-  const text = options.json
-    ? JSON.stringify({ ...report, zxid: zxidText(report.zxid) }, undefined, 2)
-    : textOf(report);
-  (isStandardOutput(wanted) ? process.stderr : process.stdout).write(`${text}\n`);
+  const report = await explainingFiles(async () =>
+    options.all
+      ? await backUpAll(wanted, options, progress)
+      : reportOf(await backUp(wanted, options, progress)),
+  ).finally(() => progress.end());
+  const out = isStandardOutput(wanted) ? process.stderr : process.stdout;
+  out.write(`${options.json ? JSON.stringify(report.fields, undefined, 2) : report.text}\n`);
+  // JSON on standard error has to stay JSON, and has the warnings in its notes.
+  if (options.json && out === process.stderr) return EXIT_DONE;
+  for (const warning of report.warnings) process.stderr.write(`warning: ${warning}\n`);
   return EXIT_DONE;
+}
+
+function reportOf(report: BackupReport): Report {
+  const { groupsLeftOut: names = [], notes, zxid } = report;
+  const named = `${names.slice(0, GROUPS_NAMED).join(', ')}${names.length > GROUPS_NAMED ? ', ...' : ''}`;
+  const warning = `this file leaves out ${counted(names.length, 'group')} (${named}): add --all to back up every group`;
+  const warnings = names.length === 0 ? [] : [warning];
+  const fields = { ...report, zxid: zxidText(zxid), notes: [...notes, ...warnings] };
+  return { text: textOf(report), fields, warnings };
 }
 
 async function backUp(
@@ -63,7 +81,10 @@ async function backUp(
   }
   const link = new AdminLink(await findAdmin(options), options);
   const saved = await link.snapshot((content) => save(content, wanted, progress));
-  return { ...saved, from: link.name, notes: [] };
+  // ZooKeeper, and a release without groups, refuse the question.
+  const groups = link.group === null ? await link.groups().catch(() => []) : [];
+  const leftOut = groups.length > 0 && { groupsLeftOut: groups.map(({ name }) => name) };
+  return { ...saved, from: link.name, notes: [], ...leftOut };
 }
 
 /** Writes a backup where the user wants it; Ctrl-C leaves nothing behind. */

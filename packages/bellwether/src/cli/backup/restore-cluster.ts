@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { backupPath } from '../../moving/backup/backup-file.ts';
 import { zxidAfterRestore, type BackupSummary } from '../../moving/backup/backup-reader.ts';
+import { timeStamp } from '../../moving/backup/cluster-file.ts';
 import { loadBackup } from '../../moving/backup/loaded-backup.ts';
 import { lossesOf, type Losses } from '../../moving/backup/losses.ts';
 import { unpacked, type InputFile } from '../../moving/file-content.ts';
-import { openInput } from '../../moving/input-file.ts';
 import { MovingError } from '../../moving/moving-error.ts';
 import type { Progress } from '../../moving/progress.ts';
 import { INDETERMINATE } from '../../server/backups/running-restore.ts';
-import { followLinks, isOpenAs, STANDARD_STREAM } from '../../user-paths.ts';
+import { followLinks, isOpenAs, STANDARD_STREAM } from '@bellwether/storage';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { UserError } from '../user-error.ts';
 import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
@@ -40,25 +40,52 @@ export interface Telling {
  * @returns what programs are told
  */
 export async function restoreCluster(
-  path: string,
+  file: InputFile,
   options: LiveRestoreOptions,
   { progress, say }: Telling,
 ): Promise<object> {
-  const file = await openInput(path);
   const { link, summary, losses } = await plan(file, options, progress);
-  const zxidMin = zxidAfterRestore(summary.zxid, Math.max(losses.present.zxid, options.above ?? 0));
+  const zxids = { backup: summary.zxid, present: losses.present.zxid };
+  lowestZxidAfter(zxids, options);
   say(planText(summary, losses));
   if (options.check) return planFields(summary, losses);
   if (!options.yes) await confirm('replace all znodes of the cluster', options);
   // Only now: a person may have thought for a long time.
-  const saved = await savePresent(link, file, options, progress);
+  const saved = await link.snapshot((content) =>
+    savingPresent(file, options.save, {
+      name: `before-restore-${timeStamp()}-${content.zxid.toString(16)}.snapshot`,
+      pathOf: (wanted) => backupPath(wanted, content.zxid),
+      write: (path) => save(content, path, progress),
+    }),
+  );
   say(`The present state is saved in ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
+  progress.begin('restoring', file.bytes);
+  const chunks = unpacked(file, (bytes) => progress.add(bytes));
+  const { zxid, sessionsEnded } = await sendTree(link, chunks, zxids, options);
+  say(`Restored at zxid ${zxidText(zxid)}; ${counted(sessionsEnded, 'session')} ended.`);
+  return { ...planFields(summary, losses), saved, zxid: zxidText(zxid), sessionsEnded };
+}
+
+interface Zxids {
+  readonly backup: number;
+  readonly present: number;
+}
+
+/** @throws MovingError when zxids cannot go on from there */
+const lowestZxidAfter = ({ backup, present }: Zxids, { above = 0 }: LiveRestoreOptions): number =>
+  zxidAfterRestore(backup, Math.max(present, above));
+
+/** Replaces one tree. @throws UserError, which says whether it may have happened */
+export async function sendTree(
+  link: AdminLink,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  zxids: Zxids,
+  options: LiveRestoreOptions,
+): Promise<{ zxid: number; sessionsEnded: number }> {
+  const zxidMin = lowestZxidAfter(zxids, options);
   let isSent = false;
   async function* body(): AsyncGenerator<Uint8Array> {
-    progress.begin('restoring', file.bytes);
-    for await (const chunk of unpacked(file, (bytes) => progress.add(bytes))) {
-      yield new Uint8Array(chunk);
-    }
+    for await (const chunk of chunks) yield new Uint8Array(chunk);
     isSent = true;
   }
   const answer = await link.restore(queryOf(options), body()).catch((error: UserError) => {
@@ -67,10 +94,13 @@ export async function restoreCluster(
     const unknown = `The restore may have happened: the zxid of the cluster is then ${zxidText(zxidMin)} or higher.`;
     throw new UserError(`${error.message}\n${isSent && !status ? unknown : UNCHANGED}`);
   });
-  const zxid = zxidText(Number(answer['restored_at_zxid']));
-  const sessionsEnded = Number(answer['sessions_ended']);
-  say(`Restored at zxid ${zxid}; ${counted(sessionsEnded, 'session')} ended.`);
-  return { ...planFields(summary, losses), saved, zxid, sessionsEnded };
+  const zxid = Number(answer['restored_at_zxid']);
+  return { zxid, sessionsEnded: Number(answer['sessions_ended']) };
+}
+
+/** Tests the caller's rights and the members. @throws UserError */
+export async function checkRestore(link: AdminLink, options: LiveRestoreOptions): Promise<void> {
+  await link.restore(new URLSearchParams([...queryOf(options), ['check', 'true']]));
 }
 
 /** The backup's tree is in memory only for so long. */
@@ -81,7 +111,7 @@ async function plan(
 ): Promise<{ link: AdminLink; summary: BackupSummary; losses: Losses }> {
   const backup = await loadBackup(file, progress);
   const link = new AdminLink(await findAdmin(options), options);
-  await link.restore(new URLSearchParams([...queryOf(options), ['check', 'true']]));
+  await checkRestore(link, options);
   const losses = await link.snapshot((cluster) => lossesOf(backup, cluster, progress));
   return { link, summary: backup.summary, losses };
 }
@@ -93,28 +123,30 @@ function queryOf({ above, absent }: LiveRestoreOptions): URLSearchParams {
   });
 }
 
-/** @returns the file */
-function savePresent(
-  link: AdminLink,
+interface PresentState {
+  /** Of the file, unless the user names one. */
+  readonly name: string;
+  readonly pathOf: (wanted: string) => string;
+  readonly write: (path: string) => Promise<{ readonly file: string }>;
+}
+
+/** Saves the present state at `wanted`, or beside the backup that replaces it. @returns the file */
+export async function savingPresent(
   file: InputFile,
-  options: LiveRestoreOptions,
-  progress: Progress,
+  wanted: string | undefined,
+  { name, pathOf, write }: PresentState,
 ): Promise<string> {
-  return link.snapshot(async (content) => {
-    const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
-    const name = `before-restore-${time}-${content.zxid.toString(16)}.snapshot`;
-    try {
-      const isFile = file.content === undefined;
-      const beside = isFile && !isOpenAs(file.path, 0) ? dirname(file.path) : '.';
-      const path = backupPath(options.save ?? join(beside, name), content.zxid);
-      if (isFile && existsSync(path) && followLinks(path) === followLinks(file.path)) {
-        throw new MovingError(`${path} is the backup that is to be restored`);
-      }
-      return (await save(content, path, progress)).file;
-    } catch (error) {
-      if (!(error instanceof MovingError)) throw error;
-      const advice = 'Say with --save where the present state is to go.';
-      throw new UserError(`${error.message}\n${advice} ${UNCHANGED}`);
+  try {
+    const isFile = file.content === undefined;
+    const beside = isFile && !isOpenAs(file.path, 0) ? dirname(file.path) : '.';
+    const path = pathOf(wanted ?? join(beside, name));
+    if (isFile && existsSync(path) && followLinks(path) === followLinks(file.path)) {
+      throw new MovingError(`${path} is the backup that is to be restored`);
     }
-  });
+    return (await write(path)).file;
+  } catch (error) {
+    if (!(error instanceof MovingError)) throw error;
+    const advice = 'Say with --save where the present state is to go.';
+    throw new UserError(`${error.message}\n${advice} ${UNCHANGED}`);
+  }
 }

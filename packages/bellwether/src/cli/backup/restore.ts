@@ -1,30 +1,37 @@
 import { resolve } from 'node:path';
+import { newClusterFrom, unfinishedDirectory } from '@bellwether/cluster/internal';
+import { writeInitialDirectories } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_DONE } from '../../exit-codes.ts';
+import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
+import { EXIT_DONE, EXIT_USAGE } from '../../exit-codes.ts';
 import { zxidAfterRestore } from '../../moving/backup/backup-reader.ts';
+import { isClusterBackup, openClusterBackup } from '../../moving/backup/cluster-file.ts';
+import { verifyClusterBackup } from '../../moving/backup/cluster-file.ts';
 import { coordinatorOf, loadBackup } from '../../moving/backup/loaded-backup.ts';
-import {
-  checkIsFree,
-  unfinishedDirectory,
-  writeInitialDirectory,
-} from '../../moving/initial-directory.ts';
+import { treeInitialState } from '../../moving/backup/tree-replayer.ts';
+import type { InputFile } from '../../moving/file-content.ts';
+import { checkIsFree, writeInitialDirectory } from '../../moving/initial-directory.ts';
 import { openInput } from '../../moving/input-file.ts';
 import { ProgressLine } from '../../moving/progress.ts';
-import { isStandardOutput } from '../../user-paths.ts';
+import { isStandardOutput } from '@bellwether/storage';
 import { restoreSubtree, type SubtreeRestoreOptions } from '../history/restore-subtree.ts';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
+import { UserError } from '../user-error.ts';
+import { clusterFields, clusterText } from './cluster-text.ts';
+import { restoreAll } from './restore-all.ts';
 import { restoreCluster, type Telling } from './restore-cluster.ts';
 import { planFields, planText } from './restore-text.ts';
 
 export interface RestoreOptions extends SubtreeRestoreOptions {
   readonly subtree?: string;
   readonly to?: string;
-  readonly clusterId: string;
+  readonly group?: string;
+  readonly clusterId?: string;
 }
 
 /** @throws UserError, which says whether anything was changed */
 export async function runRestore(file: string, options: RestoreOptions): Promise<number> {
-  const { to, subtree, json, check } = options;
+  const { subtree, json, check } = options;
   const progress = new ProgressLine();
   const out = isStandardOutput(options.save ?? '') ? process.stderr : process.stdout;
   const say = (text: string): void => {
@@ -33,9 +40,7 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
   };
   const fields = await explainingFiles(() => {
     if (subtree !== undefined) return restoreSubtree(file, subtree, options, { progress, say });
-    return to === undefined
-      ? restoreCluster(file, options, { progress, say })
-      : restoreDirectory(file, resolve(to), options, { progress, say });
+    return restoreFile(file, options, { progress, say });
   }).finally(() => progress.end());
   if (check) say('Nothing was changed.');
   const report = { restored: !check, ...fields };
@@ -43,14 +48,57 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
   return EXIT_DONE;
 }
 
-async function restoreDirectory(
-  file: string,
+async function restoreFile(
+  path: string,
+  options: RestoreOptions,
+  telling: Telling,
+): Promise<object> {
+  const to = options.to === undefined ? undefined : resolve(options.to);
+  if (to !== undefined) checkIsFree(to);
+  const file = await openInput(path);
+  if (await isClusterBackup(file)) {
+    if (to === undefined) return await restoreAll(file, options, telling);
+    return await restoreAllToDirectory(file, to, options, telling);
+  }
+  if (options.group !== undefined) {
+    const advice = "it holds one tree, so name the group's port with --server";
+    throw new UserError(`--group needs a whole-cluster backup: ${advice}`, EXIT_USAGE);
+  }
+  if (to === undefined) return await restoreCluster(file, options, telling);
+  return await restoreDirectory(file, to, options, telling);
+}
+
+async function restoreAllToDirectory(
+  file: InputFile,
   to: string,
-  { check, clusterId, above = 0 }: RestoreOptions,
+  options: RestoreOptions,
   { progress, say }: Telling,
 ): Promise<object> {
-  checkIsFree(to);
-  const backup = await loadBackup(await openInput(file), progress);
+  const summary = await verifyClusterBackup(await openClusterBackup(file, progress));
+  say(`${clusterText(summary)}\n`);
+  const backup = clusterFields(summary);
+  if (options.check) return { backup };
+  const groups: { name: string | null; zxid: string }[] = [];
+  const cluster = newClusterFrom(await openClusterBackup(file, progress), {
+    origin: 'restore',
+    clusterId: options.clusterId ?? summary.clusterId,
+    toInitialState: treeInitialState(options.above ?? 0, (name, zxid) => {
+      groups.push({ name, zxid: zxidText(zxid) });
+    }),
+  });
+  await removingOnSignal(unfinishedDirectory(to), () => writeInitialDirectories([to], cluster));
+  say(`${to} is ready; zxids go on from ${groups[0]?.zxid} in the default group.`);
+  say('Give a copy to every initial member, or run the same command on each.');
+  return { backup, to, groups };
+}
+
+async function restoreDirectory(
+  file: InputFile,
+  to: string,
+  { check, clusterId = CLUSTER_ID_DEFAULT, above = 0 }: RestoreOptions,
+  { progress, say }: Telling,
+): Promise<object> {
+  const backup = await loadBackup(file, progress);
   const { summary } = backup;
   const zxid = zxidAfterRestore(summary.zxid, above);
   say(planText(summary));
@@ -59,7 +107,7 @@ async function restoreDirectory(
   // The cluster's time never goes back, so it must not begin in the future.
   const timeMs = Math.min(summary.newestMs, Date.now());
   await removingOnSignal(unfinishedDirectory(to), () =>
-    writeInitialDirectory(to, { coordinator, clusterId, timeMs }, progress),
+    writeInitialDirectory(to, { coordinator, clusterId, origin: 'restore', timeMs }, progress),
   );
   say(`${to} is ready; zxids go on from ${zxidText(zxid)}.`);
   say('Give a copy to every founder, or start one node with it and let the others join.');

@@ -2,13 +2,13 @@ import { statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { isClusterError, isPacked, writeOutput } from '@bellwether/cluster/internal';
+import { isStandardOutput, isStream, STANDARD_STREAM } from '@bellwether/storage';
 import { fileTrouble } from '../../file-trouble.ts';
-import { isStandardOutput, isStream, STANDARD_STREAM } from '../../user-paths.ts';
 import { kindOfFile } from '../file-content.ts';
 import { MovingError } from '../moving-error.ts';
 import type { Progress } from '../progress.ts';
 import type { BackupContent } from './backup-content.ts';
-import { writeOutput } from './backup-output.ts';
 import { BackupReader, type BackupSummary } from './backup-reader.ts';
 
 export interface SavedBackup extends BackupSummary {
@@ -23,23 +23,29 @@ export interface SavedBackup extends BackupSummary {
  * @throws MovingError when something is there that is no backup
  */
 export function backupPath(wanted: string, zxid: number): string {
-  if (isStandardOutput(wanted) && process.stdout.isTTY) {
-    throw new MovingError('standard output is a terminal: redirect it, or name a file');
-  }
-  if (wanted === STANDARD_STREAM) return wanted;
-  if (isStandardOutput(wanted) || isStream(wanted)) return resolve(wanted);
+  const stream = streamPath(wanted);
+  if (stream !== undefined) return stream;
   const there = statSync(wanted, { throwIfNoEntry: false });
   if (there?.isDirectory() ?? (wanted.endsWith('/') || wanted.endsWith(sep))) {
     return resolve(wanted, `snapshot.${zxid.toString(16)}`);
   }
   const replaced = ['empty', isPacked(wanted) ? 'gzip' : 'snapshot'];
   if (there !== undefined && !(there.isFile() && replaced.includes(kindOfFile(wanted)))) {
-    throw new MovingError(`${wanted} is there and is no backup: name another file`);
+    const isOfCluster = there.isFile() && kindOfFile(wanted) === 'cluster';
+    const what = isOfCluster ? 'a whole-cluster backup: add --all, or' : 'no backup:';
+    throw new MovingError(`${wanted} is there and is ${what} name another file`);
   }
   return resolve(wanted);
 }
 
-const isPacked = (file: string): boolean => file.endsWith('.gz');
+/** Undefined unless it is standard output, a pipe or a device. @throws MovingError for a terminal */
+export function streamPath(wanted: string): string | undefined {
+  if (isStandardOutput(wanted) && process.stdout.isTTY) {
+    throw new MovingError('standard output is a terminal: redirect it, or name a file');
+  }
+  if (wanted === STANDARD_STREAM) return wanted;
+  return isStandardOutput(wanted) || isStream(wanted) ? resolve(wanted) : undefined;
+}
 
 /**
  * Writes a backup, and checks it on the way. A file is complete and on disk, or as it was before.
@@ -76,6 +82,7 @@ export async function saveBackup(
     await (isPacked(file) ? pipeline(checked(), createGzip(), write) : write(checked()));
     return { ...summary!, file, bytes };
   } catch (error) {
+    if (isClusterError(error)) throw new MovingError(error.message);
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     throw new MovingError(`${name} can't be written: ${fileTrouble(error)}`);
   }

@@ -18,6 +18,10 @@ export const BACKUP_LIMITS = {
   abandonedAfterMs: 60_000,
   /** A restored cluster begins so many epochs above the file, whose own cluster may have had elections since. */
   epochsAboveBackup: 100,
+  /** A recovered cluster leaps this many more: the lost nodes may have had restores since. */
+  epochsOfLostNodes: 900,
+  /** For a group that a restore has created to elect a leader on all of its nodes. */
+  newGroupMsMax: 30_000,
 } as const;
 
 assert(

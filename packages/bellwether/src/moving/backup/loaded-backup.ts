@@ -1,8 +1,10 @@
+import { groupLabel, type Part } from '@bellwether/cluster/internal';
 import { beginWith, Coordinator, ImportedState } from '@bellwether/coordination';
 import { feedFile, kindOfInput, type FileKind, type InputFile } from '../file-content.ts';
 import { MovingError } from '../moving-error.ts';
 import type { Progress } from '../progress.ts';
 import { BackupReader, type BackupSummary } from './backup-reader.ts';
+import { isClusterBackup, openClusterBackup } from './cluster-file.ts';
 
 /** A backup that is whole, with the znodes that a restore brings back. */
 export interface LoadedBackup {
@@ -17,22 +19,61 @@ const NO_BACKUP: Partial<Record<FileKind, string>> = {
     'this is a file of a node: "bellwether backup --from" makes a backup of its directory',
 };
 
-/** @throws MovingError; ZookeeperFileError; the system's error */
-export async function loadBackup(file: InputFile, progress: Progress): Promise<LoadedBackup> {
+/**
+ * @param group the tree to take from a whole-cluster backup; the default group when absent
+ * @throws MovingError; ZookeeperFileError; ClusterError; the system's error
+ */
+export async function loadBackup(
+  file: InputFile,
+  progress: Progress,
+  group: string | null = null,
+): Promise<LoadedBackup> {
   const { path, bytes } = file;
+  if (await isClusterBackup(file)) return await loadGroup(file, progress, group);
   const why = NO_BACKUP[kindOfInput(file)];
   if (why !== undefined) throw new MovingError(`${path}: ${why}`);
-  const state = new ImportedState();
-  const reader = new BackupReader(path, (znode) => state.write(znode));
   progress.begin(`reading ${path}`, bytes);
-  await feedFile(
-    file,
-    (chunk) => reader.feed(chunk),
-    (read) => progress.add(read),
+  return await load(path, (reader) =>
+    feedFile(
+      file,
+      (chunk) => reader.feed(chunk),
+      (read) => progress.add(read),
+    ),
   );
+}
+
+/** One part of a whole-cluster backup. @throws as `loadBackup` */
+export function loadTree({ group, chunks }: Part): Promise<LoadedBackup> {
+  return load(`the tree of ${groupLabel(group)}`, async (reader) => {
+    for await (const chunk of chunks) reader.feed(chunk);
+  });
+}
+
+/** Reads the file to its end, which verifies it. */
+async function loadGroup(
+  file: InputFile,
+  progress: Progress,
+  group: string | null,
+): Promise<LoadedBackup> {
+  let loaded: LoadedBackup | undefined;
+  for await (const part of (await openClusterBackup(file, progress)).parts) {
+    if (part.group === group) loaded = await loadTree(part);
+  }
+  if (loaded === undefined)
+    throw new MovingError(`${file.path} does not have ${groupLabel(group)}`);
+  return loaded;
+}
+
+async function load(
+  name: string,
+  feed: (reader: BackupReader) => Promise<void>,
+): Promise<LoadedBackup> {
+  const state = new ImportedState();
+  const reader = new BackupReader(name, (znode) => state.write(znode));
+  await feed(reader);
   const summary = reader.end();
   const [orphan] = state.finish([]);
-  if (orphan !== undefined) throw new MovingError(`${path}: ${orphan} has no parent`);
+  if (orphan !== undefined) throw new MovingError(`${name}: ${orphan} has no parent`);
   return { summary, state };
 }
 

@@ -1,4 +1,6 @@
+import { areOfOneHistory } from '@bellwether/cluster/internal';
 import { freeze } from '@bellwether/coordination';
+import { readIdentity, RealFileSystem } from '@bellwether/storage';
 import { loadBellwether, logEndOf } from '../bellwether-state.ts';
 import { MovingError } from '../moving-error.ts';
 import type { Progress } from '../progress.ts';
@@ -10,6 +12,8 @@ export interface BackupOfNodes {
   /** The directory that was taken. */
   readonly from: string;
   readonly notes: readonly string[];
+  /** The named groups, if the cluster has any. */
+  readonly groupsLeftOut?: readonly string[];
 }
 
 /**
@@ -25,7 +29,12 @@ export async function backupOfNodes(
   const nodes = paths.map(findOwnSource).map((source) => ({ source, ...logEndOf(source) }));
   const best = nodes.sort((a, b) => b.term - a.term || b.index - a.index)[0]!;
   const from = best.source.name;
-  const stranger = nodes.find(({ clusterId }) => clusterId !== best.clusterId);
+  const identityOf = (directory: string) => readIdentity(new RealFileSystem(), directory);
+  const stranger = nodes.find(
+    ({ clusterId, source, index }) =>
+      clusterId !== best.clusterId ||
+      (index > 0 && !areOfOneHistory(identityOf(source.name), identityOf(from))),
+  );
   if (stranger !== undefined) {
     throw new MovingError(`${from} and ${stranger.source.name} belong to different clusters`);
   }
@@ -34,7 +43,7 @@ export async function backupOfNodes(
     // With dataLogDir, a copy of a data directory points at the log of the machine on which it lies.
     throw new MovingError(`${from} and ${twin.source.name} lead to the log of the same node`);
   }
-  const { coordinator } = loadBellwether(best.source, progress, undefined, 'logged');
+  const { coordinator, catalogue } = loadBellwether(best.source, progress, undefined, 'logged');
   const members = Buffer.from(coordinator.configuration().data ?? []).toString();
   const voters = [...members.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, id]) =>
     Number(id),
@@ -42,5 +51,7 @@ export async function backupOfNodes(
   const read = voters.filter((id) => nodes.some(({ nodeId }) => nodeId === id)).length;
   const isMajority = voters.length === 0 || 2 * read > voters.length;
   const note = `${read} of ${voters.length} voters may lack the newest writes: name the directories of a majority`;
-  return { content: await backupOf(freeze(coordinator)), from, notes: isMajority ? [] : [note] };
+  const leftOut = catalogue.groups.size > 0 && { groupsLeftOut: [...catalogue.groups.keys()] };
+  const content = await backupOf(freeze(coordinator));
+  return { content, from, notes: isMajority ? [] : [note], ...leftOut };
 }

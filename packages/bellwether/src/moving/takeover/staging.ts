@@ -81,8 +81,9 @@ export class Staging implements StagedFiles {
     const initial = {
       coordinator: coordinatorOf(state, plan.index),
       clusterId,
+      origin: 'import',
       timeMs: plan.timeMs,
-    };
+    } as const;
     await writeInitialDirectory(this.#directory, initial, progress);
     await this.#seal(plan);
   }

@@ -1,7 +1,7 @@
 import { createWriteStream, fstatSync, mkdirSync, openSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Writable } from 'node:stream';
-import { copyOwner, followLinks, isOpenAs } from '../../user-paths.ts';
+import { copyOwner, followLinks, isOpenAs } from '@bellwether/storage';
 import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 
 export interface AuditFileOptions {

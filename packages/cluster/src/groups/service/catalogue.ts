@@ -11,7 +11,7 @@ export interface GroupPlan {
   readonly name: string;
   /** Where it lives; on every member of the cluster when absent. */
   readonly nodes?: readonly NodeId[] | undefined;
-  /** Its first members, which all of them must agree on. */
+  /** Its first members, which all of them must agree on; none until a restored group is founded. */
   readonly founders: readonly Member[];
   /** For a server: how far its client port lies from that of each node. */
   readonly portOffset?: number | undefined;
@@ -28,6 +28,8 @@ export interface GroupRecord extends GroupPlan {
   readonly left: readonly NodeId[];
   /** It has had a leader: members that are all empty have lost its data, and do not begin anew. */
   readonly isFounded?: true | undefined;
+  /** It begins with an initial snapshot: see backup/restored-groups.ts. */
+  readonly isRestored?: boolean;
 }
 
 /** JSON in the log of the group without a name. */
@@ -35,6 +37,8 @@ export type CatalogueCommand =
   /** Does nothing when there is a group of that name. */
   | { readonly type: 'create'; readonly plan: GroupPlan }
   | { readonly type: 'remove'; readonly name: string }
+  /** Gives a restored group its founders, unless it has some. */
+  | ({ readonly type: 'found'; readonly id: GroupId } & Omit<GroupPlan, 'portOffset'>)
   | {
       readonly type: 'move';
       readonly name: string;
@@ -60,8 +64,13 @@ interface State {
 export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | undefined> {
   readonly codec = jsonCodec<CatalogueCommand>();
   onChange: () => void = () => {};
-  #groups = new Map<string, GroupRecord>();
-  #newest: GroupId = 0;
+  #groups: Map<string, GroupRecord>;
+  #newest: GroupId;
+
+  constructor({ newest, groups }: State = { newest: 0, groups: [] }) {
+    this.#newest = newest;
+    this.#groups = new Map(groups.map((group) => [group.name, group]));
+  }
 
   /** By name, in the order of their creation. */
   get groups(): ReadonlyMap<string, GroupRecord> {
@@ -82,6 +91,10 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
       return group;
     }
     if (command.type === 'move') return group && this.#move(group, command.nodes, command.all);
+    if (command.type === 'found') {
+      if (group?.id !== command.id || group.founders.length > 0) return group;
+      return this.#put({ ...group, nodes: command.nodes, founders: command.founders });
+    }
     if (command.type !== 'placed') throw new TypeError('this is no command about groups');
     if (group?.id !== command.id) return group;
     if (command.isFounded === true) return this.#put({ ...group, isFounded: true });

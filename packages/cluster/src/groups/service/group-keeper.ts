@@ -1,4 +1,5 @@
 import type { GroupId } from '@bellwether/storage';
+import { foundingCommand, hasFounders, mayFound } from '../../backup/restored-groups.ts';
 import type { ConsensusClient } from '../../channel/consensus-client.ts';
 import type { ConsensusOptions } from '../../consensus-options.ts';
 import { newIncarnation, type MakeConsensus } from '../../embedding/assembly.ts';
@@ -57,6 +58,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     this.#isLookPlanned = true;
     this.#look();
     this.#eraseRemoved();
+    this.#foundRestored();
   }
 
   /** Undefined unless the group is open here, or being opened. */
@@ -112,13 +114,15 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   }
 
   #consensusOf(
-    { id, founders: members, left, isFounded }: GroupRecord,
+    group: GroupRecord,
     options: ConsensusOptions,
     onEvent: OnEvent,
     onClosed: () => void,
   ): ConsensusClient {
     const { channels, unnamed } = this.#options;
-    const founds = members.some((it) => it.id === options.id) && !left.includes(options.id);
+    const { id, founders: members, left, isFounded } = group;
+    const isFounder = members.some((it) => it.id === options.id) && !left.includes(options.id);
+    const founds = isFounder && mayFound(group, options.dataDirectory);
     const settings: GroupSettings = {
       members,
       start: founds ? 'founds' : 'joins',
@@ -141,7 +145,8 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     this.#isLookPlanned = false;
     const { catalogue, unnamed, onChange } = this.#options;
     const before = this.#known;
-    this.#known = new Map([...catalogue.groups.values()].map((group) => [group.id, group]));
+    const founded = [...catalogue.groups.values()].filter(hasFounders);
+    this.#known = new Map(founded.map((group) => [group.id, group]));
     const removed = [...before.values()].filter(({ id }) => !this.#known.has(id));
     const closed = removed.map(({ id }) => this.#close(id));
     if (closed.length > 0) void Promise.all(closed).then(() => this.#eraseRemoved());
@@ -160,6 +165,16 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     if (members.version === this.#membersVersion) return;
     this.#membersVersion = members.version;
     for (const group of this.#known.values()) this.#place(group);
+    this.#foundRestored();
+  }
+
+  #foundRestored(): void {
+    const { catalogue, unnamed, membersOf, propose } = this.#options;
+    const members = unnamed.status.members?.members;
+    if (this.#phase !== 'current' || members === undefined) return;
+    for (const group of catalogue.groups.values()) {
+      if (!hasFounders(group)) propose(foundingCommand(group, members, membersOf));
+    }
   }
 
   #place(group: GroupRecord): void {

@@ -5,16 +5,10 @@ import { mkdir, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { PRIVATE_DIRECTORY, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
-import { fileTrouble } from '../../file-trouble.ts';
-import {
-  followLinks,
-  isStandardOutput,
-  isStream,
-  OWNER_AND_GROUP,
-  renameOver,
-} from '../../user-paths.ts';
-import { MovingError } from '../moving-error.ts';
+import { followLinks, isStandardOutput, isStream, renameOver } from '@bellwether/storage';
+import { OWNER_AND_GROUP, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
+import { RealFileSystem } from '@bellwether/storage';
+import { ClusterError } from '../errors.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
@@ -34,9 +28,14 @@ export function unfinishedPath(path: string): string | undefined {
 /**
  * A file is changed only after `chunks` has ended without an error, and is on disk afterwards.
  *
- * @throws MovingError; the system's error; what `chunks` throws
+ * @param verify reads the complete file before it gets its name
+ * @throws ClusterError; the system's error; what `chunks` or `verify` throws
  */
-export async function writeOutput(path: string, chunks: Chunks): Promise<void> {
+export async function writeOutput(
+  path: string,
+  chunks: Chunks,
+  verify?: (path: string) => Promise<void>,
+): Promise<void> {
   const unfinished = unfinishedPath(path);
   if (unfinished === undefined) return await writeStream(path, chunks);
   const file = followLinks(path);
@@ -46,6 +45,7 @@ export async function writeOutput(path: string, chunks: Chunks): Promise<void> {
     // In a container every run has the same pid, also one that was killed.
     await discard();
     await writeNewFile(unfinished, chunks);
+    await verify?.(unfinished);
     if (moveIntoPlace(unfinished, file)) return;
     accessSync(file, constants.W_OK);
   } catch (error) {
@@ -101,8 +101,9 @@ function copyInto(from: string, file: string): void {
     ftruncateSync(target, statSync(from).size);
     fsyncSync(target);
   } catch (error) {
-    throw new MovingError(
-      `${file} is incomplete (${fileTrouble(error)}): the backup is in ${from}`,
+    throw new ClusterError(
+      'BACKUP_FAILED',
+      `${file} is incomplete (${(error as Error).message}): the backup is in ${from}`,
     );
   } finally {
     for (const fd of [source, target]) closeSync(fd);

@@ -1,0 +1,91 @@
+import type { SurvivingGroup, SurvivorReport } from '@bellwether/cluster/internal';
+import { zxidText } from '@bellwether/zookeeper-files';
+import type { ClusterSummary, GroupSummary } from '../../moving/backup/cluster-file.ts';
+import { textTable } from '../../report/text-table.ts';
+import { serverIdOf } from '../../server-id.ts';
+import { counted } from './restore-text.ts';
+
+/** No group can have this name. */
+export const nameOfGroup = (name: string | null): string => name ?? '(default)';
+
+const digits = (count: number): string => count.toLocaleString('en-US');
+const timeText = (ms: number): string => (ms === 0 ? '-' : new Date(ms).toISOString());
+
+/** What a whole-cluster backup holds. `head` comes first, in the same columns as its own rows. */
+export function clusterText(
+  { clusterId, createdMs, groups }: ClusterSummary,
+  head: readonly (readonly string[])[] = [],
+): string {
+  const facts = [...head, ['cluster', JSON.stringify(clusterId)], ['taken', timeText(createdMs)]];
+  const rows = [['group', 'zxid', 'znodes', 'sessions', 'nodes', 'port'], ...groups.map(groupRow)];
+  return [...textTable(facts), '', ...textTable(rows)].join('\n');
+}
+
+function groupRow({ name, zxid, znodes, sessions, nodes, portOffset }: GroupSummary): string[] {
+  const port = name === null ? '-' : `${portOffset < 0 ? '' : '+'}${portOffset}`;
+  const where = nodes?.join(',') ?? 'all';
+  return [nameOfGroup(name), zxidText(zxid), digits(znodes), digits(sessions), where, port];
+}
+
+/** The same for programs. */
+export function clusterFields<Summary extends ClusterSummary>(summary: Summary): object {
+  const groups = summary.groups.map((group) => ({ ...group, zxid: zxidText(group.zxid) }));
+  return { ...summary, groups };
+}
+
+/** The copy that is taken of each group, and what may be missing from it. */
+export function survivorsText(report: SurvivorReport): string {
+  const rows = report.groups.map((group) => [
+    nameOfGroup(group.name),
+    timeText(group.lastWriteMs),
+    `${group.votersRead.length} of ${group.voters.length || '?'}`,
+    group.isComplete ? 'all kept' : 'SOME MAY BE LOST',
+    group.from.join(' + '),
+  ]);
+  const lost = report.lostGroups.map((name) => [name, '-', '0', 'ALL LOST', 'no copy']);
+  const head = ['group', 'last write', 'voters read', 'acknowledged writes', 'from'];
+  const notes = [...survivorNotes(report), ...report.groups.flatMap(undecidedNote)];
+  return [...textTable([head, ...rows, ...lost]), ...notes.map((note) => `- ${note}`), ''].join(
+    '\n',
+  );
+}
+
+/** One sentence for each thing that is, or may be, missing. */
+export function survivorNotes({ groups, lostGroups, skipped }: SurvivorReport): readonly string[] {
+  return [
+    ...groups.flatMap(lossNotes),
+    ...lostGroups.map((name) => `${name}: none of the directories has a usable copy of this group`),
+    ...skipped.map((text) => `skipped: ${text}`),
+  ];
+}
+
+function lossNotes(group: SurvivingGroup): readonly string[] {
+  const { isComplete, voters, votersRead, unusableEntries, lastIndex } = group;
+  if (isComplete) return [];
+  const name = nameOfGroup(group.name);
+  const unread = voters.filter((id) => !votersRead.includes(id)).map(serverIdOf);
+  const nodes = `${unread.length === 1 ? 'node' : 'nodes'} ${unread.join(', ')}`;
+  const why = voters.length === 0 ? 'its log names no voters' : `no whole log of ${nodes} was read`;
+  const damaged = `${name}: damage makes ${entries(unusableEntries)} after entry ${lastIndex} unusable`;
+  return [
+    `${name}: ${why}, so later writes may have been acknowledged`,
+    ...(unusableEntries > 0 ? [damaged] : []),
+  ];
+}
+
+function undecidedNote({ name, undecidedEntries }: SurvivingGroup): readonly string[] {
+  if (undecidedEntries === 0) return [];
+  return [`${nameOfGroup(name)}: keeping ${entries(undecidedEntries)} not known to be committed`];
+}
+
+const entries = (count: number): string => counted(count, 'log entry').replace('entrys', 'entries');
+
+/** The same for programs, with the ids that people give their servers. */
+export function survivorFields(report: SurvivorReport): SurvivorReport {
+  const groups = report.groups.map((group) => ({
+    ...group,
+    voters: group.voters.map(serverIdOf),
+    votersRead: group.votersRead.map(serverIdOf),
+  }));
+  return { ...report, groups };
+}

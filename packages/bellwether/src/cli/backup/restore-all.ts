@@ -1,0 +1,208 @@
+/* Restores a whole-cluster backup into the running cluster, one group after the other. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { groupLabel, type Manifest, type SavedGroup } from '@bellwether/cluster/internal';
+import { STANDARD_STREAM } from '@bellwether/storage';
+import { zxidText } from '@bellwether/zookeeper-files';
+import { EXIT_USAGE } from '../../exit-codes.ts';
+import type { BackupSummary } from '../../moving/backup/backup-reader.ts';
+import { clusterBackupPath, openClusterBackup } from '../../moving/backup/cluster-file.ts';
+import { timeStamp } from '../../moving/backup/cluster-file.ts';
+import { BACKUP_LIMITS } from '../../moving/backup/limits.ts';
+import { loadTree } from '../../moving/backup/loaded-backup.ts';
+import { lossesOf, type Losses } from '../../moving/backup/losses.ts';
+import type { InputFile } from '../../moving/file-content.ts';
+import type { Progress } from '../../moving/progress.ts';
+import { serverIdOf } from '../../server-id.ts';
+import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
+import { findAdmin } from '../admin/find-admin.ts';
+import { confirm, UNCHANGED } from '../confirm.ts';
+import { UserError } from '../user-error.ts';
+import { saveAll } from './backup-all.ts';
+import { nameOfGroup } from './cluster-text.ts';
+import { checkRestore, savingPresent, sendTree } from './restore-cluster.ts';
+import type { LiveRestoreOptions, Telling } from './restore-cluster.ts';
+import { counted, planFields, planText } from './restore-text.ts';
+
+export interface RestoreAllOptions extends LiveRestoreOptions {
+  /** Only this named group. */
+  readonly group?: string;
+}
+
+interface GroupPlan {
+  readonly name: string | null;
+  readonly backup: BackupSummary;
+  /** Undefined for a group that the cluster lacks. */
+  readonly losses: Losses | undefined;
+}
+
+interface Plan {
+  readonly groups: readonly GroupPlan[];
+  /** The queries that add the groups which the cluster lacks. */
+  readonly additions: ReadonlyMap<string, URLSearchParams>;
+  /** The groups of the cluster that are not restored. */
+  readonly untouched: readonly string[];
+}
+
+const POLL_MS = 100;
+
+/** Says what will be lost, asks, saves what is there, and restores. @returns the report for programs */
+export async function restoreAll(
+  file: InputFile,
+  options: RestoreAllOptions,
+  { progress, say }: Telling,
+): Promise<object> {
+  const link = await linkOf(options);
+  const plan = await planOf(file, link, options, progress);
+  say(textOf(plan));
+  const { untouched } = plan;
+  const groups = plan.groups.map(({ name, backup, losses }) => {
+    return { name, isNew: losses === undefined, ...planFields(backup, losses) };
+  });
+  if (options.check) return { groups, untouched };
+  const what = options.group === undefined ? 'these groups' : `group ${options.group}`;
+  if (!options.yes) await confirm(`replace all znodes of ${what}`, options);
+  const saved = await savingPresent(file, options.save, {
+    name: `before-restore-${timeStamp()}.backup`,
+    pathOf: clusterBackupPath,
+    write: (path) => link.cluster(options.group, (image) => saveAll(image, path, progress)),
+  });
+  say(`The present state is saved in ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
+  const results = await carryOut(plan, file, link, options, { progress, say });
+  return { groups: groups.map((it) => ({ ...it, ...results.get(it.name) })), untouched, saved };
+}
+
+async function linkOf(options: RestoreAllOptions): Promise<AdminLink> {
+  const link = new AdminLink(await findAdmin(options), options);
+  if (link.group === null || link.group === options.group) return link.ofGroup(null);
+  const advice = `add --group ${link.group} to restore it alone, or name the default group's port`;
+  throw new UserError(`the server is that of group ${link.group}: ${advice}`, EXIT_USAGE);
+}
+
+/** Holds one tree of the backup in memory at a time. Reading it to its end verifies the file. */
+async function planOf(
+  file: InputFile,
+  link: AdminLink,
+  options: RestoreAllOptions,
+  progress: Progress,
+): Promise<Plan> {
+  const { manifest, parts } = await openClusterBackup(file, progress);
+  const isWanted = (name: string | null): boolean => name === (options.group ?? name);
+  const wanted = manifest.groups.filter(({ name }) => isWanted(name));
+  if (options.group !== undefined && wanted.length === 0) {
+    const names = manifest.groups.map(({ name }) => name).join(', ') || 'no named groups';
+    throw new UserError(`${file.path} does not have group ${options.group}; it has ${names}`);
+  }
+  const cluster = await link.manifest();
+  const present = new Set<string | null>([null, ...cluster.groups.map(({ name }) => name)]);
+  const groups: GroupPlan[] = [];
+  for await (const part of parts) {
+    const { group: name } = part;
+    if (!isWanted(name)) continue;
+    const tree = await loadTree(part);
+    const compare = async (own: AdminLink): Promise<Losses> => {
+      await checkRestore(own, options);
+      return await own.snapshot((content) => lossesOf(tree, content, progress));
+    };
+    const losses = present.has(name) ? await about(name, compare(link.ofGroup(name))) : undefined;
+    groups.push({ name, backup: tree.summary, losses });
+  }
+  const missing = wanted.filter(({ name }) => !present.has(name));
+  const restored = new Set(wanted.map(({ name }) => name));
+  return {
+    groups,
+    additions: new Map(missing.map((group) => [group.name, additionOf(group, cluster)])),
+    untouched: cluster.groups.map(({ name }) => name).filter((name) => !restored.has(name)),
+  };
+}
+
+/** It gets its old nodes if the cluster has all of them, and every node otherwise. */
+function additionOf({ name, nodes, portOffset }: SavedGroup, cluster: Manifest): URLSearchParams {
+  const query = new URLSearchParams({
+    add: name,
+    port: `${(cluster.basePort ?? 0) + (portOffset ?? 0)}`,
+  });
+  if (nodes?.every((id) => cluster.members.includes(id))) {
+    query.set('nodes', nodes.map(serverIdOf).join(','));
+  }
+  return query;
+}
+
+function textOf({ groups, additions, untouched }: Plan): string {
+  const sections = groups.map(({ name, backup, losses }) => {
+    const query = additions.get(name ?? '');
+    const nodes = query?.has('nodes') ? `nodes ${query.get('nodes')}` : 'all nodes';
+    const added =
+      query === undefined ? '' : `, to be added at port ${query.get('port')} on ${nodes}`;
+    return `group ${nameOfGroup(name)}${added}\n${planText(backup, losses).replaceAll(/^(?=.)/gm, '  ')}`;
+  });
+  const others = untouched.length === 0 ? [] : [`left as they are: ${untouched.join(', ')}\n`];
+  return [...sections, ...others].join('\n');
+}
+
+/** The default group goes last: its ACLs decide who may go on. */
+async function carryOut(
+  { groups, additions }: Plan,
+  file: InputFile,
+  link: AdminLink,
+  options: RestoreAllOptions,
+  { progress, say }: Telling,
+): Promise<ReadonlyMap<string | null, object>> {
+  const results = new Map<string | null, object>();
+  const added: string[] = [];
+  try {
+    for (const [name, query] of additions) {
+      await about(name, link.groups(query));
+      added.push(name);
+    }
+    for (const name of added) await about(name, untilRestorable(link.ofGroup(name), options));
+    const named = groups.filter(({ name }) => name !== null);
+    for (const pass of [named, groups.filter(({ name }) => name === null)]) {
+      const plans = new Map(pass.map((plan) => [plan.name, plan]));
+      if (plans.size === 0) continue;
+      for await (const { group, chunks } of (await openClusterBackup(file, progress)).parts) {
+        const plan = plans.get(group);
+        if (plan === undefined) continue;
+        const zxids = { backup: plan.backup.zxid, present: plan.losses?.present.zxid ?? 0 };
+        const { zxid, sessionsEnded } = await about(
+          group,
+          sendTree(link.ofGroup(group), chunks, zxids, options),
+        );
+        results.set(group, { zxid: zxidText(zxid), sessionsEnded });
+        const ended = counted(sessionsEnded, 'session');
+        say(`Restored ${groupLabel(group)} at zxid ${zxidText(zxid)}; ${ended} ended.`);
+        if (plans.delete(group) && plans.size === 0) break;
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof UserError) || results.size + added.length === 0) throw error;
+    const done = [...results.keys()].map(nameOfGroup).join(', ') || 'none';
+    const state = `Groups added: ${added.join(', ') || 'none'}; restored: ${done}.`;
+    const message = error.message.replace(`\n${UNCHANGED}`, '');
+    throw new UserError(`${message}\n${state} Run the command again to finish.`);
+  }
+  return results;
+}
+
+/** A new group has to open on its nodes and elect a leader. */
+async function untilRestorable(link: AdminLink, options: RestoreAllOptions): Promise<void> {
+  const endMs = performance.now() + BACKUP_LIMITS.newGroupMsMax;
+  for (;;) {
+    try {
+      return await checkRestore(link, options);
+    } catch (error) {
+      const mayPass = error instanceof AdminRefusal && [409, 503].includes(error.httpStatus ?? 0);
+      if (!mayPass || performance.now() > endMs) throw error;
+      await sleep(POLL_MS);
+    }
+  }
+}
+
+/** Names the group in a refusal. */
+async function about<T>(group: string | null, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!(error instanceof UserError) || error.message.includes(groupLabel(group))) throw error;
+    throw new UserError(`${groupLabel(group)}: ${error.message}`);
+  }
+}

@@ -1,0 +1,123 @@
+import { createReadStream, existsSync, statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { pipeline as connect } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip, createGzip } from 'node:zlib';
+import { ClusterError } from '../errors.ts';
+import { ARCHIVE_MAGIC, decodeArchive, encodeArchive } from './archive.ts';
+import type { Image, Manifest, PartHead } from './image.ts';
+import { unfinishedPath, writeOutput } from './output.ts';
+
+/** What a backup file holds. */
+export interface ArchiveSummary {
+  readonly manifest: Manifest;
+  readonly parts: readonly PartSummary[];
+}
+
+export interface PartSummary extends PartHead {
+  readonly group: string | null;
+  /** The size of its state. */
+  readonly bytes: number;
+}
+
+const GZIP_MAGIC = '\u001F\u008B';
+
+/** Whether a backup of this name is compressed. */
+export const isPacked = (file: string): boolean => file.endsWith('.gz');
+
+/**
+ * Writes a backup. A file is read back and verified before it gets its name, so a failure leaves an
+ * earlier backup as it was. Any other existing file is refused.
+ *
+ * @returns its size, and what it holds
+ * @throws ClusterError; the system's error; what the image throws
+ */
+export async function saveArchive(
+  image: Image,
+  file: string,
+  signal?: AbortSignal,
+): Promise<ArchiveSummary & { readonly bytes: number }> {
+  if (unfinishedPath(file) !== undefined) await checkIsReplaceable(file);
+  const parts: PartSummary[] = [];
+  let bytes = 0;
+  async function* counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      signal?.throwIfAborted();
+      bytes += chunk.length;
+      yield chunk;
+    }
+  }
+  const verify = async (path: string): Promise<void> =>
+    void (await summaryOf(await openArchive(path)));
+  const write = (chunks: AsyncIterable<Uint8Array>): Promise<void> =>
+    writeOutput(file, counted(chunks), verify);
+  const encoded = encodeArchive(measured(image, parts));
+  await (isPacked(file) ? pipeline(encoded, createGzip(), write) : write(encoded));
+  return { manifest: image.manifest, parts, bytes };
+}
+
+/** Reads a backup file, compressed or not. @throws as `decodeArchive`; the system's error */
+export async function openArchive(file: string): Promise<Image> {
+  return await decodeArchive(file, unpackedFile(file));
+}
+
+/** Reads an image to its end, which verifies one that comes from a file. */
+export async function summaryOf(image: Image): Promise<ArchiveSummary> {
+  const parts: PartSummary[] = [];
+  for await (const { chunks } of measured(image, parts).parts) {
+    for await (const chunk of chunks) void chunk;
+  }
+  return { manifest: image.manifest, parts };
+}
+
+/** The same image; each part is added to `summaries` once it has been read. */
+function measured({ manifest, parts }: Image, summaries: PartSummary[]): Image {
+  async function* each(): Image['parts'] {
+    for await (const { chunks, ...head } of parts) {
+      let bytes = 0;
+      const counted = async function* (): AsyncGenerator<Uint8Array> {
+        for await (const chunk of chunks) {
+          bytes += chunk.length;
+          yield chunk;
+        }
+      };
+      yield { ...head, chunks: counted() };
+      summaries.push({ ...head, bytes });
+    }
+  }
+  return { manifest, parts: each() };
+}
+
+async function* unpackedFile(file: string): AsyncGenerator<Uint8Array> {
+  const isGzip = (await beginningOf(file)).startsWith(GZIP_MAGIC);
+  const stream = createReadStream(file);
+  try {
+    // The iterator reports the errors of both streams.
+    yield* isGzip ? connect(stream, createGunzip(), () => undefined) : stream;
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code?.startsWith('Z_') !== true) throw cause;
+    const message = `${file} is damaged or cut off (gzip: ${(cause as Error).message})`;
+    throw new ClusterError('BAD_BACKUP', message, { cause });
+  }
+}
+
+async function checkIsReplaceable(file: string): Promise<void> {
+  if (!existsSync(file)) return;
+  if (statSync(file).isFile()) {
+    const start = await beginningOf(file);
+    if (/^\0*$/.test(start) || start.startsWith(isPacked(file) ? GZIP_MAGIC : ARCHIVE_MAGIC))
+      return;
+  }
+  const message = `${file} exists and is not a whole-cluster backup: name another file`;
+  throw new ClusterError('BACKUP_FAILED', message);
+}
+
+async function beginningOf(file: string): Promise<string> {
+  const handle = await open(file, 'r');
+  try {
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(ARCHIVE_MAGIC.length));
+    return buffer.toString('latin1', 0, bytesRead);
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,15 @@
+/** What the server needs of backups and recovery, and what the library offers. */
+export { ARCHIVE_MAGIC, decodeArchive, encodeArchive, failureFrame } from './archive.ts';
+export { isPacked, saveArchive, summaryOf } from './archive-file.ts';
+export type * from './backup-options.ts';
+export { isEmbeddedCommand, isEmbeddedSnapshot } from './embedded-state.ts';
+export * from './image.ts';
+export * from './initial-directory.ts';
+export * from './new-cluster.ts';
+export { backupStoppedNodes, inspectBackup, recoverCluster, restoreBackup } from './offline.ts';
+export * from './online-parts.ts';
+export { unfinishedPath, writeOutput } from './output.ts';
+export { PeerStreamError, PeerStreams } from './peer-streams.ts';
+export { writeRecovered } from './recovery.ts';
+export { Survivors, type SurvivingGroup, type SurvivorReport } from './survivors.ts';
+export { areOfOneHistory } from './one-history.ts';

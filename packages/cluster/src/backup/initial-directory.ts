@@ -1,0 +1,153 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { EntryId } from '@bellwether/raft';
+import { beginInitialSnapshot, copyOwner, followLinks, markNewLog } from '@bellwether/storage';
+import { PRIVATE_DIRECTORY, RealFileSystem, writeIdentity } from '@bellwether/storage';
+import type { GroupId, SnapshotWriter } from '@bellwether/storage';
+import { encodePreamble } from '../driver/snapshot-preamble.ts';
+import { ClusterError } from '../errors.ts';
+
+/** The snapshot with which one group of a new cluster begins. */
+export interface InitialGroup extends EntryId {
+  /** Undefined for the default group. */
+  readonly id?: GroupId | undefined;
+  /** No command that it covers was ordered later than this. */
+  readonly timeMs: number;
+  readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  /** Equal for equal states. When absent, the bytes of the chunks are. */
+  readonly digest?: string | undefined;
+}
+
+export interface InitialCluster {
+  readonly clusterId: string;
+  readonly origin: 'import' | 'restore' | 'recovery';
+  readonly groups: Iterable<InitialGroup> | AsyncIterable<InitialGroup>;
+}
+
+export const GROUPS_FOLDER = 'groups';
+
+/** File systems and storage appliances put these on an empty volume. */
+const OF_EMPTY_VOLUME = /^(lost\+found|System Volume Information|\$RECYCLE\.BIN|\..*)$/;
+const UNFINISHED = /^\.unfinished\.\d+\.tmp$/;
+
+/** @throws ClusterError DATA_DIR_FAILED unless the path is an empty directory, or does not exist */
+export function checkIsEmpty(directory: string): void {
+  if (!existsSync(directory)) return;
+  if (!statSync(directory).isDirectory()) {
+    throw new ClusterError('DATA_DIR_FAILED', `${directory} is not a directory`);
+  }
+  const name = readdirSync(directory).find((one) => !OF_EMPTY_VOLUME.test(one));
+  if (name === undefined) return;
+  const message = `${directory} is not empty (it has ${name}): name a new or empty directory`;
+  throw new ClusterError('DATA_DIR_FAILED', message);
+}
+
+/** Where the files are until they are complete: inside a directory that exists, else beside it. */
+export function unfinishedDirectory(directory: string): string {
+  const target = followLinks(directory);
+  const suffix = `.${process.pid}.tmp`;
+  return existsSync(target) ? join(target, `.unfinished${suffix}`) : `${target}${suffix}`;
+}
+
+/**
+ * Writes the same initial data into each directory; none gets any until all of it is on disk. An
+ * existing directory, which may be a mount point, stays as it is, and its owner gets the files.
+ *
+ * @param makeRoom called when everything is written; it throws, or leaves no node's data in them
+ * @throws ClusterError; the system's error; what `cluster.groups` throws
+ */
+export async function writeInitialDirectories(
+  directories: readonly string[],
+  cluster: InitialCluster,
+  makeRoom = (): void => directories.forEach(checkIsEmpty),
+): Promise<void> {
+  const targets = [...new Set(directories.map(followLinks))];
+  const places = targets.map((target) => ({ target, building: unfinishedDirectory(target) }));
+  const buildings = places.map(({ building }) => building);
+  try {
+    for (const { target, building } of places) prepare(target, building);
+    await writeCluster(buildings, cluster);
+    makeRoom();
+    for (const { target, building } of places) {
+      if (existsSync(target)) moveFiles(building, target);
+      else renameSync(building, target);
+      new RealFileSystem().syncDirectory(dirname(building));
+    }
+  } finally {
+    buildings.forEach(remove);
+  }
+}
+
+const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
+
+function prepare(target: string, building: string): void {
+  const isInside = dirname(building) === target;
+  // A run that was killed leaves its files, and in a container every run has the same pid.
+  const stale = isInside ? readdirSync(target).filter((name) => UNFINISHED.test(name)) : [];
+  for (const path of [building, ...stale.map((name) => join(target, name))]) remove(path);
+  mkdirSync(dirname(building), { recursive: true });
+  mkdirSync(building, PRIVATE_DIRECTORY);
+}
+
+/** The snapshot goes last: it makes the directory a node's data. */
+function moveFiles(from: string, to: string): void {
+  // If this user may not give them away, they stay its own.
+  for (const name of readdirSync(from, { recursive: true, encoding: 'utf8' })) {
+    copyOwner(to, join(from, name));
+  }
+  const isSnapshot = (name: string): number => Number(name.startsWith('snapshot-'));
+  for (const name of readdirSync(from).sort((a, b) => isSnapshot(a) - isSnapshot(b))) {
+    renameSync(join(from, name), join(to, name));
+    new RealFileSystem().syncDirectory(to);
+  }
+}
+
+async function writeCluster(
+  directories: readonly string[],
+  { clusterId, origin, groups }: InitialCluster,
+): Promise<void> {
+  const fileSystem = new RealFileSystem();
+  const content = createHash('sha256');
+  for await (const group of groups) {
+    const { id, index, term, timeMs, digest } = group;
+    content.update(JSON.stringify([id, index, term, digest]));
+    const writers: SnapshotWriter[] = [];
+    try {
+      for (const root of directories) {
+        const directory = id === undefined ? root : makeGroupDirectory(root, id);
+        const place = { fileSystem, directory, isOfNamedGroup: id !== undefined };
+        writers.push(beginInitialSnapshot({ ...place, clusterId, index, term }));
+      }
+      for (const writer of writers) writer.write(encodePreamble({ timeMs }));
+      for await (const chunk of group.chunks) {
+        if (digest === undefined) content.update(chunk);
+        for (const writer of writers) writer.write(chunk);
+      }
+      for (const writer of writers) await commit(writer);
+    } finally {
+      for (const writer of writers) writer.abort();
+    }
+  }
+  // An import or a restore may be run once on each node. Two recoveries are two histories.
+  const base = origin === 'recovery' ? randomUUID() : content.digest('hex').slice(0, 32);
+  for (const directory of directories) writeIdentity(fileSystem, directory, { origin, base });
+}
+
+function makeGroupDirectory(root: string, id: GroupId): string {
+  const fileSystem = new RealFileSystem();
+  const journal = join(root, GROUPS_FOLDER);
+  if (!existsSync(journal)) {
+    mkdirSync(journal, PRIVATE_DIRECTORY);
+    markNewLog(fileSystem, journal);
+  }
+  mkdirSync(join(journal, String(id)), PRIVATE_DIRECTORY);
+  fileSystem.syncDirectory(journal);
+  return join(journal, String(id));
+}
+
+function commit(writer: SnapshotWriter): Promise<void> {
+  return new Promise((resolve, reject) => {
+    writer.commit((error) => (error === undefined ? resolve() : reject(error)));
+  });
+}

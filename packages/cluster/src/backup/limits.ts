@@ -1,0 +1,29 @@
+import { assert } from '../assert.ts';
+
+const KIB = 1024;
+
+/** The bounds of whole-cluster backups and of recovery. */
+export const ARCHIVE_LIMITS = {
+  /** The largest frame of a backup file; its manifest is one frame. */
+  frameBytesMax: 16 * KIB * KIB,
+  /** A node sends a group's state to a peer in replies of about this size, one at a time. */
+  replyBytes: 256 * KIB,
+  /** A request that a peer has not answered is repeated at this interval. */
+  repeatMs: 1_000,
+  /** A peer that is silent for this long has failed, or runs a release without these requests. */
+  silenceMsMax: 15_000,
+  /** A backup of an embedded group waits this long for a leader. */
+  leaderMsMax: 20_000,
+  /** A node drops a stream that its peer has stopped reading. */
+  idleMsMax: 45_000,
+  /** A restored cluster begins this many terms above the backup's. */
+  termsAboveBackup: 100_000,
+  /** A recovered one begins higher: the lost nodes may have gone on for long. */
+  termsAboveSurvivors: 1_000_000,
+  /** An embedded cluster's log index leaps by this much for each of those terms. */
+  indexesPerTerm: 2 ** 20,
+  /** A fencing token is a term times 2^20, and has to stay a safe integer. */
+  termMax: 2 ** 32,
+} as const;
+
+assert(ARCHIVE_LIMITS.silenceMsMax < ARCHIVE_LIMITS.idleMsMax, 'the reader gives up first');

@@ -1,0 +1,84 @@
+/* Turns the image of a cluster into the data with which a new one begins. */
+import type { Entry, LogIndex, Term } from '@bellwether/raft';
+import { ClusterError } from '../errors.ts';
+import { Catalogue } from '../groups/service/catalogue.ts';
+import type { BackupKind, Image, Manifest, Part } from './image.ts';
+import type { InitialCluster, InitialGroup } from './initial-directory.ts';
+import { ARCHIVE_LIMITS } from './limits.ts';
+
+/** Rebuilds the state of one group from its snapshot and log. */
+export interface Replayer {
+  /** Only that of the default group of a server or host has one. */
+  readonly catalogue: Catalogue | undefined;
+  restore(chunks: Iterable<Uint8Array>, index: LogIndex): void;
+  apply(entry: Entry): void;
+  /** The state as a backup holds it. */
+  finish(): Promise<Pick<Part, 'index' | 'bytes' | 'chunks'>>;
+}
+
+/** How far a new cluster leaps past the numbers of the old one. */
+export interface Leap {
+  readonly origin: 'restore' | 'recovery';
+  /** The number of terms. */
+  readonly terms: number;
+}
+
+/** Makes a group's first snapshot from its part. `catalogue` is given for the default group. */
+export type ToInitialState = (
+  part: Part,
+  leap: Leap,
+  catalogue: Catalogue | undefined,
+) => Promise<Pick<InitialGroup, 'index' | 'chunks' | 'digest'>>;
+
+export interface NewClusterOptions {
+  readonly origin: Leap['origin'];
+  readonly clusterId: string;
+  readonly toInitialState: ToInitialState;
+  /** A term that was in use, besides those in the image. */
+  readonly aboveTerm?: Term | undefined;
+}
+
+export function newClusterFrom(
+  { manifest, parts }: Image,
+  { origin, clusterId, toInitialState, aboveTerm = 0 }: NewClusterOptions,
+): InitialCluster {
+  const { termsAboveBackup, termsAboveSurvivors, termMax } = ARCHIVE_LIMITS;
+  const leap = { origin, terms: origin === 'restore' ? termsAboveBackup : termsAboveSurvivors };
+  const ids = new Map(manifest.groups.map(({ name, id }) => [name, id]));
+  async function* groups(): AsyncGenerator<InitialGroup> {
+    for await (const part of parts) {
+      const term = Math.max(part.term, aboveTerm) + leap.terms;
+      if (term > termMax) {
+        throw new ClusterError('BAD_OPTIONS', `terms would go on at ${term}, above ${termMax}`);
+      }
+      const catalogue = part.group === null ? catalogueOf(manifest) : undefined;
+      const id = part.group === null ? undefined : ids.get(part.group);
+      yield { id, term, timeMs: part.timeMs, ...(await toInitialState(part, leap, catalogue)) };
+    }
+  }
+  return { clusterId, origin, groups: groups() };
+}
+
+/** Its groups have no founders: the members of the new cluster found them. */
+function catalogueOf({ newestGroup, groups }: Manifest): Catalogue {
+  const records = groups.map((group) => ({
+    ...group,
+    founders: [],
+    isRestored: true,
+    version: 0,
+    left: [],
+  }));
+  return new Catalogue({ newest: newestGroup, groups: records });
+}
+
+const WRITERS: Readonly<Record<BackupKind, string>> = {
+  server: 'a server: use "bellwether restore"',
+  cluster: "a program's Cluster: use restoreBackup() of the library",
+  host: "a program's ClusterHost: use restoreBackup() of the library",
+};
+
+/** @throws ClusterError BAD_BACKUP for a backup of any other kind */
+export function checkKind(name: string, kind: BackupKind, ...kinds: readonly BackupKind[]): void {
+  if (kinds.includes(kind)) return;
+  throw new ClusterError('BAD_BACKUP', `${name} is a backup of ${WRITERS[kind]}`);
+}

@@ -1,0 +1,81 @@
+import { followLinks, type Identity } from '@bellwether/storage';
+import { ClusterError } from '../errors.ts';
+import { contradict, endOf } from './best-log.ts';
+import type { NodeData } from './stopped-node.ts';
+
+const hasData = ({ log, groups }: NodeData): boolean => endOf(log).index > 0 || groups.size > 0;
+
+/**
+ * The directories that hold data, all of one history. Files that a node set aside in an earlier
+ * history are left out, and reported.
+ *
+ * @throws ClusterError RECOVERY_REFUSED for none, or for several histories
+ */
+export function ofOneHistory(
+  nodes: readonly NodeData[],
+  onSkipped: (description: string) => void,
+): readonly NodeData[] {
+  const all = nodes.filter(hasData).map((node) => withIdentity(node, nodes));
+  const kept = all.filter((node) => {
+    const parent = all.find(({ directory }) => directory === node.parent);
+    if (parent === undefined || isSameHistory(node, parent)) return true;
+    onSkipped(`${node.directory} belongs to an earlier history`);
+    return false;
+  });
+  const histories: NodeData[][] = [];
+  for (const node of kept) {
+    const history = histories.find((others) => others.every((it) => isSameHistory(it, node)));
+    if (history === undefined) histories.push([node]);
+    else history.push(node);
+  }
+  if (histories.length > 1) throw refusalOf(histories);
+  checkNoTwins(kept);
+  return kept;
+}
+
+/** The identity file may stay in the data directory when damaged files are set aside. */
+function withIdentity(node: NodeData, nodes: readonly NodeData[]): NodeData {
+  const parent = nodes.find(({ directory }) => directory === node.parent);
+  const isInherited = node.identity === undefined && parent !== undefined && !hasData(parent);
+  return isInherited ? { ...node, identity: parent.identity } : node;
+}
+
+function isSameHistory(one: NodeData, other: NodeData): boolean {
+  if (differ(one.clusterId, other.clusterId)) return false;
+  return areOfOneHistory(one.identity, other.identity) && !contradict(one.log, other.log);
+}
+
+const differ = <T>(a: T | undefined, b: T | undefined): boolean =>
+  a !== undefined && b !== undefined && a !== b;
+
+/** Data without an identity is older than any restore or recovery that made one. */
+export function areOfOneHistory(one: Identity | undefined, other: Identity | undefined): boolean {
+  if (one?.id !== undefined && other?.id !== undefined) return one.id === other.id;
+  return one?.base === other?.base;
+}
+
+function refusalOf(histories: readonly (readonly NodeData[])[]): ClusterError {
+  const lines = histories.map((nodes) => {
+    const { clusterId = '?', identity } = nodes.find((it) => it.identity) ?? (nodes[0] as NodeData);
+    const name = identity ? `${identity.id ?? identity.base} (${identity.origin})` : 'no identity';
+    const lastIndex = Math.max(...nodes.map(({ log }) => endOf(log).index));
+    const directories = nodes.map(({ directory }) => directory).join(', ');
+    return `\n  cluster "${clusterId}", ${name}, last entry ${lastIndex}: ${directories}`;
+  });
+  const advice = '\nHistories are never merged: name only the directories of the one to keep.';
+  const message = `the directories hold ${histories.length} histories:${lines.join('')}${advice}`;
+  return new ClusterError('RECOVERY_REFUSED', message);
+}
+
+/** With dataLogDir, a copy of a data directory points at the log of the machine on which it lies. */
+function checkNoTwins(nodes: readonly NodeData[]): void {
+  const owners = new Map<string, string>();
+  for (const { directory, logDirectory } of nodes) {
+    const other = owners.get(followLinks(logDirectory));
+    owners.set(followLinks(logDirectory), directory);
+    if (other === undefined) continue;
+    const advice = "copy each node's dataLogDir into the copy of its data directory";
+    const message = `${other} and ${directory} both use the log in ${logDirectory}: ${advice}`;
+    throw new ClusterError('RECOVERY_REFUSED', message);
+  }
+}

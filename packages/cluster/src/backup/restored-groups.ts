@@ -1,0 +1,40 @@
+/*
+ * A restored or recovered catalogue names no founders, since the new cluster may have other
+ * members. Each node proposes the present members, and the first proposal for a group counts.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { CatalogueCommand, GroupRecord } from '../groups/service/catalogue.ts';
+import type { Member } from '../membership/members.ts';
+import { GROUPS_FOLDER } from './initial-directory.ts';
+
+export const hasFounders = ({ founders }: GroupRecord): boolean => founders.length > 0;
+
+/** The group stays on its nodes if the cluster has all of them, and a voter among them. */
+export function nodesAmong(
+  nodes: GroupRecord['nodes'],
+  members: readonly Pick<Member, 'id' | 'role'>[],
+): GroupRecord['nodes'] {
+  const present = members.filter(({ id }) => nodes?.includes(id));
+  const fits = present.length === nodes?.length && present.some(({ role }) => role === 'voter');
+  return fits ? nodes : undefined;
+}
+
+export function foundingCommand(
+  group: GroupRecord,
+  members: readonly Member[],
+  membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[],
+): CatalogueCommand {
+  const nodes = nodesAmong(group.nodes, members);
+  const founders = membersOf({ ...group, nodes }, members);
+  return { type: 'found', name: group.name, id: group.id, nodes, founders };
+}
+
+/** Without a snapshot of a restored group, a node would found it empty: it has to join instead. */
+export function mayFound({ id, isRestored }: GroupRecord, dataDirectory: string): boolean {
+  if (isRestored !== true) return true;
+  const directory = join(dataDirectory, GROUPS_FOLDER, String(id));
+  return (
+    existsSync(directory) && readdirSync(directory).some((name) => /\.(state|snap)$/.test(name))
+  );
+}

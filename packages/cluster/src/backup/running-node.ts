@@ -1,0 +1,195 @@
+/* Backups of a running `Cluster` or `ClusterHost`. */
+import { CALL_OPTIONS, realTime, type CallOptions, type KnownOptions } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
+import type { ClusterParts } from '../embedding/assembly.ts';
+import { patiently } from '../embedding/patience.ts';
+import { ClusterError, isClusterError } from '../errors.ts';
+import type { Catalogue, GroupRecord } from '../groups/service/catalogue.ts';
+import { participants } from '../membership/members.ts';
+import { saveArchive } from './archive-file.ts';
+import type { BackupInfo, HostBackupOptions } from './backup-options.ts';
+import { groupLabel, savedGroupOf, type Image, type Manifest, type Part } from './image.ts';
+import { ARCHIVE_LIMITS } from './limits.ts';
+import { checkPath, infoOf, withClusterErrors } from './offline.ts';
+import { encodePartHead, nodesToAsk, readPart, type NodeFailure } from './online-parts.ts';
+import { PeerStreams } from './peer-streams.ts';
+
+type Parts = Pick<ClusterParts<unknown, unknown, unknown, unknown>, 'consensus'> & {
+  readonly service: Pick<
+    ClusterParts<unknown, unknown, unknown, unknown>['service'],
+    'barrier' | 'beginSnapshot' | 'appliedIndex' | 'leadership' | 'onOtherMessage'
+  >;
+};
+
+const HOST_BACKUP_OPTIONS: KnownOptions<HostBackupOptions> = { ...CALL_OPTIONS, groups: true };
+
+/** The backups of each `Cluster`, for the host that carries it. */
+const registry = new WeakMap<object, ReplicaBackups>();
+
+/** Takes backups of one running group. */
+export class ReplicaBackups {
+  readonly parts: Parts;
+  readonly #clusterId: string;
+
+  constructor(cluster: object, parts: Parts, clusterId = 'bellwether') {
+    this.parts = parts;
+    this.#clusterId = clusterId;
+    registry.set(cluster, this);
+  }
+
+  write(file: string, options: CallOptions): Promise<BackupInfo> {
+    return writeBackup(file, options, CALL_OPTIONS, async (signal) => {
+      const manifest = await this.manifest('cluster', signal);
+      const nodes = [this.parts.consensus.nodeId];
+      const source = { group: null, nodes, read: () => this.stream(signal) };
+      return { manifest, parts: readPart({ ...source, ...explaining(null) }) };
+    });
+  }
+
+  /** Resolves once this node has every acknowledged write. It lists no groups. */
+  async manifest(kind: Manifest['kind'], signal?: AbortSignal): Promise<Manifest> {
+    await this.#whenCurrent(() => undefined, signal);
+    const members = [...participants(this.parts.consensus.status.raft.membership)];
+    const createdMs = realTime.wallMs();
+    return { kind, clusterId: this.#clusterId, createdMs, members, newestGroup: 0, groups: [] };
+  }
+
+  head(): Pick<Part, 'index' | 'term' | 'timeMs'> {
+    const { consensus, service } = this.parts;
+    const timeMs = consensus.status.timeMs ?? realTime.wallMs();
+    return { index: service.appliedIndex, term: service.leadership.term, timeMs };
+  }
+
+  /** The head, then the snapshot of a state with every write that was acknowledged before. */
+  async *stream(signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+    const begin = () => ({ head: this.head(), chunks: this.parts.service.beginSnapshot('backup') });
+    const { head, chunks } = await this.#whenCurrent(begin, signal);
+    try {
+      yield encodePartHead(head);
+      for (let next = chunks.next(); next.done !== true; next = chunks.next()) yield next.value;
+    } finally {
+      chunks.return?.();
+    }
+  }
+
+  /** `act` runs in the turn in which the state is current, so no restore can come between. */
+  #whenCurrent<T>(act: () => T, signal: AbortSignal | undefined): Promise<T> {
+    const timeoutMs = ARCHIVE_LIMITS.leaderMsMax;
+    const asked = {
+      what: 'waiting for a leader',
+      afterwards: 'nothingHappens',
+      timeoutMs,
+    } as const;
+    return patiently<T>(asked, { signal }, (waiter) =>
+      this.parts.service.barrier('linearizable', {
+        resolve: () => {
+          try {
+            waiter.resolve(act());
+          } catch (error) {
+            waiter.reject(error as Error);
+          }
+        },
+        reject: (error) => waiter.reject(error),
+      }),
+    );
+  }
+}
+
+/** Takes backups of all groups of a host, and sends its peers the groups that they lack. */
+export class HostBackups {
+  readonly #unnamed: ReplicaBackups;
+  readonly #catalogue: Catalogue;
+  readonly #find: (name: string) => object | undefined;
+  readonly #streams: PeerStreams<Pick<GroupRecord, 'id' | 'name'>>;
+
+  /** @param find returns the `Cluster` of a group that is open on this node */
+  constructor(unnamed: object, catalogue: Catalogue, find: (name: string) => object | undefined) {
+    this.#unnamed = registry.get(unnamed) as ReplicaBackups;
+    this.#catalogue = catalogue;
+    this.#find = find;
+    const { consensus, service } = this.#unnamed.parts;
+    this.#streams = new PeerStreams(
+      (to, bytes) => consensus.sendTo(to, bytes),
+      (group) => this.#ownStream(group),
+    );
+    service.onOtherMessage = (from, bytes) => this.#streams.onMessage(from, bytes);
+  }
+
+  write(file: string, options: HostBackupOptions): Promise<BackupInfo> {
+    return writeBackup(file, options, HOST_BACKUP_OPTIONS, async (signal) => {
+      const manifest = await this.#unnamed.manifest('host', signal);
+      const groups = this.#select(options.groups);
+      const listed = { newestGroup: this.#catalogue.newest, groups: groups.map(savedGroupOf) };
+      return { manifest: { ...manifest, ...listed }, parts: this.#parts(groups, signal) };
+    });
+  }
+
+  #select(names: readonly string[] | undefined): readonly GroupRecord[] {
+    const { groups } = this.#catalogue;
+    if (names === undefined) return [...groups.values()];
+    if (!Array.isArray(names))
+      throw new ClusterError('BAD_OPTIONS', 'groups must be a list of names');
+    return [...new Set<string>(names)].map((name) => {
+      const group = groups.get(name);
+      if (group === undefined) throw new ClusterError('NO_GROUP', `there is no group ${name}`);
+      return group;
+    });
+  }
+
+  async *#parts(groups: readonly GroupRecord[], signal: AbortSignal): AsyncGenerator<Part> {
+    const { consensus } = this.#unnamed.parts;
+    yield { group: null, ...this.#unnamed.head(), chunks: [] };
+    for (const group of groups) {
+      const { id, name } = group;
+      const read = (node: NodeId): AsyncGenerator<Uint8Array> =>
+        node === consensus.nodeId
+          ? this.#ownStream(group, signal)
+          : this.#streams.request(node, { id, name });
+      const nodes = nodesToAsk(group, consensus.status);
+      yield* readPart({ group: name, nodes, read, ...explaining(name) });
+    }
+  }
+
+  async *#ownStream(
+    { id, name }: Pick<GroupRecord, 'id' | 'name'>,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    const replica = this.#catalogue.groups.get(name)?.id === id ? this.#find(name) : undefined;
+    if (replica === undefined) throw new ClusterError('NO_GROUP', 'it is not open there');
+    yield* (registry.get(replica) as ReplicaBackups).stream(signal);
+  }
+}
+
+function explaining(group: string | null) {
+  return {
+    isLocalTo: (error: Error) => !isClusterError(error, 'ABORTED', 'TIMED_OUT'),
+    explain: (failures: readonly NodeFailure[]): Error => {
+      const reasons = failures.map(({ node, error }) => `node ${node}: ${error.message}`);
+      const reason = reasons.join('; ') || 'none of its nodes can be reached';
+      const message = `${groupLabel(group)} cannot be backed up: ${reason}`;
+      return new ClusterError('BACKUP_FAILED', message, { cause: failures.at(-1)?.error });
+    },
+  };
+}
+
+function writeBackup(
+  file: string,
+  options: CallOptions,
+  known: KnownOptions<CallOptions>,
+  imageOf: (signal: AbortSignal) => Promise<Image>,
+): Promise<BackupInfo> {
+  const asked = { what: 'the backup', afterwards: 'mayHappen', known } as const;
+  return patiently(asked, options, (waiter) => {
+    const givenUp = new AbortController();
+    const { signal } = givenUp;
+    const work = async (): Promise<BackupInfo> => {
+      checkPath('the file', file);
+      return infoOf(await saveArchive(await imageOf(signal), file, signal));
+    };
+    withClusterErrors('BACKUP_FAILED', work).then(
+      (info) => waiter.resolve(info),
+      (error: Error) => waiter.reject(error),
+    );
+    return () => givenUp.abort();
+  });
+}

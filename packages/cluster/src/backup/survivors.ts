@@ -1,0 +1,232 @@
+import { realTime } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
+import { followLinks, type SalvagedLog } from '@bellwether/storage';
+import { commandTimeMs } from '../command.ts';
+import { decodePreamble } from '../driver/snapshot-preamble.ts';
+import { ClusterError } from '../errors.ts';
+import { participants } from '../membership/members.ts';
+import { bestChain, compareEnds, endOf, entriesOf, membershipOf } from './best-log.ts';
+import type { Chain, Copy } from './best-log.ts';
+import { savedGroupOf, type BackupKind, type Image, type Part, type SavedGroup } from './image.ts';
+import type { Replayer } from './new-cluster.ts';
+import { ofOneHistory } from './one-history.ts';
+import { checkIsStopped, fingerprintOf, readStoppedNode, type NodeData } from './stopped-node.ts';
+
+/** What the data directories hold of one group. */
+export interface SurvivingGroup {
+  /** Null for the default group. */
+  readonly name: string | null;
+  /** The directories from which its state is taken. */
+  readonly from: readonly string[];
+  /** The last log entry in that state. */
+  readonly lastIndex: number;
+  /** When its newest command was ordered, in ms since 1970; 0 if it has none. */
+  readonly lastWriteMs: number;
+  /** Its voters; empty if its log names none. */
+  readonly voters: readonly NodeId[];
+  /** The voters whose whole log is covered by that state. */
+  readonly votersRead: readonly NodeId[];
+  /** Whether these are a majority, so that no acknowledged write is missing. */
+  readonly isComplete: boolean;
+  /** The entries at its end that are kept although they are not known to be committed. */
+  readonly undecidedEntries: number;
+  /** The later entries that existed, and are damaged or come after damage. */
+  readonly unusableEntries: number;
+}
+
+/** What the data directories of stopped nodes hold, and what may be missing. */
+export interface SurvivorReport {
+  readonly clusterId: string;
+  /** The default group first. */
+  readonly groups: readonly SurvivingGroup[];
+  /** The groups of which none of the directories has a usable copy. */
+  readonly lostGroups: readonly string[];
+  /** Damage, and data that was not used. */
+  readonly skipped: readonly string[];
+}
+
+interface Found {
+  readonly chain: Chain;
+  readonly term: number;
+  readonly members: readonly NodeId[];
+  readonly report: SurvivingGroup;
+}
+
+/** The most complete state of each group in the directories of stopped nodes. */
+export class Survivors {
+  readonly report: SurvivorReport;
+  readonly #kind: BackupKind;
+  readonly #replayerOf: (group: string | null) => Replayer;
+  readonly #nodes: readonly NodeData[];
+  readonly #fingerprints: readonly string[];
+  readonly #found = new Map<string | null, Found>();
+  readonly #groups: readonly SavedGroup[];
+  readonly #newestGroup: number;
+  /** The default group is replayed at once, since its catalogue names the others. */
+  readonly #unnamed: Replayer;
+
+  /** Blocks. @throws ClusterError; StorageError; the system's error; what a replayer throws */
+  constructor(
+    directories: readonly string[],
+    kind: BackupKind,
+    replayerOf: (group: string | null) => Replayer,
+  ) {
+    this.#kind = kind;
+    this.#replayerOf = replayerOf;
+    const unique = new Map(directories.map((path) => [followLinks(path), path]));
+    const read = [...unique.values()].flatMap(readStoppedNode);
+    this.#nodes = [...new Map(read.map((it) => [followLinks(it.directory), it])).values()];
+    this.#fingerprints = this.#nodes.map(fingerprintOf);
+    const skipped = this.#nodes.flatMap(({ damage }) => damage);
+    const nodes = ofOneHistory(this.#nodes, (text) => skipped.push(text));
+    const unnamed = this.#find(null, nodes, ({ log }) => log);
+    if (unnamed === undefined) throw nothingUsable(directories, skipped);
+    const ids = new Set(nodes.flatMap(({ groups }) => [...groups.keys()]));
+    if (kind === 'cluster' && ids.size > 0) {
+      const message = 'the directories are those of a node with groups: give stateMachineFor';
+      throw new ClusterError('RECOVERY_REFUSED', message);
+    }
+    this.#unnamed = this.#replay(null, unnamed.chain);
+    const { groups = new Map<string, SavedGroup>(), newest = 0 } = this.#unnamed.catalogue ?? {};
+    this.#groups = [...groups.values()].map(savedGroupOf);
+    this.#newestGroup = Math.max(newest, ...ids);
+    for (const { id, name } of this.#groups) this.#find(name, nodes, (it) => it.groups.get(id));
+    for (const id of ids) {
+      if (id > newest) skipped.push(`group number ${id}: the entry that created it is lost`);
+    }
+    this.report = {
+      clusterId: nodes.find(({ clusterId }) => clusterId !== undefined)?.clusterId ?? 'bellwether',
+      groups: [...this.#found.values()].map(({ report }) => report),
+      lostGroups: this.#groups.map(({ name }) => name).filter((name) => !this.#found.has(name)),
+      skipped,
+    };
+  }
+
+  /**
+   * Replays one group after the other. To be called once.
+   *
+   * @param lostGroups empty: each begins without state, above the numbers of all other groups
+   */
+  image(lostGroups: 'empty' | 'omitted'): Image {
+    const found = this.#groups.filter(({ name }) => this.#found.has(name));
+    const lost = this.#groups.filter(({ name }) => !this.#found.has(name));
+    const groups = lostGroups === 'empty' ? [...found, ...lost] : found;
+    const manifest = {
+      kind: this.#kind,
+      clusterId: this.report.clusterId,
+      createdMs: realTime.wallMs(),
+      members: this.#found.get(null)?.members ?? [],
+      newestGroup: this.#newestGroup,
+      groups,
+    };
+    return { manifest, parts: this.#parts([null, ...groups.map(({ name }) => name)]) };
+  }
+
+  /** @throws ClusterError `locked` if a node has used one of the directories since they were read */
+  checkUnchanged(): void {
+    this.#nodes.forEach((node, at) => {
+      checkIsStopped(node.directory);
+      if (fingerprintOf(node) === this.#fingerprints[at]) return;
+      const message = `${node.directory} changed while it was being read: stop its node first`;
+      throw new ClusterError('locked', message);
+    });
+  }
+
+  async *#parts(names: readonly (string | null)[]): AsyncGenerator<Part> {
+    let highest = { index: 0, term: 0, timeMs: 0 };
+    for (const group of names) {
+      const found = this.#found.get(group);
+      const replayer = group === null ? this.#unnamed : this.#replay(group, found?.chain);
+      const { index, ...content } = await replayer.finish();
+      const head = found && { index, term: found.term, timeMs: found.report.lastWriteMs };
+      yield { group, ...(head ?? highest), ...content };
+      highest = {
+        index: Math.max(highest.index, index),
+        term: Math.max(highest.term, found?.term ?? 0),
+        timeMs: 0,
+      };
+    }
+    this.checkUnchanged();
+  }
+
+  #replay(group: string | null, chain: Chain | undefined): Replayer {
+    const replayer = this.#replayerOf(group);
+    if (chain?.snapshot !== undefined) {
+      const chunks = chain.snapshot.chunks();
+      // The first chunk is the preamble.
+      chunks.next();
+      replayer.restore(chunks, chain.snapshot.index);
+    }
+    for (const entry of chain === undefined ? [] : entriesOf(chain)) replayer.apply(entry);
+    return replayer;
+  }
+
+  #find(
+    name: string | null,
+    nodes: readonly NodeData[],
+    logOf: (node: NodeData) => SalvagedLog | undefined,
+  ): Found | undefined {
+    const copies = nodes.flatMap((node): Copy[] => {
+      const log = logOf(node);
+      const voterId = node.parent === undefined && log?.term !== 0 ? node.nodeId : undefined;
+      return log === undefined ? [] : [{ ...log, directory: node.directory, voterId }];
+    });
+    const chain = bestChain(copies);
+    if (chain === undefined) return undefined;
+    const found = judge(name, chain, copies);
+    this.#found.set(name, found);
+    return found;
+  }
+}
+
+function judge(name: string | null, chain: Chain, copies: readonly Copy[]): Found {
+  const { end, from } = chain;
+  const membership = membershipOf(chain);
+  const { voters = [], votersOutgoing = [] } = membership ?? {};
+  const covered = copies.filter((it) => it.hasIntactEnd && compareEnds(endOf(it), end) <= 0);
+  const isRead = (id: NodeId): boolean => covered.some(({ voterId }) => voterId === id);
+  const isMajority = (ids: readonly NodeId[]): boolean =>
+    2 * ids.filter(isRead).length > ids.length;
+  const all = [...new Set([...voters, ...votersOutgoing])].sort((a, b) => a - b);
+  const commit = Math.max(chain.snapshot?.index ?? 0, ...copies.map((it) => it.commit));
+  const later = copies.map(endOf).filter((it) => compareEnds(it, end) > 0);
+  const unusableEntries = Math.max(
+    0,
+    commit - end.index,
+    ...later.map((it) => it.index - end.index),
+  );
+  const hasQuorum =
+    isMajority(voters) && (votersOutgoing.length === 0 || isMajority(votersOutgoing));
+  return {
+    chain,
+    term: Math.max(end.term, ...copies.map(({ term }) => term)),
+    members: membership === undefined ? [] : [...participants(membership)],
+    report: {
+      name,
+      from,
+      lastIndex: end.index,
+      lastWriteMs: lastWriteOf(chain),
+      voters: all,
+      votersRead: all.filter(isRead),
+      isComplete: hasQuorum && commit <= end.index,
+      undecidedEntries: Math.max(0, end.index - commit),
+      unusableEntries,
+    },
+  };
+}
+
+function lastWriteOf(chain: Chain): number {
+  const [preamble] = chain.snapshot?.chunks() ?? [];
+  let { timeMs } = decodePreamble(preamble);
+  for (const { kind, data } of entriesOf(chain)) {
+    if (kind === 'command') timeMs = Math.max(timeMs, commandTimeMs(data));
+  }
+  return timeMs;
+}
+
+function nothingUsable(directories: readonly string[], skipped: readonly string[]): ClusterError {
+  const reasons = skipped.map((text) => `\n  ${text}`).join('');
+  const what = 'no intact snapshot, and no log that begins at its first entry';
+  const message = `found ${what}, in ${directories.join(', ')}: restore a backup${reasons}`;
+  return new ClusterError('RECOVERY_REFUSED', message);
+}
