@@ -89,8 +89,8 @@ export async function runBackupCommand(
     const { message } = error as Error;
     parts.audit?.onAdminCommand(caller, operation, 'failure');
     parts.log.event('backupFailed', `${command} failed`, { by: caller.address, reason: message });
-    if (response.headersSent) response.destroy();
-    else sendJson(response, statusOf(command, error), { command, error: message });
+    if (!response.headersSent) sendJson(response, statusOf(command, error), { command, error: message });
+    else if (!response.writableEnded) response.destroy();
   }
 }
 
@@ -124,7 +124,7 @@ function snapshot(exchange: Exchange, caller: Caller, parts: CommandParts): Prom
   });
 }
 
-/** A failure after the first byte is written into the stream, which is then cut. */
+/** A failure after the first byte cuts the connection, unless the caller reads it from the stream. */
 async function snapshotAll(
   { query, response }: Exchange,
   { address: by, identities }: Caller,
@@ -155,8 +155,7 @@ async function snapshotAll(
   }
   await pipeline(chunks, response, { end: false });
   if (failure !== undefined) {
-    const frame = failureFrame(failure.message);
-    await new Promise((resolve) => response.write(frame, resolve));
+    if (query.get('errors') === 'inline') response.end(failureFrame(failure.message));
     throw failure;
   }
   response.end();

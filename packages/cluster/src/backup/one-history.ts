@@ -56,7 +56,7 @@ export function areOfOneHistory(one: Identity | undefined, other: Identity | und
 
 function refusalOf(histories: readonly (readonly NodeData[])[]): ClusterError {
   const lines = histories.map((nodes) => {
-    const { clusterId = '?', identity } = nodes.find((it) => it.identity) ?? (nodes[0] as NodeData);
+    const { clusterId = '?', identity } = nodes.find((it) => it.identity) ?? nodes[0] ?? {};
     const name = identity ? `${identity.id ?? identity.base} (${identity.origin})` : 'no identity';
     const lastIndex = Math.max(...nodes.map(({ log }) => endOf(log).index));
     const directories = nodes.map(({ directory }) => directory).join(', ');

@@ -28,7 +28,7 @@ function groupRow({ name, zxid, znodes, sessions, nodes, portOffset }: GroupSumm
 }
 
 /** The same for programs. */
-export function clusterFields<Summary extends ClusterSummary>(summary: Summary): object {
+export function clusterFields(summary: ClusterSummary): object {
   const groups = summary.groups.map((group) => ({ ...group, zxid: zxidText(group.zxid) }));
   return { ...summary, groups };
 }

@@ -1,0 +1,158 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { backupStoppedNodes, Cluster, ClusterHost, inspectBackup } from '@bellwether/cluster';
+import { recoverCluster, restoreBackup } from '@bellwether/cluster';
+import { findFreePorts } from '@bellwether/testbed';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { counter, counterOn, site, type Counter } from '../groups/hosts.ts';
+import { temporaryDirectory } from '../support.ts';
+
+const PATIENTLY = { timeout: 45_000 };
+
+async function peersOf(ids: readonly number[]) {
+  const ports = await findFreePorts(ids.length);
+  return ids.map((id, at) => ({ id, host: 'localhost', port: ports[at]! }));
+}
+
+async function startClusters(ids: readonly number[], directory: string): Promise<Counter[]> {
+  const peers = await peersOf(ids);
+  const start = async (id: number): Promise<Counter> => {
+    const dataDir = join(directory, String(id));
+    const node = await Cluster.start({ id, peers, dataDir, stateMachine: counter() });
+    onTestFinished(() => node.stop());
+    return node;
+  };
+  return Promise.all(ids.map(start));
+}
+
+async function startHosts(
+  ids: readonly number[],
+  directory: string,
+  addresses?: Awaited<ReturnType<typeof peersOf>>,
+): Promise<ClusterHost[]> {
+  const peers = addresses ?? (await peersOf(ids));
+  const start = async (id: number): Promise<ClusterHost> => {
+    const dataDir = join(directory, String(id));
+    const host = await ClusterHost.start({ id, peers, dataDir, stateMachineFor: counter });
+    onTestFinished(() => host.stop());
+    return host;
+  };
+  return Promise.all(ids.map(start));
+}
+
+function tokenOf(nodes: readonly Counter[]): Promise<number> {
+  return new Promise((resolve) => {
+    for (const node of nodes) void node.lead(({ fencingToken }) => resolve(fencingToken));
+  });
+}
+
+const stopAll = (nodes: readonly { stop(): Promise<void> }[]): Promise<unknown> =>
+  Promise.all(nodes.map((node) => node.stop()));
+const countOn = async (host: ClusterHost, name: string): Promise<number> =>
+  (await counterOn(host, name)).read(undefined);
+
+describe('a Cluster', { timeout: 120_000 }, () => {
+  it('is restored and recovered into other nodes, whose tokens and indexes are higher', async () => {
+    const directory = temporaryDirectory();
+    const at = (name: string | number): string => join(directory, String(name));
+    const old = await startClusters([1, 2, 3], directory);
+    await old[0]!.propose(5);
+    const info = await old[1]!.backup(at('backup.gz'));
+    expect(await inspectBackup(at('backup.gz'))).toEqual(info);
+    await old[2]!.propose(2);
+    const tokens = [await tokenOf(old)];
+    const stopped = { from: [at(3)], stateMachine: counter() };
+    await expect(recoverCluster({ ...stopped, to: at(9) })).rejects.toMatchObject({ code: 'locked' });
+    await stopAll(old);
+
+    await restoreBackup(at('backup.gz'), { to: [at(4), at(5)] });
+    const restored = await startClusters([4, 5], directory);
+    expect(await restored[0]!.propose(10)).toBe(15);
+    tokens.push(await tokenOf(restored));
+    await stopAll(restored);
+    await expect(recoverCluster({ ...stopped, from: [at(3), at(4)], to: at(9) })).rejects.toThrow(
+      /2 histories/,
+    );
+
+    const declined = await recoverCluster({ ...stopped, to: at(9), confirm: () => false });
+    expect(declined).toMatchObject({
+      recovered: false,
+      groups: [{ voters: [1, 2, 3], votersRead: [3], isComplete: false }],
+    });
+    await recoverCluster({ ...stopped, stateMachine: counter(), to: at(9) });
+    const [alone] = await startClusters([9], directory);
+    expect(await alone!.propose(1)).toBe(8);
+    expect(alone!.appliedIndex).toBeGreaterThan(restored[0]!.appliedIndex);
+    tokens.push(await tokenOf([alone!]));
+    expect(tokens[1]).toBeGreaterThan(tokens[0]!);
+    expect(tokens[2]).toBeGreaterThan(tokens[1]!);
+  });
+
+  it('keeps a file that is not a backup, and names what is wrong with one that is', async () => {
+    const directory = temporaryDirectory();
+    const file = join(directory, 'file');
+    const [node] = await startClusters([1], directory);
+    writeFileSync(file, 'notes');
+    await expect(node!.backup(file)).rejects.toMatchObject({ code: 'BACKUP_FAILED' });
+    expect(readFileSync(file, 'utf8')).toBe('notes');
+    await node!.backup(`${file}.backup`);
+    const bytes = readFileSync(`${file}.backup`);
+    for (let at = 0; at < bytes.length; at += 3) {
+      for (const broken of [bytes.subarray(0, at), bytes.with(at, bytes[at]! ^ 4)]) {
+        writeFileSync(file, broken);
+        await expect(inspectBackup(file)).rejects.toMatchObject({ code: 'BAD_BACKUP' });
+      }
+    }
+  });
+});
+
+describe('hosts', { timeout: 120_000 }, () => {
+  it('are backed up and recovered with their groups, also those on other nodes', async () => {
+    const { start, directory } = await site(3);
+    const at = (name: string | number): string => join(directory, String(name));
+    const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
+    await one.createGroup('far', { nodes: [3] });
+    await one.createGroup('near', { nodes: [1, 2] });
+    const add = async (host: ClusterHost, name: string, times: number): Promise<unknown> => {
+      const group = await counterOn(host, name);
+      await group.readBarrier();
+      return Promise.all(Array.from({ length: times }, () => group.propose(1)));
+    };
+    await Promise.all([add(three, 'far', 70), add(one, 'near', 80), add(two, 'all', 90)]);
+    const { groups } = await one.backup(at('online'));
+    expect(groups.map(({ name, nodes }) => [name, nodes])).toEqual([
+      [null, undefined],
+      ['far', [3]],
+      ['near', [1, 2]],
+      ['all', undefined],
+    ]);
+    await three.stop();
+    await expect(one.backup(at('online'))).rejects.toThrow(/group far cannot be backed up/);
+    await add(one, 'all', 1);
+    await stopAll([one, two]);
+
+    const fresh = temporaryDirectory();
+    await restoreBackup(at('online'), { to: [join(fresh, '3'), join(fresh, '7')] });
+    const [third, seventh] = await startHosts([3, 7], fresh);
+    const counts = ['far', 'near', 'all'].map((name) => countOn(third!, name));
+    expect(await Promise.all(counts)).toEqual([70, 80, 90]);
+    const places = () => seventh!.groups.map(({ nodes }) => nodes);
+    await expect.poll(places, PATIENTLY).toEqual([[3], [3, 7], [3, 7]]);
+    await stopAll([third!, seventh!]);
+
+    const stopped = { from: [at(1), at(2)], stateMachineFor: counter };
+    const offline = await backupStoppedNodes(at('offline'), stopped);
+    expect(offline.groups.map(({ name }) => name)).toEqual([null, 'near', 'all']);
+    const result = await recoverCluster({ ...stopped, inPlace: true });
+    expect(result.lostGroups).toEqual(['far']);
+    expect(result.groups.map(({ isComplete }) => isComplete)).toEqual([true, true, true]);
+    const addresses = await peersOf([1, 2]);
+    for (const expected of [91, 92]) {
+      const peers = await startHosts([1, 2], directory, addresses);
+      expect(await countOn(peers[1]!, 'all')).toBe(expected);
+      expect([await countOn(peers[0]!, 'near'), await countOn(peers[0]!, 'far')]).toEqual([80, 0]);
+      await add(peers[0]!, 'all', 1);
+      await stopAll(peers);
+    }
+  });
+});
