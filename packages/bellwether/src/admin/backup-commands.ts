@@ -89,7 +89,8 @@ export async function runBackupCommand(
     const { message } = error as Error;
     parts.audit?.onAdminCommand(caller, operation, 'failure');
     parts.log.event('backupFailed', `${command} failed`, { by: caller.address, reason: message });
-    if (!response.headersSent) sendJson(response, statusOf(command, error), { command, error: message });
+    if (!response.headersSent)
+      sendJson(response, statusOf(command, error), { command, error: message });
     else if (!response.writableEnded) response.destroy();
   }
 }

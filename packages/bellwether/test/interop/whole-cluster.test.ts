@@ -46,7 +46,10 @@ const groups = async (): Promise<GroupReport[]> =>
 /** A client of node 3, which has all groups. */
 async function using<T>(name: string | null, work: (client: Client) => Promise<T>): Promise<T> {
   const [first, , third] = nodes;
-  const atFirstNode = listed.find((group) => group.name === name)?.servers.split(':').at(-1);
+  const atFirstNode = listed
+    .find((group) => group.name === name)
+    ?.servers.split(':')
+    .at(-1);
   const port = Number(atFirstNode ?? first.clientPort) - first.clientPort + third.clientPort;
   const auth = [{ scheme: 'digest', auth: ROOT_USER }];
   const client = await Client.connect(third.address.replace(/\d+$/, String(port)), { auth });
@@ -108,7 +111,9 @@ describe.skipIf(SERVER === 'zookeeper')('a whole cluster', { timeout: 120_000 },
     expect(single.err).toContain(`warning: this file leaves out 2 groups (${GROUP}, far)`);
     const report = JSON.parse(await succeed('backup', backup, '--all', '--json', AUTH, atFirst()));
     expect(report.groups).toMatchObject([{ name: null }, { nodes: null }, { nodes: [3] }]);
-    expect(await succeed('inspect', backup)).toMatch(/checksums match[^]*^far +0x\w+ +\d+ +\d+ +3 /m);
+    expect(await succeed('inspect', backup)).toMatch(
+      /checksums match[^]*^far +0x\w+ +\d+ +\d+ +3 /m,
+    );
   });
 
   it('has its backup refused when that is damaged or cut off', async () => {
@@ -118,13 +123,17 @@ describe.skipIf(SERVER === 'zookeeper')('a whole cluster', { timeout: 120_000 },
     expect(await refusal('inspect', broken)).toContain('is cut off at offset');
     writeFileSync(broken, bytes.fill(1, 400_000, 400_001));
     expect(await refusal('restore', broken, '--yes', AUTH, atFirst())).toContain('is damaged at');
-    expect(await refusal('restore', broken, '--to', join(scratch, 'no'))).toContain('is damaged at');
+    expect(await refusal('restore', broken, '--to', join(scratch, 'no'))).toContain(
+      'is damaged at',
+    );
     expect(existsSync(join(scratch, 'no'))).toBe(false);
   });
 
   it('is restored while it runs, and gets a removed group back at its port', async () => {
     const zxids = await mark('second');
-    expect(await refusal('restore', backup, '--yes', atFirst())).toMatch(/group far: .* super user/);
+    expect(await refusal('restore', backup, '--yes', atFirst())).toMatch(
+      /group far: .* super user/,
+    );
     await succeed('restore', backup, '--yes', '--group', FAR, AUTH, atFirst());
     expect(await marks()).toEqual(['second', 'second', 'first']);
     await succeed('groups', 'remove', FAR, '--yes', AUTH, atFirst());

@@ -15,9 +15,9 @@ export function ofOneHistory(
   nodes: readonly NodeData[],
   onSkipped: (description: string) => void,
 ): readonly NodeData[] {
-  const all = nodes.filter(hasData).map((node) => withIdentity(node, nodes));
-  const kept = all.filter((node) => {
-    const parent = all.find(({ directory }) => directory === node.parent);
+  const parents = nodes.filter((node) => hasData(node) || node.identity !== undefined);
+  const kept = nodes.filter(hasData).filter((node) => {
+    const parent = parents.find(({ directory }) => directory === node.parent);
     if (parent === undefined || isSameHistory(node, parent)) return true;
     onSkipped(`${node.directory} belongs to an earlier history`);
     return false;
@@ -31,13 +31,6 @@ export function ofOneHistory(
   if (histories.length > 1) throw refusalOf(histories);
   checkNoTwins(kept);
   return kept;
-}
-
-/** The identity file may stay in the data directory when damaged files are set aside. */
-function withIdentity(node: NodeData, nodes: readonly NodeData[]): NodeData {
-  const parent = nodes.find(({ directory }) => directory === node.parent);
-  const isInherited = node.identity === undefined && parent !== undefined && !hasData(parent);
-  return isInherited ? { ...node, identity: parent.identity } : node;
 }
 
 function isSameHistory(one: NodeData, other: NodeData): boolean {

@@ -23,6 +23,7 @@ const NODE_NAMES = [
   'rollback-guard.snap',
   'discovered.json',
   'history',
+  'damaged-move',
 ];
 
 /**

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { NodeId } from '@bellwether/raft';
-import { DAMAGED_FOLDER, followLinks, lockHolder, logDirectoryOf } from '@bellwether/storage';
+import { DAMAGED_FOLDER, lockHolder, logDirectoryOf } from '@bellwether/storage';
 import { readIdentity, RealFileSystem, salvageGroups, salvageLog } from '@bellwether/storage';
 import type { GroupId, Identity, SalvagedLog } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
@@ -101,8 +101,11 @@ export function logPlaceOf(directory: string): string {
   const folder = basename(dirname(directory));
   if (folder !== DAMAGED_FOLDER && folder !== ORIGINALS_FOLDER) return named(directory);
   // Files that were set aside have their log under the same name in the log's directory.
-  const root =
-    named(directory) === directory ? named(dirname(dirname(directory))) : named(directory);
-  const aside = join(root, folder, basename(directory));
-  return existsSync(aside) && followLinks(aside) !== followLinks(directory) ? aside : directory;
+  const own = named(directory);
+  const aside = join(
+    own === directory ? named(dirname(dirname(own))) : own,
+    folder,
+    basename(directory),
+  );
+  return existsSync(aside) ? aside : own;
 }

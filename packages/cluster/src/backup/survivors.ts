@@ -199,7 +199,7 @@ function judge(name: string | null, chain: Chain, copies: readonly Copy[]): Foun
     isMajority(voters) && (votersOutgoing.length === 0 || isMajority(votersOutgoing));
   return {
     chain,
-    term: Math.max(end.term, ...copies.map(({ term }) => term)),
+    term: Math.max(end.term, ...copies.flatMap((it) => [it.term, endOf(it).term])),
     members: membership === undefined ? [] : [...participants(membership)],
     report: {
       name,

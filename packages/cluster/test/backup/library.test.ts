@@ -62,7 +62,9 @@ describe('a Cluster', { timeout: 120_000 }, () => {
     await old[2]!.propose(2);
     const tokens = [await tokenOf(old)];
     const stopped = { from: [at(3)], stateMachine: counter() };
-    await expect(recoverCluster({ ...stopped, to: at(9) })).rejects.toMatchObject({ code: 'locked' });
+    await expect(recoverCluster({ ...stopped, to: at(9) })).rejects.toMatchObject({
+      code: 'locked',
+    });
     await stopAll(old);
 
     await restoreBackup(at('backup.gz'), { to: [at(4), at(5)] });

@@ -93,7 +93,6 @@ export class FragmentBuilder {
     const before = piece.firstIndex - 1;
     const fits = open !== undefined && before >= open.baseIndex && before <= open.end.index;
     (fits ? open : this.#begin(before, undefined)).add(piece);
-    this.term = Math.max(this.term, piece.term);
   }
 
   /** A second copy of older entries, which replaces nothing. */

@@ -33,7 +33,7 @@ export function salvageGroups(place: SalvagePlace): ReadonlyMap<GroupId, Salvage
   for (const group of new Set([...journal.logs.keys(), ...folders.map(Number)])) {
     const { fragments, term, commit } = journal.logOf(group);
     const snapshot = newestIntactSnapshot(fileSystem, `${directory}/${group}`, onDamage);
-    if (snapshot === undefined && term === 0) continue;
+    if (snapshot === undefined && fragments.every(({ end }) => end.index === 0)) continue;
     const hasIntactEnd = journal.intactEnds.has(group);
     logs.set(group, { snapshot, fragments, term, commit, hasIntactEnd });
   }

@@ -12,7 +12,7 @@ import { readWholeRecords, type Extent, type WholeRecord } from './whole-records
 export interface SalvagedLog {
   readonly snapshot: IntactSnapshot | undefined;
   readonly fragments: readonly LogFragment[];
-  /** The highest term and commit index that the node has recorded. */
+  /** The highest of its hard states. The term is 0 until a node that lost its disk is refilled. */
   readonly term: Term;
   readonly commit: LogIndex;
   /** False when the newest entries may be among what is damaged. */

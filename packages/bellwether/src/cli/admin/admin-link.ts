@@ -55,7 +55,11 @@ export class AdminLink {
 
   /** Gives `use` the default group and all named ones, or `only` one of these, as they arrive. */
   async cluster<T>(only: string | undefined, use: (image: Image) => Promise<T>): Promise<T> {
-    const query = new URLSearchParams({ all: 'true', errors: 'inline', ...(only !== undefined && { only }) });
+    const query = new URLSearchParams({
+      all: 'true',
+      errors: 'inline',
+      ...(only !== undefined && { only }),
+    });
     const response = await this.#ask('GET', `snapshot?${query.toString()}`);
     try {
       if (response.headers['snapshot_size'] !== undefined) {
