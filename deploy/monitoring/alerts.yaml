@@ -95,3 +95,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: the certificate of {{ $labels.subject }} expires in {{ $value | humanizeDuration }}
+      - alert: BellwetherBackupOverdue
+        expr: >-
+          min by (job) (bellwether_backup_age_seconds) / max by (job) (bellwether_backup_interval_seconds) > 1.25
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: the last good backup is {{ $value | humanize }} backup intervals old
+      - alert: BellwetherBackupFailing
+        expr: max by (job) (bellwether_backup_failing) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: scheduled backups fail; "bellwether health" has the reason

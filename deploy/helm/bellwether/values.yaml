@@ -61,7 +61,20 @@ persistence:
     enabled: false
     storageClass: ''
     size: 8Gi
+  backups: # a volume of each pod for scheduled backups
+    enabled: false
+    storageClass: ''
+    size: 8Gi
 persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
+
+# Scheduled backups of all groups: docs/scheduled-backups.md.
+backups:
+  enabled: false
+  everyMs: 86400000 # one day
+  keep: 7
+  # A ReadWriteMany claim that all pods mount. When empty, the pod that takes a backup keeps it in
+  # persistence.backups, or else in its data volume.
+  existingClaim: ''
 
 # No limit for the processor: a throttled leader misses heartbeats.
 resources:

@@ -12,6 +12,15 @@ dataDir: /data
 {{- if .Values.persistence.dataLogDir.enabled }}
 dataLogDir: /datalog
 {{- end }}
+{{- with .Values.backups }}
+{{- if .enabled }}
+backups:
+  directory: {{ if or .existingClaim ($.Values.persistence.backups).enabled }}/backups{{ else }}/data/backups{{ end }}
+  {{- range $key, $value := pick . "everyMs" "keep" }}
+  {{ $key }}: {{ int64 $value | quote }}
+  {{- end }}
+{{- end }}
+{{- end }}
 discovery:
   name: {{ include "bellwether.srvName" . }}
 client:

@@ -4,6 +4,12 @@
 {{- if .Values.persistence.dataLogDir.enabled }}
 {{- $_ := set $disks "datalog" .Values.persistence.dataLogDir }}
 {{- end }}
+{{- /* With --reuse-values, a release that an older chart installed has neither value. */}}
+{{- $sharedBackups := and (.Values.backups).enabled (.Values.backups).existingClaim }}
+{{- if (.Values.persistence.backups).enabled }}
+{{- if $sharedBackups }}{{ fail "set backups.existingClaim or persistence.backups.enabled, not both" }}{{ end }}
+{{- $_ := set $disks "backups" .Values.persistence.backups }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "bellwether.metadata" (dict "root" .) }}
@@ -88,12 +94,19 @@ spec:
             {{- range $disk, $_ := $disks }}
             - { name: {{ $disk }}, mountPath: /{{ $disk }} }
             {{- end }}
+            {{- if $sharedBackups }}
+            - { name: backups, mountPath: /backups }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
         {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         - name: config
           secret: { secretName: {{ $name }}-config }
         {{- include "bellwether.secretVolumes" (dict "root" . "optional" false) | nindent 8 }}
+        {{- with $sharedBackups }}
+        - name: backups
+          persistentVolumeClaim: { claimName: {{ quote . }} }
+        {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   {{- if not .Values.persistence.enabled }}
         {{- range $disk, $_ := $disks }}

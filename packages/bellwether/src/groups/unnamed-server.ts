@@ -9,6 +9,8 @@ export class UnnamedServer extends ZookeeperServer {
   readonly catalogueLog: CatalogueLog;
   /** Offered each message of a peer; returns whether it was one for the named groups. */
   onGroupsMessage: (from: NodeId, bytes: Uint8Array) => boolean = () => false;
+  /** The same for the schedule of backups. */
+  onScheduleMessage: (from: NodeId, bytes: Uint8Array) => boolean = () => false;
 
   constructor(options: ZookeeperServerOptions) {
     const catalogueLog = new CatalogueLog(options.consensus);
@@ -22,7 +24,7 @@ export class UnnamedServer extends ZookeeperServer {
 
   override onMessage(from: NodeId, bytes: Uint8Array): void {
     if (this.catalogueLog.onMessage(from, bytes) || this.onGroupsMessage(from, bytes)) return;
-    super.onMessage(from, bytes);
+    if (!this.onScheduleMessage(from, bytes)) super.onMessage(from, bytes);
   }
 
   override beginSnapshot(): Iterator<Uint8Array> {

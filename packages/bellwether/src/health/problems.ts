@@ -3,6 +3,7 @@ import { CLOSED, REFUSED } from '../cli/no-answer.ts';
 import { digits } from '../report/digits.ts';
 import { areForeign, hasDataProblem, lastingOutage } from './data-problems.ts';
 import { repairs, twoHistories } from './data-problems.ts';
+import { backupProblems } from './backup-problems.ts';
 import { expiryProblems } from './expiries.ts';
 import type { FoundNode } from './found-nodes.ts';
 import type { NodeHealth } from './node-health.ts';
@@ -49,6 +50,7 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
       ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
     ...nodes.flatMap((node) => cutLinks(node, nodes)),
+    ...backupProblems(views),
   ];
 }
 

@@ -1,4 +1,10 @@
-import { bodyOfRequest, closeIn, lastZxid, sessionOfRequest } from '@bellwether/coordination';
+import {
+  bodyOfRequest,
+  closeIn,
+  CONFIG_PATH,
+  lastZxid,
+  sessionOfRequest,
+} from '@bellwether/coordination';
 import type { Coordinator, Outcome } from '@bellwether/coordination';
 import { AddWatchMode, ErrorCode, OpCode, readSetAclRequest } from '@bellwether/protocol';
 import { JuteReader, WatchEventType, type Identity } from '@bellwether/protocol';
@@ -81,6 +87,8 @@ class BurstCollector implements ReplayObserver {
     tree.addWatch(AddWatchMode.persistentRecursive, this.#query.path, {
       identities: this.#reader,
       onWatchEvent: (type, path, zxid) => {
+        // The list of members changes without a command.
+        if (path === CONFIG_PATH) return;
         const kind = KIND_OF_EVENT[type];
         const isExpiry = kind === 'deleted' && !this.#command.isRequest;
         if (kind !== undefined) this.#add(isExpiry ? 'expired' : kind, path, zxid);

@@ -23,15 +23,6 @@ export interface ReplayObserver extends CommandWatcher {
   onTree(tree: Coordinator): void;
 }
 
-/** The moment that was asked for is not in the history. */
-export class OutsideHistory extends MovingError {
-  constructor(point: PointInTime, ranges: readonly HistoryRange[]) {
-    const kept =
-      ranges.length === 0 ? 'is empty' : `covers ${ranges.map(rangeText).join(', and ')}`;
-    super(`${pointText(point)} is not in the history, which ${kept}`);
-  }
-}
-
 interface Replayed {
   readonly tree: Coordinator;
   readonly end: Position;
@@ -41,13 +32,15 @@ interface Replayed {
 export class TreeHistory {
   readonly #options: TreeHistoryOptions;
   readonly #log: LogHistory;
+  /** The first file that could not be read. */
+  #lost: string | undefined;
 
   constructor(options: TreeHistoryOptions) {
     this.#options = options;
     this.#log = options.log;
   }
 
-  /** @throws OutsideHistory; what `onSlice` throws */
+  /** @throws MovingError, which names the ranges that exist; what `onSlice` throws */
   async treeAt(point: PointInTime): Promise<Coordinator> {
     for (const base of this.#log.bases.toReversed()) {
       const start = await this.#startOf(base);
@@ -62,7 +55,10 @@ export class TreeHistory {
       if (distance >= 0) return replayed.tree;
       break;
     }
-    throw new OutsideHistory(point, await this.ranges());
+    const ranges = await this.ranges();
+    const kept = ranges.length > 0 ? `covers ${ranges.map(rangeText).join(', and ')}` : 'is empty';
+    const lost = this.#lost === undefined ? '' : `; but ${this.#lost}`;
+    throw new MovingError(`${pointText(point)} is not in the history, which ${kept}${lost}`);
   }
 
   /** Oldest first. There are several if the node has missed entries and caught up by a snapshot. */
@@ -101,7 +97,7 @@ export class TreeHistory {
 
   /** The earliest moment that a base serves; undefined if it is unusable. */
   #startOf(base: HistoryBase): Promise<Position | undefined> {
-    return unlessLost(async () => {
+    return this.#unlessLost(async () => {
       const reader = this.#log.openSnapshot(base);
       if (reader === undefined) return await this.#firstCommand(base);
       try {
@@ -132,7 +128,7 @@ export class TreeHistory {
   /** Whether the entries after `base` lead to a usable `next`. */
   async #reaches(base: HistoryBase, next: HistoryBase | undefined): Promise<boolean> {
     if (next === undefined || (await this.#startOf(next)) === undefined) return false;
-    const reaches = await unlessLost(async () => {
+    const reaches = await this.#unlessLost(async () => {
       for (const entries of this.#log.entriesAfter(base)) {
         if ((entries.at(-1)?.index ?? 0) >= next.index) return true;
         await this.#pause(undefined, bytesOf(entries));
@@ -149,7 +145,7 @@ export class TreeHistory {
     until?: PointInTime,
     observer?: ReplayObserver,
   ): Promise<Replayed | undefined> {
-    return unlessLost(async () => {
+    return this.#unlessLost(async () => {
       const tree = await this.#load(base);
       const applied = { lastTerm: 0, lastTimeMs: start.timeMs };
       const endAt = (timeMs: number): Replayed => ({ tree, end: { zxid: lastZxid(tree), timeMs } });
@@ -187,6 +183,19 @@ export class TreeHistory {
     }
   }
 
+  /** Resolves with undefined when a file is damaged, or has left the history meanwhile. */
+  async #unlessLost<T>(read: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await read();
+    } catch (error) {
+      const { code, path } = error as NodeJS.ErrnoException;
+      const isDamaged = error instanceof StorageError && error.code !== 'newerFormat';
+      if (!isDamaged && code !== 'ENOENT') throw error;
+      this.#lost ??= isDamaged ? `${error.file} is damaged` : `${path} has been removed`;
+      return undefined;
+    }
+  }
+
   async #pause(tree: Coordinator | undefined, bytes: number): Promise<void> {
     this.#options.onSlice(tree, bytes);
     await nextTurn();
@@ -195,14 +204,3 @@ export class TreeHistory {
 
 const bytesOf = (entries: readonly Entry[]): number =>
   entries.reduce((sum, { data }) => sum + data.length, 0);
-
-/** Resolves with undefined when a file is damaged, or has left the history meanwhile. */
-async function unlessLost<T>(read: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await read();
-  } catch (error) {
-    const isDamaged = error instanceof StorageError && error.code !== 'newerFormat';
-    if (isDamaged || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
-}

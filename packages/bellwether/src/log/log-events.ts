@@ -105,6 +105,8 @@ const OWN_EVENTS = {
     advice: 'store less in one znode, or raise limits.frameBytesMax on all nodes',
   },
   restoring: { level: 'warn' },
+  scheduledBackupFailed: { level: 'error', advice: 'remove the cause; it is tried again' },
+  scheduledBackupTaken: STEP,
   sessionExpired: NOTE,
   sessionInvalid: NOTE,
   sessionMoved: NOTE,

@@ -2,6 +2,7 @@ import { type PeerStatus } from '@bellwether/cluster';
 import { stallOf } from '@bellwether/cluster/internal';
 import { serverIdOf } from '../server-id.ts';
 import type { ServerReport } from '../server/reports/server-report.ts';
+import { BACKUP_METRICS } from './backup-metrics.ts';
 import { CERTIFICATE_METRICS } from './certificate-metric.ts';
 import { FAILOVER_METRICS } from './failover-metrics.ts';
 import { GROUP_METRICS } from './group-metrics.ts';
@@ -74,6 +75,7 @@ export const OWN_METRICS: readonly Metric[] = [
     return status?.peersInClear?.length;
   }),
   ...CERTIFICATE_METRICS,
+  ...BACKUP_METRICS,
   counter(
     'bellwether_connections_rejected_total',
     'clients that were turned away because too many are connected',

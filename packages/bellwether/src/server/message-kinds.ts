@@ -14,4 +14,5 @@ export const MessageKind = {
   groupsAnswer: -41,
   rightsQuestion: -42,
   rightsAnswer: -43,
+  backupRecord: -70,
 } as const;

@@ -25,6 +25,7 @@ import { SERVER_LIMITS } from './limits.ts';
 import { consensusOf } from './node-consensus.ts';
 import { onceFree } from './once-free.ts';
 import { ownPlace } from './own-place.ts';
+import { BackupSchedule } from './scheduled-backups/backup-schedule.ts';
 import { StartingPorts } from './starting-ports.ts';
 import { SYSTEM } from './system.ts';
 import type { ZookeeperServerOptions } from './zookeeper-server-options.ts';
@@ -141,7 +142,6 @@ async function startParts(
   if (security !== undefined) inspection.certificates = () => security.certificates;
   const admin = config.admin && adminOf(config.admin, service, groups, options, security?.admin);
   const metrics = config.metrics && new MetricsServer(config.metrics, inspection, log);
-  const helpers = { admin, health, metrics, security, audit, groups };
   try {
     const adminAddress = await onceFree(() => admin?.listen());
     await onceFree(() => metrics?.listen());
@@ -149,9 +149,11 @@ async function startParts(
     const clientAddress = await onceFree(() => service.listen());
     service.inspection.clientPlace = ownPlace(clientAddress, config);
     groups.start(clientAddress);
+    const schedule = scheduleOf(service, groups, options);
     condition.onStarted();
     audit?.onStarted('success');
     const addresses = { clientAddress, adminAddress, healthAddress };
+    const helpers = { admin, health, metrics, security, audit, groups, schedule };
     return new RunningNode({ consensus, service, condition, helpers, addresses, log });
   } catch (error) {
     audit?.onStarted('failure');
@@ -186,9 +188,26 @@ function adminOf(
   });
 }
 
+function scheduleOf(
+  service: UnnamedServer,
+  groups: NodeGroups,
+  options: ZookeeperServerOptions,
+): BackupSchedule | undefined {
+  const { backups } = options.settings;
+  if (backups === undefined) return undefined;
+  const schedule = new BackupSchedule(backups, {
+    ...options,
+    save: (file) => groups.backups.save(file),
+  });
+  service.onScheduleMessage = (from, bytes) => schedule.onMessage(from, bytes);
+  service.inspection.scheduledBackups = () => schedule.status;
+  return schedule;
+}
+
 /** What runs beside the service, where the settings ask for it. */
 interface Helpers {
   readonly groups: NodeGroups;
+  readonly schedule: BackupSchedule | undefined;
   readonly admin: AdminServer | undefined;
   readonly health: HealthServer | undefined;
   readonly metrics: MetricsServer | undefined;
@@ -247,9 +266,10 @@ class RunningNode implements RunningServer {
   }
 
   async stop(): Promise<void> {
-    const { security, health, metrics, admin, audit, groups } = this.#helpers;
+    const { security, health, metrics, admin, audit, groups, schedule } = this.#helpers;
     // So that no balancer sends anybody more while the clients that are here leave.
     this.condition.onStopping();
+    const saved = schedule?.stop();
     const outcome = await this.#service.handOver();
     if (outcome !== 'not leading') this.#log.event('handedOver', `leadership: ${outcome}`);
     await groups.stop();
@@ -258,7 +278,7 @@ class RunningNode implements RunningServer {
     await admin?.close();
     await this.#service.close();
     await this.#consensus.stop();
-    await audit?.close();
+    await Promise.all([saved, audit?.close()]);
     health?.close();
   }
 }

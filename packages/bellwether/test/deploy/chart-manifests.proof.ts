@@ -34,11 +34,13 @@ const EVERYTHING = [
   'extraEnvVars[0].name=A,extraVolumes[0].name=a,sidecars[0].name=a,initContainers[0].name=b',
   'extraVolumeMounts[0].name=a,extraVolumeMounts[0].mountPath=/a,fourlwCommandsWhitelist=*',
   'configuration.limits.frameBytesMax=4000000,configuration.sasl.users.ann=word,logLevel=ERROR',
+  'backups.enabled=true,backups.existingClaim=shared,backups.keep=3',
 ];
 const LITTLE = [
   'replicaCount=1,persistence.enabled=false,upgradeCheck.enabled=false,networkPolicy.enabled=false',
   'podAntiAffinityPreset=none,zoneSpreadPreset=none,auth.existingSecret=a,fourlwCommandsWhitelist=',
   'tls.enabled=true,tls.clients=accepted,tls.certManager.issuerRef.name=ours',
+  'backups.enabled=true,persistence.backups.enabled=true',
 ];
 
 /** A directory with schemas that are complete in themselves: the package's refer to each other by URL. */
@@ -126,6 +128,8 @@ describe('the chart', () => {
   it.each([
     ['replicaCount=0', 'replicaCount'],
     ['replicas=5', 'replicas'],
+    ['backups.keep=0', 'keep'],
+    ['backups.enabled=true,backups.existingClaim=a,persistence.backups.enabled=true', 'not both'],
     ['auth.client.enabled=true', 'client'],
     ['pdb.maxUnavailable=2', 'lose their quorum'],
     ['metrics.serviceMonitor.enabled=true', 'set metrics.enabled=true'],

@@ -9,6 +9,8 @@ import type { HistoryOptions } from './history.ts';
 const POINT_HELP =
   'a zxid (0x1f4), a time (2026-03-01T14:05:00Z, or "2026-03-01 14:05" in local time), or an age ("10m ago")';
 
+const UNIT_WORD = /(?:second|minute|hour|day|week)s?/g;
+
 const HISTORY_HELP = `
 Shows how far back a node can rebuild the tree, and the changes at PATH (default: /) and below it.
 Changes of one kind that a session made without a pause share a row. WHEN is
@@ -75,7 +77,8 @@ export function withSubtree(restore: Command): Command {
 function pointArgument(text: string): PointInTime {
   const point = parsePoint(text);
   if (point !== undefined) return point;
-  const ageMs = parseDuration(text.toLowerCase().replaceAll(/^-|\s|ago$/g, '')) ?? Infinity;
+  const age = text.toLowerCase().replaceAll(/^-|\s|ago$/g, '');
+  const ageMs = parseDuration(age.replaceAll(UNIT_WORD, (word) => word.charAt(0))) ?? Infinity;
   if (ageMs <= Date.now()) return { timeMs: Math.floor(Date.now() - ageMs) };
   throw new InvalidArgumentError(`It must be ${POINT_HELP}.`);
 }

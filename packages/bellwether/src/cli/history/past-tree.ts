@@ -1,4 +1,5 @@
 import { freeze } from '@bellwether/coordination';
+import type { GroupReport } from '../../groups/group-report.ts';
 import { pointText, type PointInTime } from '../../history/point-in-time.ts';
 import { storedHistory } from '../../history/stored-history.ts';
 import { backupOf, type BackupContent } from '../../moving/backup/backup-content.ts';
@@ -17,14 +18,16 @@ export interface HistorySource extends ClusterOptions {
 export async function linkToHistory(options: HistorySource): Promise<AdminLink> {
   const { group } = options;
   const endpoint = await findAdmin(options, '\n--from reads a data directory, without a cluster');
-  if (group === undefined) return new AdminLink(endpoint, options);
   const link = new AdminLink(endpoint, options);
-  if (!(await link.groups()).some(({ name }) => name === group)) {
-    const advice = '--from DIR can read the history of a removed one';
-    throw new UserError(`${link.name}: there is no group ${JSON.stringify(group)}; ${advice}`);
-  }
-  const path = `${endpoint.path.replace(/\/groups\/[^/]+$/, '')}/groups/${group}`;
-  return new AdminLink({ ...endpoint, path }, options);
+  return group === undefined ? link : link.ofGroup((await findGroup(link, group)).name);
+}
+
+/** @throws UserError */
+export async function findGroup(link: AdminLink, name: string): Promise<GroupReport> {
+  const group = (await link.groups()).find((one) => one.name === name);
+  if (group !== undefined) return group;
+  const advice = '"bellwether groups list" shows the groups';
+  throw new UserError(`${link.name}: there is no group ${JSON.stringify(name)}; ${advice}`);
 }
 
 /**

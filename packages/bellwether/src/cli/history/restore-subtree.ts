@@ -1,6 +1,7 @@
 import { isClientError, type Client } from '@bellwether/client';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_USAGE } from '../../exit-codes.ts';
+import { observe } from '../../health/observation.ts';
 import { isWithin } from '../../history/changes.ts';
 import { planSubtree, SavedTree, SYSTEM_ROOT } from '../../history/subtree-plan.ts';
 import type { SubtreeOptions, SubtreePlan } from '../../history/subtree-plan.ts';
@@ -8,14 +9,20 @@ import { SubtreeWriter } from '../../history/subtree-writer.ts';
 import { loadBackup } from '../../moving/backup/loaded-backup.ts';
 import { openInput } from '../../moving/input-file.ts';
 import { textTable } from '../../report/text-table.ts';
+import { AdminLink } from '../admin/admin-link.ts';
+import { findAdmin } from '../admin/find-admin.ts';
+import { serversArgument } from '../arguments.ts';
 import type { LiveRestoreOptions, Telling } from '../backup/restore-cluster.ts';
 import { affectedText, counted, planFields, planText } from '../backup/restore-text.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { UserError } from '../user-error.ts';
 import { withClient } from '../with-client.ts';
+import { findGroup } from './past-tree.ts';
 
-export type SubtreeRestoreOptions = LiveRestoreOptions & Omit<SubtreeOptions, 'path'>;
+export type SubtreeRestoreOptions = LiveRestoreOptions &
+  Omit<SubtreeOptions, 'path'> & { readonly group?: string };
 
+const SURVEY_MS_MAX = 5_000;
 const RESUME = 'The subtree may be restored in part. Run the same command again to finish.';
 
 /**
@@ -33,14 +40,16 @@ export async function restoreSubtree(
   if (isWithin(path, SYSTEM_ROOT)) {
     throw new UserError(`${SYSTEM_ROOT} belongs to the servers, and is not restored`, EXIT_USAGE);
   }
-  const { state, summary } = await loadBackup(await openInput(file), progress);
+  const input = await openInput(file);
+  const { group, server } = await targetOf(options);
+  const { state, summary } = await loadBackup(input, progress, group);
   const saved = new SavedTree(state);
   if (!saved.has(path)) {
     const zxid = zxidText(summary.zxid);
     throw new UserError(`the backup (zxid ${zxid}) has no lasting znode ${path}. ${UNCHANGED}`);
   }
   const using = <T>(work: (client: Client) => Promise<T>): Promise<T> =>
-    withClient(options, work, explain);
+    withClient({ ...options, server }, work, explain);
   const plan = await using((client) => planSubtree(client, saved, { ...options, path }, progress));
   const fields = { ...planFields(summary), subtree: path, ...fieldsOf(plan, options) };
   say(`${planText(summary)}\n${textOf(plan, options)}`);
@@ -66,6 +75,22 @@ export async function restoreSubtree(
   }
   say(`Restored ${path}.`);
   return fields;
+}
+
+/** The group that `--group` names, or else the one at `--server`, and where its clients connect. */
+async function targetOf(options: SubtreeRestoreOptions) {
+  const { server, timeout } = options;
+  const { answers } = await observe(server, Math.min(timeout, SURVEY_MS_MAX));
+  const served = answers.find(({ view }) => view !== undefined)?.view?.group ?? null;
+  const { group = served } = options;
+  if (group === null || group === served) return { group, server };
+  const admin = await findAdmin(options, "\nwith the group's port in --server, none is needed");
+  const { servers } = await findGroup(new AdminLink(admin, options), group);
+  const tls = server[0]?.tls;
+  return {
+    group,
+    server: serversArgument(servers).map((one) => ({ ...one, ...(tls && { tls }) })),
+  };
 }
 
 function fieldsOf(plan: SubtreePlan, { overwrite }: SubtreeRestoreOptions) {

@@ -23,6 +23,7 @@ import {
   type ServerReport,
 } from './server-report.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
+import type { BackupStatus } from '../scheduled-backups/backup-record.ts';
 import type { LeaderContact } from '../sessions/leader-contact.ts';
 import type { ReadOnlyMode } from '../sessions/read-only-mode.ts';
 import type { SessionUpkeep } from '../sessions/session-upkeep.ts';
@@ -53,6 +54,8 @@ export class Inspection {
   certificates: () => readonly DatedCertificate[] = () => [];
   /** The named groups that live on this node. */
   groups: () => readonly GroupFigures[] = () => [];
+  /** undefined unless this node has a schedule. */
+  scheduledBackups: () => BackupStatus | undefined = () => undefined;
   /** undefined while this node has no admin server. */
   adminPlace: AdminPlace | undefined;
   /** Called after every change of leadership, for whoever watches the cluster. */
@@ -181,6 +184,7 @@ export class Inspection {
       connections: this.connectionCount,
       certificates: this.#datedCertificates(),
       groups: this.groups(),
+      backups: this.scheduledBackups(),
       localSessions: this.connections().filter((one) => this.#isLocal(one)).length,
       outstandingRequests: this.outstandingRequests,
       pendingSyncs: this.#order.pendingSyncs,

@@ -7,6 +7,7 @@ import { type Membership, NO_NODE, type Term } from '@bellwether/raft';
 import { finiteOrNull, type ZoneLayout } from '../../health/zone-layout.ts';
 import { serverIdOf, withServerIds } from '../../server-id.ts';
 import { serverLine } from '../members/member-note.ts';
+import type { BackupStatus } from '../scheduled-backups/backup-record.ts';
 import { membershipLines } from './configuration-report.ts';
 import type { Inspection } from './inspection.ts';
 import type { ServerMode } from './server-report.ts';
@@ -94,6 +95,10 @@ export interface NodeView {
   readonly layout?: ZoneLayout;
   /** Named groups that live on this node and do not serve here; absent when there is none. */
   readonly groupsWaiting?: number;
+  /** The named group that this view is of; absent for the default group, and in older releases. */
+  readonly group?: string;
+  /** The cluster's scheduled backups; absent unless this node has a schedule. */
+  readonly backups?: BackupStatus;
   /** A directory with data of ZooKeeper that is not served; absent when there is none. */
   readonly unimportedData?: string;
   /** Absent in older releases. */
@@ -114,6 +119,7 @@ export function nodeView(inspection: Inspection): NodeView {
   const { leaderId = NO_NODE, term = 0 } = status?.leadership ?? {};
   const groupsWaiting = inspection.groups().filter(({ isServing }) => !isServing).length;
   const expiring = expiringIn(inspection.certificates());
+  const backups = inspection.scheduledBackups();
   const unimported = unimportedData(settings, lastZxid(coordinator));
   return {
     node: serverIdOf(nodeId),
@@ -135,6 +141,8 @@ export function nodeView(inspection: Inspection): NodeView {
     ...(expiring.length > 0 && { expiring }),
     layout: layoutOf(inspection),
     ...(groupsWaiting > 0 && { groupsWaiting }),
+    ...(settings.groupName !== undefined && { group: settings.groupName }),
+    ...(backups && { backups }),
     ...(unimported !== undefined && { unimportedData: unimported }),
     ...dataSeen(inspection),
   };

@@ -5,6 +5,7 @@ import type { WatchEventType } from '@bellwether/protocol';
 import { openFileCount, openFileLimit } from './open-files.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
 import { REPORTED_VERSION } from '../../release.ts';
+import type { BackupStatus } from '../scheduled-backups/backup-record.ts';
 import type { SizeStats } from '../connections/size-stats.ts';
 
 /** read-only: there is no quorum, and clients that allow it are served what is here. */
@@ -14,6 +15,8 @@ export type ServerMode = 'leader' | 'follower' | 'observer' | 'standalone' | 're
 export interface ServerReport {
   /** The named groups that live on this node. */
   readonly groups?: readonly GroupFigures[] | undefined;
+  /** undefined unless this node has a schedule. */
+  readonly backups?: BackupStatus | undefined;
   readonly version: string;
   /** undefined while no leader serves this node. */
   readonly mode: ServerMode | undefined;
@@ -65,7 +68,7 @@ export interface LearnersReport {
 }
 
 /** What reports are made of besides the replicated state. */
-export interface ReportSource extends Pick<ServerReport, 'groups'> {
+export interface ReportSource extends Pick<ServerReport, 'groups' | 'backups'> {
   readonly coordinator: Coordinator;
   readonly stats: ServerStats;
   readonly status: NodeStatus | undefined;
@@ -91,6 +94,7 @@ export function reportOf(source: ReportSource): ServerReport {
     failovers: source.failovers,
     certificates,
     groups: source.groups,
+    backups: source.backups,
     certificateDaysLeft: firstEnd(certificates),
     connections: source.connections,
     outstandingRequests: source.outstandingRequests,

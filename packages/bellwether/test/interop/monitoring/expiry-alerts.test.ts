@@ -1,12 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { BACKUP_METRICS } from '../../../src/metrics/backup-metrics.ts';
 import { CERTIFICATE_METRICS } from '../../../src/metrics/certificate-metric.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
 import { prometheus, titleOf } from '../requirements.ts';
 import { DEPLOY } from './queries.ts';
 
 const [, LIST, CLIENT] = CERTIFICATE_METRICS.map(({ name }) => name);
+const [AGE, INTERVAL, FAILING] = BACKUP_METRICS.map(({ name }) => name);
 const FIRING = 'count by (alertname) (ALERTS{alertstate="firing"})';
 
 /** Counts down from this many hours, one sample a minute. */
@@ -22,7 +24,7 @@ const firingAt = (time: string, ...alerts: readonly string[]) => ({
 });
 
 it.skipIf(prometheus.missing !== undefined)(
-  `${titleOf(prometheus)} alerts on overdue revocation lists and client certificates`,
+  `${titleOf(prometheus)} alerts on overdue revocation lists, client certificates and backups`,
   () => {
     const tests = [
       {
@@ -32,6 +34,18 @@ it.skipIf(prometheus.missing !== undefined)(
       {
         input_series: [countdown(`${CLIENT}{subject="CN=app"}`, 1)],
         promql_expr_test: [firingAt('1m', 'BellwetherClientCertificateExpires')],
+      },
+      {
+        input_series: [
+          { series: `${AGE}`, values: '0+60x120' },
+          { series: `${INTERVAL}`, values: '3600x120' },
+          { series: `${FAILING}`, values: '0x59 1x60' },
+        ],
+        promql_expr_test: [
+          firingAt('62m'),
+          firingAt('70m', 'BellwetherBackupFailing'),
+          firingAt('85m', 'BellwetherBackupFailing', 'BellwetherBackupOverdue'),
+        ],
       },
     ].map((each) => ({ interval: '1m', ...each }));
     const plan = JSON.stringify({ rule_files: [join(DEPLOY, 'alerts.yaml')], tests });

@@ -139,8 +139,8 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       };
       const conditions = groups
         .flatMap(({ rules }) => rules.map(({ expr }) => expr))
-        // These nodes have neither; expiry-alerts.test.ts evaluates the two rules.
-        .filter((expr) => !/bellwether_(revocation_list|client_certificate)_/.test(expr));
+        // These nodes have none of them; expiry-alerts.test.ts evaluates their rules.
+        .filter((expr) => !/bellwether_(revocation_list|client_certificate|backup)_/.test(expr));
       const ofRules = conditions.map((condition) => ({ from: RULES, text: valueIn(condition) }));
       expect(ofRules.length).toBeGreaterThan(10);
       expect(await empty([...ownQueries(), ...ofRules])).toEqual([]);

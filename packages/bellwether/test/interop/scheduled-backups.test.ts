@@ -1,0 +1,77 @@
+import { chmodSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findFreePorts } from '@bellwether/testbed';
+import { expect, it } from 'vitest';
+import type { NodeView } from '../../src/server/reports/node-view.ts';
+import { outcomeOf } from '../support/outcome.ts';
+import { scratchDirectory } from '../support/scratch.ts';
+import { GROUP } from './cluster-config.ts';
+import { withCluster } from './cluster-fixture.ts';
+
+const SOON = { timeout: 30_000 };
+
+it(
+  'real nodes back up all groups on a schedule, and report a failure',
+  { timeout: 90_000 },
+  async () => {
+    const scratch = scratchDirectory();
+    chmodSync(scratch, 0o777);
+    const directory = join(scratch, 'backups');
+    const [metricsPort] = await findFreePorts(1);
+    const config = [`directory=${directory}`, 'everyMs=1000', 'keep=2'].map(
+      (line) => `bellwether.backups.${line}`,
+    );
+    const metrics = [
+      'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
+      'metricsProvider.httpHost=127.0.0.1',
+      `metricsProvider.httpPort=${metricsPort}`,
+    ];
+    const scrape = async (): Promise<string> =>
+      (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+    await withCluster(
+      async (cluster) => {
+        const [node] = cluster.nodes;
+        const server = `--server=${node!.address}`;
+        const lastOf = async () =>
+          (JSON.parse((await node!.fourLetterWord('view'))!) as NodeView).backups?.last;
+        const { out } = await outcomeOf('groups', 'list', '--json', server);
+        const atGroup = `--server=${JSON.parse(out).groups[0].servers}`;
+        await outcomeOf('create', '/topic', 'events', atGroup);
+        const taken = (): number =>
+          cluster.logs().split('scheduled backup written and verified').length - 1;
+        const before = taken();
+        await expect.poll(taken, SOON).toBeGreaterThan(before + 2);
+
+        const kept = join(scratch, 'kept');
+        renameSync(directory, kept);
+        // A file takes its place, unless the node has just made the directory again.
+        await expect
+          .poll(() => {
+            rmSync(directory, { recursive: true, force: true });
+            writeFileSync(directory, '');
+          })
+          .toBeUndefined();
+        const health = async (): Promise<string> => (await outcomeOf('health', server)).out;
+        await expect.poll(health, SOON).toMatch(/the scheduled backup failed on node \d/);
+        await expect.poll(scrape, SOON).toMatch(/^bellwether_backup_failing 1/m);
+        const files = readdirSync(kept).filter((name) => !name.startsWith('.'));
+        // Three, if the directory was moved between a new file and the removal of the oldest.
+        expect([2, 3]).toContain(files.length);
+
+        await outcomeOf('delete', '/topic', atGroup);
+        const restore = ['restore', join(kept, files.at(-1)!), '--subtree=/topic', '--yes'];
+        expect((await outcomeOf(...restore, server)).err).toContain('has no lasting znode /topic');
+        expect(await outcomeOf(...restore, `--group=${GROUP}`, server)).toMatchObject({ code: 0 });
+        expect((await outcomeOf('get', '/topic', atGroup)).out).toContain('events');
+        expect((await outcomeOf(...restore, atGroup)).out).toContain('nothing to restore');
+
+        const failedAfter = await lastOf();
+        rmSync(directory);
+        await expect.poll(lastOf, SOON).not.toEqual(failedAfter);
+        await expect.poll(health, SOON).not.toContain('backup');
+        expect(await scrape()).toMatch(/^bellwether_backup_age_seconds \d/m);
+      },
+      { config, configOf: (id) => (id === 1 ? metrics : []), without: ['slowFlushes'] },
+    );
+  },
+);

@@ -1,0 +1,163 @@
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { NodeStatus } from '@bellwether/cluster';
+import { RealFileSystem, writeIdentity } from '@bellwether/storage';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { completeConfig } from '../../src/config/complete-config.ts';
+import { backupProblems } from '../../src/health/backup-problems.ts';
+import type { Logger } from '../../src/logger.ts';
+import { BackupSchedule } from '../../src/server/scheduled-backups/backup-schedule.ts';
+import { scratchDirectory } from '../support/scratch.ts';
+
+const EVERY_MS = 100_000;
+const STEP_MS = 1_000;
+
+/** Schedules with real files, a clock that the test moves, and a `save` that it controls. */
+class Nodes {
+  readonly #root = scratchDirectory();
+  readonly directory = join(this.#root, 'backups');
+  readonly schedules = new Map<number, BackupSchedule>();
+  readonly #ticks = new Map<number, () => void>();
+  /** The node of each attempt. */
+  readonly attempts: number[] = [];
+  leaderId = 1;
+  identity = 'first';
+  timeMs = 1_800_000_000_000;
+  /** While it is set, a backup neither ends nor fails. */
+  gate: Promise<void> | undefined;
+  failure: string | undefined;
+  #outcomes = 0;
+
+  constructor(...ids: readonly number[]) {
+    mkdirSync(this.directory);
+    for (const id of ids) this.start(id);
+    onTestFinished(() => this.stopAll());
+  }
+
+  start(nodeId: number): void {
+    const dataDir = join(this.#root, String(nodeId));
+    if (!existsSync(dataDir)) mkdirSync(dataDir);
+    writeIdentity(new RealFileSystem(), dataDir, { id: this.identity, origin: 'bootstrap' });
+    const status = () => ({ leadership: { leaderId: this.leaderId, isServing: true } });
+    const schedule = new BackupSchedule(
+      { directory: this.directory, everyMs: EVERY_MS, keep: 2 },
+      {
+        settings: completeConfig({ nodeId, dataDir, members: [] }),
+        log: { event: () => void (this.#outcomes += 1) } as Partial<Logger> as Logger,
+        nowMs: () => this.timeMs,
+        wallMs: () => this.timeMs,
+        every: (_ms, tick) => {
+          this.#ticks.set(nodeId, tick);
+          return () => this.#ticks.delete(nodeId);
+        },
+        consensus: {
+          nodeId,
+          get status() {
+            return status() as NodeStatus;
+          },
+          sendToPeers: (bytes) => {
+            for (const [id, peer] of this.schedules)
+              if (id !== nodeId) peer.onMessage(nodeId, bytes);
+          },
+        },
+        save: (file) => this.#save(nodeId, file),
+      },
+    );
+    this.schedules.set(nodeId, schedule);
+  }
+
+  async stopAll(): Promise<void> {
+    await Promise.all([...this.schedules.values()].map((schedule) => schedule.stop()));
+    this.schedules.clear();
+  }
+
+  async pass(ms: number): Promise<void> {
+    for (const endMs = this.timeMs + ms; this.timeMs < endMs;) {
+      this.timeMs += STEP_MS;
+      for (const tick of this.#ticks.values()) tick();
+      if (this.gate !== undefined) continue;
+      await expect.poll(() => this.#outcomes, { interval: 1 }).toBe(this.attempts.length);
+    }
+  }
+
+  get problems(): readonly string[] {
+    const views = [...this.schedules.values()].map(({ status }) => ({ backups: status }));
+    return backupProblems(views).map(({ what }) => what);
+  }
+
+  async #save(nodeId: number, file: string): Promise<{ bytes: number }> {
+    this.attempts.push(nodeId);
+    await this.gate;
+    if (this.failure !== undefined) throw new Error(this.failure);
+    writeFileSync(file, 'backup');
+    return { bytes: 6 };
+  }
+}
+
+describe('scheduled backups', () => {
+  it('are taken once in each interval, across a change of leader and a restart of all nodes', async () => {
+    const nodes = new Nodes(1, 2, 3);
+    await nodes.pass(20_000);
+    nodes.leaderId = 3;
+    await nodes.pass(20_000);
+    await nodes.stopAll();
+    for (const id of [1, 2, 3]) nodes.start(id);
+    await nodes.pass(60_000);
+    expect(nodes.attempts).toEqual([1]);
+    await nodes.pass(EVERY_MS + 10_000);
+    expect(nodes.attempts).toEqual([1, 3, 3]);
+    expect(readdirSync(nodes.directory)).toHaveLength(2);
+    expect(readdirSync(nodes.directory)).toContain(
+      basename(nodes.schedules.get(2)!.status.last!.file),
+    );
+    expect(nodes.problems).toEqual([]);
+  });
+
+  it('are taken by the lowest node with a schedule if the leader has none', async () => {
+    const nodes = new Nodes(3, 2);
+    await nodes.pass(10_000);
+    expect(nodes.attempts).toEqual([2]);
+  });
+
+  it('wait for the former leader to finish, and count as overdue meanwhile', async () => {
+    const nodes = new Nodes(1, 2);
+    let finish = (): void => {};
+    nodes.gate = new Promise((resolve) => (finish = resolve));
+    await nodes.pass(10_000);
+    nodes.leaderId = 2;
+    await nodes.pass(1.2 * EVERY_MS);
+    expect(nodes.attempts).toEqual([1]);
+    expect(nodes.problems).toEqual(['the scheduled backup is overdue: there is no good one yet']);
+    finish();
+    await expect.poll(() => nodes.schedules.get(2)!.status.last?.node).toBe(1);
+  });
+
+  it('report a failure, keep the good ones, and try again', async () => {
+    const nodes = new Nodes(1, 2);
+    await nodes.pass(10_000);
+    nodes.failure = 'no space left';
+    await nodes.pass(EVERY_MS);
+    expect(nodes.problems).toEqual([
+      expect.stringMatching(/on node 1: no space left; the last good/),
+    ]);
+    expect(readdirSync(nodes.directory)).toHaveLength(1);
+    nodes.failure = undefined;
+    await nodes.pass(60_000);
+    expect(nodes.attempts).toHaveLength(3);
+    expect(nodes.problems).toEqual([]);
+  });
+
+  it("remove neither another identity's backups nor other files", async () => {
+    const nodes = new Nodes(1);
+    await nodes.pass(10_000);
+    await nodes.stopAll();
+    writeFileSync(join(nodes.directory, '0-notes.backup'), '');
+    const before = readdirSync(nodes.directory);
+    nodes.identity = 'second';
+    nodes.start(1);
+    await nodes.pass(2 * EVERY_MS + 10_000);
+    expect(nodes.attempts).toHaveLength(4);
+    expect(readdirSync(nodes.directory)).toHaveLength(4);
+    expect(readdirSync(nodes.directory)).toEqual(expect.arrayContaining(before));
+  });
+});
