@@ -32,6 +32,47 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: the state of {{ $labels.instance }} was found to differ from the leader's
+      - alert: BellwetherTwoHistories
+        expr: bellwether_foreign_peers > 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses {{ $value }} peers that hold another history'
+      - alert: BellwetherRepairBlocked
+        expr: bellwether_repairs_blocked > 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot repair its data by itself'
+      - alert: BellwetherRepairTakesLong
+        expr: bellwether_repairing{cause!="diskFull"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has been repairing itself for 10 minutes: {{ $labels.cause }}'
+      - alert: BellwetherDamageFound
+        # A counter that is above zero at its first sample shows no increase.
+        expr: >-
+          increase(bellwether_repairs_total{cause="damage"}[1h]) > 0
+          or (bellwether_repairs_total{cause="damage"} > 0
+          unless bellwether_repairs_total{cause="damage"} offset 1h)
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} found a damaged file, so its disk may be failing'
+      - alert: BellwetherDiskFull
+        expr: bellwether_repairing{cause="diskFull"} > 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: the disk of {{ $labels.instance }} is full, and the node waits for space
+      - alert: BellwetherDiskNearlyFull
+        expr: bellwether_disk_free_bytes / bellwether_disk_size_bytes < 0.1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            the {{ $labels.disk }} disk of {{ $labels.instance }} has
+            {{ $value | humanizePercentage }} left
       - alert: BellwetherManyFailovers
         expr: max by (job) (sum by (job, instance) (increase(bellwether_failover_seconds_count[15m]))) > 3
         labels: { severity: warning }

@@ -19,6 +19,8 @@ export const FAULTS = {
   clients: { weight: 2, what: 'clients cannot reach a node, other nodes can' },
   nameServer: { weight: 1, what: 'the name server fails or is silent' },
   diskFull: { weight: 1, what: 'the disk of a node is full' },
+  diskWiped: { weight: 1.5, what: 'a node is killed, and starts with an empty disk' },
+  bitFlip: { weight: 1.5, what: 'a bit flips in a segment or snapshot of a node' },
   diskSlow: { weight: 2, what: 'flushes of a node are slow' },
   diskStuck: { weight: 1, what: 'flushes of a node do not return' },
   diskFails: { weight: 1, what: 'flushes of a node fail' },

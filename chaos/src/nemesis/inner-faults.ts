@@ -2,17 +2,13 @@
 import { CLOCK_OFFSET_S_MAX, SLOW_DISK_MS_MAX, SLOW_DISK_MS_MIN } from '../limits.ts';
 import type { Begin } from './scene.ts';
 
-/** A node that can't write ends itself; what it needs to start again is a disk that is well. */
+/** The node must wait, and resume by itself. */
 export const diskFull: Begin = ({ node }) => {
   node.disk.fill();
-  node.noteDiskTrouble();
-  return Promise.resolve(() => {
-    node.disk.empty();
-    node.noteDiskTrouble();
-    return Promise.resolve(node.start());
-  });
+  return Promise.resolve(() => Promise.resolve(node.disk.empty()));
 };
 
+/** A node whose flush fails ends itself, and starts again once its disk is well. */
 export const diskFails: Begin = async ({ cluster, strike, node }) => {
   cluster.faults.begin(node.id, 'diskFails');
   node.noteDiskTrouble();

@@ -2,18 +2,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { STRIKES_MAX } from '../limits.ts';
 import type { ChaosCluster } from '../nodes/chaos-cluster.ts';
 import type { ChaosNode } from '../nodes/chaos-node.ts';
+import * as data from './data-faults.ts';
 import * as decreed from './decreed-faults.ts';
 import type { FaultName } from './fault-names.ts';
 import * as inner from './inner-faults.ts';
 import * as network from './network-faults.ts';
 import * as processes from './process-faults.ts';
-import type { Begin, Heal } from './scene.ts';
+import type { Begin } from './scene.ts';
 import type { Strike } from './schedule.ts';
 
 const BEGIN: Readonly<Record<FaultName, Begin>> = {
   ...processes,
   ...network,
   ...inner,
+  ...data,
   ...decreed,
 };
 
@@ -34,7 +36,7 @@ export function missingFaults({
 export class Nemesis {
   /** How often each fault struck. */
   readonly struck = new Map<FaultName, number>();
-  /** Strikes that found nobody to hit, or too many others under way. */
+  /** Strikes that found nobody to hit, too many others under way, or a minority harmed already. */
   skipped = 0;
   /** What went wrong with the striking itself. */
   readonly problems: string[] = [];
@@ -83,11 +85,15 @@ export class Nemesis {
       this.skipped += 1;
       return;
     }
-    this.struck.set(strike.fault, (this.struck.get(strike.fault) ?? 0) + 1);
     this.#onStrike(strike, node);
     const startedMs = performance.now();
     const isOver = (): boolean => this.#wakeUp.signal.aborted;
-    const heal: Heal = await BEGIN[strike.fault]({ cluster: this.#cluster, strike, node, isOver });
+    const heal = await BEGIN[strike.fault]({ cluster: this.#cluster, strike, node, isOver });
+    if (heal === undefined) {
+      this.skipped += 1;
+      return;
+    }
+    this.struck.set(strike.fault, (this.struck.get(strike.fault) ?? 0) + 1);
     const restMs = Math.max(0, startedMs + strike.durationMs - performance.now());
     await sleep(restMs, undefined, { signal: this.#wakeUp.signal }).catch(() => undefined);
     await heal();

@@ -7,6 +7,7 @@ import type { Environment, NodeFaults } from '@bellwether/testbed';
 import type { Target } from '../wire/target.ts';
 import { DISK_BYTES, LONG_FLUSH_MS, POLL_MS, START_MS_MAX } from '../limits.ts';
 import { ChaosNode } from './chaos-node.ts';
+import { HarmedNodes } from './harmed-nodes.ts';
 import { PORTS } from './node-config.ts';
 
 export interface ChaosClusterOptions {
@@ -38,6 +39,7 @@ export class ChaosCluster {
   readonly nodes: readonly ChaosNode[];
   /** The client port of each group, the default one first. */
   readonly ports: readonly number[];
+  readonly harmed: HarmedNodes;
   readonly deployment: Deployment;
   readonly #bellwether: readonly [string, ...string[]];
 
@@ -48,6 +50,7 @@ export class ChaosCluster {
     this.deployment = deployment;
     this.faults = deployment.faults;
     this.ports = deployment.environment.group ? [PORTS.client, PORTS.group] : [PORTS.client];
+    this.harmed = new HarmedNodes(options.nodes, this.ports);
     const hasClocks = whyNoWallClocks() === undefined;
     this.clocks = hasClocks ? new WallClocks(join(directory, 'clocks')) : undefined;
     this.nodes = this.network.hosts.map((id) => this.#makeNode(id, join(directory, `node-${id}`)));

@@ -28,7 +28,7 @@ type Command = readonly [string, ...string[]];
 
 const LOG_TAIL_CHARACTERS = 2_000;
 /** What a node says that ends because of its disk. */
-const DISK_TROUBLE = /ENOSPC|no space is left|EIO: i\/o error, injected/;
+const DISK_TROUBLE = /EIO: i\/o error, injected/;
 
 export interface ChaosNodeOptions {
   readonly id: number;
@@ -53,6 +53,7 @@ export class ChaosNode {
   readonly id: number;
   readonly address: string;
   readonly disk: SmallDisk;
+  readonly dataDirectory: string;
   /** Ends of its process that nobody asked for and that no fault explains, in words. */
   readonly unexpectedEnds: string[] = [];
   readonly #options: ChaosNodeOptions;
@@ -62,7 +63,7 @@ export class ChaosNode {
   #excuses = 0;
   /** By those who keep it down. */
   #holds = 0;
-  /** When its disk was full or failing last. */
+  /** When its disk was failing last. */
   #diskTroubleMs = -Infinity;
 
   constructor(options: ChaosNodeOptions) {
@@ -70,6 +71,7 @@ export class ChaosNode {
     this.id = options.id;
     this.address = options.deployment.addressOf(options.id);
     this.disk = options.disk;
+    this.dataDirectory = options.dataDirectory;
   }
 
   /** It has a process, and that one is not stopped. */
@@ -93,11 +95,15 @@ export class ChaosNode {
   /** Writes its configuration anew; of a newcomer, its data is gone. */
   configure(members: readonly number[], as: 'founder' | 'newcomer'): void {
     const { id, deployment, dataDirectory, configFile } = this.#options;
-    for (const name of as === 'newcomer' ? readdirSync(dataDirectory) : []) {
-      if (name !== 'lost+found')
-        rmSync(join(dataDirectory, name), { recursive: true, force: true });
-    }
+    if (as === 'newcomer') this.wipe();
     writeFileSync(configFile, nodeConfig({ id, deployment, dataDirectory, members, as }));
+  }
+
+  /** Removes its data. Not while it runs. */
+  wipe(): void {
+    const names = readdirSync(this.dataDirectory).filter((name) => name !== 'lost+found');
+    for (const name of names)
+      rmSync(join(this.dataDirectory, name), { recursive: true, force: true });
   }
 
   /** No-op while it runs, and while somebody keeps it down. */
@@ -157,7 +163,7 @@ export class ChaosNode {
     this.#signal('SIGCONT');
   }
 
-  /** Its disk is full or failing now: it may end by itself, and says so. */
+  /** Its disk is failing now: it may end by itself, and says so. */
   noteDiskTrouble(): void {
     this.#diskTroubleMs = performance.now();
   }

@@ -3,6 +3,9 @@ import { FREQUENT_SNAPSHOTS, type Deployment } from '@bellwether/testbed';
 /** Ports of a node; each has a network of its own, so all have the same. */
 export const PORTS = { client: 2181, group: 2191, peer: 2888, admin: 8080 } as const;
 
+/** Fast enough to find a flipped bit within a round. */
+const SCRUB = { intervalMs: 2_000, bytesPerSecond: 32 * 1024 * 1024 };
+
 /** Who may change the members. */
 export const SUPER_USER = 'super:test';
 const SUPER_USER_HASHED = 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=';
@@ -37,6 +40,7 @@ export function nodeConfig(options: NodeConfigOptions): string {
     session: { timeoutMsMin: 1_000 },
     limits: { connectionsPerAddressMax: 0 },
     digest: { superUser: SUPER_USER_HASHED },
+    scrub: SCRUB,
     fourLetterWords: ['*'],
     // The clients use TLS; the checks of this program use the same port in plaintext.
     tls: certificates && {

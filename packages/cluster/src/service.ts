@@ -231,7 +231,7 @@ export interface NodeStatus {
   readonly history?: HistoryStatus | undefined;
   /** Undefined unless the node is repairing itself. */
   readonly repair?: RepairStatus | undefined;
-  /** The repairs that it has begun while running, since it started. */
+  /** The repairs that it has begun since it started. */
   readonly repairs?: RepairCounts;
   /** Of the files of all its groups; absent from the status of a named group. */
   readonly scrub?: ScrubProgress | undefined;

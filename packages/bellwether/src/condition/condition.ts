@@ -1,4 +1,5 @@
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
+import type { OnEvent } from '@bellwether/cluster/internal';
 import { NO_NODE, type LogIndex } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../server-id.ts';
 import { assert } from '../server/assert.ts';
@@ -44,7 +45,7 @@ export interface Observed {
  * that served goes on counting as serving for as long as a failover may take.
  */
 export class Condition {
-  /** What discovery waits for, while it does. */
+  /** What the start waits for, while it does: discovery, or space on the disk. */
   waitsFor: string | undefined;
   #observed: Observed | undefined;
   #stage: 'starting' | 'running' | 'stopping' = 'starting';
@@ -70,6 +71,12 @@ export class Condition {
     assert(this.#observed !== undefined, 'a started node is observed');
     return this.#observed;
   }
+
+  /** A start on a full disk has no status yet, only these events. */
+  readonly onEvent: OnEvent = (text, { event }) => {
+    if (event === 'diskFull' && this.#stage === 'starting') this.waitsFor = text;
+    if (event === 'diskHasSpace') this.waitsFor = undefined;
+  };
 
   /** The consensus runs: there is something to be judged. */
   onStarted(): void {
@@ -139,6 +146,7 @@ export class Condition {
       const other = `node ${serverIdOf(foreign.nodeId)} has ${foreign.description}`;
       return `it is refused: it has ${history?.description}, and ${other}`;
     }
+    if (repair?.cause === 'diskFull') return repair.message;
     const doing =
       repair?.phase === 'blocked' ? 'it cannot repair itself' : 'it is repairing itself';
     return repair && `${doing}: ${withServerIds(repair.message)}`;

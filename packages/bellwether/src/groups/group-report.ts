@@ -63,6 +63,7 @@ export function figuresOf(name: string, server: GroupServer | undefined): GroupF
     sessions: coordinator.sessions.size,
     commits: stats.commits,
     repair: server.options.consensus.status.repair,
+    repairs: server.options.consensus.status.repairs,
   };
 }
 

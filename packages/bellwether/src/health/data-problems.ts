@@ -7,6 +7,8 @@ import type { Quorum } from './quorum.ts';
 /** Longer than a restart of a machine usually takes. */
 export const QUORUM_GONE_MS = 5 * 60_000;
 
+export const MAKE_ROOM = 'make room or enlarge the disk: the node then resumes by itself';
+
 const PAGE = 'docs/recovery.md';
 
 const nodesText = (ids: readonly number[]): string =>
@@ -68,12 +70,14 @@ export const hasDataProblem = (view: NodeView | undefined): boolean =>
 
 export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly Problem[] {
   const own = repair === undefined ? [] : [{ ...repair, where: `node ${node}` }];
-  const ofGroups = groupRepairs.map((it) => ({
+  // A full disk holds up all groups of the node.
+  const ofGroups = (repair?.cause === 'diskFull' ? [] : groupRepairs).map((it) => ({
     ...it,
     where: `group ${it.group} on node ${node}`,
   }));
   return [...own, ...ofGroups].map(({ where, cause, phase, message }) => {
     const what = `${where} ${CAUSES[cause] ?? 'has a fault'}`;
+    if (cause === 'diskFull') return { what: `${where} has a full disk`, advice: MAKE_ROOM };
     if (phase === 'blocked') return { what: `${what}, and cannot repair itself`, advice: message };
     return { what: `${what}, and is repairing itself`, advice: message };
   });
@@ -83,6 +87,7 @@ export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly
 const CAUSES: Readonly<Record<string, string>> = {
   emptyDisk: 'has no data',
   damage: 'has damaged data',
+  diverged: "has another state than the majority's",
 };
 
 /** @param views of the nodes that answer, none of which serves */

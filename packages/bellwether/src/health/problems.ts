@@ -1,7 +1,7 @@
 import type { Stall } from '@bellwether/cluster/internal';
 import { CLOSED, REFUSED } from '../cli/no-answer.ts';
 import { digits } from '../report/digits.ts';
-import { areForeign, hasDataProblem, lastingOutage } from './data-problems.ts';
+import { areForeign, hasDataProblem, MAKE_ROOM, lastingOutage } from './data-problems.ts';
 import { repairs, twoHistories } from './data-problems.ts';
 import { backupProblems } from './backup-problems.ts';
 import { expiryProblems } from './expiries.ts';
@@ -115,9 +115,12 @@ function adviceOnMember({ phase, reason }: NodeHealth): string {
 
 function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
   if (answer?.starting === undefined) return [];
+  const ofOpening = answer.starting.includes('the disk is full')
+    ? MAKE_ROOM
+    : 'wait: a long log takes a while to read';
   const advice =
     answer.view === undefined
-      ? 'wait: a long log takes a while to read'
+      ? ofOpening
       : 'check the DNS records, and start every node that they name';
   return [{ what: `${nodeName(health)} does not serve yet: ${answer.starting}`, advice }];
 }
@@ -193,7 +196,7 @@ const STRAINS: Readonly<Record<Stall, Problem>> = {
 
 function strain({ health, answer }: ExaminedNode): readonly Problem[] {
   const stall = answer?.view?.stall ?? null;
-  if (stall === null) return [];
+  if (stall === null || answer?.view?.repair?.cause === 'diskFull') return [];
   const { what, advice } = STRAINS[stall];
   return [{ what: `${nodeName(health)} ${what}`, advice }];
 }
@@ -203,11 +206,12 @@ const FREE_BYTES_ENOUGH = 10 * 1024 ** 3;
 
 function fullDisk({ health, answer }: ExaminedNode): readonly Problem[] {
   const { freeBytes = Infinity, totalBytes = 0 } = answer?.view?.disk ?? {};
+  if (answer?.view?.repair?.cause === 'diskFull') return [];
   if (freeBytes >= Math.min(totalBytes * FREE_SHARE_MIN, FREE_BYTES_ENOUGH)) return [];
   return [
     {
       what: `${nodeName(health)} has ${digits(freeBytes / 1024 ** 2)} MiB left on its disk`,
-      advice: 'make room: a node whose disk is full stops',
+      advice: 'make room: a node whose disk is full does not serve',
     },
   ];
 }

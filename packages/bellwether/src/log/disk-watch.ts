@@ -1,16 +1,12 @@
 import { statfs } from 'node:fs/promises';
 import { realTime } from '@bellwether/basics';
+import { spaceIn, type DiskSpace } from '../disk-space.ts';
 import type { Logger } from '../logger.ts';
 
 const LOOK_MS = 60_000;
 /** Each is told once while the disk fills. */
 const PERCENT_LEFT = [10, 5, 2, 1];
 const MIB = 1024 * 1024;
-
-export interface DiskSpace {
-  readonly freeBytes: number;
-  readonly totalBytes: number;
-}
 
 /** Says in time that a disk is filling up: a node with a full disk does not serve. */
 export class DiskWatch {
@@ -47,6 +43,5 @@ export class DiskWatch {
 }
 
 async function diskSpace(directory: string): Promise<DiskSpace> {
-  const { bsize, bavail, blocks } = await statfs(directory);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+  return spaceIn(await statfs(directory));
 }

@@ -8,6 +8,7 @@ import { FAILOVER_METRICS } from './failover-metrics.ts';
 import { GROUP_METRICS } from './group-metrics.ts';
 import { counter, gauge, type Metric, type Sample } from './metric.ts';
 import { OWN_PROCESSES } from './own-processes.ts';
+import { REPAIR_METRICS } from './repair-metrics.ts';
 import { samplesOf, secondsOf } from './summary-metric.ts';
 
 const STALLS = ['disk', 'service', 'overload'] as const;
@@ -96,6 +97,7 @@ export const OWN_METRICS: readonly Metric[] = [
     "how often the state here was found to differ from another node's",
     ({ stats }) => stats.digestMismatches,
   ),
+  ...REPAIR_METRICS,
   gauge('bellwether_log_bytes', 'bytes of the log on disk', ({ status }) => status?.logBytes),
   counter('bellwether_log_flushes_total', 'flushes of the log', ({ status }) => status?.flushes),
   {

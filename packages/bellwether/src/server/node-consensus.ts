@@ -1,7 +1,7 @@
 import { DEFAULT_RETENTION, type PeerTls } from '@bellwether/cluster';
 import { ConsensusClient, GroupChannels, newIncarnation } from '@bellwether/cluster/internal';
 import { ProcessChannel, WorkerChannel } from '@bellwether/cluster/internal';
-import type { ConsensusOptions, ListenAddress } from '@bellwether/cluster/internal';
+import type { ConsensusOptions, ListenAddress, OnEvent } from '@bellwether/cluster/internal';
 import { withDefaults } from '../config/complete-config.ts';
 import { HISTORY_DEFAULT } from '../config/defaults.ts';
 import { consensusLines } from '../log/consensus-lines.ts';
@@ -23,20 +23,24 @@ const listenOnOf = ({ address, port, need }: PeerListenConfig): ListenAddress =>
   ...(need === undefined ? {} : { need }),
 });
 
-/** It is yet to be started. */
+/** It is yet to be started. @param onEvent sees what is written to the log */
 export function consensusOf(
   config: NodeConfig,
   consensusAs: 'process' | 'thread',
   tls: PeerTls | undefined,
+  onEvent: OnEvent,
 ): NodeConsensus {
-  const log = createLogger(config.log, 'consensus');
+  const write = consensusLines(createLogger(config.log, 'consensus'), serverIdOf(config.nodeId));
   const options = consensusOptionsOf(config, tls);
   const channel =
     consensusAs === 'thread' ? new WorkerChannel(options) : new ProcessChannel(options);
   const channels = new GroupChannels(channel);
   const consensus = new ConsensusClient(
     options,
-    consensusLines(log, serverIdOf(config.nodeId)),
+    (text, note) => {
+      write(text, note);
+      onEvent(text, note);
+    },
     channels,
   );
   return { consensus, consensusOptions: options, channels };

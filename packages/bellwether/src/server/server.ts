@@ -113,7 +113,12 @@ async function startParts(
 ): Promise<RunningServer> {
   const audit = config.audit && new AuditLog(config.audit, config.nodeId, log);
   const security = config.security && new NodeSecurity(config.security, log);
-  const { consensus, ...shared } = consensusOf(config, consensusAs, security?.peers);
+  const { consensus, ...shared } = consensusOf(
+    config,
+    consensusAs,
+    security?.peers,
+    condition.onEvent,
+  );
   seedPathHashes(randomBytes(4).readInt32LE());
   const options: ZookeeperServerOptions = {
     consensus,

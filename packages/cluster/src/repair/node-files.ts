@@ -48,10 +48,10 @@ export class NodeFiles {
     const scrub = this.#scrubber?.progress;
     const journal = this.#groups().journal;
     if (journal === undefined || status.repairs === undefined) return { ...status, scrub };
-    const { damage, diverged, diskFull } = status.repairs;
+    const { damage, diskFull } = status.repairs;
     const repairs = {
+      ...status.repairs,
       damage: damage + journal.counts.damage,
-      diverged,
       diskFull: diskFull + journal.counts.diskFull,
     };
     return { ...status, scrub, repairs, repair: status.repair ?? journal.repair };

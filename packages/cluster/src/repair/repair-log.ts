@@ -1,13 +1,10 @@
 import type { SnapshotMetadata } from '@bellwether/raft';
 import type { DamagedFiles, GroupId, SnapshotWriter, StorageError } from '@bellwether/storage';
+import type { RepairStatus } from '../history/history-status.ts';
 import type { LogNoteEvent, OnEvent } from '../log-note.ts';
 
-/** Repairs that a running node has begun since it started, by cause. */
-export interface RepairCounts {
-  readonly damage: number;
-  readonly diverged: number;
-  readonly diskFull: number;
-}
+/** Repairs that a node has begun since it started, by cause. */
+export type RepairCounts = Readonly<Record<RepairStatus['cause'], number>>;
 
 export interface RepairLogOptions {
   readonly onEvent?: OnEvent | undefined;
@@ -22,7 +19,7 @@ export const faultOf = (error: Error): string => error.message.split(/\.(?: |$)/
 
 /** Records repairs: lines for the log, counts, and evidence. A repair goes on without evidence. */
 export class RepairLog {
-  readonly counts = { damage: 0, diverged: 0, diskFull: 0 };
+  readonly counts = { emptyDisk: 0, damage: 0, diverged: 0, diskFull: 0 };
   readonly #options: RepairLogOptions;
 
   constructor(options: RepairLogOptions) {

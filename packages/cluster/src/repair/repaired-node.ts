@@ -3,6 +3,7 @@ import type { Delivery } from '../driver/delivery.ts';
 import type { LocalNode } from '../driver/local-node.ts';
 import type { Restorer } from '../driver/restorer.ts';
 import type { SnapshotTaker } from '../driver/snapshot-taker.ts';
+import type { History } from '../history/history.ts';
 import type { WorkListener } from '../work/no-counts.ts';
 
 /** The parts of a driver that repairs work with. */
@@ -12,6 +13,7 @@ export interface RepairedNode extends LocalNode {
   readonly restorer: Restorer;
   readonly snapshots: SnapshotTaker;
   readonly work: WorkListener;
+  readonly history: Pick<History, 'repair'>;
   readonly isStopped: boolean;
   /** Restores the service from the log's newest snapshot, which came from a peer. */
   replaceState(): void;

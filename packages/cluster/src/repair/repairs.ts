@@ -31,6 +31,7 @@ export class Repairs {
   /** Takes the snapshot of a differing state, once no other is under way. */
   #keepState: ReturnType<RepairLog['stateKeeper']>;
   #toldOutage: Outage | undefined;
+  #hasRejoined = false;
   #snapshotDueMs = 0;
   #uncommittedSinceMs: number | undefined;
 
@@ -73,6 +74,7 @@ export class Repairs {
     const { log, snapshots } = this.#node;
     const nowMs = this.#options.clock.nowMs();
     this.#listen();
+    this.#countRejoin();
     this.#files.tick(nowMs);
     this.#tellOutage();
     if (this.#keepState !== undefined && !snapshots.isUnderWay) {
@@ -144,6 +146,14 @@ export class Repairs {
       this.#record.onDamage(error);
       node.onPersisted();
     };
+  }
+
+  /** The repair of a disk that was empty or damaged at the start is the history's work. */
+  #countRejoin(): void {
+    const cause = this.#hasRejoined ? undefined : this.#node.history.repair?.cause;
+    if (cause === undefined) return;
+    this.#hasRejoined = true;
+    this.#record.counts[cause] += 1;
   }
 
   get #canRebuild(): boolean {

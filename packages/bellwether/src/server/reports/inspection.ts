@@ -2,6 +2,7 @@ import { daysLeft, type DatedCertificate } from '@bellwether/basics';
 import type { FailoverReport, Leadership, NodeStatus } from '@bellwether/cluster';
 import type { Consensus } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
+import { disksOf } from '../../disk-space.ts';
 import type { MemberConfig, NodeConfig } from '../../node-config.ts';
 import { lastZxid, type Coordinator } from '@bellwether/coordination';
 import type { Server } from '../../cli/ask-word.ts';
@@ -185,6 +186,7 @@ export class Inspection {
       certificates: this.#datedCertificates(),
       groups: this.groups(),
       backups: this.scheduledBackups(),
+      disks: () => disksOf(this.settings),
       localSessions: this.connections().filter((one) => this.#isLocal(one)).length,
       outstandingRequests: this.outstandingRequests,
       pendingSyncs: this.#order.pendingSyncs,

@@ -1,9 +1,9 @@
-import { statfsSync } from 'node:fs';
 import { daysLeft, overdueMs, realTime, type DatedCertificate } from '@bellwether/basics';
 import type { HistoryStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
 import { type Stall, stallOf } from '@bellwether/cluster/internal';
 import { lastZxid } from '@bellwether/coordination';
 import { type Membership, NO_NODE, type Term } from '@bellwether/raft';
+import { diskSpaceOf } from '../../disk-space.ts';
 import { finiteOrNull, type ZoneLayout } from '../../health/zone-layout.ts';
 import { serverIdOf, withServerIds } from '../../server-id.ts';
 import { serverLine } from '../members/member-note.ts';
@@ -135,7 +135,7 @@ export function nodeView(inspection: Inspection): NodeView {
     peers: status?.peers.map(peerSeen) ?? [],
     peersInClear: status?.peersInClear?.map(serverIdOf) ?? null,
     stall: (status && stallOf(status.vitals)) ?? null,
-    disk: fullerOf(diskOf(dataDir), diskOf(dataLogDir)),
+    disk: fullerOf(diskSpaceOf(dataDir) ?? null, diskSpaceOf(dataLogDir) ?? null),
     admin: adminPlace ?? null,
     certificateDaysLeft: inspection.certificateDaysLeft ?? null,
     ...(expiring.length > 0 && { expiring }),
@@ -223,13 +223,4 @@ function configurationSeen(inspection: Inspection): string {
 function fullerOf(one: NodeView['disk'], other: NodeView['disk']): NodeView['disk'] {
   if (one === null || other === null) return one ?? other;
   return other.freeBytes < one.freeBytes ? other : one;
-}
-
-function diskOf(directory: string): NodeView['disk'] {
-  try {
-    const { bsize, bavail, blocks } = statfsSync(directory);
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
-  } catch {
-    return null;
-  }
 }

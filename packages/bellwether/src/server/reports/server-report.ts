@@ -4,6 +4,7 @@ import { ephemeralCount, lastZxid, type Coordinator } from '@bellwether/coordina
 import type { WatchEventType } from '@bellwether/protocol';
 import { openFileCount, openFileLimit } from './open-files.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
+import type { DiskSpace } from '../../disk-space.ts';
 import { REPORTED_VERSION } from '../../release.ts';
 import type { BackupStatus } from '../scheduled-backups/backup-record.ts';
 import type { SizeStats } from '../connections/size-stats.ts';
@@ -17,6 +18,8 @@ export interface ServerReport {
   readonly groups?: readonly GroupFigures[] | undefined;
   /** undefined unless this node has a schedule. */
   readonly backups?: BackupStatus | undefined;
+  /** Asks the system for the space of `dataDir` (data), and of a `dataLogDir` (log). */
+  readonly disks?: (() => Readonly<Record<string, DiskSpace | undefined>>) | undefined;
   readonly version: string;
   /** undefined while no leader serves this node. */
   readonly mode: ServerMode | undefined;
@@ -68,7 +71,7 @@ export interface LearnersReport {
 }
 
 /** What reports are made of besides the replicated state. */
-export interface ReportSource extends Pick<ServerReport, 'groups' | 'backups'> {
+export interface ReportSource extends Pick<ServerReport, 'groups' | 'backups' | 'disks'> {
   readonly coordinator: Coordinator;
   readonly stats: ServerStats;
   readonly status: NodeStatus | undefined;
@@ -95,6 +98,7 @@ export function reportOf(source: ReportSource): ServerReport {
     certificates,
     groups: source.groups,
     backups: source.backups,
+    disks: source.disks,
     certificateDaysLeft: firstEnd(certificates),
     connections: source.connections,
     outstandingRequests: source.outstandingRequests,
@@ -162,4 +166,5 @@ export interface GroupFigures {
   readonly sessions: number;
   readonly commits: number;
   readonly repair?: RepairStatus | undefined;
+  readonly repairs?: NodeStatus['repairs'] | undefined;
 }

@@ -1,0 +1,27 @@
+import { statfsSync, type StatsFs } from 'node:fs';
+import type { NodeConfig } from './node-config.ts';
+
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
+export const spaceIn = ({ bsize, bavail, blocks }: StatsFs): DiskSpace => ({
+  freeBytes: bavail * bsize,
+  totalBytes: blocks * bsize,
+});
+
+/** Of the file system that holds the directory; undefined if the system does not say. */
+export function diskSpaceOf(directory: string): DiskSpace | undefined {
+  try {
+    return spaceIn(statfsSync(directory));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The disks of a node: `data`, and `log` where the log has a directory of its own. */
+export function disksOf(settings: Pick<NodeConfig, 'dataDir' | 'dataLogDir'>) {
+  const { dataDir, dataLogDir } = settings;
+  return { data: diskSpaceOf(dataDir), log: dataLogDir ? diskSpaceOf(dataLogDir) : undefined };
+}
