@@ -11,7 +11,7 @@ const SEGMENT_HEADER_BYTES = 4096;
 
 export const diskWiped: Begin = async ({ cluster, node }) => {
   let isWiping = true;
-  if (!(await cluster.harmed.admit(node, () => isWiping))) return undefined;
+  cluster.harmed.add(node, () => isWiping);
   const mayStart = node.keepDown();
   await node.kill();
   node.wipe();
@@ -22,9 +22,7 @@ export const diskWiped: Begin = async ({ cluster, node }) => {
 
 /** Half of the time the scrub is to find it, and half of the time the next start. */
 export const bitFlip: Begin = async ({ cluster, strike, node }) => {
-  let isPresent = (): boolean => true;
-  if (!(await cluster.harmed.admit(node, () => isPresent()))) return undefined;
-  isPresent = flipBitIn(node.dataDirectory, strike.amount);
+  cluster.harmed.add(node, flipBitIn(node.dataDirectory, strike.amount));
   if (strike.durationMs % 2 === 0) return NOTHING_TO_HEAL;
   await node.kill();
   return () => Promise.resolve(node.start());

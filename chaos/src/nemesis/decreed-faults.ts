@@ -15,7 +15,7 @@ export const transfer: Begin = async ({ cluster }) => {
 export const members: Begin = async ({ cluster, node, isOver }) => {
   // A removal without an answer may still happen, so the node counts until the round is over.
   let isBack = false;
-  if (!(await cluster.harmed.admit(node, () => !isBack && !isOver()))) return undefined;
+  cluster.harmed.add(node, () => !isBack && !isOver());
   const excuseOver = node.excuse();
   const isRemoved = await removeMember(cluster, node);
   if (isRemoved && !isOver()) isBack = await replaceMember(cluster, node);

@@ -8,7 +8,7 @@ import type { FaultName } from './fault-names.ts';
 import * as inner from './inner-faults.ts';
 import * as network from './network-faults.ts';
 import * as processes from './process-faults.ts';
-import type { Begin } from './scene.ts';
+import type { Begin, Heal } from './scene.ts';
 import type { Strike } from './schedule.ts';
 
 const BEGIN: Readonly<Record<FaultName, Begin>> = {
@@ -18,6 +18,9 @@ const BEGIN: Readonly<Record<FaultName, Begin>> = {
   ...data,
   ...decreed,
 };
+
+/** These take a node's data away, so they hit a minority at a time. */
+const HARMFUL: ReadonlySet<FaultName> = new Set(['diskWiped', 'bitFlip', 'members']);
 
 /** Faults that can't be had here, each with the reason. */
 export function missingFaults({
@@ -36,7 +39,7 @@ export function missingFaults({
 export class Nemesis {
   /** How often each fault struck. */
   readonly struck = new Map<FaultName, number>();
-  /** Strikes that found nobody to hit, too many others under way, or a minority harmed already. */
+  /** Strikes that found nobody to hit, or too many others under way. */
   skipped = 0;
   /** What went wrong with the striking itself. */
   readonly problems: string[] = [];
@@ -81,19 +84,15 @@ export class Nemesis {
 
   async #strike(strike: Strike): Promise<void> {
     const node = await this.#victimOf(strike);
-    if (node === undefined) {
-      this.skipped += 1;
-      return;
-    }
-    this.#onStrike(strike, node);
-    const startedMs = performance.now();
-    const isOver = (): boolean => this.#wakeUp.signal.aborted;
-    const heal = await BEGIN[strike.fault]({ cluster: this.#cluster, strike, node, isOver });
-    if (heal === undefined) {
+    if (node === undefined || (HARMFUL.has(strike.fault) && !this.#cluster.harmed.mayHarm(node))) {
       this.skipped += 1;
       return;
     }
     this.struck.set(strike.fault, (this.struck.get(strike.fault) ?? 0) + 1);
+    this.#onStrike(strike, node);
+    const startedMs = performance.now();
+    const isOver = (): boolean => this.#wakeUp.signal.aborted;
+    const heal: Heal = await BEGIN[strike.fault]({ cluster: this.#cluster, strike, node, isOver });
     const restMs = Math.max(0, startedMs + strike.durationMs - performance.now());
     await sleep(restMs, undefined, { signal: this.#wakeUp.signal }).catch(() => undefined);
     await heal();

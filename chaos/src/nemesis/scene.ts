@@ -15,7 +15,7 @@ export interface Scene {
 /** Makes good what a strike did. */
 export type Heal = () => Promise<void>;
 
-/** What a strike does; resolves when it has struck, or with undefined if it may not strike now. */
-export type Begin = (scene: Scene) => Promise<Heal | undefined>;
+/** What a strike does; resolves when it has struck. */
+export type Begin = (scene: Scene) => Promise<Heal>;
 
 export const NOTHING_TO_HEAL: Heal = () => Promise.resolve();

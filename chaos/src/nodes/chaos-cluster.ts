@@ -122,6 +122,7 @@ export class ChaosCluster {
   /** Kills what runs and removes networks and disks; files stay. */
   destroy(): void {
     living.delete(this);
+    this.harmed.clear();
     for (const node of this.nodes) {
       node.excuse();
       node.killNow();

@@ -1,11 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { POLL_MS } from '../limits.ts';
 import type { ChaosNode } from './chaos-node.ts';
 
-/** The nodes whose data is lost or damaged. A minority of them is all that a cluster must survive. */
+/** The nodes whose data is lost or damaged. A cluster has to survive a minority of them. */
 export class HarmedNodes {
   readonly #harmedMax: number;
   readonly #ports: readonly number[];
-  /** For each, whether the harm is still being done or still lies on its disk. */
-  readonly #harmed = new Map<ChaosNode, () => boolean>();
+  readonly #harmed = new Set<ChaosNode>();
 
   /** @param ports the client port of each group */
   constructor(nodes: number, ports: readonly number[]) {
@@ -13,19 +14,26 @@ export class HarmedNodes {
     this.#ports = ports;
   }
 
-  /**
-   * The node counts as harmed until `isPresent` is false and it votes in every group.
-   *
-   * @returns false if that would be more than a minority, or it is harmed already
-   */
-  async admit(node: ChaosNode, isPresent: () => boolean): Promise<boolean> {
-    for (const [each, isStill] of [...this.#harmed]) {
-      const isOver = !isStill() && (await this.#votes(each));
-      if (isOver && this.#harmed.get(each) === isStill) this.#harmed.delete(each);
+  mayHarm(node: ChaosNode): boolean {
+    return !this.#harmed.has(node) && this.#harmed.size < this.#harmedMax;
+  }
+
+  /** The node counts as harmed until `isPresent` is false, and it then votes in every group. */
+  add(node: ChaosNode, isPresent: () => boolean): void {
+    this.#harmed.add(node);
+    void this.#watch(node, isPresent);
+  }
+
+  /** Ends all watching. */
+  clear(): void {
+    this.#harmed.clear();
+  }
+
+  async #watch(node: ChaosNode, isPresent: () => boolean): Promise<void> {
+    while (this.#harmed.has(node)) {
+      if (!isPresent() && (await this.#votes(node))) this.#harmed.delete(node);
+      else await sleep(POLL_MS);
     }
-    if (this.#harmed.has(node) || this.#harmed.size >= this.#harmedMax) return false;
-    this.#harmed.set(node, isPresent);
-    return true;
   }
 
   async #votes(node: ChaosNode): Promise<boolean> {
