@@ -23,7 +23,8 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - TRANSFER_FAILED: leadership was not handed over to the node that was named.
  * - MEMBERS_REFUSED: the members can't be changed in that way; the message says why.
  * - STATE_MACHINE_FAILED: the state machine of this node threw; the node has stopped.
- * - DIVERGED: the state machine of this node did something else than those of a majority; it has stopped.
+ * - DIVERGED: the state machine of this node did something else than those of a majority, again and
+ *   again or without `selfRepair`; it has stopped.
  * - CONSENSUS_FAILED: log or disk of this node failed; the node has stopped, `cause` says more.
  * - BAD_BACKUP: the file is not a backup, is damaged, or is a backup of something else.
  * - BACKUP_FAILED: a backup could not be taken, written or read; an earlier file is unchanged.

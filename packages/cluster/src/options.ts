@@ -51,7 +51,8 @@ export interface ClusterOptions<
   /**
    * Catches state machines that are not deterministic: nodes compare what commands return (results), and
    * the whole state every 64 entries besides (state: for tests, and for small states). A node that a
-   * majority contradicts stops with DIVERGED. Absent: results, unless NODE_ENV is production.
+   * majority contradicts rebuilds its state, and stops with DIVERGED if that keeps happening or
+   * `selfRepair` is false. Absent: results, unless NODE_ENV is production.
    */
   readonly compareReplicas?: 'off' | 'results' | 'state';
   /**

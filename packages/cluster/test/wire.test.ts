@@ -151,6 +151,11 @@ describe('messages between peers', () => {
     expect(readMessage(encode(report).subarray(0, -4), 1, 2)).toEqual(released);
   });
 
+  it('include a request for a snapshot', () => {
+    const request = { type: 'SnapshotRequest', from: 1, to: 2, indexMin: 7, indexMax: 9 } as const;
+    expect(readMessage(encode(request), 1, 2)).toEqual(request);
+  });
+
   it('are read as they were written', () => {
     fc.assert(
       fc.property(message, (value) => {

@@ -126,6 +126,11 @@ export class Deployment {
     return disk;
   }
 
+  /** In the order in which they were mounted. */
+  get disks(): readonly SmallDisk[] {
+    return this.#disks;
+  }
+
   /** Gives a directory and its content to the nodes' user. `lost+found` stays root's. */
   grant(directory: string): void {
     if (!this.#switchesUser) return;

@@ -37,6 +37,11 @@ export class SmallDisk {
     }
   }
 
+  /** Not below what is in use. A small disk is filled sooner. */
+  resize(bytes: number): void {
+    run('mount', ['-o', `remount,size=${bytes}`, this.#directory]);
+  }
+
   /** Makes room again. */
   empty(): void {
     rmSync(this.#ballast, { force: true });
