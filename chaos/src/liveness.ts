@@ -47,7 +47,7 @@ export async function checkLiveness(calm: Calm): Promise<string | undefined> {
 }
 
 /** Asks until there is nothing to complain of. @returns what there is when the time is up */
-async function waitFor(
+export async function waitFor(
   untilMs: number,
   complaints: () => Promise<readonly string[]>,
 ): Promise<string | undefined> {
@@ -59,22 +59,25 @@ async function waitFor(
   }
 }
 
-async function inEachGroup(
-  { nodes, ports }: ChaosCluster,
+export async function inEachGroup(
+  { nodes, ports }: Pick<ChaosCluster, 'nodes' | 'ports'>,
   check: (nodes: readonly ChaosNode[], port: number) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const found = await Promise.all(ports.map((port) => check(nodes, port)));
   return found.flatMap((texts, at) => texts.map((text) => `port ${ports[at]}: ${text}`));
 }
 
-async function silentIn(nodes: readonly ChaosNode[], port: number): Promise<readonly string[]> {
+export async function silentIn(
+  nodes: readonly ChaosNode[],
+  port: number,
+): Promise<readonly string[]> {
   const modes = await Promise.all(nodes.map((node) => node.mode(port)));
   const silent = nodes.filter((_node, i) => modes[i] === undefined);
   return silent.map(({ id }) => `node ${id} does not serve`);
 }
 
 /** Trees that are not equal though nothing is written any more. */
-async function differencesIn(
+export async function differencesIn(
   nodes: readonly ChaosNode[],
   port: number,
 ): Promise<readonly string[]> {

@@ -16,6 +16,8 @@ export interface ChaosOptions {
   readonly seed: number;
   readonly nodes: number;
   readonly faults: readonly FaultName[];
+  /** Each cluster ends with the loss of its majority, and a recovery. */
+  readonly losesMajority: boolean;
   /** Of every cluster's environment; drawn for each when undefined. */
   readonly traits: readonly Trait[] | undefined;
   readonly jsonFile: string | undefined;
@@ -27,6 +29,9 @@ export interface ChaosOptions {
   /** A directory with other packages than those of this checkout. */
   readonly packages: string | undefined;
 }
+
+const LOST_MAJORITY = 'lostMajority';
+const CHOICES = [...FAULT_NAMES, LOST_MAJORITY] as const;
 
 const listOf = (names: readonly FaultName[]): string =>
   names.map((name) => `  ${name.padEnd(12)} ${FAULTS[name].what}`).join('\n');
@@ -55,6 +60,7 @@ repeat themselves.
 
 Faults:
 ${listOf(FAULT_NAMES)}
+  ${LOST_MAJORITY} after a cluster's last round, a majority is lost and "bellwether recover" is run
 
 Traits of the environment:
 ${TRAIT_NAMES.map((name) => `  ${name.padEnd(12)} ${TRAITS[name]}`).join('\n')}`;
@@ -80,12 +86,14 @@ const SEED_MAX = 2 ** 32;
 export function parseOptions(args: readonly string[]): ChaosOptions | 'help' {
   const values = parse(args);
   if (values.help) return 'help';
+  const chosen: readonly string[] = values.only === undefined ? CHOICES : select('--only', values.only, CHOICES);
   return {
     minutes: parseNumber('--minutes', values.minutes, 0.05, 10_000),
     roundMs: 1_000 * parseNumber('--round', values.round, 1, 3_600),
     seed: parseSeed(values.seed),
     nodes: parseWhole('--nodes', values.nodes, 3, 9),
-    faults: values.only === undefined ? FAULT_NAMES : select('--only', values.only, FAULT_NAMES),
+    faults: FAULT_NAMES.filter((name) => chosen.includes(name)),
+    losesMajority: chosen.includes(LOST_MAJORITY),
     traits: selectTraits(values.with),
     jsonFile: values.json === undefined ? undefined : checkParent('--json', values.json),
     directory: checkThere('--data', values.data ?? tmpdir()),

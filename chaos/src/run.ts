@@ -11,6 +11,7 @@ import type { Environment } from '@bellwether/testbed';
 import { Artefacts, readHistory } from './artefacts.ts';
 import { Checker } from './checker.ts';
 import { ROUNDS_PER_CLUSTER, TRAIT_CHANCE } from './limits.ts';
+import { loseMajority } from './lost-majority.ts';
 import type { FaultName } from './nemesis/fault-names.ts';
 import { missingFaults } from './nemesis/nemesis.ts';
 import type { Strike } from './nemesis/schedule.ts';
@@ -77,7 +78,8 @@ function faultsOf(cluster: ChaosCluster, options: ChaosOptions): readonly FaultN
     if (options.faults.includes(fault)) say(`left out: ${fault}: ${reason}`);
   }
   const faults = options.faults.filter((fault) => !missing.has(fault));
-  if (faults.length === 0) throw new UsageError('none of the faults can be had here');
+  if (faults.length === 0 && !options.losesMajority)
+    throw new UsageError('none of the faults can be had here');
   return faults;
 }
 
@@ -104,7 +106,15 @@ async function runRounds(cluster: ChaosCluster, run: Run, firstRound: number): P
     0,
     changes.map((what) => ({ kind: 'broken promise', what })),
   );
-  return changes.length === 0;
+  if (changes.length > 0 || !options.losesMajority) return changes.length === 0;
+  const startedMs = performance.now();
+  const failures = await loseMajority(cluster, checker, run.random.fork(`recovery ${firstRound}`));
+  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
+  say(
+    `lost majority and recover, ${seconds} s: ${failures.length === 0 ? 'nothing found' : 'FAILED'}`,
+  );
+  tally.fail(0, failures);
+  return failures.length === 0;
 }
 
 /** One cluster in an environment of its own, from its start to its end. */

@@ -27,7 +27,7 @@ export function scheduleOf(
   roundMs: number,
 ): readonly Strike[] {
   const strikes: Strike[] = [];
-  for (let atMs = random.exponential(STRIKE_INTERVAL_MS); atMs < roundMs;) {
+  for (let atMs = random.exponential(STRIKE_INTERVAL_MS); atMs < roundMs && faults.length > 0;) {
     strikes.push({
       fault: pickWeighted(random, faults),
       atMs: Math.round(atMs),

@@ -65,8 +65,11 @@ async function untilGroupIsOn(ids: readonly number[]): Promise<void> {
   await untilReported(row, 'groups', 'list', `--server=${site.addressOf(1)}`);
 }
 
-/** Each worker writes on; then every node has every acknowledged write, and no holds overlap. */
-async function expectUnharmed(): Promise<void> {
+async function untilLogged(id: number, event: string): Promise<void> {
+  await expect.poll(() => site.outputOf(id), { timeout: DEADLINE_MS }).toContain(`event=${event}`);
+}
+
+async function untilWorkersWrite(): Promise<void> {
   const before = workers.journals();
   await expect
     .poll(
@@ -80,6 +83,11 @@ async function expectUnharmed(): Promise<void> {
       { timeout: DEADLINE_MS, message: 'workers that do not write' },
     )
     .toEqual([]);
+}
+
+/** Each worker writes on; then every node has every acknowledged write, and no holds overlap. */
+async function expectUnharmed(): Promise<void> {
+  await untilWorkersWrite();
   const journals = workers.journals();
   for (const port of PORTS.groups) {
     expect(overlappingHolds(journals, port), `holds at port ${port}`).toEqual([]);
@@ -226,6 +234,58 @@ describe.skipIf(missing !== undefined)(title, () => {
         'written after the backup',
       ).toEqual([]);
     });
+  });
+
+  it('refills a wiped disk by itself', async () => {
+    await site.end(2, 'SIGKILL');
+    site.wipe(2);
+    site.start(2);
+    await untilLogged(2, 'repairDone');
+    await untilHealthy();
+    await expectUnharmed();
+  });
+
+  it('repairs a flipped bit in its log and in its journal by itself', async () => {
+    expect(await site.end(3, 'SIGTERM')).toBe(0);
+    site.flipBit(3, '.');
+    site.flipBit(3, 'groups');
+    site.start(3);
+    await untilLogged(3, 'repairDone');
+    await untilHealthy();
+    await expectUnharmed();
+    expect(readdirSync(join(site.dataOf(3), 'damaged'))).not.toEqual([]);
+  });
+
+  it("goes on while the leader's disk is full, which resumes when there is space", async () => {
+    const leader = await leaderAt(PORTS.groups[0]);
+    site.disks.get(leader)!.fill();
+    await untilLogged(leader, 'diskFull');
+    await untilWorkersWrite();
+    site.disks.get(leader)!.empty();
+    await untilLogged(leader, 'diskHasSpace');
+    await untilHealthy();
+    await expectUnharmed();
+  });
+
+  it('is recovered from the one node that survives, and refuses an old member', async () => {
+    const fromNs = process.hrtime.bigint();
+    // Node 1 has every write that was acknowledged before this.
+    for (const port of PORTS.groups) await writesOn(1, port);
+    await Promise.all(FOUNDERS.map((id) => site.end(id, 'SIGKILL')));
+    for (const port of PORTS.groups) undone.push({ port, fromNs, toNs: process.hrtime.bigint() });
+    site.wipe(2);
+    const args = ['recover', site.dataOf(1), '--in-place', '--to', site.dataOf(2), '--yes'];
+    const { code, output } = await site.runOffline(...args);
+    expect(code, output).toBe(0);
+    expect(output).toMatch(new RegExp(`^${GROUP} .* 1 of 3 +SOME MAY BE LOST`, 'm'));
+    for (const id of FOUNDERS) site.start(id);
+    await untilLogged(3, 'historyConflict');
+    await site.end(3, 'SIGKILL');
+    await untilWorkersWrite();
+    site.wipe(3);
+    site.start(3);
+    await untilHealthy();
+    await expectUnharmed();
   });
 
   it('has every write after a last rolling restart', async () => {

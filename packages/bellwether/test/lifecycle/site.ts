@@ -12,6 +12,7 @@ import {
   PRODUCTION,
   ServerProcess,
   signalNode,
+  type SmallDisk,
 } from '@bellwether/testbed';
 
 export const SERVICE = '_zookeeper._tcp.bellwether.test';
@@ -21,7 +22,11 @@ export const PORTS = { groups: [2281, 2291], admin: 8080, health: 8081 } as cons
 const NODES = [1, 2, 3, 4, 5];
 /** The machine of the operator and of the applications. */
 export const OPERATOR_HOST = 6;
+/** Small enough to be filled in a moment. */
+const DISK_BYTES = 512 * 2 ** 20;
 const LOG_TAIL_CHARACTERS = 5_000;
+/** After the headers of the segment and of its first batch. */
+const FIRST_RECORD_AT = 4096 + 32;
 
 export interface Outcome {
   readonly code: number | null;
@@ -33,6 +38,7 @@ export class Site {
   readonly directory: string;
   readonly deployment: Deployment;
   readonly certificates: CertificateFiles;
+  readonly disks = new Map<number, SmallDisk>();
   readonly #network: Network;
   readonly #running = new Map<number, ServerProcess>();
   readonly #earlierLogs = new Map<number, string>();
@@ -44,7 +50,7 @@ export class Site {
     this.certificates = deployment.certificates!;
     for (const id of NODES) {
       mkdirSync(this.dataOf(id));
-      deployment.mount(this.dataOf(id));
+      this.disks.set(id, deployment.mount(this.dataOf(id), DISK_BYTES));
       deployment.hostOf(id);
     }
   }
@@ -109,15 +115,33 @@ export class Site {
     }
   }
 
+  /** Flips one bit in the first batch of the oldest segment of a stopped node's log or journal. */
+  flipBit(id: number, folder: '.' | 'groups'): void {
+    const directory = join(this.dataOf(id), folder);
+    const [name] = readdirSync(directory)
+      .filter((each) => each.endsWith('.seg'))
+      .sort();
+    const bytes = readFileSync(join(directory, name!));
+    bytes[FIRST_RECORD_AT]! ^= 1;
+    writeFileSync(join(directory, name!), bytes);
+  }
+
+  /** What the running process of a node has logged. */
+  outputOf(id: number): string {
+    return this.#running.get(id)!.output;
+  }
+
   /** `bellwether ...` on the operator's machine, with the super user's certificate. */
   async run(...args: readonly string[]): Promise<Outcome> {
-    const { deployment, certificates } = this;
+    const { certificates } = this;
     const tls = ['--ca', certificates.ca, '--cert', certificates.client('operator')];
-    const command = deployment.ownCommandOn(OPERATOR_HOST, [
-      ...deployment.bellwether,
-      ...args,
-      ...tls,
-    ]);
+    return this.runOffline(...args, ...tls);
+  }
+
+  /** The same for a command that only works on files. */
+  async runOffline(...args: readonly string[]): Promise<Outcome> {
+    const { deployment } = this;
+    const command = deployment.ownCommandOn(OPERATOR_HOST, [...deployment.bellwether, ...args]);
     const process = new ServerProcess(command);
     process.endInput();
     await process.waitForEnd();
