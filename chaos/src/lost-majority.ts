@@ -127,7 +127,7 @@ export async function loseMajority(
 
 /** A node that has joined since the start is an initial member of the new cluster. */
 function reset({ network }: ChaosCluster, node: ChaosNode, disk: 'wiped' | 'kept'): void {
-  if (disk === 'wiped') node.configure(network.hosts, 'newcomer');
+  if (disk === 'wiped') node.wipe();
   node.configure(network.hosts, 'founder');
 }
 

@@ -86,7 +86,8 @@ const SEED_MAX = 2 ** 32;
 export function parseOptions(args: readonly string[]): ChaosOptions | 'help' {
   const values = parse(args);
   if (values.help) return 'help';
-  const chosen: readonly string[] = values.only === undefined ? CHOICES : select('--only', values.only, CHOICES);
+  const chosen: readonly string[] =
+    values.only === undefined ? CHOICES : select('--only', values.only, CHOICES);
   return {
     minutes: parseNumber('--minutes', values.minutes, 0.05, 10_000),
     roundMs: 1_000 * parseNumber('--round', values.round, 1, 3_600),

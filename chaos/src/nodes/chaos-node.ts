@@ -79,10 +79,6 @@ export class ChaosNode {
     return this.#child !== undefined && !this.#isPaused;
   }
 
-  get dataDirectory(): string {
-    return this.#options.dataDirectory;
-  }
-
   get isPaused(): boolean {
     return this.#isPaused;
   }

@@ -28,7 +28,11 @@ let original: string;
 
 beforeAll(async () => {
   original = mkdtempSync(join(tmpdir(), 'bellwether-damage-'));
-  const peers = (await findFreePorts(3)).map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
+  const peers = (await findFreePorts(3)).map((port, at) => ({
+    id: at + 1,
+    host: '127.0.0.1',
+    port,
+  }));
   const retention = { snapshotAfterBytes: 6000, entriesKept: 0, segmentBytes: 65_536 };
   const common = { peers, retention, stateMachineFor: () => list(), placement: 'manual' } as const;
   const hosts = await Promise.all(
@@ -89,7 +93,9 @@ describe('damaged directories', { timeout: 120_000 }, () => {
     const { states, byName, skipped } = await read(node(1));
     expect(states).toEqual({ short: upTo(5), long: upTo(WRITES.long) });
     expect(byName['short']).toMatchObject({ isComplete: false, unusableEntries: 7 });
-    expect(skipped).toEqual([expect.stringMatching(/damaged or missing from offset \d+ of .*groups/)]);
+    expect(skipped).toEqual([
+      expect.stringMatching(/damaged or missing from offset \d+ of .*groups/),
+    ]);
   });
 
   it('lose nothing to damage that a snapshot covers', async () => {

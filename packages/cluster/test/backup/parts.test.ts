@@ -23,7 +23,8 @@ describe('streams between peers', () => {
 
   it('deliver each chunk once, although messages are lost and repeated', async () => {
     async function* serve(): AsyncGenerator<Uint8Array> {
-      for (let at = 0; at < 6; at += 1) yield await Promise.resolve(new Uint8Array(200_000).fill(at));
+      for (let at = 0; at < 6; at += 1)
+        yield await Promise.resolve(new Uint8Array(200_000).fill(at));
     }
     const reader = connect(serve, (count) => (count === 1 ? 0 : 2));
     expect(await all(reader.request(2, null))).toEqual([0, 1, 2, 3, 4, 5]);
