@@ -1,10 +1,9 @@
-import { resolve } from 'node:path';
 import { unfinishedDirectory, writeRecovered } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_DONE, EXIT_USAGE } from '../exit-codes.ts';
 import { survivingServers, treeInitialState } from '../moving/backup/tree-replayer.ts';
 import { checkIsFree } from '../moving/initial-directory.ts';
-import { ownDirectoryIn } from '../moving/sources.ts';
+import { ownTargetIn } from '../moving/sources.ts';
 import { survivorFields, survivorsText } from './backup/cluster-text.ts';
 import { confirm, UNCHANGED } from './confirm.ts';
 import { explainingFiles, removingOnSignal } from './moving-trouble.ts';
@@ -41,7 +40,7 @@ async function recover(
   options: RecoverOptions,
   say: (text: string) => void,
 ): Promise<object> {
-  const to = (options.to ?? []).map((path) => resolve(path));
+  const to = (options.to ?? []).map(ownTargetIn);
   to.forEach(checkIsFree);
   const survivors = survivingServers(paths);
   const { report } = survivors;
@@ -51,7 +50,7 @@ async function recover(
     return { recovered: false, ...survivorFields(report) };
   }
   if (!options.yes) await confirm('make a new cluster from this state', options);
-  const inPlace = options.inPlace ? paths.map(ownDirectoryIn) : [];
+  const inPlace = options.inPlace ? paths.map(ownTargetIn) : [];
   const targets = [...new Set([...to, ...inPlace])];
   const zxids = new Map<string | null, string>();
   const originals = await removingOnSignal(targets.map(unfinishedDirectory), () =>

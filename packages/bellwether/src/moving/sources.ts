@@ -131,6 +131,13 @@ export function ownDirectoryIn(path: string): string {
   return ownIn(resolve(path))?.name ?? (isBelow ? below : resolve(path));
 }
 
+/** Where a node with this `dataDir` expects its data. `myid` is the sign of a zoo.cfg. */
+export function ownTargetIn(path: string): string {
+  const directory = ownDirectoryIn(path);
+  const isBare = ownIn(directory) === undefined && namesIn(directory).includes('myid');
+  return isBare ? join(directory, OWN_SUBDIRECTORY) : directory;
+}
+
 function ownIn(directory: string): BellwetherSource | undefined {
   const name = [directory, join(directory, OWN_SUBDIRECTORY)].find((each) =>
     namesIn(each).some((file) => OWN_FILE.test(file)),

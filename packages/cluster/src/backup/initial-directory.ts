@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from
 import { dirname, join } from 'node:path';
 import type { EntryId } from '@bellwether/raft';
 import { beginInitialSnapshot, copyOwner, followLinks, markNewLog } from '@bellwether/storage';
-import { PRIVATE_DIRECTORY, RealFileSystem, writeIdentity } from '@bellwether/storage';
+import { CLUSTER_ID_BYTES_MAX, PRIVATE_DIRECTORY, RealFileSystem } from '@bellwether/storage';
+import { writeIdentity } from '@bellwether/storage';
 import type { GroupId, SnapshotWriter } from '@bellwether/storage';
 import { encodePreamble } from '../driver/snapshot-preamble.ts';
 import { ClusterError } from '../errors.ts';
@@ -62,6 +63,9 @@ export async function writeInitialDirectories(
   cluster: InitialCluster,
   makeRoom = (): void => directories.forEach(checkIsEmpty),
 ): Promise<void> {
+  if (Buffer.byteLength(cluster.clusterId) > CLUSTER_ID_BYTES_MAX) {
+    throw new ClusterError('BAD_OPTIONS', `a cluster id has at most ${CLUSTER_ID_BYTES_MAX} bytes`);
+  }
   const targets = [...new Set(directories.map(followLinks))];
   const places = targets.map((target) => ({ target, building: unfinishedDirectory(target) }));
   const buildings = places.map(({ building }) => building);

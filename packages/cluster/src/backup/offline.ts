@@ -1,6 +1,6 @@
 /* The library's functions for backups, restores and recovery without a running node. */
 import type { KnownOptions } from '@bellwether/basics';
-import { CLUSTER_ID_BYTES_MAX, StorageError } from '@bellwether/storage';
+import { StorageError } from '@bellwether/storage';
 import { checkCall } from '../embedding/patience.ts';
 import { ClusterError, type ClusterErrorCode } from '../errors.ts';
 import { Catalogue } from '../groups/service/catalogue.ts';
@@ -159,9 +159,6 @@ function settingsOf(
   { clusterId, aboveToken }: Partial<NewNodesOptions>,
   oldClusterId: string,
 ): { clusterId: string; aboveTerm: number } {
-  if (clusterId === '' || Buffer.byteLength(clusterId ?? '') > CLUSTER_ID_BYTES_MAX) {
-    throw badOptions(`clusterId must have 1 to ${CLUSTER_ID_BYTES_MAX} bytes`);
-  }
   return { clusterId: clusterId ?? oldClusterId, aboveTerm: termOfToken(aboveToken ?? 0) };
 }
 
