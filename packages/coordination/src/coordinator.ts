@@ -333,6 +333,7 @@ export class Coordinator {
     const { reader, catchUp } = this.restore;
     if (index > 0) reader.finish();
     else this.install({ tree: new Tree(), sessions: new Map() });
+    if (index === 0) this.tree.addSystemZnodes();
     this.restore = undefined;
     this.appliedIndex = index;
     catchUp.fire(this.tree, index + this.tree.zxidLead);

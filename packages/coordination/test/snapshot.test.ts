@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { READ_ACL } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
-import { SNAPSHOT_CHUNK_BYTES_MAX, SnapshotError } from '../src/index.ts';
+import { Coordinator, SNAPSHOT_CHUNK_BYTES_MAX, SnapshotError } from '../src/index.ts';
 import { command, op, restored, takeSnapshot, World } from './world.ts';
 
 /** Enough znodes for several chunks. */
@@ -13,6 +13,14 @@ function filled(count = 400, bytes = 2000): World {
 }
 
 describe('a snapshot', () => {
+  it('of index 0 is the state of a new node, whatever was restored before', () => {
+    const { coordinator } = filled(5);
+    coordinator.restoreBegin();
+    coordinator.restoreEnd(0);
+    expect(coordinator.znodeCount).toBe(new Coordinator().znodeCount);
+    expect(coordinator.digest()).toBe(new Coordinator().digest());
+  });
+
   it('restores the state it was taken of', () => {
     const world = filled(5);
     world.create('/e', 'x', 1);
