@@ -126,6 +126,9 @@ export function findOwnSource(path: string): BellwetherSource {
 
 /** The directory that holds a node's data, or would: a node may be empty, or have set it all aside. */
 export function ownDirectoryIn(path: string): string {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
+    throw new MovingError(`${path} is not a directory`);
+  }
   const below = join(resolve(path), OWN_SUBDIRECTORY);
   const isBelow = statSync(below, { throwIfNoEntry: false })?.isDirectory() === true;
   return ownIn(resolve(path))?.name ?? (isBelow ? below : resolve(path));

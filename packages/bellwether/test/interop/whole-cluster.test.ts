@@ -53,7 +53,11 @@ async function using<T>(name: string | null, work: (client: Client) => Promise<T
   const port = Number(atFirstNode ?? first.clientPort) - first.clientPort + third.clientPort;
   const auth = [{ scheme: 'digest', auth: ROOT_USER }];
   const client = await Client.connect(third.address.replace(/\d+$/, String(port)), { auth });
-  return work(client).finally(() => client.close());
+  try {
+    return await work(client);
+  } finally {
+    await client.close();
+  }
 }
 
 const inEach = <T>(work: (client: Client) => Promise<T>): Promise<T[]> =>

@@ -9,6 +9,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { OpCode, readGetEphemeralsResponse, writeGetEphemeralsRequest } from '@bellwether/protocol';
+import { readIdentity, RealFileSystem } from '@bellwether/storage';
 import { zookeeperPassword } from '@bellwether/zookeeper-files';
 import { describe, expect, test } from 'vitest';
 import { loadBellwether } from '../../src/moving/bellwether-state.ts';
@@ -53,6 +54,16 @@ describe('bellwether import', () => {
       expect(coordinator.digestFromScratch()).toBe(report.stateDigest);
     },
   );
+
+  test('names its history by the state, wherever that is imported', async () => {
+    const identityOf = async (source: string): Promise<unknown> =>
+      readIdentity(new RealFileSystem(), (await imported(source)).to);
+    const [one, other] = RECORDED.map(({ directory }) => directory) as [string, string];
+    const identity = await identityOf(one);
+    expect(identity).toMatchObject({ origin: 'import', base: expect.any(String) });
+    expect(await identityOf(one)).toEqual(identity);
+    expect(await identityOf(other)).not.toEqual(identity);
+  });
 
   test('clients go on with their sessions, and no zxid goes back', async () => {
     const { directory, expected } = RECORDED.find(({ version }) => version === '3.9.3')!;

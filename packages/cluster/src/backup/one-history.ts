@@ -3,6 +3,9 @@ import { ClusterError } from '../errors.ts';
 import { contradict, endOf } from './best-log.ts';
 import type { NodeData } from './stopped-node.ts';
 
+/** Half an epoch of zxids: far more entries than a member can be behind. */
+const LEAP_MIN = 2 ** 31;
+
 const hasData = ({ log, groups }: NodeData): boolean => endOf(log).index > 0 || groups.size > 0;
 
 /**
@@ -35,8 +38,15 @@ export function ofOneHistory(
 
 function isSameHistory(one: NodeData, other: NodeData): boolean {
   if (differ(one.clusterId, other.clusterId)) return false;
-  return areOfOneHistory(one.identity, other.identity) && !contradict(one.log, other.log);
+  if (!areOfOneHistory(one.identity, other.identity) || contradict(one.log, other.log))
+    return false;
+  const areNamed = one.identity?.id !== undefined && other.identity?.id !== undefined;
+  return areNamed || !isLeapApart(endOf(one.log).index, endOf(other.log).index);
 }
+
+/** An import or restore by a release without identities shows only in the leap of its index. */
+const isLeapApart = (a: number, b: number): boolean =>
+  Math.min(a, b) > 0 && Math.abs(a - b) > LEAP_MIN;
 
 const differ = <T>(a: T | undefined, b: T | undefined): boolean =>
   a !== undefined && b !== undefined && a !== b;

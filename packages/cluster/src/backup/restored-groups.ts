@@ -11,7 +11,7 @@ import { GROUPS_FOLDER } from './initial-directory.ts';
 export const hasFounders = ({ founders }: GroupRecord): boolean => founders.length > 0;
 
 /** The group stays on its nodes if the cluster has all of them, and a voter among them. */
-export function nodesAmong(
+function nodesAmong(
   nodes: GroupRecord['nodes'],
   members: readonly Pick<Member, 'id' | 'role'>[],
 ): GroupRecord['nodes'] {

@@ -94,7 +94,7 @@ describe('damaged directories', { timeout: 120_000 }, () => {
     expect(states).toEqual({ short: upTo(5), long: upTo(WRITES.long) });
     expect(byName['short']).toMatchObject({ isComplete: false, unusableEntries: 7 });
     expect(skipped).toEqual([
-      expect.stringMatching(/damaged or missing from offset \d+ of .*groups/),
+      expect.stringMatching(/groups.log-\d+\.seg is damaged .* from offset \d+/),
     ]);
   });
 
@@ -122,6 +122,14 @@ describe('damaged directories', { timeout: 120_000 }, () => {
     const alone = await read(node(1));
     expect(alone.states).toEqual({ short: upTo(WRITES.short), long: upTo(WRITES.long) });
     expect((await read(node(1), node(2))).byName['long']).toMatchObject({ votersRead: [2] });
+  });
+
+  it('are not merged with another history, even without identity files', async () => {
+    const node = copyOfNodes();
+    await recoverCluster({ from: [node(1)], to: node(4), stateMachineFor: () => list() });
+    await expect(read(node(1), node(4))).rejects.toThrow(/2 histories/);
+    for (const id of [1, 4]) rmSync(join(node(id), 'identity'));
+    await expect(read(node(1), node(4))).rejects.toThrow(/2 histories/);
   });
 
   it('are refused when nothing is usable, or a path is mistyped', async () => {

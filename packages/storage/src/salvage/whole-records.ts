@@ -59,8 +59,8 @@ class BatchWalk {
   /** The segment of the last batch, if that batch ends it. */
   sealed: number | undefined;
   readonly #sink: RecordSink;
-  /** The sequence number that the next batch should have, and where it should be. */
-  #expected: { readonly sequence: number; readonly place: string } | undefined;
+  /** The sequence number that the next batch should have, and where the last one ended. */
+  #expected: ({ readonly sequence: number } & Omit<Extent, 'length'>) | undefined;
 
   constructor(sink: RecordSink) {
     this.#sink = sink;
@@ -80,8 +80,7 @@ class BatchWalk {
       this.#readBatch(source, path, at, header);
       at += header.length;
       this.sealed = header.isSealed ? segment : undefined;
-      const place = header.isSealed ? `the end of ${path}` : `offset ${at} of ${path}`;
-      this.#expected = { sequence: header.sequence + 1, place };
+      this.#expected = { sequence: header.sequence + 1, path, offset: at };
     }
   }
 
@@ -90,8 +89,9 @@ class BatchWalk {
     if (expected === undefined ? at === SEGMENT_HEADER_BYTES : expected.sequence === sequence) {
       return;
     }
-    const from = expected?.place ?? `the start of ${path}`;
-    this.#sink.onGap(`the log is damaged or missing from ${from} to offset ${at} of ${path}`);
+    const from = expected ?? { path, offset: 0 };
+    const to = from.path === path ? `offset ${at}` : `offset ${at} of ${path}`;
+    this.#sink.onGap(`${from.path} is damaged or incomplete from offset ${from.offset} to ${to}`);
   }
 
   #readBatch(source: SegmentBytes, path: string, at: number, header: BatchHeader): void {

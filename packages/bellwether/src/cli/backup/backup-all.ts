@@ -1,4 +1,5 @@
 import { unfinishedPath, type Image } from '@bellwether/cluster/internal';
+import { STANDARD_STREAM } from '@bellwether/storage';
 import { clusterBackupPath, saveClusterBackup } from '../../moving/backup/cluster-file.ts';
 import type { SavedCluster } from '../../moving/backup/cluster-file.ts';
 import { survivingServers } from '../../moving/backup/tree-replayer.ts';
@@ -43,7 +44,10 @@ export function saveAll(image: Image, file: string, progress: Progress): Promise
 
 function reportOf(saved: SavedCluster, from: string, notes: readonly string[]): Report {
   const head = [
-    ['file', `${saved.file}, ${counted(saved.bytes, 'byte')}`],
+    [
+      'file',
+      `${saved.file === STANDARD_STREAM ? 'standard output' : saved.file}, ${counted(saved.bytes, 'byte')}`,
+    ],
     ['from', from],
   ];
   const fields = { ...clusterFields(saved), from, notes };

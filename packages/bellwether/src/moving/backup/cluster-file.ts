@@ -104,7 +104,7 @@ export async function openClusterBackup(file: InputFile, progress: Progress): Pr
   return image;
 }
 
-export function groupSummaryOf(
+function groupSummaryOf(
   { groups }: Manifest,
   name: string | null,
   tree: BackupSummary,
