@@ -134,6 +134,9 @@
  * sealed. Nor are snapshots: one gets its name when it has been flushed, and is thrown away when
  * that fails.
  *
+ * A write that finds the disk full is repeated in the same way while the log is open: the durable
+ * batches and the failed one go into a new file (SegmentFiles.renewLater).
+ *
  * Names are flushed with their directory. There a flush that succeeds can be believed: a file
  * system that can't write its journal takes no more changes.
  */

@@ -105,6 +105,13 @@ export class Condition {
     return leaderId === NO_NODE ? 'leaderless' : 'catchingUp';
   }
 
+  /** Its state is lost, and no peer has sent one yet. */
+  get awaitsDonor(): boolean {
+    if (this.phase !== 'restoring') return false;
+    const { phase } = this.#node.inspection.status?.repair ?? {};
+    return phase === 'waiting' || phase === 'blocked';
+  }
+
   /** False when only a restart can help: its consensus has not been heard of for long. */
   get isAlive(): boolean {
     return this.#silentLooks < HEALTH_LIMITS.silentLooksMax;

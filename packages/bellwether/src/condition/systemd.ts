@@ -85,10 +85,10 @@ export class Systemd {
 
   /** When nodes are started one by one, the first must not wait forever for the others. */
   #isStarted(nowMs: number): boolean {
-    const { phase, waitsFor } = this.#condition;
+    const { phase, waitsFor, awaitsDonor } = this.#condition;
     if (phase === 'serving') return true;
     const isAlone = phase === 'leaderless' || phase === 'noMember' || waitsFor !== undefined;
-    if (!isAlone) return false;
+    if (!isAlone && !awaitsDonor) return false;
     this.#aloneSinceMs ??= nowMs;
     return nowMs - this.#aloneSinceMs >= HEALTH_LIMITS.startAloneMs;
   }

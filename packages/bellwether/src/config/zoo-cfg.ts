@@ -61,7 +61,6 @@ export function readZooConfig(
   const all = settings.properties();
   for (const property of all) reportZooSlip(property, findings);
   reportZooKeys(all, findings);
-
   const dataDir = readDataDir(settings, findings);
   const dataLogDir = readDataLogDir(settings, findings);
   const members = readZooGroups(settings, readZooMembers(settings, findings), findings);

@@ -105,7 +105,7 @@ export class RunningConsensus {
       const nowMs = systemClock.nowMs();
       this.#delay.onTimer(nowMs);
       this.#ticks.onTimer(nowMs);
-      this.#files.tick(nowMs);
+      this.#files.tick(nowMs, this.#driver.core);
       collector.look();
       this.#rehearse();
     };

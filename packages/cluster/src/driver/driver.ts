@@ -5,7 +5,6 @@ import type { Clock } from '../clock.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import { History, withFoundingIdentity } from '../history/history.ts';
-import { REQUESTED_TERM } from '../repair/donor.ts';
 import { Repairs } from '../repair/repairs.ts';
 import type { Leadership, Recovered } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
@@ -245,8 +244,7 @@ export class ConsensusDriver implements TransportHandler {
 
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined {
     if (!this.history.onSnapshot(offer.from)) return undefined;
-    if (offer.term === REQUESTED_TERM) return this.repairs.onOffer(offer);
-    return receiveSnapshot(this, offer, () => this.#schedule());
+    return this.repairs.onOffer(offer, () => receiveSnapshot(this, offer, () => this.#schedule()));
   }
 
   /** The persister's flush is done: there may be work again. */
@@ -322,8 +320,9 @@ export class ConsensusDriver implements TransportHandler {
   /** Restores the service from the log's newest snapshot, which came from a peer. */
   replaceState(): void {
     const sequence = this.#commands.onStateReplaced(this.log.snapshot());
-    this.#restore();
+    // First, since later commands may be delivered within the restore.
     if (sequence !== undefined) this.#service.post({ type: 'outcomesUnknown', sequence });
+    this.#restore();
   }
 
   #restore(): void {

@@ -10,6 +10,7 @@ export function statusOf(driver: ConsensusDriver): NodeStatus {
     membership.peers.findIndex((peer) => peer.id === id) === at;
   const peers = membership.peers.filter(({ id }, at) => isFirst(id, at));
   const raft = driver.core.status();
+  const running = driver.repairs.status;
   return {
     members: membership.members,
     isMember: membership.isMember,
@@ -24,7 +25,8 @@ export function statusOf(driver: ConsensusDriver): NodeStatus {
     })),
     peersInClear: driver.transport.peersInClear?.(),
     history: driver.history.identity?.status(peers.map(({ id }) => id)),
-    repair: driver.history.repair ?? driver.repairs.status,
+    // A full disk holds up any other repair.
+    repair: running?.cause === 'diskFull' ? running : (driver.history.repair ?? running),
     repairs: driver.repairs.counts,
     logBytes: driver.log.logBytes,
     flushes,

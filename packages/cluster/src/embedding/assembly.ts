@@ -58,8 +58,10 @@ const warn = (text: string): void => process.emitWarning(text, 'SnapshotWarning'
 function toldOnce(onEvent: ClusterOptions['onEvent']): OnEvent {
   const told = new Told();
   return (text, { event, peer }) => {
-    if (event === 'snapshotFailed') return (onEvent ?? warn)(text);
     const name = String(peer);
+    // A peer with a full disk refuses its snapshot at every heartbeat.
+    if (event === 'snapshotFailed' && peer !== undefined && !told.isNew(name, text)) return;
+    if (event === 'snapshotFailed') return (onEvent ?? warn)(text);
     if (event === 'peerConnected') told.forget(name);
     if (event !== 'peerUnreachable' || told.isNew(name, text)) onEvent?.(text);
   };

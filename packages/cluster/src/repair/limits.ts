@@ -11,7 +11,7 @@ export const REPAIR_LIMITS = {
   donorMs: 3_000,
   /** A rebuild that has waited this long for a snapshot is reported as blocked. */
   blockedMs: 30_000,
-  /** Between two attempts to replace a damaged file by a new snapshot. */
+  /** Between two attempts to replace a damaged file by a snapshot, or to store one on a full disk. */
   snapshotRetryMs: 2_000,
   /** A leader stops when an unreadable entry has kept it from committing for this long. */
   uncommittedMsMax: 10_000,

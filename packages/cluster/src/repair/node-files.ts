@@ -1,4 +1,5 @@
 import { withDefaults } from '@bellwether/basics';
+import type { RaftNode } from '@bellwether/raft';
 import { DamagedFiles, RealFileSystem, Scrubber, type Log } from '@bellwether/storage';
 import { systemClock } from '../clock.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
@@ -31,12 +32,19 @@ export class NodeFiles {
     this.#scrubber = new Scrubber(targets, withDefaults(DEFAULT_SCRUB, scrub), systemClock.nowMs());
   }
 
-  tick(nowMs: number): void {
+  /** @param core of the default group */
+  tick(nowMs: number, core: RaftNode): void {
     if (this.#scrubber === undefined) return;
     this.#scrubber.tick(nowMs);
-    if (nowMs < this.#pruneMs) return;
+    if (nowMs < this.#pruneMs || this.#isRejoining(core)) return;
     this.#pruneMs = nowMs + REPAIR_LIMITS.pruneMs;
     void this.damagedFiles.prune();
+  }
+
+  /** Until the peers have replaced what was set aside, a recovery may need those files. */
+  #isRejoining(core: RaftNode): boolean {
+    const named = Array.from(this.#groups().groups.values(), ({ driver }) => driver.core);
+    return [core, ...named].some(({ state }) => state.amnesia !== undefined);
   }
 
   stop(): void {

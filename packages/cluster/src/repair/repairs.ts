@@ -7,12 +7,13 @@ import { participants } from '../membership/members.ts';
 import type { Outage } from '../service.ts';
 import type { SnapshotSink } from '../transport/transport.ts';
 import type { SnapshotRequest } from '../wire/peer-message.ts';
-import { Donor } from './donor.ts';
+import { Donor, REQUESTED_TERM } from './donor.ts';
 import { fileRepairOf, FileWatch } from './file-watch.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { Rebuild, type RebuildReason } from './rebuild.ts';
 import { faultOf, RepairLog, type RepairCounts } from './repair-log.ts';
 import type { RepairedNode } from './repaired-node.ts';
+import { SnapshotRoom } from './snapshot-room.ts';
 import { UnreadableEntries } from './unreadable-entries.ts';
 
 /**
@@ -24,6 +25,7 @@ export class Repairs {
   readonly #options: DriverOptions;
   readonly #record: RepairLog;
   readonly #files: FileWatch;
+  readonly #room: SnapshotRoom;
   readonly #donor: Donor;
   readonly #unreadable: UnreadableEntries;
   #upkeep: LogUpkeep | undefined;
@@ -40,6 +42,7 @@ export class Repairs {
     this.#options = options;
     this.#record = new RepairLog(options);
     this.#files = new FileWatch(node.log, this.#record, options.group ? 'group' : 'node');
+    this.#room = new SnapshotRoom(options.clock, this.#record);
     this.#donor = new Donor(node);
     this.#unreadable = new UnreadableEntries(node);
     this.#listen();
@@ -47,7 +50,8 @@ export class Repairs {
 
   get status(): RepairStatus | undefined {
     const { upkeep } = this.#node.log;
-    return (upkeep.fullDisk ? undefined : this.#rebuild?.status) ?? fileRepairOf(upkeep);
+    if (upkeep.fullDisk !== undefined) return fileRepairOf(upkeep);
+    return this.#room.status ?? this.#rebuild?.status ?? fileRepairOf(upkeep);
   }
 
   get counts(): RepairCounts {
@@ -67,7 +71,7 @@ export class Repairs {
   get needsTicks(): boolean {
     const isOut = (this.outage ?? this.#toldOutage) !== undefined;
     if (isOut || this.#files.needsTicks || this.#unreadable.hasPausedFollowers) return true;
-    return this.#node.log.upkeep.damage !== undefined;
+    return (this.#node.log.upkeep.damage ?? this.#room.status) !== undefined;
   }
 
   tick(): void {
@@ -122,9 +126,13 @@ export class Repairs {
     if (this.#rebuild === undefined) this.#donor.onRequest(request);
   }
 
-  /** A peer answers a request of this node. */
-  onOffer(offer: InstallSnapshot): SnapshotSink | undefined {
-    return this.#rebuild?.onOffer(offer);
+  /** @param receive takes a snapshot that this node has not asked for */
+  onOffer(
+    offer: InstallSnapshot,
+    receive: () => SnapshotSink | undefined,
+  ): SnapshotSink | undefined {
+    const isRequested = offer.term === REQUESTED_TERM;
+    return this.#room.admit(isRequested ? () => this.#rebuild?.onOffer(offer) : receive);
   }
 
   /** The service has a state again, be it from the rebuild or from the leader's own initiative. */

@@ -184,10 +184,12 @@ export class TcpTransport implements Transport {
     // Never from within this call.
     if (link === undefined || link.isGuest)
       return void setImmediate(onFailed, new Error('it is no peer any more'));
-    const text = `sending snapshot ${offer.snapshot.index} to node ${peer}`;
-    this.#options.onEvent(text, { event: 'snapshotMoved', peer });
     this.#dialler.open(link, offer, {
-      onReady: (socket) => sendSnapshot(socket, source, onDone),
+      onReady: (socket) => {
+        const text = `sending snapshot ${offer.snapshot.index} to node ${peer}`;
+        this.#options.onEvent(text, { event: 'snapshotMoved', peer });
+        sendSnapshot(socket, source, onDone);
+      },
       onFailed,
     });
   }

@@ -52,6 +52,22 @@ describe.skipIf(obstacle)(`a full disk${obstacle ? ` (${obstacle})` : ''}`, () =
     expect(full.failures).toEqual([]);
   });
 
+  it("is reported by a follower that has no room for the leader's snapshot", async () => {
+    const retention = { snapshotAfterBytes: 50_000, entriesKept: 0, segmentBytes: 8192 };
+    const { start, directory } = await bank(3, { more: { retention } });
+    const disk = smallDisk(join(directory, '3'));
+    const [first, , third] = await Promise.all([start(1), start(2), start(3)]);
+    await third.cluster.readBarrier();
+    await third.cluster.stop();
+    for (let at = 0; at < 30; at += 1) await first.cluster.propose(deposit(`${at}`.repeat(10_000)));
+    disk.resize(128 * 1024);
+    const { cluster } = await start(3);
+    await expect.poll(() => cluster.status.repair?.cause, POLL).toBe('diskFull');
+    disk.resize(4 * 1024 * 1024);
+    expect(await cluster.read(SUM)).toBe(30);
+    await expect.poll(() => cluster.status.repair, POLL).toBeUndefined();
+  });
+
   it('holds the writes of a group on a single node, and does not hold its stop', async () => {
     const { start, directory } = await site(1, { stateMachineFor: counter, retention: {} });
     const disk = smallDisk(join(directory, '1'));
