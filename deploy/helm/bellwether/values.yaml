@@ -94,6 +94,9 @@ upgradeCheck:
   waitSeconds: 100 # how long a deleted pod goes on while the cluster needs it
   spare: null # as --spare of bellwether upgrade-check
 
+# true: the pods run without their nodes, so that their volumes can be repaired. See docs/recovery.md.
+maintenance: false
+
 updateStrategy: { type: RollingUpdate }
 # Some Kubernetes releases ignore it for this StatefulSet: upgradeCheck is what protects the quorum.
 minReadySeconds: 5

@@ -34,7 +34,7 @@ spec:
       {{- include "bellwether.podSettings" . | nindent 6 }}
       {{- include "bellwether.placement" . | trim | nindent 6 }}
       # The hook's wait, the hand-over, and the node's own stop.
-      terminationGracePeriodSeconds: {{ add 30 (ternary $check.waitSeconds 0 $check.enabled) }}
+      terminationGracePeriodSeconds: {{ if .Values.maintenance }}1{{ else }}{{ add 30 (ternary $check.waitSeconds 0 $check.enabled) }}{{ end }}
       {{- with .Values.initContainers }}
       initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -70,6 +70,9 @@ spec:
             {{- if .Values.metrics.enabled }}
             - { name: metrics, containerPort: 7000 }
             {{- end }}
+          {{- if .Values.maintenance }}
+          args: [sleep, infinity]
+          {{- else }}
           {{- range $probe, $path := dict "startupProbe" "/live" "livenessProbe" "/live" "readinessProbe" "/ready" }}
           {{ $probe }}:
             httpGet: { path: {{ $path }}, port: health }
@@ -86,6 +89,7 @@ spec:
                   {{- if not (kindIs "invalid" $check.spare) }}
                   - --spare={{ $check.spare }}
                   {{- end }}
+          {{- end }}
           {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:

@@ -92,6 +92,12 @@ describe.each([
 });
 
 describe('the chart', () => {
+  it('runs neither a node, nor probes, nor the hook during maintenance', () => {
+    const set = JSON.stringify(objectIn(render('maintenance=true'), 'StatefulSet', 'zk'));
+    expect(set).toContain('"args":["sleep","infinity"]');
+    expect(set).not.toMatch(/Probe|preStop/);
+  });
+
   it('fits the schemas of cert-manager and the Prometheus Operator', async () => {
     const objects = parseAllDocuments(render(...EVERYTHING) + render(...LITTLE))
       .map((one) => one.toJS() as { kind: string; apiVersion: string })

@@ -31,6 +31,8 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/membership.md', 'console', /^\$ zkCli\.sh/],
   ['docs/recipes.md', 'js', /^/],
   ['docs/recipes.md', 'sql', /^/],
+  ['docs/recovery.md', 'js', /^/],
+  ['docs/recovery.md', 'sh', /^/],
   ['docs/security.md', 'sh', /^curl --cacert/],
   ['docs/testing.md', 'js', /^\/\/ \S+js\n/],
   ['docs/testing.md', 'ts', /^\/\/ \S+\.ts\n/],

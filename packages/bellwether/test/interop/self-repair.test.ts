@@ -1,11 +1,11 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { Client } from '@bellwether/client';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
 import { outcomeOf } from '../support/outcome.ts';
 import { TestCluster } from './cluster-fixture.ts';
+import { alterSnapshot, snapshotOf } from './damage.ts';
 import { SERVER } from './server-command.ts';
 import type { TestNode } from './test-node.ts';
 
@@ -27,24 +27,6 @@ const metricsOf = (node: TestNode): Promise<string> => get(node, 'metrics', '/me
 const readinessOf = (node: TestNode): Promise<string> => get(node, 'health', '/ready');
 const health = async (): Promise<string> =>
   (await outcomeOf('health', '--server', cluster.connectString)).out;
-
-function snapshotOf({ dataDirectory }: TestNode): string | undefined {
-  const name = readdirSync(dataDirectory).findLast((each) => each.endsWith('.state'));
-  return name && join(dataDirectory, name);
-}
-
-/** Changes the marked znode in a snapshot; with 'valid' the checksum of its chunk follows. */
-function alter(path: string, checksum: 'valid' | 'stale'): void {
-  const bytes = readFileSync(path);
-  const at = bytes.indexOf(MARK);
-  bytes[at]! ^= 1;
-  const endOf = (chunk: number): number => chunk + 12 + bytes.readUInt32LE(chunk + 4);
-  let chunk = bytes.readUInt32LE(12);
-  while (endOf(chunk) <= at) chunk = endOf(chunk);
-  if (checksum === 'valid')
-    bytes.writeUInt32LE(crc32(bytes.subarray(chunk + 4, endOf(chunk))), chunk);
-  writeFileSync(path, bytes, { flag: 'r+' });
-}
 
 async function expectWell(node: TestNode): Promise<void> {
   await expect.poll(() => readinessOf(node), PATIENTLY).toMatch(/^200/);
@@ -89,7 +71,7 @@ describe.skipIf(SERVER === 'zookeeper')(
       let altered: string | undefined;
       const alterAndAsk = (): string => {
         if (altered !== snapshotOf(node) && !node.output.includes('fileDamaged')) {
-          alter((altered = snapshotOf(node)!), 'stale');
+          alterSnapshot((altered = snapshotOf(node)!), MARK, 'stale');
         }
         return node.output;
       };
@@ -106,7 +88,7 @@ describe.skipIf(SERVER === 'zookeeper')(
     ] as const)('rebuilds $what', async ({ checksum, cause }) => {
       const node = cluster.nodes[1]!;
       await node.stop();
-      alter(snapshotOf(node)!, checksum);
+      alterSnapshot(snapshotOf(node)!, MARK, checksum);
       node.start();
       const writeAndAsk = async (): Promise<string> => {
         await client.sync('/');
