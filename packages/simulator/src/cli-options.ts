@@ -31,7 +31,8 @@ export const USAGE = `simulate: runs clusters in a deterministic world and check
   --minutes M       stop after M minutes
   --nodes 3|5|3,5   voters in the cluster (default 3,5)
   --application A   zookeeper (default), linearizable (the same with such reads), register,
-                    or groups (registers in several groups on the same nodes)
+                    groups (registers in several groups on the same nodes),
+                    or disasters (the register, while any number of disks is lost)
   --faults A,B,..   only these: ${wrapped(ALL_FAULTS.map(({ name }) => name))}
   --jobs N          so many at once (as many as there are cores)
   --log             print everything that happens

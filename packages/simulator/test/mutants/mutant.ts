@@ -17,7 +17,7 @@ export interface Mutant {
   /** The simulator finds it within so many seeds; several times what it took when it was put in. */
   readonly seedsMax: number;
   /** What is simulated: clients of a register unless said otherwise. */
-  readonly application?: 'register' | 'zookeeper' | 'linearizable' | 'groups';
+  readonly application?: 'register' | 'zookeeper' | 'linearizable' | 'groups' | 'disasters';
   /** Only faults of these kinds strike, so that what takes many of them together comes about; else all may. */
   readonly faults?: readonly string[];
 }
