@@ -21,7 +21,7 @@ it('gives no shard to two workers, whatever happens to its nodes', () => {
         return shards.every(({ worker }) => alive.has(worker));
       },
     },
-    seeds: 3,
+    seeds: 4,
     safetyMs: 1_500,
   });
   expect(report.operations.done).toBeGreaterThan(200);

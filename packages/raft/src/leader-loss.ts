@@ -42,3 +42,8 @@ export function campaign({ state }: Node): void {
 export function extendElection({ state }: Node): void {
   state.electionElapsed = 0;
 }
+
+/** The runtime knows that there is no leader yet: the shortest election timeout ends in `ticks`. */
+export function hastenElection({ state }: Node, ticks: number): void {
+  state.electionElapsed = Math.max(state.electionElapsed, state.config.electionTicksMin - ticks);
+}

@@ -1,6 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findDirectoryOwner, RealFileSystem } from '@bellwether/storage';
+import { findDirectoryOwner, openNewestSnapshot, RealFileSystem } from '@bellwether/storage';
 import { nameOf } from '../cli/ask-word.ts';
 import type { Condition } from '../condition/condition.ts';
 import { askServer, type ServerAnswer } from '../health/server-answer.ts';
@@ -48,6 +48,7 @@ async function discover(
 ): Promise<Beginning> {
   const id = serverIdOf(config.nodeId);
   const hasData = checkDirectory(config.dataDir);
+  const initialIndex = initialIndexIn(config);
   /** The first proposal stands: two different ones could become two clusters. */
   let proposed: readonly MemberConfig[] | undefined;
   const report = (next: Waiting): void => {
@@ -57,7 +58,7 @@ async function discover(
   };
   report({ waitsFor: `${discovery.name} is being looked up` });
   for (; ; await sleep(AGAIN_MS)) {
-    const next = await askOnce(config, { id, discovery, hasData });
+    const next = await askOnce(config, { id, discovery, hasData, initialIndex });
     if ('start' in next) {
       condition.waitsFor = undefined;
       ports.view = undefined;
@@ -82,9 +83,15 @@ function checkDirectory(dataDir: string): boolean {
   return findDirectoryOwner(files, dataDir) !== undefined;
 }
 
+function initialIndexIn({ dataDir, clusterId }: NodeConfig): number | undefined {
+  const reader = openNewestSnapshot(new RealFileSystem(), dataDir, clusterId);
+  reader?.close();
+  return reader?.metadata.membership.voters.length === 0 ? reader.metadata.index : undefined;
+}
+
 async function askOnce(
   config: NodeConfig,
-  own: Pick<Surroundings, 'id' | 'discovery' | 'hasData'>,
+  own: Pick<Surroundings, 'id' | 'discovery' | 'hasData' | 'initialIndex'>,
 ): Promise<Beginning | Waiting> {
   const { id, discovery } = own;
   const { port, tls } = configuredPlace(config);

@@ -27,6 +27,8 @@ export interface Surroundings {
   readonly unclear: string | undefined;
   /** Its directory has a log or a snapshot. */
   readonly hasData: boolean;
+  /** Of an import, a restore or a recovery in its directory, on which no cluster has run yet. */
+  readonly initialIndex?: number | undefined;
 }
 
 /**
@@ -40,12 +42,15 @@ export interface Surroundings {
  * list while it waits: they take it and start, and then they answer.
  */
 export function firstStart(known: Surroundings): Beginning | Waiting {
-  const { id, discovery, named, hasData } = known;
+  const { id, discovery, named, hasData, initialIndex = 0 } = known;
   if (named.every((node) => node.id !== id)) {
     return { waitsFor: `${discovery.name} does not name node ${id}, only ${idsOf(named)}` };
   }
   // A node that waits to be added knows no voters, and a proposal is not a cluster.
-  const views = known.views.filter((view) => view.voters.length > 0 && view.waitsFor === undefined);
+  const views = known.views
+    .filter((view) => view.voters.length > 0 && view.waitsFor === undefined)
+    // A cluster that is below the initial snapshot is the one that the snapshot replaces.
+    .filter((view) => view.term === 0 || view.applied >= initialIndex);
   const [newest] = views.sort((a, b) => b.term - a.term || b.applied - a.applied);
   if (newest === undefined) return founding(known);
   // It may have lost what it acknowledged. The consensus sees to that, unless a peer is too old.

@@ -53,7 +53,7 @@ describe.skipIf(process.platform === 'win32')('a data directory', () => {
     expect(statSync(at('data'))).toMatchObject(prepared);
     const files = readdirSync(at('data')).filter((name) => name !== 'lost+found');
     const { uid } = statSync(at('data'));
-    expect(files.map((name) => statSync(at('data', name)).uid)).toEqual([uid, uid]);
+    expect(files.map((name) => statSync(at('data', name)).uid)).toEqual([uid, uid, uid]);
     await done('inspect', at('data'));
     const again = await outcomeOf(command, at('sample'), '--to', at('link'));
     expect(again.err).toContain('is not empty');

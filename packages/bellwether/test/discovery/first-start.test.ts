@@ -44,6 +44,18 @@ describe('the first start of a node that discovers the others', () => {
     expect(startOf(2, { views, unclear: 'db3: no answer' })).toBe('db3: no answer');
   });
 
+  it('does not join the cluster that its recovered data replaces', () => {
+    const views = [viewOf(3, { mode: null, term: 17, applied: 500 })];
+    const recovered = { hasData: true, initialIndex: 2 ** 40 };
+    expect(startOf(2, { ...recovered, views })).toContain('node 1 founds the cluster');
+    expect(startOf(1, { ...recovered, views })).toBe('founds 1,2,3');
+  });
+
+  it('leaves an empty voter to the consensus when the others check identities', () => {
+    const history = { id: 'a1', description: 'history a1 (bootstrap)', foreign: [] };
+    expect(startOf(2, { views: [viewOf(1, { mode: null, history })] })).toBe('founds 1,2,3');
+  });
+
   it('takes the founders from a member, whatever DNS says by then', () => {
     const views = [viewOf(1, { mode: null, term: 0 })];
     expect(startOf(2, { views, named: named(1, 2, 3, 4, 5) })).toBe('founds 1,2,3');

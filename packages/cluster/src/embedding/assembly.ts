@@ -53,11 +53,20 @@ export function withConsensus<Options extends object>(
 export const newIncarnation = (): number => randomInt(1, 2 ** 32 - 1);
 
 const warn = (text: string): void => process.emitWarning(text, 'SnapshotWarning');
+const warnOfData = (text: string): void => process.emitWarning(text, 'ClusterDataWarning');
+
+/** A program without `onEvent` would otherwise only see its calls time out. */
+const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
+  'damageFound',
+  'historyConflict',
+  'repairBlocked',
+]);
 
 /** A peer that is away is told of as long as it is: here that is a line, once. */
 function toldOnce(onEvent: ClusterOptions['onEvent']): OnEvent {
   const told = new Told();
   return (text, { event, peer }) => {
+    if (NEEDS_OPERATOR.has(event)) return (onEvent ?? warnOfData)(text);
     const name = String(peer);
     // A peer with a full disk refuses its snapshot at every heartbeat.
     if (event === 'snapshotFailed' && peer !== undefined && !told.isNew(name, text)) return;

@@ -1,5 +1,5 @@
 import type { EntryId, NodeId, Promises } from '@bellwether/raft';
-import { assumePromises, forgetPromises, NO_NODE } from '@bellwether/raft';
+import { assumePromises, forgetPromises, hastenElection, NO_NODE } from '@bellwether/raft';
 import { findingOf, type DeferredRepair } from '@bellwether/storage';
 import type { LocalNode } from '../driver/local-node.ts';
 import { LIMITS } from '../limits.ts';
@@ -215,6 +215,8 @@ export class Rejoin {
     this.#obstacle = undefined;
     if (!this.#hasSeenHistory) {
       this.#assume(boundsOf(rounds), 'done');
+      // By then the others have their answers too.
+      hastenElection(this.#node.core, 2 * LIMITS.inquiryTicks);
       return true;
     }
     const lostIn = (...some: Round[]): NodeId[] => lostQuorum(some, this.#node.id, this.#founders);

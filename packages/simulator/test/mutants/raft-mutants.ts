@@ -20,8 +20,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/ready-builder.ts',
-        'snapshot !== undefined || isNewVote || isPromise;',
-        'snapshot !== undefined || ((isNewVote || isPromise) && false);',
+        'isWritten || isNewVote || isPromise ||',
+        'isWritten || ((isNewVote || isPromise) && false) ||',
       ),
     ],
     seedsMax: 60,

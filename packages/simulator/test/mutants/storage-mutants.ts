@@ -22,8 +22,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
       patch(
         'storage/src/log-writer.ts',
         `    this.#waitingNext.push(onDone);
-    if (!this.#isWriting) this.#write();`,
-        `    if (!this.#isWriting) this.#write();
+    if (!isBusy) this.#write();`,
+        `    if (!isBusy) this.#write();
     onDone(undefined);`,
       ),
     ],
@@ -35,8 +35,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'storage/src/log-writer.ts',
-        "if (error !== undefined) return this.#fail(ioFailedError(segment.path, 'writing', error));\n    this.#persistedIndex",
-        'this.#persistedIndex',
+        "if (error !== undefined) return this.#fail(ioFailedError(segment.path, 'writing', error));\n    this.#unwritten",
+        'this.#unwritten',
       ),
       patch(
         'storage/src/log-writer.ts',
@@ -161,9 +161,9 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     what: 'segments go before the record that says so is durable',
     patches: [
       patch(
-        'storage/src/log-writer.ts',
-        'this.#unneededAfter = this.#filling.sequence;',
-        'this.#unneededAfter = 0;\n    this.#removeUnneeded();',
+        'storage/src/trimmed-segments.ts',
+        'this.#afterBatch = afterBatch;',
+        'this.#afterBatch = 0;\n    this.onDurable(afterBatch);',
       ),
     ],
     seedsMax: 200,
