@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ClusterError } from '@bellwether/cluster';
 import { describe, expect, it } from 'vitest';
 import { Accounts, bank, deposit, type Branch } from '../embedding/accounts.ts';
 import { counter, site } from '../groups/hosts.ts';
@@ -44,10 +45,14 @@ describe('a node whose state differs from the majority', () => {
     });
     const branches = await startAll();
     const wrong = branches.find(({ id }) => id === 2)!;
-    await depositUntil(
-      branches.find(({ id }) => id !== 2)!,
-      () => wrong.failures.length > 0,
-    );
+    const right = branches.find(({ id }) => id !== 2)!;
+    // Its own commands are under way before, within and after each snapshot that it gets.
+    const outcomes = new Set<unknown>();
+    while (wrong.failures.length === 0) {
+      wrong.cluster.propose(deposit('a')).catch(({ code }: ClusterError) => outcomes.add(code));
+      await right.cluster.propose(deposit('a'));
+    }
+    expect(outcomes).toContain('OUTCOME_UNKNOWN');
     expect(wrong.failures).toMatchObject([{ code: 'DIVERGED' }]);
     expect(wrong.cluster.status.repairs?.diverged).toBe(3);
   });
