@@ -20,7 +20,7 @@
 import type { FileSystem } from '../file-system.ts';
 import { isSnapshotName, sequenceOfName } from '../format.ts';
 
-export const HISTORY_FOLDER = 'history';
+const HISTORY_FOLDER = 'history';
 export const GROUPS_FOLDER = 'groups';
 
 export interface RetiredFile {
