@@ -5,7 +5,7 @@ import type { Fault, Victim } from '../src/nemesis/cluster.ts';
 import { DATA_DIRECTORY } from '../src/node/disk.ts';
 import { expectSeedsToPass } from './support/run-seeds.ts';
 
-const SEEDS = { first: 1, last: 2 };
+const SEEDS = { first: 4, last: 6 };
 const TIMEOUT = { timeout: 120_000 };
 const OPTIONS = { nodes: 3, conditions: IDEAL_CONDITIONS, safetyMs: 3_000 };
 

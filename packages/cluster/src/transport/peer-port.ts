@@ -171,7 +171,9 @@ export class PeerPort {
   #onOffer(socket: FrameSocket, offer: InstallSnapshot): void {
     const sink = this.#options.onSnapshot(offer);
     if (sink === undefined) {
-      socket.write((writer) => writeRefusal(writer, 'the snapshot is not needed, or there is no room for it'));
+      socket.write((writer) =>
+        writeRefusal(writer, 'the snapshot is not needed, or there is no room for it'),
+      );
       return socket.end();
     }
     this.#accept(socket);
