@@ -1,5 +1,6 @@
 import type { Clients } from '../application.ts';
 import { OneHistory } from '../invariants/one-history.ts';
+import { Violation } from '../invariants/violation.ts';
 import { boundsUnder } from '../liveness.ts';
 import type { Network } from '../network/network.ts';
 import type { Observer } from '../node/observer.ts';
@@ -59,8 +60,11 @@ export class Aftermath {
     for (const link of this.#network.links()) link.heal();
     for (const node of nodes) if (node.process === undefined) node.start();
     for (const node of nodes) clients.press(node, 1);
-    world.run(world.nowMs + boundsUnder(world.conditions).leaderMs);
-    this.#histories.checkReported();
+    const untilMs = world.nowMs + boundsUnder(world.conditions).leaderMs;
+    do world.run(world.nowMs + 2 * STEP_MS_MAX);
+    while (this.#histories.unreported !== undefined && world.nowMs < untilMs);
+    const { unreported } = this.#histories;
+    if (unreported !== undefined) throw new Violation('oneHistory', unreported);
   }
 
   #step(nodes: readonly SimulatedNode[], clients: Clients): void {

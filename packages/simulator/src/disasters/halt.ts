@@ -5,6 +5,9 @@ import { awaitConvergence, type Bounds } from '../liveness.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { World } from '../world.ts';
 
+/** A running node waits 30 s for a peer's snapshot before it reports that it is blocked. */
+const REPORTED_MS_MAX = 45_000;
+
 const hasGivenUp = ({ process, refusal }: SimulatedNode): boolean =>
   refusal !== undefined || (process && statusOf(process.driver).repair?.phase) === 'blocked';
 
@@ -30,13 +33,18 @@ export function awaitConvergenceOrHalt(
   nodes: readonly SimulatedNode[],
   clients: Clients,
 ): Bounds | undefined {
-  try {
-    return awaitConvergence(world, nodes, clients);
-  } catch (error) {
-    const isStuck = error instanceof Violation && error.invariant === 'convergence';
-    const agree = isStuck && !error.message.includes('states differ');
-    if (!agree || !nodes.some(hasGivenUp) || !isQuorumSpoiled(nodes)) throw error;
-    world.note('the cluster has halted, and says so');
-    return undefined;
+  const untilMs = world.nowMs + REPORTED_MS_MAX;
+  for (;;) {
+    try {
+      return awaitConvergence(world, nodes, clients);
+    } catch (error) {
+      const isStuck = error instanceof Violation && error.invariant === 'convergence';
+      const agree = isStuck && !error.message.includes('states differ');
+      if (!agree || !isQuorumSpoiled(nodes)) throw error;
+      if (nodes.some(hasGivenUp)) break;
+      if (world.nowMs > untilMs) throw error;
+    }
   }
+  world.note('the cluster has halted, and says so');
+  return undefined;
 }

@@ -48,16 +48,17 @@ export class OneHistory implements Partial<Observer> {
     this.#digests.set(`${id} ${index}`, digest);
   }
 
-  /** With all links up: each node reports the members that hold another history. */
-  checkReported(): void {
+  /** In words: a member with another history that a node does not report. None, once links are up. */
+  get unreported(): string | undefined {
     for (const [nodeId, own] of this.#identities) {
       const { peers, history } = statusOf(this.#drivers.get(nodeId) as ConsensusDriver);
       for (const { nodeId: peer } of peers) {
         const isForeign = (this.#identities.get(peer) ?? own) !== own;
         if (!isForeign || history?.foreign.some((it) => it.nodeId === peer) === true) continue;
-        fail(`node ${nodeId} does not report that node ${peer} holds another history`);
+        return `node ${nodeId} does not report that node ${peer} holds another history`;
       }
     }
+    return undefined;
   }
 }
 
