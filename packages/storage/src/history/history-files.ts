@@ -25,8 +25,10 @@ export const GROUPS_FOLDER = 'groups';
 
 export interface RetiredFile {
   readonly path: string;
+  /** The data directory or the log directory. */
+  readonly root: string;
   readonly stamp: number;
-  /** Where it was, relative to the directory: '', 'groups' or 'groups/<group>'. */
+  /** Where it was, relative to the root: '', 'groups' or 'groups/<group>'. */
   readonly folder: string;
   /** Its former name. */
   readonly name: string;
@@ -44,7 +46,7 @@ export function retiredAs(root: string, path: string, stamp: number): RetiredFil
   const isState = isSnapshotName(name) && folder !== GROUPS_FOLDER;
   if (!isState && sequenceOfName(name) === undefined) return undefined;
   const retired = `${root}/${HISTORY_FOLDER}/${stamp}.${relative.replaceAll('/', '.')}`;
-  return { path: retired, stamp, folder, name };
+  return { path: retired, root, stamp, folder, name };
 }
 
 /** The history of the given directories, oldest first. */
@@ -55,7 +57,7 @@ export function listRetired(fileSystem: FileSystem, roots: readonly string[]): R
       const [, stamp, folder = '', name] = RETIRED_NAME.exec(entry) ?? [];
       if (name === undefined) continue;
       const path = `${root}/${HISTORY_FOLDER}/${entry}`;
-      files.push({ path, stamp: Number(stamp), folder: folder.replace('.', '/'), name });
+      files.push({ path, root, stamp: Number(stamp), folder: folder.replace('.', '/'), name });
     }
   }
   return files.sort((a, b) => a.stamp - b.stamp);

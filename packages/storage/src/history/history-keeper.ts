@@ -69,7 +69,7 @@ export class HistoryKeeper {
   async prune(): Promise<void> {
     this.#enforceBounds();
     for (const root of this.#roots) {
-      const isHere = ({ path }: KeptFile): boolean => dirname(dirname(path)) === root;
+      const isHere = (file: KeptFile): boolean => file.root === root;
       if (!this.#kept.some(isHere)) continue;
       const disk = await statfs(root).catch(() => undefined);
       if (disk === undefined) continue;

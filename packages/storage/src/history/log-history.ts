@@ -129,7 +129,7 @@ export class LogHistory {
     const directory = folder === '' ? root : `${root}/${folder}`;
     return this.#options.fileSystem
       .list(directory)
-      .map((name) => ({ path: `${directory}/${name}`, stamp: LIVE, folder, name }));
+      .map((name) => ({ path: `${directory}/${name}`, root, stamp: LIVE, folder, name }));
   }
 
   /** Follows a file that has been retired since it was listed. */

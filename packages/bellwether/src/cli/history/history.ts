@@ -15,7 +15,7 @@ export interface HistoryOptions extends HistorySource, Omit<ChangeQuery, 'path'>
   readonly json: boolean;
 }
 
-/** Whoever can read the files can read every znode. */
+/** A user who can read the files can read every znode. */
 const OWNER_OF_FILES = [{ scheme: 'super', id: '' }];
 
 /** @throws UserError */
