@@ -53,9 +53,9 @@ groups:
       - alert: BellwetherDamageFound
         # A counter that is above zero at its first sample shows no increase.
         expr: >-
-          increase(bellwether_repairs_total{cause="damage"}[1h]) > 0
-          or (bellwether_repairs_total{cause="damage"} > 0
+          ((bellwether_repairs_total{cause="damage"}
           unless bellwether_repairs_total{cause="damage"} offset 1h)
+          or increase(bellwether_repairs_total{cause="damage"}[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} found a damaged file, so its disk may be failing'
