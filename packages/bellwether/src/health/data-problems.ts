@@ -1,11 +1,10 @@
 /* Problems of the data itself: two histories, repairs, and a quorum that does not come back. */
-import { formatDuration } from '../report/duration.ts';
 import type { NodeView } from '../server/reports/node-view.ts';
 import type { Problem } from './problems.ts';
 import type { Quorum } from './quorum.ts';
 
 /** Longer than a restart of a machine usually takes. */
-export const QUORUM_GONE_MS = 5 * 60_000;
+const QUORUM_GONE_MS = 5 * 60_000;
 
 export const MAKE_ROOM = 'make room or enlarge the disk: the node then resumes by itself';
 
@@ -97,7 +96,7 @@ export function lastingOutage(views: readonly NodeView[]): readonly Problem[] {
     return [];
   return [
     {
-      what: `there has been no quorum for ${formatDuration(longestMs)}`,
+      what: `there has been no quorum for ${Math.floor(longestMs / 60_000)} minutes`,
       advice: `if a majority of the nodes is lost for good, stop the others and run "bellwether recover" on their data directories (${PAGE})`,
     },
   ];

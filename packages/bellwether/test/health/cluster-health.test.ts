@@ -21,6 +21,15 @@ const lost = (id: number): ServerAnswer =>
   });
 
 describe('the health of a cluster', () => {
+  test('that has had no quorum for long names the command that recovers it', async () => {
+    const after = async (leaderlessMs: number): Promise<string> => {
+      const alone = answerOf(3, { mode: null, leader: null, peers: [], leaderlessMs });
+      return problemsIn(await healthOf(alone, silence(1), silence(2))).join('\n');
+    };
+    expect(await after(60_000)).not.toContain('recover');
+    expect(await after(600_000)).toMatch(/no quorum for 10 minutes: .*"bellwether recover"/);
+  });
+
   test('that is well', async () => {
     const health = await healthOf(answerOf(1), answerOf(2), answerOf(3));
     expect(health).toMatchObject({ status: 'well', problems: [] });

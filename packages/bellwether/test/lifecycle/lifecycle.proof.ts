@@ -164,6 +164,7 @@ describe.skipIf(missing !== undefined)(title, () => {
       await untilHealthy();
       await expectUnharmed();
     }
+    for (const id of FOUNDERS) await untilLogged(id, 'identityStored');
   });
 
   describe.each(YEARS)('in year %d', () => {
