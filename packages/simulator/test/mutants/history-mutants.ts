@@ -19,7 +19,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     patch(
       `${HISTORY}/history.ts`,
       "if (given === 'unchecked') return;",
-      'if (given.length > 0) return;',
+      "if (given === 'unchecked' || given.length > 0) return;",
     ),
   ),
   inDisasters(
