@@ -257,10 +257,10 @@ export class Rejoin {
     const { status } = this;
     const [peer] = this.#missing;
     const awaitsFounder = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
+    const fault = this.#options.damage ? 'data is damaged' : 'data directory is empty';
     const text = awaitsFounder
       ? `the first election waits for node ${peer}, which may have data`
-      : status &&
-        `this node's ${CAUSES[status.cause === 'damage' ? 'damage' : 'emptyDisk']}: ${status.message}`;
+      : status && `this node's ${fault}: ${status.message}`;
     if (text === undefined || text === this.#logged) return;
     this.#logged = text;
     const { onEvent } = this.#options;
@@ -268,8 +268,6 @@ export class Rejoin {
     else onEvent(text, { event: status?.phase === 'blocked' ? 'repairBlocked' : 'repairProgress' });
   }
 }
-
-const CAUSES = { emptyDisk: 'data directory is empty', damage: 'data is damaged' };
 
 const TWO_HISTORIES =
   'the other nodes hold different histories. `bellwether health` says how to keep one of them';
