@@ -58,13 +58,20 @@ const report = (change: Partial<Report>): Report => ({
   last: { index: 10, term: 17 },
   commit: 10,
   hasHistory: true,
+  isEstablished: true,
   hasAmnesia: false,
   voters: [1, 2, 3],
   votersOutgoing: [],
   learners: [],
   ...change,
 });
-const EMPTY = report({ term: 0, last: { index: 0, term: 0 }, hasHistory: false, hasAmnesia: true });
+const EMPTY = report({
+  term: 0,
+  last: { index: 0, term: 0 },
+  hasHistory: false,
+  isEstablished: false,
+  hasAmnesia: true,
+});
 const roundOf = (...reports: Report[]) => new Map(reports.map((it, at) => [at + 2, it]));
 
 describe('node 1, whose disk is empty,', () => {

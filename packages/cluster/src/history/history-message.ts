@@ -27,8 +27,10 @@ export interface Report {
   readonly isLeader: boolean;
   readonly last: EntryId;
   readonly commit: LogIndex;
-  /** The sender knows that the cluster was bootstrapped. */
+  /** The sender has entries, or has had some. */
   readonly hasHistory: boolean;
+  /** It also knows that the first of them is committed. */
+  readonly isEstablished: boolean;
   /** The sender may lack what it has promised. */
   readonly hasAmnesia: boolean;
   readonly voters: readonly NodeId[];
@@ -61,6 +63,7 @@ function readReport(round: string, value: Record<string, unknown>): Report | und
   const flags = {
     isLeader: value['isLeader'] === true,
     hasHistory: value['hasHistory'] === true,
+    isEstablished: value['isEstablished'] === true,
     hasAmnesia: value['hasAmnesia'] !== false,
   };
   return { kind: 'report', round, term, last, commit, voters, votersOutgoing, learners, ...flags };

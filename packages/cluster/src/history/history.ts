@@ -54,8 +54,7 @@ export class History {
   readonly identity: ClusterIdentity | undefined;
   readonly #node: LocalNode;
   readonly #isEnabled: boolean;
-  /** The log may be empty, but it was not always. */
-  readonly #hadData: boolean;
+  readonly #isDamaged: boolean;
   #rejoin: Rejoin | undefined;
   #ticks = 0;
 
@@ -69,14 +68,18 @@ export class History {
     this.#isEnabled = options !== undefined;
     this.identity = identity;
     identity?.look();
-    this.#hadData = options?.damage !== undefined || identity?.isNamed === true;
-    if (options === undefined || log.hardState().term > 0) return;
+    this.#isDamaged = options?.damage !== undefined;
+    if (options === undefined) return;
     const given = this.#hadData ? 'never' : options.bootstrap;
+    const hasTerm = log.hardState().term > 0;
+    const isEmpty = log.lastIndex() === node.core.state.foundingIndex;
+    if (hasTerm && !(isEmpty && given === 'majority' && options.isJoining !== true)) return;
     if (given === 'unchecked') return;
     const bootstrap = options.isJoining === true ? 'never' : given;
     this.#rejoin = new Rejoin(node, {
       ...options,
       bootstrap,
+      hasTerm,
       incarnation,
       wallMs: () => clock.wallMs(),
       onEvent,
@@ -133,6 +136,11 @@ export class History {
     if (this.#rejoin?.isDone === true) this.#rejoin = undefined;
   }
 
+  /** The log may be empty, but the cluster is not new. */
+  get #hadData(): boolean {
+    return this.#isDamaged || this.identity?.isNamed === true;
+  }
+
   #take(from: NodeId, bytes: Uint8Array): void {
     const word = this.#isEnabled ? decodeHistoryWord(bytes) : undefined;
     if (word?.kind === 'claim') this.identity?.onAnnouncement(from, word.claim);
@@ -157,6 +165,7 @@ export class History {
       last: { index: log.lastIndex, term: log.lastTerm },
       commit: core.commitIndex,
       hasHistory: log.lastIndex > foundingIndex || this.#hadData,
+      isEstablished: core.commitIndex > foundingIndex || this.#hadData,
       hasAmnesia: amnesia !== undefined || this.#rejoin?.isDone === false,
       voters,
       votersOutgoing,

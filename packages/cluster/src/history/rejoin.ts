@@ -14,6 +14,8 @@ export interface RejoinOptions {
    * others have had time to answer, when all of them have no data, or never.
    */
   readonly bootstrap: 'majority' | 'all' | 'never';
+  /** The log is empty, but the node has taken part in a first election on this disk. */
+  readonly hasTerm: boolean;
   /** The node is yet to be added, so an empty disk is no fault. */
   readonly isJoining?: boolean | undefined;
   readonly damage?: DeferredRepair | undefined;
@@ -40,7 +42,7 @@ export class Rejoin {
   readonly #options: RejoinOptions;
   readonly #founders: readonly NodeId[];
   readonly #connected = new Set<NodeId>();
-  /** bootstrapping: it takes part in a first election, with the peers that have no data. */
+  /** bootstrapping: it takes part in a first election, with the peers that have answered. */
   #phase: 'asking' | 'bootstrapping' | 'copying' | 'done' = 'asking';
   #hasSeenHistory: boolean;
   #roundNumber = 0;
@@ -63,7 +65,8 @@ export class Rejoin {
     this.#hasSeenHistory = hasEntries || options.bootstrap === 'never';
     if (options.damage !== undefined)
       options.onEvent(damageText(options.damage), { event: 'damageFound' });
-    forgetPromises(node.core);
+    if (options.hasTerm) this.#phase = 'bootstrapping';
+    else forgetPromises(node.core);
     this.#decide();
   }
 
@@ -120,7 +123,8 @@ export class Rejoin {
     this.look();
     if (!this.needsTicks || report.round !== this.#roundName) return;
     this.#round.set(peer, report);
-    this.#hasSeenHistory ||= report.hasHistory;
+    // A first entry that is not committed may be the result of this node's own vote.
+    this.#hasSeenHistory ||= this.#hasVoted ? report.isEstablished : report.hasHistory;
     if (this.#phase === 'bootstrapping' && this.#hasSeenHistory) {
       forgetPromises(this.#node.core);
       this.#phase = 'asking';
@@ -146,7 +150,7 @@ export class Rejoin {
   look(): void {
     const { core } = this.#node;
     if (this.#phase === 'bootstrapping') {
-      if (core.vote !== NO_NODE || core.leaderId !== NO_NODE) this.#phase = 'done';
+      if (core.lastIndex > core.state.foundingIndex) this.#phase = 'done';
     } else if (this.#phase === 'copying' && core.state.amnesia === undefined) {
       const isReported = this.status !== undefined;
       this.#phase = 'done';
@@ -154,6 +158,12 @@ export class Rejoin {
       const text = `this node has caught up to entry ${core.lastIndex}, and takes part fully`;
       this.#options.onEvent(text, { event: 'repairDone' });
     }
+  }
+
+  get #hasVoted(): boolean {
+    const { core } = this.#node;
+    if (this.#phase !== 'bootstrapping') return false;
+    return this.#options.hasTerm || core.vote !== NO_NODE || core.term > core.state.log.lastTerm;
   }
 
   get #roundName(): string {
@@ -188,6 +198,10 @@ export class Rejoin {
   }
 
   #decide(): void {
+    if (this.#hasVoted) {
+      if (this.#missing.length === 0) this.#phase = 'done';
+      return;
+    }
     const isAlone = this.#founders.every((id) => id === this.#node.id);
     if (isAlone && !this.#hasSeenHistory) return this.#assume(NO_PROMISES, 'done');
     const members = membersIn(this.#round, this.#founders);

@@ -131,6 +131,8 @@ export class Invariants implements Observer {
     const watched = this.#of(nodeId);
     const { core } = driver;
     if (core.state.amnesia?.floor !== undefined) this.#repairing.add(nodeId);
+    // A node that has only voted in a bootstrap forgets that when it meets an older history.
+    if (core.state.amnesia !== undefined && core.lastIndex === 0) this.#promises.onDiskLost(nodeId);
     watched.ownState = checkNodeInvariants(core, watched.ownState);
     watched.monotonic.observe(core.term, core.commitIndex);
     this.#leases.onState(nodeId, core.term, core.holdsLease);
