@@ -155,7 +155,7 @@ describe('a simulated cluster shows', { timeout: 120_000 }, () => {
     const createService = (): Register =>
       ++services % 3 === 0 ? new WrongRegister() : new Register();
     const application = registerApplication(createService);
-    expect(caughtBy({ application })).toBe('replicasAgree');
+    expect(caughtBy({ application, conditions: IDEAL_CONDITIONS })).toBe('replicasAgree');
   });
 
   it('nothing where nothing is wrong', () => {

@@ -41,7 +41,6 @@ export function openLogForRepair(
 ): OpenedLog<LogStore> {
   const { fileSystem, directory } = options;
   const place: AsidePlace = { ...options, folder: '' };
-  fileSystem.makeDirectory(directory);
   if (isBeingMoved(place)) whileLocked(place, () => completeMove(place));
   try {
     return { log: LogStore.open(options) };

@@ -84,7 +84,13 @@ export function completeMove(place: AsidePlace): string | undefined {
 }
 
 export function isBeingMoved({ fileSystem, directory, folder }: AsidePlace): boolean {
-  return fileSystem.list(directory + folder).includes(MOVE_FILE);
+  try {
+    return fileSystem.list(directory + folder).includes(MOVE_FILE);
+  } catch (error) {
+    // Opening the log reports this better.
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return false;
+    throw error;
+  }
 }
 
 function move(place: AsidePlace, stamp: string): string {

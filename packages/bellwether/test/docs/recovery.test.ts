@@ -66,6 +66,12 @@ const health = async (): Promise<string> =>
 /** The cluster is healthy, and both groups have their data. */
 async function expectWhole(): Promise<void> {
   const outcome = () => outcomeOf('health', '--server', cluster.connectString);
+  // A node that is starting counts as healthy as soon as its peers hear it.
+  await cluster.waitUntilServing();
+  for (const { address } of cluster.nodes) {
+    const groups = async () => (await outcomeOf('groups', 'list', '--server', address)).out;
+    await expect.poll(groups, PATIENTLY).toContain('serving');
+  }
   await expect.poll(outcome, PATIENTLY).toMatchObject({ code: 0 });
   expect(await inBothGroups(read)).toEqual([MARK, MARK]);
   expect(new Set((await cluster.digestsAtSameZxid()).map(({ digest }) => digest)).size).toBe(1);

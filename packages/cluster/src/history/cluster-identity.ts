@@ -123,6 +123,25 @@ export class ClusterIdentity implements PeerHistories {
     return this.#differing.get(peer) === 'history';
   }
 
+  /**
+   * Drops a first entry if a peer has committed another. That may be an older history, in which this
+   * node has lost promises.
+   *
+   * @returns whether it did
+   */
+  dropIfSuperseded(): boolean {
+    if (this.#differing.size === 0) return false;
+    this.look();
+    const supersedes = ([peer, difference]: [NodeId, string]): boolean => {
+      const claim = this.#claims.get(peer);
+      return difference === 'entry' && claim !== undefined && hasCommitted(claim);
+    };
+    if (this.#seen.hasCommitted === true || ![...this.#differing].some(supersedes)) return false;
+    dropUncommitted(this.#node.core);
+    this.look();
+    return true;
+  }
+
   // --- messages ---
 
   /**
@@ -149,6 +168,9 @@ export class ClusterIdentity implements PeerHistories {
     const claims = peers.flatMap((peer) => this.#claims.get(peer) ?? []);
     if (claims.some((one) => claims.some((other) => areForeign(one, other)))) return false;
     const named = claims.find(({ state }) => state === 'named')?.identity;
+    // A peer that proposes another identity may have lost its disk too, and not know it.
+    const ids = claims.flatMap(({ identity }) => identity?.id ?? []);
+    if (named !== undefined && ids.some((id) => id !== named.id)) return false;
     if (!this.isNamed && named !== undefined) this.#adopt(named);
     return true;
   }

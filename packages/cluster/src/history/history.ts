@@ -53,19 +53,20 @@ export function withFoundingIdentity(config: RaftConfig, surroundings: Surroundi
 export class History {
   readonly identity: ClusterIdentity | undefined;
   readonly #node: LocalNode;
-  readonly #isEnabled: boolean;
+  readonly #surroundings: Surroundings;
+  readonly #connected = new Set<NodeId>();
   readonly #isDamaged: boolean;
   #rejoin: Rejoin | undefined;
   #ticks = 0;
 
   /** To be made before the core does any work. */
   constructor(node: LocalNode, surroundings: Surroundings) {
-    const { history: options, log, incarnation, clock, onEvent = () => {} } = surroundings;
+    const { history: options, log, clock, onEvent = () => {} } = surroundings;
     const store = options?.identity;
     const parts = store && { store, onEvent, nowMs: () => clock.nowMs() };
     const identity = parts && new ClusterIdentity(node, startingIdentity(surroundings), parts);
     this.#node = node;
-    this.#isEnabled = options !== undefined;
+    this.#surroundings = surroundings;
     this.identity = identity;
     identity?.look();
     this.#isDamaged = options?.damage !== undefined;
@@ -76,16 +77,7 @@ export class History {
     if (hasTerm && !(isEmpty && given === 'majority' && options.isJoining !== true)) return;
     if (given === 'unchecked') return;
     const bootstrap = options.isJoining === true ? 'never' : given;
-    this.#rejoin = new Rejoin(node, {
-      ...options,
-      bootstrap,
-      hasTerm,
-      incarnation,
-      wallMs: () => clock.wallMs(),
-      onEvent,
-      isLegacy: options.isLegacy ?? ((peer) => identity?.isLegacy(peer) === true),
-      adoptFrom: (peers) => identity?.adoptFrom(peers) ?? true,
-    });
+    this.#beginRejoin(options, { bootstrap, hasTerm });
   }
 
   get repair(): RepairStatus | undefined {
@@ -109,17 +101,22 @@ export class History {
   onMessage(message: PeerMessage): boolean {
     if (message.type === 'History') {
       this.#take(message.from, message.bytes);
+      this.#checkSuperseded();
       return false;
     }
+    this.#checkSuperseded();
     if (this.identity?.admits(message) === false) return false;
     return message.type === 'Vitals' || this.#rejoin?.admits(message.from) !== false;
   }
 
   onConnected(peer: NodeId): void {
+    this.#connected.add(peer);
     this.#rejoin?.onConnected(peer);
+    this.#checkSuperseded();
   }
 
   onDisconnected(peer: NodeId): void {
+    this.#connected.delete(peer);
     this.identity?.onDisconnected(peer);
     this.#rejoin?.onDisconnected(peer);
   }
@@ -136,13 +133,35 @@ export class History {
     if (this.#rejoin?.isDone === true) this.#rejoin = undefined;
   }
 
+  #beginRejoin(options: HistoryOptions, how: Pick<RejoinOptions, 'bootstrap' | 'hasTerm'>): void {
+    const { incarnation, clock, onEvent = () => {} } = this.#surroundings;
+    const { identity } = this;
+    this.#rejoin = new Rejoin(this.#node, {
+      ...options,
+      ...how,
+      incarnation,
+      wallMs: () => clock.wallMs(),
+      onEvent,
+      isLegacy: options.isLegacy ?? ((peer) => identity?.isLegacy(peer) === true),
+      adoptFrom: (peers) => identity?.adoptFrom(peers) ?? true,
+    });
+    for (const peer of this.#connected) this.#rejoin.onConnected(peer);
+  }
+
+  #checkSuperseded(): void {
+    const options = this.#surroundings.history;
+    if (options === undefined || this.identity?.dropIfSuperseded() !== true) return;
+    if (options.bootstrap === 'unchecked') return;
+    this.#beginRejoin({ ...options, damage: undefined }, { bootstrap: 'never', hasTerm: false });
+  }
+
   /** The log may be empty, but the cluster is not new. */
   get #hadData(): boolean {
     return this.#isDamaged || this.identity?.isNamed === true;
   }
 
   #take(from: NodeId, bytes: Uint8Array): void {
-    const word = this.#isEnabled ? decodeHistoryWord(bytes) : undefined;
+    const word = this.#surroundings.history && decodeHistoryWord(bytes);
     if (word?.kind === 'claim') this.identity?.onAnnouncement(from, word.claim);
     else if (this.identity?.isForeign(from) === true) return;
     else if (word?.kind === 'report') this.#rejoin?.onReport(from, word);
