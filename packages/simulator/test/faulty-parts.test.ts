@@ -8,6 +8,7 @@ import { CommandAdmission } from '@bellwether/cluster/testing';
 import { RaftNode } from '@bellwether/raft';
 import type { File, FileSystem, LogStore } from '@bellwether/storage';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { IDEAL_CONDITIONS } from '../src/conditions.ts';
 import type { SimulationOptions } from '../src/index.ts';
 import { Register, registerApplication, runSeed as simulate, Violation } from '../src/index.ts';
 
