@@ -195,6 +195,8 @@ export const LIMITS = {
   promotionChecks: 20,
   /** A node with an empty disk repeats its inquiry after this many ticks. */
   inquiryTicks: 5,
+  /** Such a node reports that it is blocked after this many ticks without a leader to copy from. */
+  repairLeaderlessTicks: 3_000,
   /** A node of another history is reported for this long after it was last refused. */
   foreignPeerMs: 10_000,
   hostCharactersMax: 255,

@@ -54,6 +54,8 @@ export class Rejoin {
   #floor: EntryId | undefined;
   #obstacle: string | undefined;
   #ticks = 0;
+  /** Ticks in a row in which it was to copy, and had no leader. */
+  #leaderlessTicks = 0;
   #logged = '';
 
   constructor(node: LocalNode, options: RejoinOptions) {
@@ -87,6 +89,9 @@ export class Rejoin {
     const { damage, isJoining } = this.#options;
     const cause = damage === undefined ? 'emptyDisk' : 'damage';
     if (!this.#hasSeenHistory || this.isDone || (isJoining === true && !damage)) return undefined;
+    if (this.#leaderlessTicks >= LIMITS.repairLeaderlessTicks) {
+      return { cause, phase: 'blocked', message: NO_LEADER };
+    }
     if (this.#floor !== undefined) {
       const message = `copying from the leader, up to entry ${this.#floor.index}`;
       return { cause, phase: 'copying', message, targetIndex: this.#floor.index };
@@ -140,6 +145,9 @@ export class Rejoin {
   tick(): void {
     this.#ticks += 1;
     this.look();
+    const isLeaderless = this.#phase === 'copying' && this.#node.core.leaderId === NO_NODE;
+    this.#leaderlessTicks = isLeaderless ? this.#leaderlessTicks + 1 : 0;
+    if (this.#leaderlessTicks === LIMITS.repairLeaderlessTicks) this.#log();
     if (this.#ticks % LIMITS.inquiryTicks !== 0 || !this.needsTicks) return;
     this.#decide();
     if (this.needsTicks) this.#askAll();
@@ -282,6 +290,10 @@ export class Rejoin {
     else onEvent(text, { event: status?.phase === 'blocked' ? 'repairBlocked' : 'repairProgress' });
   }
 }
+
+const NO_LEADER =
+  'no node is elected that has every write which this one may have acknowledged. Start the other ' +
+  'members. If all are running, stop them and run `bellwether recover` (docs/recovery.md)';
 
 const TWO_HISTORIES =
   'the other nodes hold different histories. `bellwether health` says how to keep one of them';
