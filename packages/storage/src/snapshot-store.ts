@@ -129,8 +129,8 @@ export class SnapshotStore {
   #removeOld(): void {
     const { fileSystem, limits } = this.#options;
     while (this.#names.length > limits.snapshotsKept) {
-      fileSystem.remove(this.#path(this.#names[0] as string));
-      this.#names.shift();
+      // A removal that reports an error may have happened. The next start removes what is left.
+      fileSystem.remove(this.#path(this.#names.shift() as string));
     }
   }
 

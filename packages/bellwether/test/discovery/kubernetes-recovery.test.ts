@@ -1,6 +1,6 @@
 /*
- * Runs the steps for Kubernetes of docs/recovery.md on nodes that find each other as pods do. There
- * is no Kubernetes: `kubectl exec` runs here, and the chart's `maintenance` stops the nodes.
+ * Runs the steps for Kubernetes of docs/recovery.md on nodes that find each other as pods do.
+ * Kubernetes is mocked: `kubectl exec` runs locally, and the chart's `maintenance` stops the nodes.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

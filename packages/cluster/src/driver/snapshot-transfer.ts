@@ -36,9 +36,9 @@ export function sendNewestSnapshot(
   const reader = openIntact(owner);
   if (reader === undefined) return onDone('failed');
   owner.work.onSnapshotSent(offer.to);
-  // One that came from elsewhere does not say who the members are.
-  const { index, term } = reader.metadata;
-  const membership = owner.core.membershipAt(index);
+  // An initial snapshot has no members. Any other may be ahead of the core, so its own list counts.
+  const { index, term, membership: stored } = reader.metadata;
+  const membership = stored.voters.length > 0 ? stored : owner.core.membershipAt(index);
   const source: SnapshotSource = {
     metadata: reader.metadata,
     readChunk: () => reportingDamage(owner, () => reader.readChunk()),

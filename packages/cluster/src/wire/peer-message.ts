@@ -57,7 +57,7 @@ export interface GroupsMessage {
   readonly bytes: Uint8Array;
 }
 
-/** About the sender's data (see history/history-message.ts). Older releases pass over it. */
+/** An identity claim, inquiry or report (see history/history-message.ts). Older releases ignore it. */
 export interface HistoryMessage {
   readonly type: 'History';
   readonly from: NodeId;
