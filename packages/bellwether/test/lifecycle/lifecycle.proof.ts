@@ -259,10 +259,15 @@ describe.skipIf(missing !== undefined)(title, () => {
 
   it("goes on while the leader's disk is full, which resumes when there is space", async () => {
     const leader = await leaderAt(PORTS.groups[0]);
-    site.disks.get(leader)!.fill();
-    await untilLogged(leader, 'diskFull');
+    const disk = site.disks.get(leader)!;
+    // The node frees space whenever it removes an old segment or snapshot.
+    const fillAndRead = (): string => {
+      disk.fill();
+      return site.outputOf(leader);
+    };
+    await expect.poll(fillAndRead, { timeout: DEADLINE_MS }).toContain('event=diskFull');
     await untilWorkersWrite();
-    site.disks.get(leader)!.empty();
+    disk.empty();
     await untilLogged(leader, 'diskHasSpace');
     await untilHealthy();
     await expectUnharmed();

@@ -6,6 +6,11 @@ import type { World } from '../world.ts';
 
 /** A client stops proposing while its node has this many of its commands. */
 const PENDING_MAX = 150;
+/**
+ * Limit for all nodes together. The smallest window commits one command at a time, in up to 20 ms,
+ * and that backlog has to drain within the 10 s of the liveness check.
+ */
+const CLUSTER_PENDING_MAX = 450;
 const READS_PENDING_MAX = 40;
 
 /** Clients of every node that runs: bursts of commands, and reads. */
@@ -69,9 +74,10 @@ export class RegisterClients implements Clients {
   }
 
   #propose({ process }: SimulatedNode, count: number): void {
+    const pendingMax = Math.min(PENDING_MAX, CLUSTER_PENDING_MAX / this.#nodes.length);
     process?.service.run(() => {
       for (let i = 0; i < count; i++) {
-        if (process.host.pendingCommands < PENDING_MAX) process.host.propose(this.#payload());
+        if (process.host.pendingCommands < pendingMax) process.host.propose(this.#payload());
       }
     });
   }
