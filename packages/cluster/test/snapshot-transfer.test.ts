@@ -2,7 +2,7 @@ import type { InstallSnapshot, Message, RaftNode } from '@bellwether/raft';
 import { LogStore } from '@bellwether/storage';
 import { FaultyFileSystem } from '@bellwether/storage/testing';
 import { describe, expect, it } from 'vitest';
-import { receiveSnapshot } from '../src/driver/snapshot-transfer.ts';
+import { receiveSnapshot, sendNewestSnapshot } from '../src/driver/snapshot-transfer.ts';
 import type { Transport } from '../src/transport/transport.ts';
 
 const MEMBERSHIP = { voters: [1, 2], votersOutgoing: [], learners: [] };
@@ -82,5 +82,25 @@ describe('a snapshot that a peer streams', () => {
     const newest = node.owner.log.snapshot();
     node.owner.log.installSnapshot(newest);
     expect(node.owner.log.lastIndex()).toBe(20);
+  });
+});
+
+describe('a snapshot that is sent to a peer', () => {
+  it('carries its own members, although the core of the sender is behind it', () => {
+    const node = openNode();
+    receive(node, offerOf(20, 3));
+    node.flush();
+    const sent: InstallSnapshot[] = [];
+    const sender = {
+      ...node.owner,
+      core: { membershipAt: () => ({ ...MEMBERSHIP, voters: [1] }) } as unknown as RaftNode,
+      transport: {
+        streamSnapshot: (message: InstallSnapshot) => void sent.push(message),
+      } as unknown as Transport,
+      work: { onSnapshotSent: () => {} },
+      repairs: { onDamage: () => {} },
+    };
+    sendNewestSnapshot(sender, offerOf(20, 3), () => {});
+    expect(sent.map(({ snapshot }) => snapshot.membership.voters)).toEqual([[1, 2]]);
   });
 });

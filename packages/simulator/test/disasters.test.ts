@@ -8,8 +8,7 @@ it.each([
   [1656, 3, 'only an adopted identity is left of the cluster'],
   [2241, 3, 'a peer proposes another identity'],
   [5550, 3, 'the removal of a snapshot reports an error, but has happened'],
-  [4432, 5, 'the most complete log is on a node that cannot lead'],
-  [4643, 5, "a donor's snapshot is ahead of its log"],
+  [4875, 5, 'a full backlog drains through the smallest window'],
 ])('disaster seed %d on %d nodes passes: %s', { timeout: 120_000 }, (seed, nodes) => {
   const { failure } = simulate({ seed, nodes, application: APPLICATIONS.disasters() });
   expect(failure?.error).toBeUndefined();

@@ -1,0 +1,83 @@
+import { MemoryLog, RaftNode, type RaftConfig } from '@bellwether/raft';
+import { describe, expect, it } from 'vitest';
+import { decodeHistoryWord, type Report } from '../src/history/history-message.ts';
+import { Rejoin } from '../src/history/rejoin.ts';
+import { LIMITS } from '../src/limits.ts';
+import type { Transport } from '../src/transport/transport.ts';
+import type { HistoryMessage } from '../src/wire/peer-message.ts';
+
+const MEMBERSHIP = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };
+const CONFIG: RaftConfig = {
+  id: 1,
+  heartbeatTicks: 5,
+  electionTicksMin: 100,
+  electionTicksSpread: 50,
+  appendBytesMax: 1024,
+  inflightMessagesMax: 8,
+  inflightBytesMax: 8192,
+  uncommittedBytesMax: 8192,
+  committedBytesMax: 8192,
+  leaseReads: false,
+  initialMembership: MEMBERSHIP,
+  priorities: new Map(),
+};
+const FOLLOWER: Omit<Report, 'round'> = {
+  kind: 'report',
+  term: 17,
+  isLeader: false,
+  last: { index: 10, term: 17 },
+  commit: 10,
+  hasHistory: true,
+  isEstablished: true,
+  hasAmnesia: false,
+  ...MEMBERSHIP,
+};
+
+/** Node 1 with an empty disk, once two followers have answered all of its inquiries. */
+function rejoinAmongFollowers() {
+  const core = new RaftNode(CONFIG, new MemoryLog(), () => 0);
+  const sent: HistoryMessage[] = [];
+  const events: (string | undefined)[] = [];
+  const transport = { send: (message: HistoryMessage) => void sent.push(message) };
+  const rejoin = new Rejoin(
+    { id: 1, core, transport: transport as unknown as Transport },
+    {
+      bootstrap: 'majority',
+      hasTerm: false,
+      incarnation: 1,
+      wallMs: () => 0,
+      isLegacy: () => false,
+      adoptFrom: () => true,
+      onEvent: (_, note) => void events.push(note?.event),
+    },
+  );
+  for (const peer of [2, 3]) rejoin.onConnected(peer);
+  for (let message = sent.shift(); message !== undefined; message = sent.shift()) {
+    const word = decodeHistoryWord(message.bytes);
+    if (word?.kind === 'inquiry') rejoin.onReport(message.to, { ...FOLLOWER, round: word.round });
+  }
+  const tick = (count: number): void => {
+    for (let at = 0; at < count; at += 1) rejoin.tick();
+  };
+  return { core, rejoin, events, tick };
+}
+
+describe('an empty node whose peers elect no leader', () => {
+  it('reports that it is blocked, and names the command to run', () => {
+    const { rejoin, events, tick } = rejoinAmongFollowers();
+    tick(LIMITS.repairLeaderlessTicks - 1);
+    expect(rejoin.status).toMatchObject({ phase: 'copying', targetIndex: 10 });
+    tick(1);
+    expect(rejoin.status?.phase).toBe('blocked');
+    expect(rejoin.status?.message).toContain('bellwether recover');
+    expect(events).toEqual(['repairProgress', 'repairBlocked']);
+  });
+
+  it('resumes when a leader appears', () => {
+    const { core, rejoin, tick } = rejoinAmongFollowers();
+    tick(LIMITS.repairLeaderlessTicks);
+    core.state.leaderId = 2;
+    tick(1);
+    expect(rejoin.status?.phase).toBe('copying');
+  });
+});
