@@ -102,6 +102,7 @@ export class BackupSchedule {
 
   async #take(): Promise<void> {
     const { log, consensus, save } = this.#parts;
+    const beganMs = this.#parts.nowMs();
     const [node, timeMs] = [serverIdOf(consensus.nodeId), this.#timeMs];
     const file = this.#store.pathAt(timeMs);
     this.#isTaking = true;
@@ -112,7 +113,7 @@ export class BackupSchedule {
         log.event('scheduledBackupFailed', 'old backups could not be removed', { reason });
       });
       this.#merge({ sinceMs: timeMs, last: { timeMs, node, file, bytes } });
-      const ms = this.#timeMs - timeMs;
+      const ms = Math.round(this.#parts.nowMs() - beganMs);
       log.event('scheduledBackupTaken', 'scheduled backup written and verified', {
         file,
         bytes,
