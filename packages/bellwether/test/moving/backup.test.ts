@@ -33,6 +33,19 @@ describe('bellwether backup', () => {
     expect(hashOf(linesIn(at('second')))).toBe(expected.tree);
   });
 
+  test('of a whole cluster in format 1 is restored with its groups', async () => {
+    const at = join.bind(undefined, scratchDirectory());
+    const file = join(import.meta.dirname, '..', 'testdata', 'server-format-1.backup');
+    await done('restore', file, '--to', at('data'));
+    expect(await done('backup', at('again'), '--all', '--from', at('data'))).toMatchObject({
+      groups: [
+        { name: null, znodes: 6 },
+        { name: 'jobs', znodes: 5 },
+      ],
+    });
+    expect(linesIn(at('data')).join('\n')).toContain('/app/config');
+  });
+
   test('names a file in a directory, keeps it private, and replaces only backups', async () => {
     const { url } = await startWithAdmin();
     const root = scratchDirectory({ 'notes.txt': 'mine' });

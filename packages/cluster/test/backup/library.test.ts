@@ -158,3 +158,22 @@ describe('hosts', { timeout: 120_000 }, () => {
     }
   });
 });
+
+describe('a backup in format 1', { timeout: 120_000 }, () => {
+  const restore = async (name: string): Promise<string> => {
+    const directory = temporaryDirectory();
+    const file = join(import.meta.dirname, 'testdata', name);
+    await restoreBackup(file, { to: join(directory, '1') });
+    return directory;
+  };
+
+  it('restores a Cluster', async () => {
+    const [node] = await startClusters([1], await restore('cluster-format-1.backup'));
+    expect(await node!.read(undefined)).toBe(42);
+  });
+
+  it('restores a host with its groups', async () => {
+    const [host] = await startHosts([1], await restore('host-format-1.backup'));
+    expect([await countOn(host!, 'a'), await countOn(host!, 'b')]).toEqual([7, 11]);
+  });
+});
