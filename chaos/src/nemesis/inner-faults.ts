@@ -8,7 +8,7 @@ export const diskFull: Begin = ({ node }) => {
   return Promise.resolve(() => Promise.resolve(node.disk.empty()));
 };
 
-/** A node whose flush fails ends itself, and starts again once its disk is well. */
+/** A node whose flush fails exits, and is restarted once its disk is healthy. */
 export const diskFails: Begin = async ({ cluster, strike, node }) => {
   cluster.faults.begin(node.id, 'diskFails');
   node.noteDiskTrouble();

@@ -89,7 +89,7 @@ describe('node 1, whose disk is empty,', () => {
     expect(lost([1, 2, 3, 4], EMPTY, report({ voters: [1, 2, 3, 4] }))).toEqual([]);
   });
 
-  it('passes over a report that is malformed', () => {
+  it('ignores a malformed report', () => {
     expect(decodeHistoryWord(encodeHistoryWord(EMPTY))).toEqual(EMPTY);
     for (const change of [{ term: -1 }, { term: 2 ** 53 - 1 }, { voters: [0.5] }]) {
       expect(decodeHistoryWord(encodeHistoryWord(report(change)))).toBeUndefined();

@@ -16,7 +16,7 @@ export interface RejoinOptions {
   readonly bootstrap: 'majority' | 'all' | 'never';
   /** The log is empty, but the node has taken part in a first election on this disk. */
   readonly hasTerm: boolean;
-  /** The node is yet to be added, so an empty disk is no fault. */
+  /** The node has not been added yet, so an empty disk is expected. */
   readonly isJoining?: boolean | undefined;
   readonly damage?: DeferredRepair | undefined;
   readonly incarnation: number;

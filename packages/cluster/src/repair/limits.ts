@@ -7,7 +7,7 @@ export const REPAIR_LIMITS = {
   spaceRetryMs: 500,
   /** Between two requests for a peer's snapshot. */
   askMs: 200,
-  /** A peer that has sent nothing for this long is passed over for the next one. */
+  /** The next peer is asked when one has sent nothing for this long. */
   donorMs: 3_000,
   /** A rebuild that has waited this long for a snapshot is reported as blocked. */
   blockedMs: 30_000,

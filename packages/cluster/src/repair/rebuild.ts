@@ -23,7 +23,7 @@ export class Rebuild {
   readonly #node: RepairedNode;
   readonly #why: RebuildReason;
   readonly #onStored: () => void;
-  /** No entry is delivered twice, and the damaged ones are passed over. */
+  /** No entry is delivered twice, and the damaged ones are skipped. */
   readonly #indexMin: LogIndex;
   readonly #beganMs: number;
   #askedMs = -Infinity;

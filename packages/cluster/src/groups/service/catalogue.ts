@@ -51,7 +51,7 @@ export type CatalogueCommand =
       readonly name: string;
       readonly id: GroupId;
       readonly version: number;
-      /** With a version that no group has, so that older releases pass over the command. */
+      /** With a version that no group has, so that older releases ignore the command. */
       readonly isFounded?: true;
     };
 
