@@ -6,11 +6,7 @@ import { readSmallFile, replaceSmallFile } from '../src/small-file.ts';
 const IDENTITY = { id: '2b2992fe009ce24d', origin: 'bootstrap' } as const;
 const TEXT = '{"id":"2b2992fe009ce24d","origin":"bootstrap"}\n76a66c89\n';
 
-function emptyDirectory(): MemoryFileSystem {
-  const fileSystem = new MemoryFileSystem(queueMicrotask);
-  fileSystem.makeDirectory('/data');
-  return fileSystem;
-}
+const emptyDirectory = (): MemoryFileSystem => new MemoryFileSystem(queueMicrotask);
 
 describe('the identity file', () => {
   it('is a line of JSON and its checksum', () => {

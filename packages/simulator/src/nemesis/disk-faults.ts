@@ -111,7 +111,7 @@ const fullDisk: Fault = {
     disk.fill();
     world.after(random.range(20, FULL_MS_MAX), () => {
       world.note(`${id} disk has room again`);
-      disk.fileSystem.isFull = false;
+      disk.empty();
     });
     return true;
   },

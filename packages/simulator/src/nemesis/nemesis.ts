@@ -97,7 +97,7 @@ export class Nemesis {
     }
     for (const node of nodes) {
       node.disk.speed = GOOD_DISK;
-      node.disk.fileSystem.isFull = false;
+      node.disk.empty();
       node.disk.mend();
       node.disk.giveUpWaiting();
       node.clock.rate = 1;

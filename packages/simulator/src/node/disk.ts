@@ -63,9 +63,9 @@ export class SimulatedDisk {
     });
   }
 
-  /** When the last write is or was durable that took longer than on a good disk. */
+  /** When the disk was last full, or when its last slow write is or was durable. */
   get disturbedMs(): number {
-    return this.#disturbedMs;
+    return this.fileSystem.isFull ? Infinity : this.#disturbedMs;
   }
 
   /** Whether the disk is to blame for an error, given what was done to it. */
@@ -79,6 +79,11 @@ export class SimulatedDisk {
   fill(): void {
     this.wasFull = true;
     this.fileSystem.isFull = true;
+  }
+
+  empty(): void {
+    if (this.fileSystem.isFull) this.#disturbedMs = Math.max(this.#disturbedMs, this.#nowMs());
+    this.fileSystem.isFull = false;
   }
 
   /** The next operation of this kind is reported as failed, whatever became of it. */
