@@ -110,7 +110,7 @@ export class MembershipLeader {
       this.#reportArrival(members);
       return this.#remedyDead(members);
     }
-    if (!this.#hasQuorum(step)) return;
+    if (!this.#hasCurrentQuorum(step)) return;
     const { outcome } = core.changeMembership(step);
     const who = `voters ${step.voters.join(', ')}, learners ${step.learners.join(', ') || 'none'}`;
     if (outcome === 'accepted') this.#tell(`the membership goes on to ${who}`);
@@ -132,7 +132,7 @@ export class MembershipLeader {
     const { dead, members } = remedy;
     // In one step: a standby that failed between two would be waited for, and no other one taken.
     const step = stepTo(membership, members, isReady);
-    if (!this.#hasQuorum(step)) return;
+    if (!this.#hasCurrentQuorum(step)) return;
     const wish = { changeId: `dead.${dead}.${current.version}`, members };
     if (this.#decide(wish, step, current) !== undefined) this.#reportRemedy(remedy);
   }
@@ -170,6 +170,7 @@ export class MembershipLeader {
       const text = `of the voters ${step.voters.join(', ')} no majority is alive`;
       return refused('noQuorum', text, current);
     }
+    if (!this.#hasCurrentQuorum(step)) return undefined;
     const next = this.#decide(request, step, current);
     if (next !== undefined) this.#await(from, request.requestId, next);
     return undefined;
@@ -207,6 +208,19 @@ export class MembershipLeader {
   /** Whether a majority of those who would vote is alive: without it, nothing would be decided again. */
   #hasQuorum({ voters }: MembershipStep): boolean {
     return voters.filter(this.#livenessOfVoters()).length * 2 > voters.length;
+  }
+
+  /**
+   * Whether that majority also has an entry of this term. A voter with an empty log is alive, but
+   * does not vote, and a quorum that needs it could never elect the leader to copy from.
+   */
+  #hasCurrentQuorum({ voters }: MembershipStep): boolean {
+    const { core, id } = this.#owner;
+    const isAlive = this.#livenessOfVoters();
+    const current = core.status().progress.filter(({ match }) => match >= core.termStartIndex);
+    const isCurrent = (voter: NodeId): boolean =>
+      voter === id || current.some(({ nodeId }) => nodeId === voter);
+    return voters.filter((voter) => isAlive(voter) && isCurrent(voter)).length * 2 > voters.length;
   }
 
   #livenessOfVoters(): (voter: NodeId) => boolean {

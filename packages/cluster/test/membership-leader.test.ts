@@ -1,0 +1,68 @@
+import type { NodeId, RaftNode } from '@bellwether/raft';
+import { describe, expect, it } from 'vitest';
+import { systemClock } from '../src/clock.ts';
+import { MembershipLeader } from '../src/driver/membership-leader.ts';
+import type { Member } from '../src/membership/members.ts';
+import type { MembershipStep } from '../src/membership/next-step.ts';
+import type { Transport } from '../src/transport/transport.ts';
+
+const TERM_START = 10;
+
+const voterAt = (id: NodeId): Member => {
+  return { id, host: `node-${id}`, port: 2888, role: 'voter', priority: 1, note: '' };
+};
+
+/** Node 1 leads nodes 2 and 3. Both are connected and active, and node 3 has an empty log. */
+function leaderBesideEmptyVoter() {
+  const empty = { nodeId: 3, match: 0, recentlyActive: true };
+  const steps: (readonly NodeId[])[] = [];
+  const answers: unknown[] = [];
+  const core = {
+    role: 'leader',
+    termStartIndex: TERM_START,
+    lastIndex: TERM_START,
+    commitIndex: TERM_START,
+    membership: { voters: [1, 2, 3], votersOutgoing: [], learners: [] },
+    status: () => ({ progress: [{ nodeId: 2, match: TERM_START, recentlyActive: true }, empty] }),
+    changeMembership: ({ voters }: MembershipStep) => {
+      steps.push(voters);
+      return { outcome: 'accepted' };
+    },
+  } as unknown as RaftNode;
+  const transport = { isConnected: () => true } as unknown as Transport;
+  const members = [1, 2, 3].map(voterAt);
+  const leader = new MembershipLeader(
+    { id: 1, core, transport },
+    () => ({ version: 0, timeMs: 0, changeId: '', members, leaving: [] }),
+    (_, answer) => void answers.push(answer),
+    {
+      clock: systemClock,
+      logTimeMs: () => 0,
+      commitAllowanceMs: () => 0,
+      settings: {},
+      onEvent: () => {},
+    },
+  );
+  const ask = (...ids: NodeId[]): void => {
+    const change = { changeId: 'a', ifVersion: 0, members: ids.map(voterAt) };
+    leader.onRequest(2, { kind: 'change', requestId: 1, ...change });
+  };
+  return { empty, steps, answers, ask };
+}
+
+describe('a change of the members', () => {
+  it.each([[[3]], [[1, 3]]])('to voters %j waits until the empty one has caught up', (ids) => {
+    const { empty, steps, answers, ask } = leaderBesideEmptyVoter();
+    ask(...ids);
+    expect({ steps, answers }).toEqual({ steps: [], answers: [] });
+    empty.match = TERM_START;
+    ask(...ids);
+    expect(steps).toEqual([ids]);
+  });
+
+  it('does not wait for an empty voter that its quorum can do without', () => {
+    const { steps, ask } = leaderBesideEmptyVoter();
+    ask(1, 2);
+    expect(steps).toEqual([[1, 2]]);
+  });
+});
