@@ -72,7 +72,8 @@ function heardBehind(id: number, answers: readonly ServerAnswer[]): number | nul
   if (view === undefined || committed === null) return null;
   const newest = Math.max(view.applied, ...view.peers.map((peer) => peer.committed ?? 0));
   const entries = newest - committed;
-  return entries <= ENTRIES_ON_THE_WAY ? 0 : entries;
+  // A node with an empty log does not vote yet, however short the others' logs are.
+  return committed > 0 && entries <= ENTRIES_ON_THE_WAY ? 0 : entries;
 }
 
 /** Nodes hear each other many times a second. */

@@ -98,3 +98,12 @@ test('takes the word of the others for a node that can not be asked', async () =
   expect(await judged(20_000)).toMatchObject({ reason: 'node 3 lags by 80,000 entries' });
   expect(await judged(undefined)).toMatchObject({ reason: 'nobody can say how node 3 is' });
 });
+
+test('does not rely on an unreachable node that its peers report as empty', async () => {
+  const peers = viewOf(1).peers.map((peer) => ({ ...peer, committed: peer.node === 3 ? 0 : 90 }));
+  const answers = [answerOf(1, { applied: 90, peers }), answerOf(2, { applied: 90 }), silence(3)];
+  expect(await verdictOn(2, answers)).toMatchObject({
+    canStop: false,
+    reason: 'node 3 lags by 90 entries',
+  });
+});
