@@ -179,6 +179,16 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([1]);
   });
 
+  it('is not taken after a dropped batch of the same origin, until that is sent again', () => {
+    const { queue, add, elect, take } = campaign([]);
+    queue.onDropped({ term: TERM, seenIndex: 0, batch: batchOf(2, 7, 1) });
+    add(TERM, 0, batchOf(2, 7, 2));
+    elect();
+    expect(take()).toEqual([]);
+    add(TERM, 1, batchOf(2, 7, 1, 2));
+    expect(take()).toEqual([1, 2]);
+  });
+
   it('is not taken in another term', () => {
     const { core, queue, add, take } = campaign([]);
     add(TERM, 0, batchOf(2, 7, 1));

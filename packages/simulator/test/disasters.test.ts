@@ -8,6 +8,8 @@ it.each([
   [1656, 3, 'only an adopted identity is left of the cluster'],
   [2241, 3, 'a peer proposes another identity'],
   [5550, 3, 'the removal of a snapshot reports an error, but has happened'],
+  [22_232, 3, 'a superseded first leader is empty when another node is damaged'],
+  [23_598, 3, 'a restarted first candidate refuses the first commands of its voter'],
   [4875, 5, 'a full backlog drains through the smallest window'],
 ])('disaster seed %d on %d nodes passes: %s', { timeout: 120_000 }, (seed, nodes) => {
   const { failure } = simulate({ seed, nodes, application: APPLICATIONS.disasters() });

@@ -107,6 +107,12 @@ export class AdmissionQueue {
     return true;
   }
 
+  /** The node has refused a batch. Later ones of its origin must wait until it is sent again. */
+  onDropped(sending: Sending): void {
+    this.#miss(sending);
+    this.#tooEarly.add(originOf(sending));
+  }
+
   /** The core may have room again. */
   retry(): void {
     if (this.#waiting.length === 0 || !this.#isOpen) return;

@@ -73,9 +73,8 @@ export class ConsensusDriver implements TransportHandler {
     const config = withFoundingIdentity({ ...options.config, priorities }, options);
     this.core = new RaftNode(config, options.log, options.random);
     this.history = new History(this, options);
-    const logTimeMs = (newestMs: number): number => this.health.logTimeMs(newestMs);
     this.membership = membershipDutiesOf(this, options, priorities);
-    this.#admission = new AdmissionQueue(this.core, this.log, logTimeMs);
+    this.#admission = new AdmissionQueue(this.core, this.log, (ms) => this.health.logTimeMs(ms));
     const start = this.log.snapshot();
     this.work =
       options.work ?? new WorkCounts(this, this.#clock, start.index, this.log.lastIndex());
@@ -200,7 +199,9 @@ export class ConsensusDriver implements TransportHandler {
 
   onMessage(message: PeerMessage): void {
     if (this.isStopped) return;
-    if (!this.history.onMessage(message)) return this.#schedule();
+    const isAdmitted = this.history.onMessage(message);
+    if (!isAdmitted && message.type === 'ForwardCommands') this.#admission.onDropped(message);
+    if (!isAdmitted) return this.#schedule();
     this.#timeline.onMessage(message);
     this.health.beforeMessage(message);
     this.work.onMessage(message);

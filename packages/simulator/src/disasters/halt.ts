@@ -11,9 +11,17 @@ const REPORTED_MS_MAX = 45_000;
 const hasGivenUp = ({ process, refusal }: SimulatedNode): boolean =>
   refusal !== undefined || (process && statusOf(process.driver).repair?.phase) === 'blocked';
 
+/** Also a node that gave up its own first entry for another's: peers see it as a wiped one. */
+function hasNeverJoined({ disk, process }: SimulatedNode): boolean {
+  const core = process?.driver.core;
+  return disk.isUnused || (core?.state.amnesia !== undefined && core.commitIndex === 0);
+}
+
 /** Whether, by some node's membership, the voters that never lost data are no majority. */
 function isQuorumSpoiled(nodes: readonly SimulatedNode[]): boolean {
-  const intact = nodes.filter(({ disk }) => !disk.isSpoiled && !disk.isUnused).map(({ id }) => id);
+  const intact = nodes
+    .filter((it) => !it.disk.isSpoiled && !hasNeverJoined(it))
+    .map(({ id }) => id);
   const lacksQuorum = (voters: readonly number[]): boolean =>
     voters.length > 0 && 2 * voters.filter((id) => intact.includes(id)).length <= voters.length;
   return nodes.some(({ process }) => {

@@ -76,8 +76,8 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
       ),
       patch(
         'cluster/src/driver/driver.ts',
-        '=> this.health.logTimeMs(newestMs);',
-        '=> this.#clock.wallMs() - 0 * newestMs;',
+        '=> this.health.logTimeMs(ms));',
+        '=> this.#clock.wallMs() - 0 * ms);',
       ),
     ],
     seedsMax: 20,
