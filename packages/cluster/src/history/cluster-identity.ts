@@ -9,6 +9,7 @@ import type { PeerHistories } from '../transport/transport.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import { areForeign, decodeClaim, describeClaim, encodeClaim, hasCommitted } from './claims.ts';
 import { replacesAnother, type Claim } from './claims.ts';
+import { FellowFounders } from './fellow-founders.ts';
 import { ForeignPeers } from './foreign-peers.ts';
 import { encodeHistoryWord } from './history-message.ts';
 import type { HistoryStatus } from './history-status.ts';
@@ -42,6 +43,7 @@ export class ClusterIdentity implements PeerHistories {
   readonly #store: IdentityStore;
   readonly #onEvent: OnEvent;
   readonly #foreign: ForeignPeers;
+  readonly #founders: FellowFounders;
   /** Of the connected peers; undefined for one of an older release. */
   readonly #claims = new Map<NodeId, Claim | undefined>();
   /** Connected peers with a first entry other than this node's, or with another history. */
@@ -49,6 +51,7 @@ export class ClusterIdentity implements PeerHistories {
   /** Without `id` until the cluster has one. Undefined for data of older releases, and for none. */
   #identity: Identity | undefined;
   #isStored = true;
+  #awaited: NodeId | undefined;
   #claim: Claim = { state: 'empty' };
   #seen: { current?: Membership; committed?: Membership; hasCommitted?: boolean } = {};
 
@@ -63,6 +66,8 @@ export class ClusterIdentity implements PeerHistories {
     this.#store = parts.store;
     this.#onEvent = parts.onEvent;
     this.#foreign = new ForeignPeers(parts.nowMs, parts.onEvent);
+    const { voters } = node.core.state.config.initialMembership;
+    this.#founders = new FellowFounders(voters.filter((id) => id !== node.id));
   }
 
   get id(): string | undefined {
@@ -98,10 +103,9 @@ export class ClusterIdentity implements PeerHistories {
   }
 
   onConnected(peer: NodeId, said: string | undefined): void {
-    this.#claims.set(peer, decodeClaim(said));
     // The claim may have changed since the hello was sent.
     this.#announceTo(peer);
-    this.#compare(peer);
+    this.onAnnouncement(peer, decodeClaim(said));
   }
 
   onDisconnected(peer: NodeId): void {
@@ -109,8 +113,9 @@ export class ClusterIdentity implements PeerHistories {
     this.#differing.delete(peer);
   }
 
-  onAnnouncement(peer: NodeId, claim: Claim): void {
+  onAnnouncement(peer: NodeId, claim: Claim | undefined): void {
     this.#claims.set(peer, claim);
+    this.#founders.onClaim(peer, claim);
     this.#compare(peer);
   }
 
@@ -149,6 +154,8 @@ export class ClusterIdentity implements PeerHistories {
    * voters lost their disks in between, so Raft's own comparison of logs is not relied on.
    */
   admits(message: PeerMessage): boolean {
+    const isCampaign = message.type === 'RequestPreVote' || message.type === 'RequestVote';
+    if (isCampaign && !this.#mayElect(message.from)) return false;
     if (this.#differing.size === 0) return true;
     this.look();
     const difference = this.#differing.get(message.from);
@@ -161,6 +168,19 @@ export class ClusterIdentity implements PeerHistories {
     if (isFromLeader && message.term >= core.term) dropUncommitted(core);
     this.look();
     return true;
+  }
+
+  #mayElect(candidate: NodeId): boolean {
+    const claim = this.#claims.get(candidate);
+    if (claim?.state !== 'proposed' || hasCommitted(this.#claim)) return true;
+    if (claim.identity?.id === this.#claim.identity?.id) return true;
+    const peer = this.#founders.possibleHolder(candidate);
+    if (peer !== undefined && peer !== this.#awaited) {
+      const text = `the first election waits for node ${peer}, which may have data`;
+      this.#onEvent(text, { event: 'founderAwaited', peer });
+    }
+    this.#awaited = peer;
+    return peer === undefined;
   }
 
   /** This empty node is about to copy from these peers. False when their histories differ. */

@@ -13,8 +13,10 @@ export class OneHistory implements Partial<Observer> {
   readonly #identities = new Map<NodeId, string>();
   /** By the command's unique text. */
   readonly #commands = new Map<string, string>();
+  /** What each disk held when its node last ran. */
+  readonly #held = new Map<NodeId, string | undefined>();
   /** By identity and index. */
-  readonly #digests = new Map<string, string>();
+  readonly #digests = new Map<string, Map<LogIndex, string>>();
 
   onEnded({ nodeId }: ProcessId): void {
     this.#drivers.delete(nodeId);
@@ -27,6 +29,11 @@ export class OneHistory implements Partial<Observer> {
     const before = this.#identities.get(nodeId) ?? id;
     if (before !== id) fail(`node ${nodeId} went from history ${before} to ${id}`);
     if (id !== undefined) this.#identities.set(nodeId, id);
+    if (this.#held.get(nodeId) === id) return;
+    // A leftover first entry may be committed again once no disk holds its history: nothing can mix.
+    const isOnNoDisk = id !== undefined && ![...this.#held.values()].includes(id);
+    if (isOnNoDisk) this.#digests.set(id, new Map());
+    this.#held.set(nodeId, id);
   }
 
   onApplied({ nodeId }: ProcessId, { kind, payload }: AppliedEntry): void {
@@ -43,9 +50,10 @@ export class OneHistory implements Partial<Observer> {
     const id = this.#identities.get(nodeId);
     if (id === undefined) return;
     const digest = service.digest();
-    const first = this.#digests.get(`${id} ${index}`) ?? digest;
+    const digests = this.#digests.get(id);
+    const first = digests?.get(index) ?? digest;
     if (first !== digest) fail(`node ${nodeId} has another state at ${index} of history ${id}`);
-    this.#digests.set(`${id} ${index}`, digest);
+    digests?.set(index, digest);
   }
 
   /** In words: a member with another history that a node does not report. None, once links are up. */

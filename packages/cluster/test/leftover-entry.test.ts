@@ -1,0 +1,68 @@
+import { MemoryLog, RaftNode, type RaftConfig } from '@bellwether/raft';
+import { describe, expect, it } from 'vitest';
+import { encodeClaim, type Claim } from '../src/history/claims.ts';
+import { ClusterIdentity } from '../src/history/cluster-identity.ts';
+import type { Transport } from '../src/transport/transport.ts';
+import type { PeerMessage } from '../src/wire/peer-message.ts';
+
+const CONFIG: RaftConfig = {
+  id: 1,
+  heartbeatTicks: 5,
+  electionTicksMin: 100,
+  electionTicksSpread: 50,
+  appendBytesMax: 1024,
+  inflightMessagesMax: 8,
+  inflightBytesMax: 8192,
+  uncommittedBytesMax: 8192,
+  committedBytesMax: 8192,
+  leaseReads: false,
+  initialMembership: { voters: [1, 2, 3, 4, 5], votersOutgoing: [], learners: [] },
+  priorities: new Map(),
+};
+const CANDIDATE = 3;
+const EMPTY: Claim = { state: 'empty' };
+const PROPOSED: Claim = { state: 'proposed', identity: { id: 'a1', origin: 'bootstrap' } };
+const NAMED: Claim = { ...PROPOSED, state: 'named' };
+
+/** Node 1, connected to the empty nodes 2 and 5. */
+function emptyVoter() {
+  const core = new RaftNode(CONFIG, new MemoryLog(), () => 0);
+  const transport = { send: () => {} } as unknown as Transport;
+  const logged: string[] = [];
+  const identity = new ClusterIdentity({ id: 1, core, transport }, undefined, {
+    store: { stored: undefined, write: () => {}, newId: () => 'b2' },
+    onEvent: (text) => void logged.push(text),
+    nowMs: () => 0,
+  });
+  const meet = (peer: number, claim: Claim): void => identity.onConnected(peer, encodeClaim(claim));
+  for (const peer of [2, 5]) meet(peer, EMPTY);
+  const takes = (type: string): boolean =>
+    identity.admits({ type, from: CANDIDATE, to: 1, term: 17 } as PeerMessage);
+  return { identity, logged, meet, takes };
+}
+
+describe.each(['RequestPreVote', 'RequestVote'])('%s with a proposed identity', (type) => {
+  it('is dropped while an initial voter may hold that history', () => {
+    const { logged, meet, takes } = emptyVoter();
+    meet(CANDIDATE, PROPOSED);
+    expect([takes(type), takes(type)]).toEqual([false, false]);
+    expect(logged).toEqual(['the first election waits for node 4, which may have data']);
+    meet(4, NAMED);
+    expect(takes(type)).toBe(false);
+  });
+
+  it('is taken from a candidate that was seen empty', () => {
+    const { identity, meet, takes } = emptyVoter();
+    meet(CANDIDATE, EMPTY);
+    identity.onDisconnected(CANDIDATE);
+    meet(CANDIDATE, PROPOSED);
+    expect(takes(type)).toBe(true);
+  });
+
+  it('is taken when no initial voter has committed data', () => {
+    const { meet, takes } = emptyVoter();
+    meet(CANDIDATE, PROPOSED);
+    meet(4, EMPTY);
+    expect(takes(type)).toBe(true);
+  });
+});
