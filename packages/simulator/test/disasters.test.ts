@@ -10,7 +10,8 @@ it.each([
   [5550, 3, 'the removal of a snapshot reports an error, but has happened'],
   [22_232, 3, 'a superseded first leader is empty when another node is damaged'],
   [23_598, 3, 'a restarted first candidate refuses the first commands of its voter'],
-  [4875, 5, 'a full backlog drains through the smallest window'],
+  [31_919, 3, 'a leftover first entry is committed again after all copies of its history are lost'],
+  [34_829, 5, 'the leader cannot read an entry that no follower has'],
 ])('disaster seed %d on %d nodes passes: %s', { timeout: 120_000 }, (seed, nodes) => {
   const { failure } = simulate({ seed, nodes, application: APPLICATIONS.disasters() });
   expect(failure?.error).toBeUndefined();

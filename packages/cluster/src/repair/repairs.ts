@@ -228,8 +228,10 @@ export class Repairs {
     const isWaiting = role === 'leader' && this.#unreadable.hasPausedFollowers;
     if (damage === undefined || !isWaiting || damage.index <= commitIndex) {
       this.#uncommittedSinceMs = undefined;
-    } else if (nowMs - (this.#uncommittedSinceMs ??= nowMs) > REPAIR_LIMITS.uncommittedMsMax) {
-      this.#node.fail(damage.error);
+      return;
     }
+    const isOverdue = nowMs - (this.#uncommittedSinceMs ??= nowMs) > REPAIR_LIMITS.uncommittedMsMax;
+    const isHopeless = damage.index < Infinity && this.#unreadable.blocksCommitOf(damage.index);
+    if (isOverdue || isHopeless) this.#node.fail(damage.error);
   }
 }

@@ -19,6 +19,17 @@ export class UnreadableEntries {
     return this.#paused.size > 0;
   }
 
+  /** Whether the voters that can still get the entry are no quorum. */
+  blocksCommitOf(index: LogIndex): boolean {
+    const { membership, state } = this.#node.core;
+    const lacksIt = (id: NodeId): boolean =>
+      this.#paused.has(id) &&
+      state.tracker.peers.some((peer) => peer.nodeId === id && peer.match < index);
+    return [membership.voters, membership.votersOutgoing].some(
+      (voters) => voters.length > 0 && 2 * voters.filter(lacksIt).length >= voters.length,
+    );
+  }
+
   /** @returns whether a follower needed such an entry */
   pauseFollowers(): boolean {
     const { state } = this.#node.core;
