@@ -37,8 +37,11 @@ export interface ClusterSettings {
   readonly hasZones?: boolean;
 }
 
-/** With commits slower than this, the small timeouts and windows below would be a misconfiguration. */
-const SLOW_COMMIT_MS = 20;
+/**
+ * With commits slower than this, the small timeouts and windows below would be a misconfiguration.
+ * The smallest window passes one entry per commit, and a backlog can reach a thousand.
+ */
+const SLOW_COMMIT_MS = { timeouts: 20, windows: 3 };
 
 /** How many times less often clients act, so that slow commits keep up. */
 export function slowdownOf(conditions: Conditions): number {
@@ -111,16 +114,20 @@ export function drawConfig(
     committedBytesMax: random.pick([200, LIMITS.committedBytesMax]),
     leaseReads: settings.leaseReads,
     priorities: new Map<NodeId, number>(),
-    ...(commitMsOf(conditions) > SLOW_COMMIT_MS && productionPace()),
+    ...(commitMsOf(conditions) > SLOW_COMMIT_MS.timeouts && productionTimeouts()),
+    ...(commitMsOf(conditions) > SLOW_COMMIT_MS.windows && productionWindows()),
   };
   // As during an upgrade, one node may wait for the leader's count.
   const waiting = random.fork('commits').pick([0, 0, 0, 1, 2]);
   return (id) => ({ ...shared, id, commitsItself: id !== waiting });
 }
 
-function productionPace(): Partial<RaftConfig> {
+function productionTimeouts(): Partial<RaftConfig> {
   const { heartbeatTicks, electionTicksMin, electionTicksSpread } = LIMITS;
+  return { heartbeatTicks, electionTicksMin, electionTicksSpread };
+}
+
+function productionWindows(): Partial<RaftConfig> {
   const { appendBytesMax, inflightMessagesMax, inflightBytesMax, uncommittedBytesMax } = LIMITS;
-  const windows = { appendBytesMax, inflightMessagesMax, inflightBytesMax, uncommittedBytesMax };
-  return { heartbeatTicks, electionTicksMin, electionTicksSpread, ...windows };
+  return { appendBytesMax, inflightMessagesMax, inflightBytesMax, uncommittedBytesMax };
 }
