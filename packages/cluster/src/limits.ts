@@ -138,6 +138,8 @@ export const LIMITS = {
   linkCheckMs: 1_000,
   /** Looks in a row that find nothing, after which a connection is given up. */
   linkChecksSilentMax: 4,
+  /** A snapshot transfer that makes no progress for this long is aborted. */
+  snapshotStallMsMax: 30_000,
   /**
    * Looks in a row that find no connection to a peer that is to dial this node, after which this
    * one dials: the other may not know it yet.

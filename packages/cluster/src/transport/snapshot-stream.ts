@@ -4,6 +4,7 @@
  * kernel takes them, and 'E' at the end; the receiver answers 'I' once the snapshot is durable.
  */
 import { ClusterError } from '../errors.ts';
+import { LIMITS } from '../limits.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import type { SnapshotSink, SnapshotSource } from './transport.ts';
 
@@ -13,6 +14,13 @@ const INSTALLED = 0x49;
 
 export type SnapshotOutcome = 'installed' | 'failed';
 
+/** A peer that loses power closes nothing, and TCP does not notice on an idle connection. */
+function stallTimer(socket: FrameSocket): NodeJS.Timeout {
+  const limitMs = LIMITS.snapshotStallMsMax;
+  const giveUp = (): void => socket.destroy(new Error(`no progress for ${limitMs} ms`));
+  return setTimeout(giveUp, limitMs).unref();
+}
+
 /** Sends all of `source` over a connection whose handshake is done. */
 export function sendSnapshot(
   socket: FrameSocket,
@@ -20,20 +28,23 @@ export function sendSnapshot(
   onDone: (outcome: SnapshotOutcome) => void,
 ): void {
   let outcome: SnapshotOutcome = 'failed';
+  const stall = stallTimer(socket);
   socket.handler = {
     onFrame: (body) => {
       if (body[0] === INSTALLED) outcome = 'installed';
       socket.destroy();
     },
     onClose: () => {
+      clearTimeout(stall);
       source.close();
       onDone(outcome);
     },
   };
-  sendChunks(socket, source);
+  sendChunks(socket, source, stall);
 }
 
-function sendChunks(socket: FrameSocket, source: SnapshotSource): void {
+function sendChunks(socket: FrameSocket, source: SnapshotSource, stall: NodeJS.Timeout): void {
+  stall.refresh();
   for (;;) {
     const chunk = readChunk(socket, source);
     if (chunk === undefined) return;
@@ -41,7 +52,7 @@ function sendChunks(socket: FrameSocket, source: SnapshotSource): void {
       writer.u8(CHUNK);
       writer.raw(chunk);
     });
-    if (!hasRoom) return socket.onDrain(() => sendChunks(socket, source));
+    if (!hasRoom) return socket.onDrain(() => sendChunks(socket, source, stall));
   }
 }
 
@@ -59,8 +70,11 @@ function readChunk(socket: FrameSocket, source: SnapshotSource): Uint8Array | un
 /** Feeds what arrives into `sink`, and answers when it is durable. */
 export function takeSnapshot(socket: FrameSocket, sink: SnapshotSink): void {
   let isComplete = false;
+  const stall = stallTimer(socket);
   socket.handler = {
+    onPart: () => void stall.refresh(),
     onFrame: (body) => {
+      stall.refresh();
       if (body[0] === CHUNK && !isComplete) return sink.write(body.subarray(1));
       if (body[0] !== END) throw new ClusterError('PEER_PROTOCOL', 'a malformed snapshot stream');
       isComplete = true;
@@ -71,6 +85,7 @@ export function takeSnapshot(socket: FrameSocket, sink: SnapshotSink): void {
       });
     },
     onClose: () => {
+      clearTimeout(stall);
       if (!isComplete) sink.abort();
     },
   };

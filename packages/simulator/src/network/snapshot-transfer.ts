@@ -24,6 +24,7 @@ export class SnapshotTransfer {
   /** The sink has been told to commit: the receiver goes on without the sender. */
   #isAllSent = false;
   #isComplete = false;
+  #isBroken = false;
   #isSenderDone = false;
   #isReceiverDone = false;
 
@@ -48,7 +49,7 @@ export class SnapshotTransfer {
     const hello = this.#network.transportOf(offer.from)?.histories?.claim();
     this.#there.send(() => {
       const target = this.#network.transportOf(offer.to);
-      if (target === undefined) return this.fail();
+      if (target === undefined || this.#isBroken) return this.fail();
       this.#receiver = target.thread;
       target.thread.run(() => {
         const isRefused = target.histories?.refusalOf(offer.from, hello) !== undefined;
@@ -59,6 +60,7 @@ export class SnapshotTransfer {
 
   /** The connection breaks; both sides hear of it. */
   fail(): void {
+    this.#isBroken = true;
     this.#sender.post(0, () => this.#endSender('failed'));
     this.#receiver?.post(0, () => this.#endReceiver());
   }

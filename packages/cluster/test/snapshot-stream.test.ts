@@ -1,0 +1,49 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { LIMITS } from '../src/limits.ts';
+import { FrameSocket } from '../src/transport/frame-socket.ts';
+import { sendSnapshot, takeSnapshot } from '../src/transport/snapshot-stream.ts';
+
+const CHUNK = 0x43;
+const IGNORE = { onFrame: () => {}, onClose: () => {} };
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
+afterEach(() => void vi.useRealTimers());
+
+/** A connection whose far end does nothing by itself. */
+async function connection() {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [[accepted]] = await Promise.all([once(server, 'connection'), once(socket, 'connect')]);
+  server.close();
+  const far = new FrameSocket(accepted as Socket, IGNORE);
+  onTestFinished(() => far.destroy());
+  return { socket, near: new FrameSocket(socket, IGNORE), far };
+}
+
+it('a receiver waits for a slow sender, and aborts when it falls silent', async () => {
+  const { socket, near, far } = await connection();
+  const events = new EventTarget();
+  const emit = (name: string) => () => void events.dispatchEvent(new Event(name));
+  takeSnapshot(near, { write: emit('write'), abort: emit('abort'), commit: emit('commit') });
+  for (let chunk = 0; chunk < 3; chunk += 1) {
+    vi.advanceTimersByTime(LIMITS.snapshotStallMsMax - 1);
+    expect(socket.destroyed).toBe(false);
+    far.write((writer) => writer.u8(CHUNK));
+    await once(events, 'write');
+  }
+  vi.advanceTimersByTime(LIMITS.snapshotStallMsMax);
+  expect(socket.destroyed).toBe(true);
+  await once(events, 'abort');
+});
+
+it('a sender reports a failure when the receiver never answers', async () => {
+  const { near } = await connection();
+  const source = { readChunk: () => undefined, close: vi.fn() };
+  const outcome = new Promise((resolve) => sendSnapshot(near, source, resolve));
+  vi.advanceTimersByTime(LIMITS.snapshotStallMsMax);
+  expect(await outcome).toBe('failed');
+  expect(source.close).toHaveBeenCalledOnce();
+});
