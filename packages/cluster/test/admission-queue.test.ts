@@ -68,6 +68,18 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([10, 1, 1]);
   });
 
+  it('after a batch that overtook the hand-over, is taken only in order', () => {
+    const { queue, add, take, core, termStartIndex } = fixture(EARLIER);
+    core.role = 'follower';
+    add(TERM, 0, batchOf(2, 7, 3));
+    core.role = 'leader';
+    queue.onElected(TERM, 0);
+    add(TERM, 0, batchOf(2, 7, 4));
+    expect(take()).toEqual([]);
+    add(TERM, termStartIndex, batchOf(2, 7, 3, 4));
+    expect(take()).toEqual([3, 4]);
+  });
+
   it('early, and again later, is taken once', () => {
     const { queue, add, take, termStartIndex } = fixture(EARLIER);
     queue.onElected(TERM, 0);

@@ -22,10 +22,7 @@ export class AdmissionQueue {
   readonly #earlier: EarlierCommands;
   /** Those who sent something too early, in this term: it will be sent again. */
   readonly #tooEarly = new Set<NodeId>();
-  /**
-   * Those who sent something for a term of which this node knew nothing, and for which at the
-   * latest.
-   */
+  /** By origin, the newest term for which a batch came before this node could take it. */
   readonly #missed = new Map<NodeId, Term>();
   #waiting: Uint8Array[] = [];
   readonly #besideVotes = new BesideVotes();
@@ -99,11 +96,11 @@ export class AdmissionQueue {
    */
   add(sending: Sending): boolean {
     const { role, term } = this.#core;
-    if (term < sending.term) this.#miss(sending);
-    if (term !== sending.term) return true;
-    if (role === 'leader' && this.#admission.isFor(term)) return this.#admit(sending);
+    if (term > sending.term) return true;
+    if (term < sending.term || (role !== 'leader' && role !== 'candidate')) this.#miss(sending);
+    else if (role === 'leader' && this.#admission.isFor(term)) return this.#admit(sending);
     // It campaigns, or was just elected.
-    if (role === 'leader' || role === 'candidate') this.#besideVotes.keep(sending);
+    else this.#besideVotes.keep(sending);
     return true;
   }
 
@@ -128,9 +125,8 @@ export class AdmissionQueue {
   }
 
   /**
-   * A node that was restarted in the midst of its campaign may be sent something for the term in
-   * which it asked for votes, know nothing of that term, and then lead it by those votes. What
-   * comes behind that before the term is open must not be taken either.
+   * A node may drop a batch and still lead its term: the batch overtook a hand-over, or the node
+   * restarted during its campaign. Until the term is open, later batches must not be taken either.
    */
   #miss(sending: Sending): void {
     const origin = originOf(sending);
