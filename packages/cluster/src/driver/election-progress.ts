@@ -90,7 +90,8 @@ export class ElectionProgress {
     const { voters } = core.membership;
     const reachable = voters.filter((voter) => voter === id || this.#isConnected(voter));
     const idle = reachable.filter((voter) => !this.#isFlushing(voter));
-    if (voters.includes(id) && !idle.includes(id)) return true;
+    // A candidate needs its own vote on disk, even if it is being removed from the voters.
+    if ((core.role === 'candidate' || voters.includes(id)) && this.#isFlushing(id)) return true;
     return isQuorum(reachable, voters) && !isQuorum(idle, voters);
   }
 
