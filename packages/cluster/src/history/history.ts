@@ -162,8 +162,10 @@ export class History {
 
   #take(from: NodeId, bytes: Uint8Array): void {
     const word = this.#surroundings.history && decodeHistoryWord(bytes);
-    if (word?.kind === 'claim') this.identity?.onAnnouncement(from, word.claim);
-    else if (this.identity?.isForeign(from) === true) return;
+    if (word?.kind === 'claim') {
+      this.identity?.onAnnouncement(from, word.claim);
+      this.#rejoin?.onClaimChanged(from);
+    } else if (this.identity?.isForeign(from) === true) return;
     else if (word?.kind === 'report') this.#rejoin?.onReport(from, word);
     else if (word?.kind === 'inquiry') this.#answer(from, word);
   }

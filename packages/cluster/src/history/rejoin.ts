@@ -124,6 +124,11 @@ export class Rejoin {
     this.#obstacle = undefined;
   }
 
+  /** The peer's answer is outdated: it may have dropped its log, and found its disk lost. */
+  onClaimChanged(peer: NodeId): void {
+    if (this.isAsking) this.#round.delete(peer);
+  }
+
   onReport(peer: NodeId, report: Report): void {
     this.look();
     if (!this.needsTicks || report.round !== this.#roundName) return;
