@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { MemoryLog } from '@bellwether/raft';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { LIMITS } from '../src/limits.ts';
 import { FrameSocket } from '../src/transport/frame-socket.ts';
@@ -41,7 +42,11 @@ it('a receiver waits for a slow sender, and aborts when it falls silent', async 
 
 it('a sender reports a failure when the receiver never answers', async () => {
   const { near } = await connection();
-  const source = { readChunk: () => undefined, close: vi.fn() };
+  const source = {
+    metadata: new MemoryLog().snapshot(),
+    readChunk: () => undefined,
+    close: vi.fn(),
+  };
   const outcome = new Promise((resolve) => sendSnapshot(near, source, resolve));
   vi.advanceTimersByTime(LIMITS.snapshotStallMsMax);
   expect(await outcome).toBe('failed');

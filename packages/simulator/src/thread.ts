@@ -13,6 +13,7 @@ export class SimulatedThread {
   #isPaused = false;
   #disturbedMs = -Infinity;
   #isDead = false;
+  #hasRun = false;
 
   /**
    * @param afterEach is called after everything that ran: invariants are checked there
@@ -32,6 +33,10 @@ export class SimulatedThread {
 
   get isDead(): boolean {
     return this.#isDead;
+  }
+
+  get hasRun(): boolean {
+    return this.#hasRun;
   }
 
   get isPaused(): boolean {
@@ -83,6 +88,7 @@ export class SimulatedThread {
 
   #execute(work: () => void): void {
     assert(!this.#isDead, 'a dead thread runs nothing');
+    this.#hasRun = true;
     try {
       work();
       this.#afterEach();

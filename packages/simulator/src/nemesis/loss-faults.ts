@@ -35,6 +35,8 @@ const rot = (name: string, damage: (place: Rot) => void): Fault => ({
     const { fileSystem } = node.disk;
     const path = fileThatMayRot(fileSystem, random);
     if (path === undefined) return false;
+    // The invariants read the log after a process's first event, and need it intact.
+    if (node.process?.consensus.hasRun === false) return false;
     const length = fileSystem.contentOf(path).length;
     node.disk.isSpoiled = true;
     const offset = random.below(length);
