@@ -13,6 +13,7 @@ it.each([
   [31_919, 3, 'a leftover first entry is committed again after all copies of its history are lost'],
   [47_849, 3, 'candidates that are being removed have slow disks'],
   [70_849, 3, 'a peer drops its first entry after it has answered an inquiry'],
+  [81_635, 3, 'all disks are slow, and a wiped node flushes with nothing to write'],
   [34_829, 5, 'the leader cannot read an entry that no follower has'],
 ])('disaster seed %d on %d nodes passes: %s', { timeout: 120_000 }, (seed, nodes) => {
   const { failure } = simulate({ seed, nodes, application: APPLICATIONS.disasters() });

@@ -20,11 +20,13 @@ export class AnswerTimer {
     this.#askedMs = this.#nowMs();
   }
 
-  onAnswered(): void {
+  /** @param isMeasured false for an answer that took no work */
+  onAnswered(isMeasured = true): void {
+    const askedMs = this.#askedMs;
     this.#answeredMs = this.#nowMs();
-    if (this.#askedMs === undefined) return;
-    const tookMs = Math.max(1, Math.ceil(this.#answeredMs - this.#askedMs));
     this.#askedMs = undefined;
+    if (askedMs === undefined || !isMeasured) return;
+    const tookMs = Math.max(1, Math.ceil(this.#answeredMs - askedMs));
     this.#usualMs =
       this.#lastMs === 0 ? 0 : median(tookMs, this.#lastMs, this.#earlierMs || Infinity);
     this.#earlierMs = this.#lastMs;
@@ -32,8 +34,8 @@ export class AnswerTimer {
   }
 
   /**
-   * The median of the last three answer times in whole ms, so that neither one stall nor one flush
-   * with nothing to write counts. 0 before the second answer.
+   * The median of the last three answer times in whole ms, so that a single outlier does not count.
+   * 0 before the second answer.
    */
   get usualMs(): number {
     return this.#usualMs;

@@ -100,7 +100,6 @@ export class Persister {
     this.#owner.log.flush((error) => {
       this.#isFlushing = false;
       if (error !== undefined) return this.#on.onFailed(error);
-      this.#owner.health.disk.onAnswered();
       this.#count(count, queuedMs, this.#clock.nowMs() - startedMs);
       this.#release(count);
       this.#owner.onPersisted();
@@ -115,6 +114,8 @@ export class Persister {
   #count(batches: number, queuedMs: number, ms: number): void {
     let entries = 0;
     for (let at = 0; at < batches; at += 1) entries += this.#waiting[at]?.entries ?? 0;
+    // A node that is being repaired has many flushes with nothing to write: they measure no disk.
+    this.#owner.health.disk.onAnswered(entries > 0 || ms >= 1);
     this.#owner.work.onFlushed(entries, queuedMs, ms);
     this.#statistics.flushes += 1;
     this.#statistics.msTotal += ms;
