@@ -80,6 +80,17 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([3, 4]);
   });
 
+  it('after a dropped batch, waits for the no-op that follows the first member list', () => {
+    const { queue, add, take, core } = fixture([]);
+    Object.assign(core, { state: { foundingIndex: 0 }, commitIndex: 2 });
+    queue.onElected(TERM, 0);
+    queue.onDropped({ term: TERM, seenIndex: 0, batch: batchOf(2, 7, 1) });
+    add(TERM, 1, batchOf(2, 7, 2));
+    expect(take()).toEqual([]);
+    add(TERM, 2, batchOf(2, 7, 1, 2));
+    expect(take()).toEqual([1, 2]);
+  });
+
   it('early, and again later, is taken once', () => {
     const { queue, add, take, termStartIndex } = fixture(EARLIER);
     queue.onElected(TERM, 0);

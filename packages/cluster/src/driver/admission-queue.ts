@@ -135,8 +135,10 @@ export class AdmissionQueue {
 
   /** Whether it is known which of this origin's commands the log of earlier terms holds. */
   #isKnown(batch: Uint8Array, seenIndex: LogIndex): boolean {
-    const { termStartIndex } = this.#core;
-    if (seenIndex >= termStartIndex || batch.length <= BATCH_ITEM_HEADER_BYTES) return true;
+    const { termStartIndex, state } = this.#core;
+    // An origin sends everything again when it sees the no-op. In a new log the members come first.
+    const noopIndex = Math.max(termStartIndex, state.foundingIndex + 2);
+    if (seenIndex >= noopIndex || batch.length <= BATCH_ITEM_HEADER_BYTES) return true;
     const origin = commandOrigin(batch, BATCH_ITEM_HEADER_BYTES);
     const incarnation = commandIncarnation(batch, BATCH_ITEM_HEADER_BYTES);
     if (this.#tooEarly.has(origin)) return false;
