@@ -20,8 +20,8 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'cluster/src/driver/admission-queue.ts',
-        'if (seenIndex >= termStartIndex || batch.length <= BATCH_ITEM_HEADER_BYTES) return true;',
-        'if (seenIndex >= 0 || batch.length <= termStartIndex * 0) return true;',
+        'if (seenIndex >= noopIndex || batch.length <= BATCH_ITEM_HEADER_BYTES) return true;',
+        'if (seenIndex >= 0 || batch.length <= noopIndex * 0) return true;',
       ),
     ],
     seedsMax: 40,
