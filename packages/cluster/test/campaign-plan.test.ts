@@ -4,12 +4,12 @@ import {
   RaftNode,
   type Message,
   type NodeId,
-  type RaftConfig,
 } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
 import { CampaignPlan } from '../src/driver/campaign-plan.ts';
 import { LIMITS } from '../src/limits.ts';
 import { vitals } from './detection/vitals.ts';
+import { raftConfig } from './raft-config.ts';
 
 const OLD_LEADER = 9;
 
@@ -26,21 +26,7 @@ class Fixture {
 
   constructor(id: NodeId, connected: readonly NodeId[], logTerms: readonly number[] = []) {
     this.id = id;
-    const voters = [1, 2, 3, OLD_LEADER];
-    const config: RaftConfig = {
-      id,
-      heartbeatTicks: 5,
-      electionTicksMin: 100,
-      electionTicksSpread: 50,
-      appendBytesMax: 1024,
-      inflightMessagesMax: 8,
-      inflightBytesMax: 8192,
-      uncommittedBytesMax: 8192,
-      committedBytesMax: 8192,
-      leaseReads: false,
-      initialMembership: { voters, votersOutgoing: [], learners: [] },
-      priorities: new Map(),
-    };
+    const config = raftConfig(id, [1, 2, 3, OLD_LEADER]);
     const log = new MemoryLog();
     const data = new Uint8Array(0);
     log.append(logTerms.map((term, at) => ({ term, index: at + 1, kind: 'noop' as const, data })));

@@ -1,24 +1,12 @@
-import { MemoryLog, RaftNode, type RaftConfig } from '@bellwether/raft';
+import { MemoryLog, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
 import { encodeClaim, type Claim } from '../src/history/claims.ts';
 import { ClusterIdentity } from '../src/history/cluster-identity.ts';
 import type { Transport } from '../src/transport/transport.ts';
 import type { PeerMessage } from '../src/wire/peer-message.ts';
+import { raftConfig } from './raft-config.ts';
 
-const CONFIG: RaftConfig = {
-  id: 1,
-  heartbeatTicks: 5,
-  electionTicksMin: 100,
-  electionTicksSpread: 50,
-  appendBytesMax: 1024,
-  inflightMessagesMax: 8,
-  inflightBytesMax: 8192,
-  uncommittedBytesMax: 8192,
-  committedBytesMax: 8192,
-  leaseReads: false,
-  initialMembership: { voters: [1, 2, 3, 4, 5], votersOutgoing: [], learners: [] },
-  priorities: new Map(),
-};
+const CONFIG = raftConfig(1, [1, 2, 3, 4, 5]);
 const CANDIDATE = 3;
 const EMPTY: Claim = { state: 'empty' };
 const PROPOSED: Claim = { state: 'proposed', identity: { id: 'a1', origin: 'bootstrap' } };

@@ -1,26 +1,14 @@
-import { MemoryLog, RaftNode, type RaftConfig } from '@bellwether/raft';
+import { MemoryLog, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
 import { decodeHistoryWord, type Report } from '../src/history/history-message.ts';
 import { Rejoin } from '../src/history/rejoin.ts';
 import { LIMITS } from '../src/limits.ts';
 import type { Transport } from '../src/transport/transport.ts';
 import type { HistoryMessage } from '../src/wire/peer-message.ts';
+import { raftConfig } from './raft-config.ts';
 
 const MEMBERSHIP = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };
-const CONFIG: RaftConfig = {
-  id: 1,
-  heartbeatTicks: 5,
-  electionTicksMin: 100,
-  electionTicksSpread: 50,
-  appendBytesMax: 1024,
-  inflightMessagesMax: 8,
-  inflightBytesMax: 8192,
-  uncommittedBytesMax: 8192,
-  committedBytesMax: 8192,
-  leaseReads: false,
-  initialMembership: MEMBERSHIP,
-  priorities: new Map(),
-};
+const CONFIG = raftConfig(1, MEMBERSHIP.voters);
 const FOLLOWER: Omit<Report, 'round'> = {
   kind: 'report',
   term: 17,

@@ -28,7 +28,9 @@ it('a receiver waits for a slow sender, and aborts when it falls silent', async 
   const { socket, near, far } = await connection();
   const events = new EventTarget();
   const emit = (name: string) => () => void events.dispatchEvent(new Event(name));
-  takeSnapshot(near, { write: emit('write'), abort: emit('abort'), commit: emit('commit') });
+  const sink = { write: emit('write'), abort: emit('abort'), commit: emit('commit') };
+  const onStalled = vi.fn();
+  takeSnapshot(near, sink, onStalled);
   for (let chunk = 0; chunk < 3; chunk += 1) {
     vi.advanceTimersByTime(LIMITS.snapshotStallMsMax - 1);
     expect(socket.destroyed).toBe(false);
@@ -37,6 +39,7 @@ it('a receiver waits for a slow sender, and aborts when it falls silent', async 
   }
   vi.advanceTimersByTime(LIMITS.snapshotStallMsMax);
   expect(socket.destroyed).toBe(true);
+  expect(onStalled.mock.calls).toEqual([['no progress for 30 s']]);
   await once(events, 'abort');
 });
 
@@ -47,8 +50,10 @@ it('a sender reports a failure when the receiver never answers', async () => {
     readChunk: () => undefined,
     close: vi.fn(),
   };
-  const outcome = new Promise((resolve) => sendSnapshot(near, source, resolve));
+  const onStalled = vi.fn();
+  const outcome = new Promise((resolve) => sendSnapshot(near, source, resolve, onStalled));
   vi.advanceTimersByTime(LIMITS.snapshotStallMsMax);
   expect(await outcome).toBe('failed');
+  expect(onStalled).toHaveBeenCalledOnce();
   expect(source.close).toHaveBeenCalledOnce();
 });

@@ -114,7 +114,7 @@ export class Persister {
   #count(batches: number, queuedMs: number, ms: number): void {
     let entries = 0;
     for (let at = 0; at < batches; at += 1) entries += this.#waiting[at]?.entries ?? 0;
-    // A node that is being repaired has many flushes with nothing to write: they measure no disk.
+    // An empty flush says nothing about the disk's latency. A node under repair has many of them.
     this.#owner.health.disk.onAnswered(entries > 0 || ms >= 1);
     this.#owner.work.onFlushed(entries, queuedMs, ms);
     this.#statistics.flushes += 1;

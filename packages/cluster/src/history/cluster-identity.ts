@@ -7,9 +7,9 @@ import { identityInContext, withIdentity } from '../membership/members-codec.ts'
 import { participants } from '../membership/members.ts';
 import type { PeerHistories } from '../transport/transport.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
+import { awaitsFounderText, BootstrapGuard } from './bootstrap-guard.ts';
 import { areForeign, decodeClaim, describeClaim, encodeClaim, hasCommitted } from './claims.ts';
 import { replacesAnother, type Claim } from './claims.ts';
-import { FellowFounders } from './fellow-founders.ts';
 import { ForeignPeers } from './foreign-peers.ts';
 import { encodeHistoryWord } from './history-message.ts';
 import type { HistoryStatus } from './history-status.ts';
@@ -43,7 +43,7 @@ export class ClusterIdentity implements PeerHistories {
   readonly #store: IdentityStore;
   readonly #onEvent: OnEvent;
   readonly #foreign: ForeignPeers;
-  readonly #founders: FellowFounders;
+  readonly #guard: BootstrapGuard;
   /** Of the connected peers; undefined for one of an older release. */
   readonly #claims = new Map<NodeId, Claim | undefined>();
   /** Connected peers with a first entry other than this node's, or with another history. */
@@ -67,7 +67,7 @@ export class ClusterIdentity implements PeerHistories {
     this.#onEvent = parts.onEvent;
     this.#foreign = new ForeignPeers(parts.nowMs, parts.onEvent);
     const { voters } = node.core.state.config.initialMembership;
-    this.#founders = new FellowFounders(voters.filter((id) => id !== node.id));
+    this.#guard = new BootstrapGuard(voters.filter((id) => id !== node.id));
   }
 
   get id(): string | undefined {
@@ -115,7 +115,7 @@ export class ClusterIdentity implements PeerHistories {
 
   onAnnouncement(peer: NodeId, claim: Claim | undefined): void {
     this.#claims.set(peer, claim);
-    this.#founders.onClaim(peer, claim);
+    this.#guard.onClaim(peer, claim);
     this.#compare(peer);
   }
 
@@ -174,10 +174,9 @@ export class ClusterIdentity implements PeerHistories {
     const claim = this.#claims.get(candidate);
     if (claim?.state !== 'proposed' || hasCommitted(this.#claim)) return true;
     if (claim.identity?.id === this.#claim.identity?.id) return true;
-    const peer = this.#founders.possibleHolder(candidate);
+    const peer = this.#guard.possibleHolder(candidate);
     if (peer !== undefined && peer !== this.#awaited) {
-      const text = `the first election waits for node ${peer}, which may have data`;
-      this.#onEvent(text, { event: 'founderAwaited', peer });
+      this.#onEvent(awaitsFounderText(peer), { event: 'founderAwaited', peer });
     }
     this.#awaited = peer;
     return peer === undefined;

@@ -4,6 +4,7 @@ import { findingOf, type DeferredRepair } from '@bellwether/storage';
 import type { LocalNode } from '../driver/local-node.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
+import { awaitsFounderText } from './bootstrap-guard.ts';
 import { encodeHistoryWord, type Report } from './history-message.ts';
 import type { RepairStatus } from './history-status.ts';
 import { boundsOf, lostQuorum, membersIn, type Round } from './promise-bounds.ts';
@@ -286,7 +287,7 @@ export class Rejoin {
     const awaitsFounder = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
     const fault = this.#options.damage ? 'data is damaged' : 'data directory is empty';
     const text = awaitsFounder
-      ? `the first election waits for node ${peer}, which may have data`
+      ? awaitsFounderText(peer)
       : status && `this node's ${fault}: ${status.message}`;
     if (text === undefined || text === this.#logged) return;
     this.#logged = text;

@@ -231,7 +231,7 @@ export class Repairs {
       return;
     }
     const isOverdue = nowMs - (this.#uncommittedSinceMs ??= nowMs) > REPAIR_LIMITS.uncommittedMsMax;
-    const isHopeless = damage.index < Infinity && this.#unreadable.blocksCommitOf(damage.index);
-    if (isOverdue || isHopeless) this.#node.fail(damage.error);
+    const isBlocked = damage.index < Infinity && this.#unreadable.blocksCommitOf(damage.index);
+    if (isOverdue || isBlocked) this.#node.fail(damage.error);
   }
 }

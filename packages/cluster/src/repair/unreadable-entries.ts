@@ -1,5 +1,6 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { isFileDamage } from '@bellwether/storage';
+import { isQuorum } from '../driver/succession.ts';
 import type { RepairedNode } from './repaired-node.ts';
 
 /**
@@ -19,15 +20,14 @@ export class UnreadableEntries {
     return this.#paused.size > 0;
   }
 
-  /** Whether the voters that can still get the entry are no quorum. */
+  /** Whether too few voters can still receive the entry to form a quorum. */
   blocksCommitOf(index: LogIndex): boolean {
     const { membership, state } = this.#node.core;
     const lacksIt = (id: NodeId): boolean =>
       this.#paused.has(id) &&
       state.tracker.peers.some((peer) => peer.nodeId === id && peer.match < index);
-    return [membership.voters, membership.votersOutgoing].some(
-      (voters) => voters.length > 0 && 2 * voters.filter(lacksIt).length >= voters.length,
-    );
+    const able = [...membership.voters, ...membership.votersOutgoing].filter((id) => !lacksIt(id));
+    return !isQuorum(able, membership.voters) || !isQuorum(able, membership.votersOutgoing);
   }
 
   /** @returns whether a follower needed such an entry */

@@ -179,6 +179,9 @@ export class PeerPort {
     this.#accept(socket);
     const text = `receiving snapshot ${offer.snapshot.index} from node ${offer.from}`;
     this.#options.onEvent(text, { event: 'snapshotMoved', peer: offer.from });
-    takeSnapshot(socket, sink);
+    takeSnapshot(socket, sink, (reason) => {
+      const failure = `snapshot from node ${offer.from} failed: ${reason}`;
+      this.#options.onEvent(failure, { event: 'snapshotFailed', peer: offer.from });
+    });
   }
 }

@@ -14,11 +14,16 @@ const INSTALLED = 0x49;
 
 export type SnapshotOutcome = 'installed' | 'failed';
 
+/** Called before a stalled transfer is aborted. */
+type OnStalled = (reason: string) => void;
+
 /** A peer that loses power closes nothing, and TCP does not notice on an idle connection. */
-function stallTimer(socket: FrameSocket): NodeJS.Timeout {
+function stallTimer(socket: FrameSocket, onStalled: OnStalled): NodeJS.Timeout {
   const limitMs = LIMITS.snapshotStallMsMax;
-  const giveUp = (): void => socket.destroy(new Error(`no progress for ${limitMs} ms`));
-  return setTimeout(giveUp, limitMs).unref();
+  return setTimeout(() => {
+    onStalled(`no progress for ${limitMs / 1000} s`);
+    socket.destroy();
+  }, limitMs).unref();
 }
 
 /** Sends all of `source` over a connection whose handshake is done. */
@@ -26,9 +31,10 @@ export function sendSnapshot(
   socket: FrameSocket,
   source: SnapshotSource,
   onDone: (outcome: SnapshotOutcome) => void,
+  onStalled: OnStalled,
 ): void {
   let outcome: SnapshotOutcome = 'failed';
-  const stall = stallTimer(socket);
+  const stall = stallTimer(socket, onStalled);
   socket.handler = {
     onFrame: (body) => {
       if (body[0] === INSTALLED) outcome = 'installed';
@@ -68,9 +74,9 @@ function readChunk(socket: FrameSocket, source: SnapshotSource): Uint8Array | un
 }
 
 /** Feeds what arrives into `sink`, and answers when it is durable. */
-export function takeSnapshot(socket: FrameSocket, sink: SnapshotSink): void {
+export function takeSnapshot(socket: FrameSocket, sink: SnapshotSink, onStalled: OnStalled): void {
   let isComplete = false;
-  const stall = stallTimer(socket);
+  const stall = stallTimer(socket, onStalled);
   socket.handler = {
     onPart: () => void stall.refresh(),
     onFrame: (body) => {

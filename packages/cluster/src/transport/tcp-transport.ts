@@ -175,9 +175,12 @@ export class TcpTransport implements Transport {
   ): void {
     const peer = offer.to;
     const link = this.#links.get(peer);
-    const onFailed = (error: Error): void => {
-      const text = `snapshot to node ${peer} failed: ${error.message}`;
+    const report = (reason: string): void => {
+      const text = `snapshot to node ${peer} failed: ${reason}`;
       this.#options.onEvent(text, { event: 'snapshotFailed', peer });
+    };
+    const onFailed = (error: Error): void => {
+      report(error.message);
       source.close();
       onDone('failed');
     };
@@ -188,7 +191,7 @@ export class TcpTransport implements Transport {
       onReady: (socket) => {
         const text = `sending snapshot ${offer.snapshot.index} to node ${peer}`;
         this.#options.onEvent(text, { event: 'snapshotMoved', peer });
-        sendSnapshot(socket, source, onDone);
+        sendSnapshot(socket, source, onDone, report);
       },
       onFailed,
     });

@@ -1,12 +1,15 @@
 import type { NodeId } from '@bellwether/raft';
 import { hasCommitted, type Claim } from './claims.ts';
 
+export const awaitsFounderText = (peer: NodeId): string =>
+  `the first election waits for node ${peer}, which may have data`;
+
 /**
- * Tells a first entry of this bootstrap from one that is left over from an earlier history. A node
- * may have received that entry and gone down before it learned of the commit. If empty nodes
- * elected it, they would begin a second history under the identity of the first.
+ * Keeps empty nodes from electing a node whose first entry is left over from an earlier history.
+ * Such a node received the entry and went down before it learned of the commit. Its election would
+ * begin a second history under the identity of the first.
  */
-export class FellowFounders {
+export class BootstrapGuard {
   readonly #others: readonly NodeId[];
   /** Peers that this process has seen without an entry: whatever they propose is newer. */
   readonly #seenEmpty = new Set<NodeId>();
