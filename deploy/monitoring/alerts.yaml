@@ -1,5 +1,5 @@
 # Alerts for Bellwether. They need `job: bellwether` in the configuration of Prometheus, and no name that
-# `metrics.prefix` changes. docs/monitoring.md says what to do about each.
+# `metrics.prefix` changes. docs/operating/monitoring.md says what to do about each.
 groups:
   - name: bellwether
     rules:

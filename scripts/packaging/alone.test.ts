@@ -67,13 +67,13 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
   });
 });
 
-it('the empty project of docs/embedding.md, made by the commands of the page', async () => {
+it('the empty project of docs/guides/embedding.md, made by the commands of the page', async () => {
   const project = new EmptyProject({});
   onTestFinished(() => project.remove());
   const { directory } = project;
   const tarball = tarballOf('bellwether');
   copyFileSync(tarball, join(directory, basename(tarball)));
-  const page = readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/guides/embedding.md'), 'utf8');
   const [commands = 'false'] = /^mkdir accounts.*?(?=^```)/ms.exec(page) ?? [];
   await output('sh', ['-ec', commands], directory, { npm_config_offline: 'true' });
   project.write('accounts/embedded.js', PROGRAMS['embedded.mjs']);

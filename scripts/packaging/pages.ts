@@ -52,7 +52,9 @@ export async function expectImportsToResolve(
  * that the pages take as given are globals, and each program has a chroot of its own.
  */
 export async function expectClientPagesToRun(project: EmptyProject, server: string): Promise<void> {
-  const programs = ['docs/client.md', 'docs/recipes.md'].flatMap((page) => blocksOf(page, 'js'));
+  const programs = ['docs/guides/client.md', 'docs/guides/recipes.md'].flatMap((page) =>
+    blocksOf(page, 'js'),
+  );
   expect(programs.length).toBeGreaterThan(15);
   programs.forEach((code, i) => project.write(`program-${i}.mjs`, code));
   project.write(

@@ -78,10 +78,10 @@ beforeAll(() => {
   project.copyInstalled('bellwether');
   project.link('jest');
   project.link('vitest', ROOT);
-  const accounts = blocksOf('docs/embedding.md', 'js').filter((code) =>
+  const accounts = blocksOf('docs/guides/embedding.md', 'js').filter((code) =>
     code.startsWith('// accounts.js\n'),
   );
-  const examples = ['js', 'ts'].flatMap((language) => blocksOf('docs/testing.md', language));
+  const examples = ['js', 'ts'].flatMap((language) => blocksOf('docs/guides/testing.md', language));
   // Each block names its file in its first line.
   for (const code of [...accounts, ...examples]) {
     project.write(code.slice('// '.length, code.indexOf('\n')), code);
@@ -90,7 +90,7 @@ beforeAll(() => {
 afterAll(() => project.remove());
 
 describe('bellwether/testing, installed', () => {
-  it('runs the example of docs/testing.md in Vitest, and works under its fake timers', async () => {
+  it('runs the example of docs/guides/testing.md in Vitest, and works under its fake timers', async () => {
     project.write(
       'fake.vitest.test.js',
       `import { expect, test, vi } from 'vitest';

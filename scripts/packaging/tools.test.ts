@@ -69,11 +69,11 @@ describe('Jest with default settings', () => {
   });
 });
 
-describe('with the files of docs/bundling.md', () => {
+describe('with the files of docs/guides/bundling.md', () => {
   /** Each block names its file in its first line. */
   async function addFilesOfPage(language: string, directory: string): Promise<void> {
     const port = String(await freePort());
-    for (const code of blocksOf('docs/bundling.md', language)) {
+    for (const code of blocksOf('docs/guides/bundling.md', language)) {
       const file = join(directory, code.slice('// '.length, code.indexOf('\n')));
       mkdirSync(dirname(join(app.directory, file)), { recursive: true });
       app.write(file, code.replace('4101', port));

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains how the chart works.
+# docs/operating/kubernetes.md explains how the chart works.
 
 # Voters. Change it with helm upgrade, which changes the members too; kubectl scale does not.
 replicaCount: 3
@@ -29,7 +29,7 @@ maxSessionTimeout: 60000 # ms
 fourlwCommandsWhitelist: srvr, mntr, ruok, fovr, hlth # srvr and view are always answered
 logLevel: info
 heapSize: 0 # MiB; 0: Node.js decides
-# Settings of docs/configuration.md. They override those that the chart makes.
+# Settings of docs/reference/configuration.md. They override those that the chart makes.
 configuration: {}
 
 tls:
@@ -67,7 +67,7 @@ persistence:
     size: 8Gi
 persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
 
-# Scheduled backups of all groups: docs/scheduled-backups.md.
+# Scheduled backups of all groups: docs/operating/scheduled-backups.md.
 backups:
   enabled: false
   everyMs: 86400000 # one day
@@ -94,7 +94,7 @@ upgradeCheck:
   waitSeconds: 100 # how long a deleted pod goes on while the cluster needs it
   spare: null # as --spare of bellwether upgrade-check
 
-# true: the pods run without their nodes, so that their volumes can be repaired. See docs/recovery.md.
+# true: the pods run without their nodes, so that their volumes can be repaired. See docs/operating/recovery.md.
 maintenance: false
 
 updateStrategy: { type: RollingUpdate }

@@ -19,7 +19,7 @@ export interface Seen {
   readonly zooKeeperServers: number;
 }
 
-/** A difference that is meant to be there. docs/differences.md says the same to readers. */
+/** A difference that is meant to be there. docs/migrating/compatibility.md says the same to readers. */
 export interface KnownDifference {
   /** By which the document has it, too. */
   readonly id: string;

@@ -76,7 +76,7 @@ export function isDiskFull(error: unknown): error is Error {
 const REBUILD =
   'Nothing was changed. If other nodes have the data, move this directory away and start this node ' +
   'with an empty one: it copies from them. If none has, run `bellwether recover` on this directory, ' +
-  'or restore a backup. Do not delete single files. See docs/recovery.md.';
+  'or restore a backup. Do not delete single files. See docs/operating/recovery.md.';
 
 export function lockedError(file: string, holder: string): StorageError {
   return new StorageError(

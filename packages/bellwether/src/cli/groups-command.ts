@@ -9,7 +9,7 @@ A group is a tree with its own leader, sessions and client port, on the nodes of
 other command works on a group when --server names the group's port.
 
 A node is asked at its admin server, which takes changes from its own machine only unless
-admin.changes says otherwise. See docs/groups.md.`;
+admin.changes says otherwise. See docs/concepts/groups.md.`;
 
 const nodesOption = (): Option =>
   new Option('--nodes <id,...>', 'where it lives (default: on all members)').argParser(idsArgument);

@@ -9,7 +9,7 @@ snapshot. Stop the ensemble first, and name the directories of a majority of its
 election would take is imported. The files stay as they are.
 
 DIR becomes the dataDir of the new nodes. Give a copy to every founder, or start one node with it and let
-the others join (docs/moving.md). For a node that is started with a zoo.cfg it is dataDir/bellwether.
+the others join (docs/migrating/import.md). For a node that is started with a zoo.cfg it is dataDir/bellwether.
 
 Clients go on with their sessions, locks and ephemerals, if they come back in time.`;
 

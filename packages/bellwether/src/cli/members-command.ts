@@ -6,7 +6,7 @@ import { addResize } from './resize-command.ts';
 import { serverOption } from './server-option.ts';
 
 const MEMBERS_HELP = `
-Without a command, the members are listed. docs/membership.md explains how nodes join and leave.`;
+Without a command, the members are listed. docs/operating/membership.md explains how nodes join and leave.`;
 
 const ADD_HELP = `
 Start the node with "join: true" in its configuration, before or after this. A voter learns first, and

@@ -8,7 +8,7 @@ TIME is a number and a unit: us, ms, s, m, h, d, w, y (30d, 1.5h, 1h30m), or "ne
 given comes from --config, or is assumed; the assumptions are listed. --model textbook computes the
 textbook's formula instead, from --heartbeat, --election, --sync and --period. The options for
 TLS apply to --measured https://...
-docs/availability.md explains all of it.
+docs/concepts/availability.md explains all of it.
 `;
 
 const VALUES: Readonly<Record<Knob['kind'], string>> = {

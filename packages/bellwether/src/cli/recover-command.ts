@@ -10,7 +10,7 @@ complete copy, says what may be missing, and asks. It never changes or deletes a
 
 Start each initial member of the new cluster on a copy of the result. The members, their ids and their
 number may differ from the old ones. All sessions end, zxids and fencing tokens go on above all earlier
-ones, and old members are refused. Run it once: two runs make two clusters. See docs/backup.md.`;
+ones, and old members are refused. Run it once: two runs make two clusters. See docs/operating/backup.md.`;
 
 /** bellwether recover. */
 export function addRecover(program: Command, onExitCode: (code: number) => void): void {

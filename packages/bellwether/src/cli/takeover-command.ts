@@ -9,12 +9,12 @@ HOSTS are all servers of an ensemble of ZooKeeper 3.4 to 3.9, with commas betwee
 HOST:2888:3888 with the two ports of its server.N line. Nothing is changed or restarted there.
 
 Run this on every new node in place of "bellwether serve". It keeps a copy of the ensemble's state until
-"bellwether takeover", and then serves. Started again after that, it serves at once (docs/takeover.md).`;
+"bellwether takeover", and then serves. Started again after that, it serves at once (docs/migrating/takeover.md).`;
 
 const TAKEOVER_HELP = `
 Run this once, on any node, while all of them run "bellwether follow". It checks the nodes, and waits for
 you to stop the servers of ZooKeeper. Then the nodes go on from the same state, and clients keep their
-sessions. If it is cut short, run it again (docs/takeover.md).
+sessions. If it is cut short, run it again (docs/migrating/takeover.md).
 
 With --check the exit code is 1 if something stands against a takeover, or ZooKeeper is back after it.`;
 

@@ -94,7 +94,11 @@ export class YamlDocument {
     const first = errors.find(isFatal);
     if (first !== undefined) {
       const what = `this is not YAML: ${first.message}`;
-      findings.error(this.#placeAt(first.pos[0]), what, 'correct it; see docs/configuration.md');
+      findings.error(
+        this.#placeAt(first.pos[0]),
+        what,
+        'correct it; see docs/reference/configuration.md',
+      );
       return undefined;
     }
     const odd = this.#oddKey();

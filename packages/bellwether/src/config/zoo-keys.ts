@@ -71,7 +71,11 @@ function reportNeedless(
   if (first === undefined) return;
   const ports = server === undefined ? [] : ['the second port of the servers'];
   const names = [...properties.map(({ key }) => key), ...ports].join(', ');
-  findings.note(first.place, `not needed here: ${names}`, 'docs/configuration.md says why');
+  findings.note(
+    first.place,
+    `not needed here: ${names}`,
+    'docs/reference/configuration.md says why',
+  );
 }
 
 function reportUnknown({ key, place }: Property, findings: Findings): void {

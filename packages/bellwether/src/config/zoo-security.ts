@@ -1,5 +1,5 @@
 /*
- * Every key of ZooKeeper's that has to do with who may do what, and with who can listen to it. docs/configuration.md has
+ * Every key of ZooKeeper's that has to do with who may do what, and with who can listen to it. docs/reference/configuration.md has
  * the same table, with reasons. What asks for protection that is not there is refused, never dropped.
  */
 import { isOff } from './booleans.ts';

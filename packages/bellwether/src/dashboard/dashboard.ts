@@ -35,7 +35,7 @@ export interface DashboardParts {
   readonly audit?: AuditLog | undefined;
 }
 
-/** The pages that a node serves, and the answers to what they ask. docs/dashboard.md says what they show. */
+/** The pages that a node serves, and the answers to what they ask. docs/operating/dashboard.md says what they show. */
 export class Dashboard {
   readonly #parts: DashboardParts;
   readonly #pages = new Pages();

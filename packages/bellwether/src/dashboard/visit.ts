@@ -22,7 +22,7 @@ export class Visit {
     const { request, settings } = this;
     if (!isConfidential(request) && passwordsIn(request).length > 0) {
       const reason = 'a password is accepted only over HTTPS, or from this machine';
-      throw new Refusal(403, `${reason}: see docs/security.md`);
+      throw new Refusal(403, `${reason}: see docs/operating/security.md`);
     }
     const caller = callerOf(request, settings);
     if (caller.hasWrongPassword) throw new Refusal(403, 'wrong user or password');

@@ -8,7 +8,7 @@ const QUORUM_GONE_MS = 5 * 60_000;
 
 export const MAKE_ROOM = 'make room or enlarge the disk: the node then resumes by itself';
 
-const PAGE = 'docs/recovery.md';
+const PAGE = 'docs/operating/recovery.md';
 
 const nodesText = (ids: readonly number[]): string =>
   `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;

@@ -21,7 +21,7 @@ const NOTE = { level: 'info' } as const;
 const PORT = 'restart the node, and see what else happens on its machine';
 
 /**
- * What a node says in its log, by the names that alerts and collectors go by: they stay. docs/logs.md has the same
+ * What a node says in its log, by the names that alerts and collectors go by: they stay. docs/reference/log-events.md has the same
  * with what each means.
  */
 const OWN_EVENTS = {

@@ -29,7 +29,7 @@ export function textbookText(options: TextbookOptions, form: 'text' | 'json'): s
   }
   if (form === 'json') return `${JSON.stringify({ model: 'textbook', ...prediction }, null, 2)}\n`;
   return [
-    'the textbook model (too simple: docs/availability.md says why)',
+    'the textbook model (too simple: docs/concepts/availability.md says why)',
     '',
     `T_fd          ${formatDuration(prediction.detectionMs)}  half a heartbeat interval`,
     `T_fr          ${formatDuration(prediction.recoveryMs)}  T_fd + election + synchronisation`,

@@ -35,7 +35,7 @@ const member = (id: number) => ({
   clientPort: 2181,
 });
 
-/** Both without what docs/differences.md says is different. */
+/** Both without what docs/migrating/compatibility.md says is different. */
 function comparable(command: string, ours: Shape, theirs: Shape): readonly [Shape, Shape] {
   switch (command) {
     case 'environment':

@@ -105,7 +105,7 @@ describe('a good file', () => {
 
   test('the example in the documentation is one', () => {
     const docs = readFileSync(
-      new URL('../../../../docs/configuration.md', import.meta.url),
+      new URL('../../../../docs/reference/configuration.md', import.meta.url),
       'utf8',
     );
     const example = /```yaml\n([\s\S]*?)```/.exec(docs)?.[1] ?? '';

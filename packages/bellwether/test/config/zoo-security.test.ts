@@ -173,7 +173,10 @@ sessionRequireClientSASLAuth=true\nsuperUser=ann\nSASLAuthenticationProvider.sup
 });
 
 test('the documentation has the same table', () => {
-  const docs = readFileSync(new URL('../../../../docs/security.md', import.meta.url), 'utf8');
+  const docs = readFileSync(
+    new URL('../../../../docs/operating/security.md', import.meta.url),
+    'utf8',
+  );
   const section = docs.split('## The keys of a zoo.cfg')[1]?.split('\n#')[0] ?? '';
   const documented = new Map(
     section.split('\n').flatMap((row) => {

@@ -1,5 +1,5 @@
 /*
- * Runs the steps for Kubernetes of docs/recovery.md on nodes that find each other as pods do.
+ * Runs the steps for Kubernetes of docs/operating/recovery.md on nodes that find each other as pods do.
  * Kubernetes is mocked: `kubectl exec` runs locally, and the chart's `maintenance` stops the nodes.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';

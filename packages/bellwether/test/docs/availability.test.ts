@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-const DOCS = fileURLToPath(new URL('../../../../docs/', import.meta.url));
+const DOCS = fileURLToPath(new URL('../../../../docs/concepts/', import.meta.url));
 const PAGE = join(DOCS, 'availability.md');
 const PLOTS = join(DOCS, 'availability');
 const BLOCK = /```console\n\$ bellwether ([^\n]+)\n([^]*?)```/g;

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { EXAMPLES } from '../../src/cli/examples.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 
-const PAGE = fileURLToPath(new URL('../../../../docs/commands.md', import.meta.url));
+const PAGE = fileURLToPath(new URL('../../../../docs/reference/commands.md', import.meta.url));
 /** What is below it is written by this test, with REWRITE=1. */
 const MARK = '<!-- one section for each command -->\n';
 
@@ -50,7 +50,7 @@ function sectionOf({ name, command }: Named): string {
   ].join('\n\n');
 }
 
-describe('docs/commands.md', () => {
+describe('docs/reference/commands.md', () => {
   test('has every command with its options as --help tells them', async () => {
     const text = readFileSync(PAGE, 'utf8');
     const head = text.slice(0, text.indexOf(MARK) + MARK.length);

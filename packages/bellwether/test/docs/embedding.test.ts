@@ -11,7 +11,7 @@ import { installBellwether } from './installation.ts';
 
 /** The programs of the page, by the name in their first line. */
 function programsOf(page: string): ReadonlyMap<string, string> {
-  const text = readFileSync(join(ROOT, 'docs', page), 'utf8');
+  const text = readFileSync(join(ROOT, 'docs', 'guides', page), 'utf8');
   const blocks = text.matchAll(/^```js\n(\/\/ (\S+\.js)\n[\s\S]*?)^```/gm);
   return new Map([...blocks].map((match) => [match[2]!, match[1]!]));
 }
@@ -28,7 +28,7 @@ async function ask(line: string, ports: readonly number[]): Promise<string> {
   return `${status} ${body}`;
 }
 
-describe('the program of docs/embedding.md', () => {
+describe('the program of docs/guides/embedding.md', () => {
   let directory: string;
   const nodes: ChildProcess[] = [];
 
@@ -55,7 +55,9 @@ describe('the program of docs/embedding.md', () => {
         .replace('8000 + id', `[${http.join(', ')}][id - 1]`);
       writeFileSync(join(directory, name), ours);
     }
-    const [starts = '', ...lines] = blockOf('docs/embedding.md', 'node node.js').trim().split('\n');
+    const [starts = '', ...lines] = blockOf('docs/guides/embedding.md', 'node node.js')
+      .trim()
+      .split('\n');
     for (const [, file, id] of starts.matchAll(/node (\S+) (\d) &/g)) {
       nodes.push(spawn(process.execPath, [file!, id!], { cwd: directory }));
     }

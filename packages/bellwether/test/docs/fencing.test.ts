@@ -12,9 +12,12 @@ print([database.execute(statement, {'token': token}).rowcount for token in (5, 5
 `;
 const hasSqlite = spawnSync('python3', ['-c', 'import sqlite3']).status === 0;
 
-it.skipIf(!hasSqlite)('the SQL of docs/recipes.md refuses a holder that was overtaken', () => {
-  const statements = readBlocks().filter(({ language }) => language === 'sql');
-  const input = JSON.stringify(statements.map(({ code }) => code));
-  const { stdout, stderr } = spawnSync('python3', ['-c', PROGRAM], { input, encoding: 'utf8' });
-  expect(stdout.trim(), stderr).toBe('[1, 1, 1, 0, 1]');
-});
+it.skipIf(!hasSqlite)(
+  'the SQL of docs/guides/recipes.md refuses a holder that was overtaken',
+  () => {
+    const statements = readBlocks().filter(({ language }) => language === 'sql');
+    const input = JSON.stringify(statements.map(({ code }) => code));
+    const { stdout, stderr } = spawnSync('python3', ['-c', PROGRAM], { input, encoding: 'utf8' });
+    expect(stdout.trim(), stderr).toBe('[1, 1, 1, 0, 1]');
+  },
+);

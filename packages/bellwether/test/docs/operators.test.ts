@@ -19,10 +19,10 @@ const superUser = (login: string): string =>
   `DigestAuthenticationProvider.superDigest=${digestId(login, 'SHA1')}`;
 
 it.skipIf(zkCli.missing !== undefined)(
-  `docs/membership.md changes the members with ${titleOf(zkCli)}`,
+  `docs/operating/membership.md changes the members with ${titleOf(zkCli)}`,
   async () => {
     const ports = await findFreePorts(6);
-    const [, ...commands] = blockOf('docs/membership.md', '$ zkCli.sh')
+    const [, ...commands] = blockOf('docs/operating/membership.md', '$ zkCli.sh')
       .replaceAll(/=[^:\s]+/g, '=127.0.0.1')
       .replaceAll(/\b\d{4}\b/g, () => String(ports.pop()))
       .trim()
@@ -41,7 +41,7 @@ it.skipIf(zkCli.missing !== undefined)(
 );
 
 it.skipIf(noCertificates !== undefined)(
-  `docs/security.md hands over by HTTPS ${noCertificates ?? ''}`,
+  `docs/operating/security.md hands over by HTTPS ${noCertificates ?? ''}`,
   async () => {
     const authority = new CertificateAuthority();
     const { key, cert } = authority.issue(['127.0.0.1']);
@@ -57,7 +57,7 @@ it.skipIf(noCertificates !== undefined)(
     await withCluster(
       async (cluster) => {
         const leader = await cluster.waitForLeader();
-        const command = blockOf('docs/security.md', 'curl').replaceAll(
+        const command = blockOf('docs/operating/security.md', 'curl').replaceAll(
           /\/\/[^/]+/g,
           `//127.0.0.1:${ports[leader.id - 1]}`,
         );

@@ -1,4 +1,4 @@
-/* Causes each disaster of docs/recovery.md in one cluster, and runs the page's own commands. */
+/* Causes each disaster of docs/operating/recovery.md in one cluster, and runs the page's own commands. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -99,7 +99,7 @@ function damageLog(directory: string, text: string): void {
 const writeFiller = (): Promise<unknown> =>
   using(cluster.connectString, (client) => client.setData('/filler', 'x'.repeat(10_000)));
 
-describe('docs/recovery.md', { timeout: 120_000 }, () => {
+describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
   beforeAll(async () => {
     const config = [`DigestAuthenticationProvider.superDigest=${digestId(SUPER_USER, 'SHA1')}`];
     cluster = await TestCluster.start({ config, without: ['slowFlushes'] });
@@ -258,7 +258,7 @@ describe('docs/recovery.md', { timeout: 120_000 }, () => {
   it('the library', async () => {
     const files = {
       'package.json': '{ "type": "module" }',
-      'accounts.js': blockOf('docs/embedding.md', '// accounts.js'),
+      'accounts.js': blockOf('docs/guides/embedding.md', '// accounts.js'),
       'recover.js': book.take('In the library', 0),
       'restore.js': book.take('In the library', 1),
       'deposit.js': depositProgram(await findFreePorts(3)),

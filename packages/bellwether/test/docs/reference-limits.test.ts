@@ -18,7 +18,7 @@ function limitFiles(): string[] {
 }
 
 describe('the reference of limits', () => {
-  const page = read('docs/reference-limits.md');
+  const page = read('docs/reference/limits.md');
   const files = limitFiles();
 
   it('finds the files', () => {

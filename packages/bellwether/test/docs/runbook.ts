@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readBlocks, ROOT } from './blocks.ts';
 
-const PAGE = 'docs/recovery.md';
+const PAGE = 'docs/operating/recovery.md';
 
 /** A block of the page. */
 interface Step {
@@ -13,7 +13,7 @@ interface Step {
   readonly code: string;
 }
 
-/** The steps of docs/recovery.md, and a shell to run them in. */
+/** The steps of docs/operating/recovery.md, and a shell to run them in. */
 export class Runbook {
   readonly directory: string;
   readonly #steps: readonly Step[];

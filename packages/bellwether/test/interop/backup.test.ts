@@ -166,40 +166,46 @@ const release = RUNS_ALL
   ? findReleases().find(({ version }) => version.startsWith('3.9'))
   : undefined;
 
-describe.skipIf(release === undefined)('the curl commands of docs/backup.md', LONG, () => {
-  it('carry a tree from ZooKeeper 3.9 here and back', () =>
-    withCluster(async ({ nodes: [node] }) => {
-      const cwd = scratchDirectory();
-      const [port] = await findFreePorts(1);
-      const properties = ['enableServer=true', 'serverAddress=127.0.0.1', `serverPort=${port}`];
-      const admin = properties.map((each) => `admin.${each}`);
-      const apache = await ApacheServer.start(release!, join(cwd, 'zookeeper'), admin);
-      onTestFinished(() => apache.end());
-      const [theirs, ours] = [`http://127.0.0.1:${port}/commands`, await urlOf(node!)];
-      const block = readBlocks().find(
-        ({ page, code }) => page === 'docs/backup.md' && code.startsWith('curl'),
-      );
-      const [fetching, posting] = block!.code.split('\n') as [string, string];
-      const curl = async (line: string, url: string): Promise<string> => {
-        const command = line.replace('http://127.0.0.1:8080/commands', url);
-        expect(command).toContain(url);
-        return (await run('sh', ['-c', `${command} -D -`], { cwd })).stdout;
-      };
-      const carry = async (from: string, to: string): Promise<void> => {
-        expect((await fetch(`${from}/snapshot`)).status).toBe(401);
-        const headers = await curl(fetching, from);
-        expect(headers).toMatch(/^snapshot_size: \d+/m);
-        const last_zxid = Number(/^last_zxid: (0x\w+)/m.exec(headers)![1]);
-        const answer: unknown = JSON.parse((await curl(posting, to)).split('\r\n\r\n').at(-1)!);
-        expect(answer).toMatchObject({ command: 'restore', error: null, last_zxid });
-      };
-      const there = await RawClient.connect(apache.port);
-      await there.create('/there', 'one');
-      await carry(theirs, ours);
-      const here = await RawClient.connect(node!.address);
-      expect(await treeLines(here)).toEqual(await treeLines(there));
-      await here.create('/here', 'two');
-      await carry(ours, theirs);
-      expect(await treeLines(await RawClient.connect(apache.port))).toEqual(await treeLines(here));
-    }, WITH_ADMIN));
-});
+describe.skipIf(release === undefined)(
+  'the curl commands of docs/operating/backup.md',
+  LONG,
+  () => {
+    it('carry a tree from ZooKeeper 3.9 here and back', () =>
+      withCluster(async ({ nodes: [node] }) => {
+        const cwd = scratchDirectory();
+        const [port] = await findFreePorts(1);
+        const properties = ['enableServer=true', 'serverAddress=127.0.0.1', `serverPort=${port}`];
+        const admin = properties.map((each) => `admin.${each}`);
+        const apache = await ApacheServer.start(release!, join(cwd, 'zookeeper'), admin);
+        onTestFinished(() => apache.end());
+        const [theirs, ours] = [`http://127.0.0.1:${port}/commands`, await urlOf(node!)];
+        const block = readBlocks().find(
+          ({ page, code }) => page === 'docs/operating/backup.md' && code.startsWith('curl'),
+        );
+        const [fetching, posting] = block!.code.split('\n') as [string, string];
+        const curl = async (line: string, url: string): Promise<string> => {
+          const command = line.replace('http://127.0.0.1:8080/commands', url);
+          expect(command).toContain(url);
+          return (await run('sh', ['-c', `${command} -D -`], { cwd })).stdout;
+        };
+        const carry = async (from: string, to: string): Promise<void> => {
+          expect((await fetch(`${from}/snapshot`)).status).toBe(401);
+          const headers = await curl(fetching, from);
+          expect(headers).toMatch(/^snapshot_size: \d+/m);
+          const last_zxid = Number(/^last_zxid: (0x\w+)/m.exec(headers)![1]);
+          const answer: unknown = JSON.parse((await curl(posting, to)).split('\r\n\r\n').at(-1)!);
+          expect(answer).toMatchObject({ command: 'restore', error: null, last_zxid });
+        };
+        const there = await RawClient.connect(apache.port);
+        await there.create('/there', 'one');
+        await carry(theirs, ours);
+        const here = await RawClient.connect(node!.address);
+        expect(await treeLines(here)).toEqual(await treeLines(there));
+        await here.create('/here', 'two');
+        await carry(ours, theirs);
+        expect(await treeLines(await RawClient.connect(apache.port))).toEqual(
+          await treeLines(here),
+        );
+      }, WITH_ADMIN));
+  },
+);

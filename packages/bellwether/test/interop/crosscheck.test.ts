@@ -7,7 +7,9 @@ import { java, PROGRAMS } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 
 const PROGRAM = join(PROGRAMS, 'crosscheck', 'dist', 'run.js');
-const DIFFERENCES = fileURLToPath(new URL('../../../../docs/differences.md', import.meta.url));
+const DIFFERENCES = fileURLToPath(
+  new URL('../../../../docs/migrating/compatibility.md', import.meta.url),
+);
 const TEST_TIMEOUT_MS = 90_000;
 const { missing } = java;
 

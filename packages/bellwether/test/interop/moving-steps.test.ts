@@ -19,9 +19,9 @@ const JAVA = 'java -Xmx128m -XX:TieredStopAtLevel=1 -Dzookeeper.extendedTypesEna
 /** Empty containers would go between two looks at the tree. */
 const RARELY = 'znode.container.checkIntervalMs=3600000';
 
-/** The numbered steps below a heading of docs/moving.md. */
+/** The numbered steps below a heading of docs/migrating/import.md. */
 function stepsOf(heading: string): readonly string[] {
-  const page = readFileSync(join(ROOT, 'docs/moving.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/migrating/import.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith(heading))!;
   return section.match(/^\d+\. .*\n(?:\n| {3}.*\n)*/gm)!;
 }
@@ -95,34 +95,38 @@ class Machines {
 
 const releases = RUNS_ALL ? findReleases() : [];
 
-describe.skipIf(releases.length === 0)('the steps of docs/moving.md', { timeout: 400_000 }, () => {
-  it.each(releases)('lead from an ensemble of $version here and back', async (release) => {
-    const machines = new Machines(release, await findFreePorts(9));
-    const [port] = machines.ports as [number];
-    const kinds = { hasModernZnodes: !release.version.startsWith('3.4') };
-    await machines.start('zkServer.sh start /etc/zookeeper/zoo.cfg');
-    const { session } = await RawClient.connect(port);
-    let newer = session;
-    for (const [seed, heading] of ['The steps', 'The way back'].entries()) {
-      const [client] = await new RandomLoad(port, kinds, seed).run(1_000);
-      const { mzxid: lastZxidSeen } = await client!.setData('/', heading);
-      const before = await treeLines(client!);
-      newer = client!.session;
-      for (const step of stepsOf(heading)) await machines.follow(step);
-      for (const each of machines.ports) {
-        const again = await RawClient.connect(each, { ...session, lastZxidSeen });
-        expect(again.session.wideSessionId).toBe(session.wideSessionId);
-        expect(await treeLines(again)).toEqual(before);
-        again.drop();
+describe.skipIf(releases.length === 0)(
+  'the steps of docs/migrating/import.md',
+  { timeout: 400_000 },
+  () => {
+    it.each(releases)('lead from an ensemble of $version here and back', async (release) => {
+      const machines = new Machines(release, await findFreePorts(9));
+      const [port] = machines.ports as [number];
+      const kinds = { hasModernZnodes: !release.version.startsWith('3.4') };
+      await machines.start('zkServer.sh start /etc/zookeeper/zoo.cfg');
+      const { session } = await RawClient.connect(port);
+      let newer = session;
+      for (const [seed, heading] of ['The steps', 'The way back'].entries()) {
+        const [client] = await new RandomLoad(port, kinds, seed).run(1_000);
+        const { mzxid: lastZxidSeen } = await client!.setData('/', heading);
+        const before = await treeLines(client!);
+        newer = client!.session;
+        for (const step of stepsOf(heading)) await machines.follow(step);
+        for (const each of machines.ports) {
+          const again = await RawClient.connect(each, { ...session, lastZxidSeen });
+          expect(again.session.wideSessionId).toBe(session.wideSessionId);
+          expect(await treeLines(again)).toEqual(before);
+          again.drop();
+        }
       }
-    }
-    const ours = RawClient.connect(port, { ...newer, lastZxidSeen: 0 });
-    await expect(ours).rejects.toThrow('session refused');
-    // ZooKeeper's own digest of the tree that it has made of the backup.
-    await new RandomLoad(port, kinds, 2).run(80);
-    await machines.stop();
-    const digest = /^3\.[45]/.test(release.version) ? 'unknown' : 'matches';
-    const report = await machines.run('bellwether inspect /var/lib/zookeeper --json');
-    expect(JSON.parse(report)).toMatchObject({ digest, notes: [] });
-  });
-});
+      const ours = RawClient.connect(port, { ...newer, lastZxidSeen: 0 });
+      await expect(ours).rejects.toThrow('session refused');
+      // ZooKeeper's own digest of the tree that it has made of the backup.
+      await new RandomLoad(port, kinds, 2).run(80);
+      await machines.stop();
+      const digest = /^3\.[45]/.test(release.version) ? 'unknown' : 'matches';
+      const report = await machines.run('bellwether inspect /var/lib/zookeeper --json');
+      expect(JSON.parse(report)).toMatchObject({ digest, notes: [] });
+    });
+  },
+);

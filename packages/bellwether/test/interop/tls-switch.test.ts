@@ -9,7 +9,7 @@ import { SERVER } from './server-command.ts';
 import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
 
-/** As docs/security.md has them, with what `hlth` says of each node behind the step. */
+/** As docs/operating/security.md has them, with what `hlth` says of each node behind the step. */
 const STEPS = [
   { lines: ['portUnification=true', 'sslQuorum=false'], inClear: /peers in clear: \d, \d/ },
   { lines: ['portUnification=true', 'sslQuorum=true'], inClear: /peers in clear: none/ },

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LOG_EVENTS } from '../../src/log/log-events.ts';
 
-const PAGE = new URL('../../../../docs/logs.md', import.meta.url);
+const PAGE = new URL('../../../../docs/reference/log-events.md', import.meta.url);
 
 const compare = (a: string, b: string): number => a.localeCompare(b);
 
 describe('the events of the log', () => {
-  it('are those of docs/logs.md, with their levels', () => {
+  it('are those of docs/reference/log-events.md, with their levels', () => {
     const rows = readFileSync(PAGE, 'utf8').matchAll(/^\| `(\w+)` +\| (info|warn|error) +\|/gm);
     const documented = Array.from(rows, ([, event, level]) => `${event} ${level}`);
     const known = Object.entries(LOG_EVENTS).map(([event, { level }]) => `${event} ${level}`);

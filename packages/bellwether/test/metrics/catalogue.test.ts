@@ -26,7 +26,7 @@ describe('what public boards and alerts for ZooKeeper ask for', () => {
 });
 
 it('every metric is on the page about monitoring', () => {
-  const page = readFileSync(join(ROOT, 'docs', 'monitoring.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs', 'operating', 'monitoring.md'), 'utf8');
   const all = [...ZOOKEEPER_METRICS, ...OWN_METRICS].map(({ name }) => name);
   expect(all.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });

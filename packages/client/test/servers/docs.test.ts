@@ -20,7 +20,7 @@ const AsyncFunction = (async () => undefined).constructor as new (
 ) => (...values: unknown[]) => Promise<void>;
 
 function programsIn(file: string): readonly Program[] {
-  const text = readFileSync(join(ROOT, 'docs', file), 'utf8');
+  const text = readFileSync(join(ROOT, 'docs', 'guides', file), 'utf8');
   const programs: Program[] = [];
   for (const section of text.split(/^## /m).slice(1)) {
     const title = section.slice(0, section.indexOf('\n'));
@@ -103,7 +103,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documents', () => {
   });
 
   it('show the defaults of all options', () => {
-    const page = readFileSync(join(ROOT, 'docs/client.md'), 'utf8');
+    const page = readFileSync(join(ROOT, 'docs/guides/client.md'), 'utf8');
     const rows = page.split('\n').map((line) => line.split('|').map((cell) => cell.trim()));
     for (const [name, value] of Object.entries(clientModule.CLIENT_DEFAULTS)) {
       const shown = rows.find(([, names]) => names?.includes(`\`${name}\``))?.[2];

@@ -18,6 +18,6 @@ export function foreignLeader(
     'wrongCluster',
     `this node has an imported state, and node ${message.from} leads a cluster without it. Nothing was changed. ` +
       'Stop all nodes; give each founder a copy of the import, or set "join: true" on those that have none, ' +
-      'and empty the data directories of the others (docs/moving.md)',
+      'and empty the data directories of the others (docs/migrating/import.md)',
   );
 }

@@ -1,6 +1,6 @@
 import type { NodeId, Term } from '@bellwether/raft';
 
-/** What a failover goes through, in this order (see docs/GLOSSARY.md). */
+/** What a failover goes through, in this order (see docs/reference/glossary.md). */
 export const FAILOVER_PHASES = ['suspect', 'confirm', 'elect', 'catchUp', 'serve'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
 

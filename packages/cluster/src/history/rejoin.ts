@@ -299,7 +299,7 @@ export class Rejoin {
 
 const NO_LEADER =
   'no node is elected that has every write which this one may have acknowledged. Start the other ' +
-  'members. If all are running, stop them and run `bellwether recover` (docs/recovery.md)';
+  'members. If all are running, stop them and run `bellwether recover` (docs/operating/recovery.md)';
 
 const TWO_HISTORIES =
   'the other nodes hold different histories. `bellwether health` says how to keep one of them';
@@ -307,7 +307,7 @@ const TWO_HISTORIES =
 const lostQuorumText = (lost: readonly NodeId[]): string =>
   `a majority of the voters (${lost.join(', ')}) has no intact data, so acknowledged writes may be lost. ` +
   'Bring back their disks, or stop all nodes and run `bellwether recover` on the remaining data directories, ' +
-  'or restore a backup (docs/recovery.md)';
+  'or restore a backup (docs/operating/recovery.md)';
 
 const damageText = ({ error }: DeferredRepair): string =>
   `${findingOf(error)} The files stay as they are until the node can safely copy from its peers`;

@@ -22,7 +22,7 @@ const PAUSE_MS = 120;
 const FAULT_INTERVAL_MS = 250;
 /** Virtual time between two looks at whether somebody is stuck. */
 const LOOK_MS = 20;
-/** A holder trusts that clocks run this nearly alike: docs/recipes.md. */
+/** A holder trusts that clocks run this nearly alike: docs/guides/recipes.md. */
 const CLOCK_RATES = { min: 0.98, max: 1.02 };
 /** Longest that a client stands still: some sessions end meanwhile. */
 const FREEZE_MS_MAX = 1_600;

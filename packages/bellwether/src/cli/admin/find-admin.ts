@@ -39,7 +39,7 @@ export async function findAdmin(
 function whyNone(serving: readonly ServerAnswer[], otherWay: string): string {
   const closed = serving.find(({ view }) => view?.admin);
   if (closed !== undefined) {
-    return `the admin servers are for their own machines only: run this on ${closed.server.host}, or see docs/backup.md`;
+    return `the admin servers are for their own machines only: run this on ${closed.server.host}, or see docs/operating/backup.md`;
   }
   return serving.some(({ view }) => view === undefined)
     ? 'the servers do not say where their admin servers are: name one with --admin HOST:PORT'

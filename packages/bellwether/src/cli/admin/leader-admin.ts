@@ -41,6 +41,6 @@ export async function findLeaderAdmin(options: AdminOptions): Promise<LeaderAdmi
   if (endpoint !== undefined) return { health, endpoint };
   throw new UserError(
     `node ${node} leads, and its admin server is for its own machine only: run this on ` +
-      `${leader.server.host}, or see admin.address and admin.changes in docs/configuration.md`,
+      `${leader.server.host}, or see admin.address and admin.changes in docs/reference/configuration.md`,
   );
 }

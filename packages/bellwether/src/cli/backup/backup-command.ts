@@ -16,7 +16,7 @@ or snapshot.<zxid> for one tree.
 
 A node is asked at its admin server, which takes this from its own machine only unless admin.snapshot says
 otherwise. You need all five permissions on / and read on every znode of each group, or a super user.
-See docs/backup.md.`;
+See docs/operating/backup.md.`;
 
 const RESTORE_HELP = `
 FILE is a backup, or a snapshot of ZooKeeper 3.4 to 3.9. Its sessions and ephemerals are left out.
@@ -24,9 +24,9 @@ FILE is a backup, or a snapshot of ZooKeeper 3.4 to 3.9. Its sessions and epheme
 
 Without --to, it replaces all znodes of the running cluster, each group's in one step, and their sessions
 end. Groups that the cluster lacks are added. The command first says what will be lost, asks, and writes a
-backup of what is there. See docs/backup.md.
+backup of what is there. See docs/operating/backup.md.
 
-With --subtree, it only brings back that part, while all else keeps running. See docs/point-in-time.md.`;
+With --subtree, it only brings back that part, while all else keeps running. See docs/operating/point-in-time.md.`;
 
 /** bellwether backup, bellwether restore. */
 export function addBackup(program: Command, onExitCode: (code: number) => void): void {

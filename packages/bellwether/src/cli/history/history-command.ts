@@ -21,7 +21,7 @@ To undo an accidental delete:
   bellwether backup before.snapshot --at ZXID
   bellwether restore before.snapshot --subtree /app
 
-You need the rights for a backup. See docs/point-in-time.md.`;
+You need the rights for a backup. See docs/operating/point-in-time.md.`;
 
 /** bellwether history. */
 export function addHistory(program: Command, onExitCode: (code: number) => void): void {

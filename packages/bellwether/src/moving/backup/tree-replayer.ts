@@ -57,7 +57,7 @@ function* ofServer(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
 const ofProgram = (): MovingError =>
   new MovingError(
     'this is the data of a program that embeds the library, and only its state machine can read it: ' +
-      'call recoverCluster() or backupStoppedNodes() in that program (docs/backup.md)',
+      'call recoverCluster() or backupStoppedNodes() in that program (docs/operating/backup.md)',
   );
 
 /**

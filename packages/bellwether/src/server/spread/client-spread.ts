@@ -22,7 +22,7 @@ export interface SpreadParts {
   readonly status: () => NodeStatus | undefined;
 }
 
-/** A server with far more than its share of the clients sends some to the others: docs/spreading.md. */
+/** A server with far more than its share of the clients sends some to the others: docs/operating/spreading.md. */
 export class ClientSpread {
   readonly #parts: SpreadParts;
   readonly #census: Census;

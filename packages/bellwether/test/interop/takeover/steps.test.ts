@@ -14,7 +14,7 @@ import type { ServerProcess } from '../server-process.ts';
 import { ApacheEnsemble } from './apache-ensemble.ts';
 import { HOLDERS, type Holder } from './holders.ts';
 
-const PAGE = new URL('../../../../../docs/takeover.md', import.meta.url);
+const PAGE = new URL('../../../../../docs/migrating/takeover.md', import.meta.url);
 const PAUSE_MS_MAX = 3_000;
 const ZNODES = Number(process.env['TAKEOVER_ZNODES'] ?? 10_000);
 /** Writes of each holder, before the takeover and after it. */
@@ -108,7 +108,7 @@ async function expectAllKept(
 }
 
 describe.skipIf(cases.length === 0)(
-  'the steps of docs/takeover.md, under load',
+  'the steps of docs/migrating/takeover.md, under load',
   { timeout: 600_000 },
   () => {
     it.each(cases)('from $version, stopped by $signal: clients keep all', async (release) => {
