@@ -15,6 +15,12 @@ interface Named {
   readonly command: Command;
 }
 
+interface SharedSet {
+  readonly title: string;
+  readonly heading: string;
+  readonly rows: readonly string[];
+}
+
 /** Every command that does something, with its full name. */
 function commandsOf(parent: Command, prefix = ''): readonly Named[] {
   return parent.commands.flatMap((command) => {
@@ -30,23 +36,61 @@ const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${t
 const row = (...cells: readonly string[]): string =>
   `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 
+const linkTo = (heading: string, text = heading): string =>
+  `[${text}](#${heading.toLowerCase().replaceAll(' ', '-')})`;
+
 function overview(): string {
-  const rows = commands.map(({ name, command }) =>
-    row(`[${name}](#${name.replaceAll(' ', '-')})`, command.description()),
-  );
-  return [row('command', ''), row('---', '---'), ...rows].join('\n');
+  const rows = commands.map(({ name, command }) => row(linkTo(name), command.description()));
+  return [row('command', 'purpose'), row('---', '---'), ...rows].join('\n');
 }
 
-function sectionOf({ name, command }: Named): string {
+/** One table row for each option, with the text of `--help`. */
+function optionRowsOf(command: Command): readonly string[] {
   const help = command.createHelp();
   const options = help.visibleOptions(command).filter(({ long }) => long !== '--help');
-  const rows = options.map((option) => row(`\`${option.flags}\``, help.optionDescription(option)));
-  const table = [row('option', ''), row('---', '---'), ...rows];
+  return options.map((option) => row(`\`${option.flags}\``, help.optionDescription(option)));
+}
+
+const tableOf = (rows: readonly string[]): string =>
+  [row('option', 'description'), row('---', '---'), ...rows].join('\n');
+
+/** Options that the page lists once, as the given command defines them. */
+function sharedSet(title: string, commandName: string, flags: readonly string[]): SharedSet {
+  const all = optionRowsOf(commands.find(({ name }) => name === commandName)!.command);
+  const rows = all.filter((each) => flags.includes(/--[\w-]+/.exec(each)![0]));
+  if (rows.length !== flags.length) throw new Error(`${commandName} lacks a ${title} option`);
+  return { title, heading: `${title} option${flags.length === 1 ? '' : 's'}`, rows };
+}
+
+const SHARED: readonly SharedSet[] = [
+  sharedSet('Server', 'get', ['--server']),
+  sharedSet('Login', 'get', ['--auth', '--sasl']),
+  sharedSet('TLS', 'get', ['--tls', '--ca', '--cert', '--key']),
+  sharedSet('Admin server', 'backup', ['--admin', '--timeout']),
+  sharedSet('Admin TLS', 'backup', ['--admin-ca', '--admin-cert', '--admin-key']),
+  sharedSet('JSON', 'get', ['--json']),
+];
+
+function sharedSection(): string {
+  const sets = SHARED.map(({ heading, rows }) => `### ${heading}\n\n${tableOf(rows)}`);
+  return ['## Shared options', ...sets].join('\n\n');
+}
+
+/**
+ * A command links to a shared set only if it has every option of the set with the same text.
+ * Otherwise it lists them itself, so a missing or different option changes the page.
+ */
+function sectionOf({ name, command }: Named): string {
+  const all = optionRowsOf(command);
+  const sets = SHARED.filter(({ rows }) => rows.every((each) => all.includes(each)));
+  const own = all.filter((each) => !sets.some(({ rows }) => rows.includes(each)));
+  const links = sets.map(({ title, heading }) => linkTo(heading, title));
   return [
     `## ${name}`,
     sentence(command.description()),
     `\`\`\`sh\n${EXAMPLES[name]}\n\`\`\``,
-    ...(options.length === 0 ? [] : [table.join('\n')]),
+    ...(own.length === 0 ? [] : [tableOf(own)]),
+    ...(links.length === 0 ? [] : [`Shared options: ${links.join(', ')}.`]),
   ].join('\n\n');
 }
 
@@ -54,7 +98,7 @@ describe('docs/reference/commands.md', () => {
   test('has every command with its options as --help tells them', async () => {
     const text = readFileSync(PAGE, 'utf8');
     const head = text.slice(0, text.indexOf(MARK) + MARK.length);
-    const sections = [overview(), ...commands.map(sectionOf)].join('\n\n');
+    const sections = [overview(), sharedSection(), ...commands.map(sectionOf)].join('\n\n');
     const settings = { ...(await resolveConfig(PAGE)), parser: 'markdown' };
     const written = await format(`${head}\n${sections}\n`, settings);
     if (process.env['REWRITE'] === '1') writeFileSync(PAGE, written);

@@ -1,41 +1,73 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { ROOT } from './blocks.ts';
 
-const ROOT = new URL('../../../../', import.meta.url);
-const read = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8');
+type Constant = readonly [name: string, value: unknown];
 
-/** Names of the constants, and of the fields of those that are objects. */
-function limitsIn(source: string): string[] {
-  const constants = [...source.matchAll(/^(?:export )?const ([A-Z][A-Z_]+_[A-Z_]+) = [^{\n]/gm)];
-  const fields = [...source.matchAll(/^ {2}([a-z]\w*): /gm)];
-  return [...constants, ...fields].map(([, name]) => name!);
+/** The factor of each unit of the page, and the word that the constant's name must contain. */
+const UNITS: Readonly<Record<string, readonly [factor: number, word: RegExp]>> = {
+  '': [1, /^(?!.*(?:bytes|ticks|\bms\b))/],
+  bytes: [1, /bytes/],
+  KiB: [2 ** 10, /bytes/],
+  MiB: [2 ** 20, /bytes/],
+  GiB: [2 ** 30, /bytes/],
+  ms: [1, /\bms\b/],
+  s: [1_000, /\bms\b/],
+  min: [60_000, /\bms\b/],
+  ticks: [1, /ticks/],
+  '%': [0.01, /share/],
+};
+
+/** Values such as `1,024`, `30 s`, `1 MiB - 1` and `15 x 2^48`. */
+const VALUE = /^([\d,.]+)(?: x 2\^(\d+))?(?: ([a-zA-Z%]+))?(?: - (\d+))?$/;
+
+/** The exports of every `limits.ts`. A field of an object is named `OBJECT.field`. */
+async function readConstants(): Promise<readonly Constant[]> {
+  const names = readdirSync(join(ROOT, 'packages'), { recursive: true, encoding: 'utf8' });
+  const files = names.filter((name) => /^[a-z-]+\/src\/(.+\/)?limits\.ts$/.test(name));
+  const modules = await Promise.all(
+    files.map((file) => import(join(ROOT, 'packages', file)) as Promise<object>),
+  );
+  return modules.flatMap((module) => Object.entries(module)).flatMap(withFields);
 }
 
-function limitFiles(): string[] {
-  const names = readdirSync(new URL('packages/', ROOT), { recursive: true, encoding: 'utf8' });
-  const found = names.filter((name) => /^[a-z]+\/src\/(.+\/)?limits\.ts$/.test(name));
-  return found.map((name) => `packages/${name}`).sort();
+function withFields([name, value]: Constant): readonly Constant[] {
+  if (typeof value !== 'object' || value === null) return [[name, value]];
+  return Object.entries(value).map(([field, each]): Constant => [`${name}.${field}`, each]);
 }
 
-describe('the reference of limits', () => {
-  const page = read('docs/reference/limits.md');
-  const files = limitFiles();
+/** Every table row of the page, without the headers. */
+function readRows(): readonly { readonly name: string; readonly shown: string }[] {
+  const page = readFileSync(join(ROOT, 'docs/reference/limits.md'), 'utf8');
+  const lines = page.split('\n').filter((line) => /^\| (?!limit +\||-)/.test(line));
+  return lines.map((line) => {
+    const cells = line.split('|').map((cell) => cell.trim());
+    return { name: cells.at(-2)!.replaceAll('`', ''), shown: cells[2]! };
+  });
+}
 
-  it('finds the files', () => {
-    expect(files).toContain('packages/bellwether/src/server/limits.ts');
-    expect(files.length).toBeGreaterThanOrEqual(7);
+const wordsOf = (name: string): string =>
+  name.replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase();
+
+const constants = await readConstants();
+const rows = readRows();
+
+describe('docs/reference/limits.md', () => {
+  it('lists each limit once', () => {
+    expect(rows.length).toBeGreaterThan(100);
+    expect(new Set(rows.map(({ name }) => name)).size).toBe(rows.length);
   });
 
-  it.each(files)('names every limit of %s, in a section of its own', (file) => {
-    const section = page.split(/^## /m).find((text) => text.includes(`(\`${file}\`)`)) ?? '';
-    const missing = limitsIn(read(file)).filter((name) => !section.includes(`| \`${name}\``));
-    expect(missing).toEqual([]);
-  });
-
-  it.each(files)('names no limit that %s does not have', (file) => {
-    const section = page.split(/^## /m).find((text) => text.includes(`(\`${file}\`)`)) ?? '';
-    const named = [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name!);
-    const known = limitsIn(read(file));
-    expect(named.filter((name) => !known.includes(name))).toEqual([]);
+  it.each(rows)('$name is $shown', ({ name, shown }) => {
+    const values = constants.filter(([each]) => each === name).map(([, value]) => value);
+    expect(values, 'exactly one limits.ts exports it').toHaveLength(1);
+    expect(shown).toMatch(VALUE);
+    const [, digits = '', exponent = '0', unit = '', less = '0'] = VALUE.exec(shown)!;
+    expect(Object.keys(UNITS)).toContain(unit);
+    const [factor, word] = UNITS[unit]!;
+    expect(wordsOf(name), 'the unit fits the name').toMatch(word);
+    const amount = Number(digits.replaceAll(',', '')) * 2 ** Number(exponent);
+    expect(amount * factor - Number(less)).toBe(values[0]);
   });
 });
