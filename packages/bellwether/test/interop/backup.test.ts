@@ -167,7 +167,7 @@ const release = RUNS_ALL
   : undefined;
 
 describe.skipIf(release === undefined)(
-  'the curl commands of docs/operating/backup.md',
+  'the curl commands of docs/reference/admin-api.md',
   LONG,
   () => {
     it('carry a tree from ZooKeeper 3.9 here and back', () =>
@@ -180,7 +180,8 @@ describe.skipIf(release === undefined)(
         onTestFinished(() => apache.end());
         const [theirs, ours] = [`http://127.0.0.1:${port}/commands`, await urlOf(node!)];
         const block = readBlocks().find(
-          ({ page, code }) => page === 'docs/operating/backup.md' && code.startsWith('curl'),
+          ({ page, code }) =>
+            page === 'docs/reference/admin-api.md' && code.startsWith('curl -fsS'),
         );
         const [fetching, posting] = block!.code.split('\n') as [string, string];
         const curl = async (line: string, url: string): Promise<string> => {

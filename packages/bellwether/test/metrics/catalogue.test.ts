@@ -25,8 +25,8 @@ describe('what public boards and alerts for ZooKeeper ask for', () => {
   });
 });
 
-it('every metric is on the page about monitoring', () => {
-  const page = readFileSync(join(ROOT, 'docs', 'operating', 'monitoring.md'), 'utf8');
+it('every metric is in the metrics reference', () => {
+  const page = readFileSync(join(ROOT, 'docs', 'reference', 'metrics.md'), 'utf8');
   const all = [...ZOOKEEPER_METRICS, ...OWN_METRICS].map(({ name }) => name);
   expect(all.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });
