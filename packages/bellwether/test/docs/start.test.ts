@@ -1,0 +1,61 @@
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { freePort, READY, startDev } from '../e2e/dev-process.ts';
+import { scratchDirectory } from '../support/scratch.ts';
+import { blockOf } from './blocks.ts';
+import { installBellwether } from './installation.ts';
+
+const PAGE = 'docs/start.md';
+/** Well above the session timeout of 10 s. */
+const WAIT = { timeout: 30_000 };
+
+interface Worker {
+  readonly child: ChildProcess;
+  readonly output: () => string;
+}
+
+/** Runs a line `node worker.js NAME` of the page. */
+function startWorker(line: string, directory: string): Worker {
+  const child = spawn(process.execPath, line.split(' ').slice(1), { cwd: directory });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+  }
+  return { child, output: () => output };
+}
+
+const writesOf = (worker: Worker): number => worker.output().split(' wrote version ').length - 1;
+const tokenOf = (worker: Worker): number => Number(/with token (\d+)/.exec(worker.output())?.[1]);
+
+it(`the lock of ${PAGE} survives the leader, and moves when its holder dies`, async () => {
+  const port = await freePort();
+  const program = blockOf(PAGE, '// worker.js').replaceAll(/(?<=:)218\d/g, (shown) =>
+    String(port + Number(shown) - 2181),
+  );
+  const directory = scratchDirectory({
+    'package.json': '{ "type": "module" }',
+    'worker.js': program,
+  });
+  installBellwether(directory);
+  const dev = startDev(join(directory, '.bellwether'), port, '--restart');
+  const [, leader] = await dev.until(READY);
+
+  const [first = '', second = ''] = blockOf(PAGE, 'node worker.js').split('\n');
+  const alice = startWorker(first, directory);
+  await expect.poll(alice.output, WAIT).toContain('alice wrote version 1\n');
+  const bob = startWorker(second, directory);
+  await expect.poll(bob.output, WAIT).toContain('bob is waiting');
+
+  const kill = blockOf(PAGE, 'LEADER=').replace(/^LEADER=\d/, `LEADER=${leader}`);
+  execFileSync('sh', ['-ec', kill], { cwd: directory });
+  await dev.until(new RegExp(`node ${leader} \\(pid \\d+\\) was restarted`));
+  const writes = writesOf(alice);
+  await expect.poll(() => writesOf(alice), WAIT).toBeGreaterThan(writes + 1);
+  expect(bob.output()).toBe('bob is waiting for the lock\n');
+
+  alice.child.kill('SIGINT');
+  await expect.poll(bob.output, WAIT).toContain('bob wrote version');
+  expect(tokenOf(bob)).toBeGreaterThan(tokenOf(alice));
+}, 90_000);
