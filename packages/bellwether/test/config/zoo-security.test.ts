@@ -177,7 +177,7 @@ test('the documentation has the same table', () => {
     new URL('../../../../docs/operating/security.md', import.meta.url),
     'utf8',
   );
-  const section = docs.split('## The keys of a zoo.cfg')[1]?.split('\n#')[0] ?? '';
+  const section = docs.split('## Security keys in zoo.cfg')[1]?.split('\n#')[0] ?? '';
   const documented = new Map(
     section.split('\n').flatMap((row) => {
       const [, keys = '', verdict = ''] = row.split('|');

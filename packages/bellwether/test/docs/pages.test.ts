@@ -25,7 +25,7 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/guides/client.md', 'js', /^/],
   ['docs/reference/commands.md', 'sh', /^bellwether/],
   ['docs/operating/deploy.md', 'haproxy', /^/],
-  ['docs/operating/deploy.md', 'sh', /^find data/],
+  ['docs/operating/upgrade.md', 'sh', /^find data/],
   ['docs/guides/embedding.md', 'js', /^\/\/ \S+\.js\n/],
   ['docs/guides/embedding.md', 'sh', /^(?:mkdir accounts|node node\.js 1)/],
   ['docs/operating/membership.md', 'console', /^\$ zkCli\.sh/],
@@ -34,6 +34,8 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/operating/recovery.md', 'js', /^/],
   ['docs/operating/recovery.md', 'sh', /^/],
   ['docs/operating/security.md', 'sh', /^curl --cacert/],
+  ['docs/start.md', 'js', /^\/\/ worker\.js\n/],
+  ['docs/start.md', 'sh', /^(?:node worker\.js|LEADER=)/],
   ['docs/guides/testing.md', 'js', /^\/\/ \S+js\n/],
   ['docs/guides/testing.md', 'ts', /^\/\/ \S+\.ts\n/],
 ];

@@ -123,7 +123,7 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
 
   it('an accidental delete', async () => {
     await using(cluster.connectString, (client) => client.deleteTree('/app'));
-    expect(await on(nodes[0], 'An accidental delete')).toContain('Restored /app.');
+    expect(await on(nodes[0], 'Accidental delete')).toContain('Restored /app.');
     await expectWhole();
     await on(nodes[0], '');
   });
@@ -140,7 +140,7 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
       return node.output;
     };
     await expect.poll(writeAndRead, PATIENTLY).toMatch(/event=stateDiffers.*event=rebuilt/s);
-    await on(node, 'A differing state');
+    await on(node, 'Diverged state');
     expect(await book.shell('tar -tzf evidence.tar.gz')).toContain('note.txt');
     await expectWhole();
     expect(await using(node.address, read)).toBe(MARK);
@@ -154,13 +154,13 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
     node.start();
     await expectWhole();
     expect(node.output).toContain('event=damageFound');
-    expect(await on(node, 'A damaged file')).toMatch(/log-\d+\.seg/);
+    expect(await on(node, 'Damaged file')).toMatch(/log-\d+\.seg/);
   });
 
   it('a full disk', async ({ skip }) => {
     const disk = cluster.deployment.disks[0];
     if (disk === undefined) {
-      await on(nodes[0], 'A full disk');
+      await on(nodes[0], 'Full disk');
       return skip('filling a disk needs a file system of its own');
     }
     // A smaller disk is filled sooner.
@@ -171,14 +171,14 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
       return health();
     };
     await expect.poll(fillAndAsk, PATIENTLY).toContain('node 1 has a full disk');
-    await on(nodes[0], 'A full disk');
+    await on(nodes[0], 'Full disk');
     disk.empty();
     await expectWhole();
   });
 
   it('a wiped disk', async () => {
     await wipe([nodes[2]]);
-    await on(nodes[2], 'A wiped disk');
+    await on(nodes[2], 'Wiped disk');
     await expectWhole();
   });
 
@@ -187,7 +187,7 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
     await wipe([one, two], 'groups');
     await cluster.startAll();
     await expect.poll(health, PATIENTLY).toMatch(/group \w+ on node 1 .* cannot repair itself/);
-    await on(three, 'A group without a majority');
+    await on(three, 'Group without a majority');
     await expectWhole();
   });
 
@@ -203,12 +203,12 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
       .poll(health, PATIENTLY)
       .toContain('hold different histories, and refuse each other');
 
-    await on(one, 'Two histories');
+    await on(one, 'Conflicting histories');
     expect(await book.shell('bellwether inspect given-up.backup')).toContain('checksums match');
-    await onEach(nodes, 'A lost majority', 0);
-    expect(await on(three, 'A lost majority', 1)).toContain('SOME MAY BE LOST');
+    await onEach(nodes, 'Lost majority', 0);
+    expect(await on(three, 'Lost majority', 1)).toContain('SOME MAY BE LOST');
     await onEach(nodes, 'Emptying a node');
-    await onEach(nodes, 'A lost majority', 2);
+    await onEach(nodes, 'Lost majority', 2);
     await expectWhole();
     const later = await inBothGroups(async (client) => (await client.setData('/filler', '')).mzxid);
     later.forEach((zxid, at) => expect(zxid).toBeGreaterThan(zxids[at]!));
@@ -216,17 +216,17 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
 
   it("everything is lost; then two histories, of which the majority's is kept", async () => {
     const [one, two, three] = nodes;
-    await on(one, 'Everything is lost', 0);
+    await on(one, 'Total data loss', 0);
     await using(one.address, (client) => client.setData('/app/mark', 'after the backup'));
     await three.kill();
     await onEach([one, two], 'Emptying a node');
-    await onEach([one, two], 'Everything is lost', 1);
+    await onEach([one, two], 'Total data loss', 1);
     await cluster.waitUntilServing();
     three.start();
     await expect.poll(health, PATIENTLY).toMatch(/nodes 1, 2 have .*; node 3 has history/);
 
     await on(three, 'Emptying a node');
-    await on(three, 'A wiped disk');
+    await on(three, 'Wiped disk');
     await expectWhole();
   });
 
@@ -250,7 +250,7 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
     node.start();
     await expect.poll(() => node.isRunning, PATIENTLY).toBe(false);
     expect(node.output).toContain('bellwether recover');
-    await on(node, 'A damaged file', 1);
+    await on(node, 'Damaged file', 1);
     expect(await using(node.address, read)).toBe(MARK);
     expect(existsSync(join(node.dataDirectory, 'before-recovery'))).toBe(true);
   });
