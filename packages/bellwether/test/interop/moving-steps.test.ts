@@ -106,7 +106,10 @@ describe.skipIf(releases.length === 0)(
       await machines.start('zkServer.sh start /etc/zookeeper/zoo.cfg');
       const { session } = await RawClient.connect(port);
       let newer = session;
-      for (const [seed, heading] of ['The steps', 'The way back'].entries()) {
+      for (const [seed, heading] of [
+        'Importing an ensemble',
+        'Moving back to ZooKeeper',
+      ].entries()) {
         const [client] = await new RandomLoad(port, kinds, seed).run(1_000);
         const { mzxid: lastZxidSeen } = await client!.setData('/', heading);
         const before = await treeLines(client!);
