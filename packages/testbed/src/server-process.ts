@@ -41,6 +41,11 @@ export class ServerProcess {
     return this.#child.exitCode;
   }
 
+  /** The signal that killed the process, if one did. */
+  get signalCode(): NodeJS.Signals | null {
+    return this.#child.signalCode;
+  }
+
   /** Standard output and error, as they came. */
   get output(): string {
     return this.#output;

@@ -6,6 +6,9 @@ import { serverCommand } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';
 
 const SERVING_DEADLINE_MS = 30_000;
+const LAST_LINES = 10;
+/** Blank lines and stack frames. */
+const NOISE = /^\s*$|^\s+at /;
 
 /** What `dgst` says: equal digests at equal zxids mean equal trees. */
 export interface TreeDigest {
@@ -132,8 +135,16 @@ export class TestNode {
   /** Resolves with the mode once the node leads or follows; rejects when it ends instead. */
   async waitUntilServing(): Promise<string> {
     return poll(`node ${this.id} serves`, SERVING_DEADLINE_MS, async () => {
-      if (!this.isRunning) throw new Error(`node ${this.id} ended:\n${this.output}`);
+      if (!this.isRunning) throw new Error(this.#describeExit());
       return this.mode();
     });
+  }
+
+  /** Starts with the cause, because CI's summary shows only the first lines of a message. */
+  #describeExit(): string {
+    const { signalCode, exitCode, output = '' } = this.#process ?? {};
+    const lines = output.split('\n').filter((line) => !NOISE.test(line));
+    const last = lines.slice(-LAST_LINES).join('\n');
+    return `node ${this.id} ended with ${signalCode ?? exitCode}:\n${last}\n--- all output\n${this.output}`;
   }
 }
