@@ -6,7 +6,7 @@ import type { ServeOptions } from './serve.ts';
 const SERVE_HELP = `
 CONFIG is Bellwether's own YAML (docs/reference/configuration.md) or a ZooKeeper zoo.cfg, told apart by their
 names (.yaml, .yml; .cfg, .conf, .properties) or else by their contents. All mistakes in it are
-reported at once. The log goes to standard error (docs/reference/log-events.md). SIGINT, SIGTERM and the end of the
+reported at once. The log goes to standard error (docs/operating/monitoring.md). SIGINT, SIGTERM and the end of the
 terminal stop the node cleanly; with nohup it stays when the terminal goes.`;
 
 export function addServe(program: Command, onExitCode: (code: number) => void): void {
