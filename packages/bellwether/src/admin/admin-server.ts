@@ -29,7 +29,7 @@ import { CHANGE_NAMES, controlOf, refusalOf, runTransfer, type NodeControl } fro
 import { GROUPS, serveGroups } from './groups-command.ts';
 import { isHistoryCommand, runHistoryCommand } from './history-commands.ts';
 import { hasOtherOrigin, refusalOfOrigin, refusalOfUnintended, type Route } from './origin-rule.ts';
-import { send, sendJson, TEXT } from './respond.ts';
+import { guardReport, send, sendJson, TEXT } from './respond.ts';
 import { serveShed, SHED_NAMES } from './shed-command.ts';
 
 /** What an admin server works with. */
@@ -168,7 +168,7 @@ export class AdminServer {
       return void serveGroups(this.#top, { request, query, groups }, response);
     }
     if (name === CLUSTER) return void this.#cluster(response);
-    this.#answer(name, query, request, response);
+    guardReport(response, this.#parts.log, () => this.#answer(name, query, request, response));
   }
 
   /** The same commands for the group that `name` lies below; undefined when it is not open here. */

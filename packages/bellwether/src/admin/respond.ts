@@ -1,6 +1,17 @@
 import type { ServerResponse } from 'node:http';
+import { onReportFailed } from '../log/failed-report.ts';
+import type { Logger } from '../logger.ts';
 
 export const TEXT = 'text/plain;charset=utf-8';
+
+/** Runs `respond`, which builds a report and sends it. Answers 500 if it throws. */
+export function guardReport(response: ServerResponse, log: Logger, respond: () => void): void {
+  try {
+    respond();
+  } catch (error) {
+    send(response, 500, TEXT, onReportFailed(log, error));
+  }
+}
 
 export function sendJson(response: ServerResponse, status: number, body: object): void {
   send(response, status, 'application/json', `${JSON.stringify(body, undefined, 2)}\n`);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { refusalOfOrigin } from '../admin/origin-rule.ts';
-import { send, TEXT } from '../admin/respond.ts';
+import { guardReport, send, TEXT } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { ListenConfig } from '../node-config.ts';
 import type { Condition } from './condition.ts';
@@ -56,7 +56,7 @@ export class HealthServer {
         headersTimeout: HEALTH_LIMITS.requestMsMax,
         keepAliveTimeout: HEALTH_LIMITS.idleMsMax,
       },
-      (request, response) => this.#onRequest(request, response),
+      (request, response) => guardReport(response, log, () => this.#onRequest(request, response)),
     );
     this.#server.maxConnections = HEALTH_LIMITS.connectionsMax;
     this.#server.on('connection', (socket) => {

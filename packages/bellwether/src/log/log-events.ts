@@ -99,6 +99,7 @@ const OWN_EVENTS = {
   operatorRefused: { level: 'warn' },
   quotaExceeded: { level: 'warn', advice: 'delete what is not needed there, or raise the quota' },
   reconfigRefused: { level: 'warn' },
+  reportFailed: { level: 'error', advice: 'the node keeps running; check the logged error' },
   replyTooLong: { level: 'warn', advice: 'have the client ask for less at once' },
   requestTooLong: {
     level: 'warn',

@@ -3,6 +3,7 @@ import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Summary } from '@bellwether/basics';
 import { refusalOfOrigin } from '../admin/origin-rule.ts';
+import { guardReport } from '../admin/respond.ts';
 import type { Logger } from '../logger.ts';
 import type { MetricsConfig } from '../node-config.ts';
 import { SERVER_LIMITS } from '../server/limits.ts';
@@ -43,7 +44,7 @@ export class MetricsServer {
       const refusal = refusalOfOrigin(request, inspection, { names: 'any' });
       if (refusal !== undefined) return send(response, refusal.httpStatus, `${refusal.message}\n`);
       if (url.split('?', 1)[0] !== PATH) return send(response, 404, `see ${PATH}\n`);
-      send(response, 200, this.#measuredText());
+      guardReport(response, log, () => send(response, 200, this.#measuredText()));
     });
     this.#server.maxConnections = CONNECTIONS_MAX;
   }

@@ -2,7 +2,7 @@ import { getHeapStatistics } from 'node:v8';
 import type { ConsensusLoop } from '@bellwether/cluster/internal';
 import { ownRoom } from '../server/backups/room.ts';
 import type { ServerReport } from '../server/reports/server-report.ts';
-import type { Metric } from './metric.ts';
+import type { Metric, Sample } from './metric.ts';
 import { secondsOf } from './summary-metric.ts';
 
 const SERVICE = { process: 'service' } as const;
@@ -22,6 +22,15 @@ const heap = (
     ...(status?.loop ? [{ labels: CONSENSUS, value: ofConsensus(status.loop) }] : []),
   ],
 });
+
+/** No sample while the process has no free file descriptor, which Linux needs for this figure. */
+function residentMemory(): readonly Sample[] {
+  try {
+    return [{ labels: SERVICE, value: process.memoryUsage.rss() }];
+  } catch {
+    return [];
+  }
+}
 
 /** A node has two event loops with a heap each: its service has the state and the clients, its consensus the log. */
 export const OWN_PROCESSES: readonly Metric[] = [
@@ -50,7 +59,7 @@ export const OWN_PROCESSES: readonly Metric[] = [
     name: 'bellwether_memory_bytes',
     type: 'gauge',
     help: 'resident memory of the process that has the tree',
-    samples: () => [{ labels: SERVICE, value: process.memoryUsage.rss() }],
+    samples: residentMemory,
   },
   {
     name: 'bellwether_memory_max_bytes',

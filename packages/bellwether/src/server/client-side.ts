@@ -311,16 +311,17 @@ export class ClientSide implements ConnectionEvents {
   #onWord(connection: Connection, word: string, rest: Buffer): void {
     this.#stats.packetsReceived++;
     connection.traffic.received++;
-    const { inspection, settings } = this.#parts;
+    const { inspection, settings, log } = this.#parts;
     if (!settings.fourLetterWords.includes(word)) return connection.end(refusalOf(word));
     const { credentials } = connection;
     const { requiredSchemes = [] } = settings;
     const isAdmitted = requiredSchemes.length === 0 || credentials.hasAnyOf(requiredSchemes);
     const reader = isAdmitted ? credentials.identities : undefined;
-    if (word !== SET_TRACE_MASK) return connection.end(answerWord(word, inspection, reader));
+    const answer = (): void => connection.end(answerWord(word, inspection, reader, log));
+    if (word !== SET_TRACE_MASK) return answer();
     connection.takeRaw(TRACE_MASK_BYTES, rest, (bytes) => {
       inspection.traceMask = bytes.readBigInt64BE();
-      connection.end(answerWord(word, inspection, reader));
+      answer();
     });
   }
 }

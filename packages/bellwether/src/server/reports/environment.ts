@@ -35,9 +35,9 @@ export function environment(): readonly (readonly [key: string, value: string])[
     ['os.name', osType()],
     ['os.arch', ARCHITECTURES[process.arch] ?? process.arch],
     ['os.version', release()],
-    ['user.name', userName()],
-    ['user.home', homedir()],
-    ['user.dir', process.cwd()],
+    ['user.name', ifAvailable(() => userInfo().username)],
+    ['user.home', ifAvailable(homedir)],
+    ['user.dir', ifAvailable(() => process.cwd())],
     ['os.memory.free', inMib(heap.total_heap_size - heap.used_heap_size)],
     ['os.memory.max', inMib(heap.heap_size_limit)],
     ['os.memory.total', inMib(heap.total_heap_size)],
@@ -47,10 +47,10 @@ export function environment(): readonly (readonly [key: string, value: string])[
   ];
 }
 
-/** A container may run under a number that has no name. */
-function userName(): string {
+/** A container's user may have no name or home, and the working directory may have been removed. */
+function ifAvailable(read: () => string): string {
   try {
-    return userInfo().username;
+    return read();
   } catch {
     return NOT_AVAILABLE;
   }

@@ -2,6 +2,8 @@
  * Four-letter words: the first four bytes of a connection, where a frame would have its length. The
  * answer is text, and the connection ends with it. Names of fields and their order are ZooKeeper's.
  */
+import { onReportFailed } from '../../log/failed-report.ts';
+import type { Logger } from '../../logger.ts';
 import { configuration, membershipLines, quorumConfiguration } from './configuration-report.ts';
 import { connectionLine } from './connection-line.ts';
 import { environment } from './environment.ts';
@@ -83,11 +85,20 @@ export function refusalOf(word: string): string {
 }
 
 /** The whole answer to a word, one of FOUR_LETTER_WORDS. */
-export function answerWord(word: string, inspection: Inspection, reader: Reader): string {
-  const always = ALWAYS[word];
-  if (always !== undefined) return always(inspection, reader);
-  if (inspection.mode === undefined) return `${NOT_SERVING}\n`;
-  return WHILE_SERVING[word]?.(inspection, reader) ?? '';
+export function answerWord(
+  word: string,
+  inspection: Inspection,
+  reader: Reader,
+  log: Logger,
+): string {
+  try {
+    const always = ALWAYS[word];
+    if (always !== undefined) return always(inspection, reader);
+    if (inspection.mode === undefined) return `${NOT_SERVING}\n`;
+    return WHILE_SERVING[word]?.(inspection, reader) ?? '';
+  } catch (error) {
+    return onReportFailed(log, error);
+  }
 }
 
 /**
