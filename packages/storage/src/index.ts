@@ -39,8 +39,8 @@ export type { LogFragment } from './salvage/log-fragment.ts';
 export { salvageGroups } from './salvage/salvaged-groups.ts';
 export { salvageLog, type SalvagedLog } from './salvage/salvaged-log.ts';
 export type { IntactSnapshot } from './salvage/salvaged-snapshots.ts';
-export type { GroupId } from './shared/records.ts';
-export { SharedLog, type SharedLogOptions } from './shared/shared-log.ts';
+export type { GroupId } from './journal/records.ts';
+export { SharedLog, type SharedLogOptions } from './journal/shared-log.ts';
 export { openNewestSnapshot, type SnapshotReader } from './snapshot-reader.ts';
 export type { SnapshotWriter } from './snapshot-writer.ts';
 export { IDENTITY_FILE, identityIn, readIdentity, writeIdentity } from './identity-file.ts';
@@ -55,5 +55,5 @@ export {
 } from './upkeep/scrubber.ts';
 export { noUpkeep, type Damage, type LogUpkeep } from './upkeep/upkeep.ts';
 export { openLogForRepair, type DeferredRepair, type OpenedLog } from './deferred-log.ts';
-export { openJournalForRepair, type JournalRepair } from './shared/journal-repair.ts';
+export { openJournalForRepair, type JournalRepair } from './journal/journal-repair.ts';
 export * from './user-paths.ts';

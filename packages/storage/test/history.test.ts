@@ -9,7 +9,7 @@ import { HistoryKeeper, RetiringFileSystem } from '../src/history/history-keeper
 import { LogHistory } from '../src/history/log-history.ts';
 import { LogStore } from '../src/log-store.ts';
 import type { Log } from '../src/log.ts';
-import { SharedLog } from '../src/shared/shared-log.ts';
+import { SharedLog } from '../src/journal/shared-log.ts';
 
 const HOUR_MS = 3_600_000;
 const membership = { voters: [1], votersOutgoing: [], learners: [] };

@@ -1,7 +1,7 @@
 import type { Entry } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
 import type { Log } from '../src/log.ts';
-import { SharedLog } from '../src/shared/shared-log.ts';
+import { SharedLog } from '../src/journal/shared-log.ts';
 import { CrashError, FaultyFileSystem } from '../src/testing/faulty-file-system.ts';
 
 const SEGMENT_BYTES = 8192;

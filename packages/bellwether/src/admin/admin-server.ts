@@ -90,7 +90,7 @@ export class AdminServer {
       const { remoteAddress: address } = socket;
       const onRefused = (reason: string): void => {
         const fields = { address, port: config.port, reason };
-        log.event('operatorRefused', 'operator turned away', fields);
+        log.event('operatorRefused', 'admin connection rejected', fields);
       };
       door.open(socket, accept, { onPlain: letIn, onSecure: letIn, onRefused });
     });

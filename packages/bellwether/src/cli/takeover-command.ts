@@ -25,7 +25,7 @@ export function addTakeover(program: Command, onExitCode: (code: number) => void
       '--zookeeper-data <path...>',
       'dataDir or zoo.cfg of old servers, if not that of --config',
     )
-    .option('--plain-quorum', 'speak to ZooKeeper in clear, though the nodes use TLS', false)
+    .option('--plain-quorum', 'connect to ZooKeeper in plaintext, even if the nodes use TLS', false)
     .addHelpText('after', FOLLOW_HELP)
     .action(async (hosts: string, options: FollowOptions) => {
       const { follow } = await import('./follow.ts');
@@ -52,7 +52,10 @@ export function addTakeover(program: Command, onExitCode: (code: number) => void
 function withLink(command: Command): Command {
   return command
     .requiredOption('--config <file>', 'the settings of this node: YAML or zoo.cfg')
-    .requiredOption('--secret-file <file>', 'the same on all nodes; whoever has it may take over')
+    .requiredOption(
+      '--secret-file <file>',
+      'secret that authorizes the takeover, the same on all nodes',
+    )
     .option(
       '--port-offset <n>',
       'nodes take orders at their port for peers plus this',

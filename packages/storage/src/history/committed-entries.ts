@@ -1,5 +1,11 @@
 import type { Entry, EntryId, LogIndex } from '@bellwether/raft';
-import { entriesIn, GROUP_RECORD, groupOf, hardStatesIn, type GroupId } from '../shared/records.ts';
+import {
+  entriesIn,
+  GROUP_RECORD,
+  groupOf,
+  hardStatesIn,
+  type GroupId,
+} from '../journal/records.ts';
 import { HISTORY_LIMITS } from './limits.ts';
 import type { RecordSink } from './segment-batches.ts';
 

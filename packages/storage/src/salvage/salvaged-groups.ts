@@ -1,11 +1,11 @@
 import type { Entry } from '@bellwether/raft';
 import { newerFormatError } from '../errors.ts';
 import { ENTRY_HEADER_BYTES, getU64, RECORD } from '../format.ts';
-import { readCheckpoint } from '../shared/checkpoint.ts';
-import { GroupMap } from '../shared/group-map.ts';
-import { JOURNAL_VERSION } from '../shared/journal.ts';
-import { entriesIn, GROUP_RECORD, groupOf, hardStatesIn, restartIn } from '../shared/records.ts';
-import type { GroupId } from '../shared/records.ts';
+import { readCheckpoint } from '../journal/checkpoint.ts';
+import { GroupMap } from '../journal/group-map.ts';
+import { JOURNAL_VERSION } from '../journal/journal.ts';
+import { entriesIn, GROUP_RECORD, groupOf, hardStatesIn, restartIn } from '../journal/records.ts';
+import type { GroupId } from '../journal/records.ts';
 import { FragmentBuilder, type ReadExtent } from './log-fragment.ts';
 import { readEntryRecords, type SalvagedLog, type SalvagePlace } from './salvaged-log.ts';
 import { newestIntactSnapshot } from './salvaged-snapshots.ts';
