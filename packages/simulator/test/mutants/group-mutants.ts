@@ -1,7 +1,7 @@
 import { type Mutant, type Patch, patch } from './mutant.ts';
 
 const HOST = 'cluster/src/groups/consensus';
-const LOG = 'storage/src/shared';
+const LOG = 'storage/src/journal';
 
 const ofGroups = (name: string, what: string, seedsMax: number, change: Patch): Mutant => ({
   name,
