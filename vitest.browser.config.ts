@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 import { COMMON } from './vitest.common.config.ts';
 
-/** The pages in a real Chromium, against real nodes: `npm run test:browser`. */
+/** The pages in a real Chromium, against real nodes: `npm run proof -- browser`. */
 export default defineConfig({
   test: {
     ...COMMON,

@@ -11,7 +11,7 @@ const ALL = [
  * than most tests. These get a process each: they replace modules, or change or measure what belongs
  * to the whole process, such as its environment, timers, umask, threads or name cache.
  */
-const ISOLATED = [
+export const ISOLATED = [
   'chaos/test/mutants.test.ts',
   'packages/basics/test/{names,timers}.test.ts',
   'packages/bellwether/test/cli/{keys,server-option}.test.ts',

@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 import { COMMON } from './vitest.common.config.ts';
 
-/** The proofs of deployments: `npm run proof:chart`, `proof:upgrade` and `proof:lifecycle`. */
+/** The proofs of deployments: `npm run proof -- chart`, `upgrade` and `lifecycle`. */
 export default defineConfig({
   test: {
     ...COMMON,

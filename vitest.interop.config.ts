@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 import { COMMON } from './vitest.common.config.ts';
 
-// `npm run test:interop`: other people's clients and test suites, the long ones too. vitest reads
+// `npm run proof -- interop`: other people's clients and test suites, the long ones too. vitest reads
 // the default export.
 export default defineConfig({
   test: {

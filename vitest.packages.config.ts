@@ -12,7 +12,7 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-/** The packages as npm would publish them: `npm run test:packages`. */
+/** The packages as npm would publish them: `npm run proof -- packages`. */
 export default defineConfig({
   test: {
     ...COMMON,

@@ -1,4 +1,4 @@
-// `npm run docs:api`: the reference of what people import, as HTML in docs/api (not committed).
+// `npm run generate -- api`: the reference of what people import, as HTML in docs/api (not committed).
 // Typedoc reads TypeScript 6 at most, and we are compiled by 7, which has no API that it could use:
 // so it brings a compiler of its own, by npm's cache, and neither is a dependency of the
 // repository.

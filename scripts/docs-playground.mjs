@@ -1,4 +1,4 @@
-// `npm run docs:playground`: the playground as plain files in docs/playground, for any static host
+// `npm run generate -- playground`: the playground as plain files in docs/playground, for any static host
 // or to be opened from a disk. They are not committed: every change of the consensus would change
 // them.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -38,7 +38,7 @@ function installTools({ tools }: Prepared): Promise<void> {
   return npmInstall(tools, '--ignore-scripts');
 }
 
-/** The global setup of `npm run test:packages`. */
+/** The global setup of `npm run proof -- packages`. */
 export async function setup(project: TestProject): Promise<() => void> {
   const root = mkdtempSync(join(tmpdir(), 'bellwether-prepared-'));
   const prepared = {

@@ -32,7 +32,7 @@ export interface Options {
 export const USAGE = `Sends the same requests to Bellwether and to Apache ZooKeeper and compares
 every answer.
 
-usage: npm run crosscheck -- [options]
+usage: npm run proof -- crosscheck [options]
   --operations N       random operations, in rounds (default 10000)
   --seed N             what the random operations follow from (default 1)
   --first-round N      begin with this round of the seed (default 0)

@@ -1,4 +1,4 @@
-/** The program: `npm run crosscheck`. */
+/** The program: `npm run proof -- crosscheck`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Ensemble } from '@bellwether/testbed';
 import { Checker } from './checker.ts';
@@ -90,12 +90,12 @@ async function explain(
 ): Promise<void> {
   say(`\n${describeDivergence(divergence)}`);
   say(`at step ${stepsDone} of ${round.steps.length} of ${round.name}; again:`);
-  say(`  npm run crosscheck -- ${round.replay}`);
+  say(`  npm run proof -- crosscheck ${round.replay}`);
   if (!options.shrinks) return;
   const steps = await shrunk(checker, round.steps.slice(0, stepsDone), divergence);
   if (steps === undefined) return say('it did not happen again: this depends on timing');
   writeFileSync(options.outFile, `${JSON.stringify(steps, undefined, 1)}\n`);
-  say(`${steps.length} steps are enough, npm run crosscheck -- --replay ${options.outFile}`);
+  say(`${steps.length} steps are enough, npm run proof -- crosscheck --replay ${options.outFile}`);
   say(describeSteps(steps));
 }
 

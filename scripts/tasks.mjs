@@ -1,0 +1,152 @@
+// The tasks behind `npm run bench`, `proof`, `simulate` and `generate`; scripts/run.mjs runs them.
+
+/**
+ * @typedef {object} Task
+ * @property {string} summary One line for the list of choices.
+ * @property {readonly (readonly string[])[]} before Preparation; each step is arguments of `node`.
+ * @property {readonly string[]} command Arguments of `node`; the user's arguments follow them.
+ */
+
+const INSTALL = ['scripts/prepare.mjs', '--install-only'];
+const BUILD = ['scripts/prepare.mjs'];
+const BUNDLE = ['scripts/prepare.mjs', '--one-piece'];
+const INSTALL_PACKAGE = ['packages/testbed/dist/install-main.js'];
+
+const compile = (project) => ['node_modules/typescript/bin/tsc', '-p', project];
+const testTools = (name) => compile(`packages/${name}/test/tsconfig.tools.json`);
+const vitest = (config) => [
+  'node_modules/vitest/vitest.mjs',
+  'run',
+  '--config',
+  `vitest.${config}.config.ts`,
+];
+
+/** @returns {Task} */
+const task = (summary, before, ...command) => ({ summary, before, command });
+
+/** @type {Readonly<Record<string, Readonly<Record<string, Task>>>>} */
+const GROUPS = {
+  bench: {
+    throughput: task('reads and writes, compared with ZooKeeper', [BUNDLE], 'bench/dist/run.js'),
+    failover: task('failover time for each kind of fault', [BUNDLE], 'bench/dist/failover/run.js'),
+    locks: task('locks, compared with other systems', [BUNDLE], 'bench/dist/locks/run.js'),
+    clients: task('our client and node-zookeeper-client', [BUNDLE], 'bench/dist/clients/run.js'),
+    size: task('memory, restarts and pauses of a large tree', [BUNDLE], 'bench/dist/size/run.js'),
+    repair: task('time until a wiped node votes again', [BUNDLE], 'bench/dist/repair/run.js'),
+    'warm-up': task('writes just after startup', [BUNDLE], 'bench/dist/warm-up/run.js'),
+    library: task('writes to an embedded cluster', [BUILD], 'bench/dist/library/run.js'),
+    groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
+  },
+  proof: {
+    interop: task(
+      'third-party clients and their test suites, where installed',
+      [BUNDLE, INSTALL_PACKAGE],
+      ...vitest('interop'),
+    ),
+    packages: task(
+      'the installed package in empty projects, bundlers and frameworks',
+      [BUILD],
+      ...vitest('packages'),
+    ),
+    browser: task('the dashboard and playground in Chromium', [BUILD], ...vitest('browser')),
+    crosscheck: task(
+      'the same random requests to Bellwether and ZooKeeper',
+      [BUILD],
+      'interop/crosscheck/dist/run.js',
+    ),
+    fuzz: task(
+      'damaged frames, files and settings',
+      [BUILD, testTools('bellwether')],
+      'packages/bellwether/test/dist/test/fuzz/main.js',
+    ),
+    mutants: task(
+      'checks that the simulator finds known bugs',
+      [BUILD, testTools('simulator')],
+      'packages/simulator/test/dist/mutants/main.js',
+    ),
+    storage: task('power cuts and flipped bits', [BUILD], 'scripts/proof-storage.mjs'),
+    chaos: task('real nodes under real faults (Linux, root)', [BUILD], 'chaos/dist/run.js'),
+    soak: task(
+      "the client's recipes while processes are killed and frozen",
+      [BUILD, testTools('client')],
+      'packages/client/test/dist/test/soak/main.js',
+    ),
+    upgrade: task(
+      'a rolling upgrade from the previous commit, or from EARLIER',
+      [BUNDLE],
+      ...vitest('deploy'),
+      'two-versions',
+    ),
+    lifecycle: task(
+      'one cluster through upgrade, failures, resizing and restore (Linux, root)',
+      [BUILD],
+      ...vitest('deploy'),
+      'lifecycle',
+    ),
+    container: task(
+      'a failover among three containers (Linux, root, buildah)',
+      [BUILD],
+      'scripts/proof-container.mjs',
+    ),
+    chart: task(
+      'the Helm chart (.ci/deploy installs the tools)',
+      [BUILD],
+      'scripts/proof-container.mjs',
+      '--config',
+      'vitest.deploy.config.ts',
+      'deploy/chart-',
+    ),
+  },
+  simulate: {
+    cluster: task('a cluster under simulated faults', [BUILD], 'packages/simulator/dist/cli.js'),
+    recipes: task(
+      "the client's recipes under simulated faults",
+      [BUILD, compile('packages/simulator/test/recipes')],
+      'packages/simulator/test/dist/with-sources/test/recipes/main.js',
+    ),
+  },
+  generate: {
+    api: task('the API reference, as HTML in docs/api', [INSTALL], 'scripts/docs-api.mjs'),
+    playground: task('the playground, in docs/playground', [BUILD], 'scripts/docs-playground.mjs'),
+    golden: task(
+      'golden captures of the wire protocol',
+      [BUILD, testTools('bellwether')],
+      'packages/bellwether/test/dist/test/golden/record.js',
+    ),
+    'zookeeper-files': task(
+      'test data written by Apache ZooKeeper',
+      [BUILD, testTools('bellwether')],
+      'packages/bellwether/test/dist/test/moving/record-files.js',
+    ),
+  },
+};
+
+/**
+ * The task that runs when no name is given.
+ * @type {Readonly<Record<string, string | undefined>>}
+ */
+const DEFAULTS = { bench: 'throughput', simulate: 'cluster' };
+
+/**
+ * Finds the task for `npm run GROUP -- WORDS`; returns undefined if the name is unknown or missing.
+ * @param {string} group
+ * @param {readonly string[]} words
+ * @returns {{ name: string, task: Task, args: readonly string[] } | undefined}
+ */
+export function chooseTask(group, words) {
+  const isNamed = words.length > 0 && !words[0].startsWith('-');
+  const name = isNamed ? words[0] : DEFAULTS[group];
+  if (name === undefined || !Object.hasOwn(GROUPS[group] ?? {}, name)) return undefined;
+  return { name, task: GROUPS[group][name], args: isNamed ? words.slice(1) : words };
+}
+
+/** @param {string} group */
+export function listTasks(group) {
+  const width = Math.max(...Object.keys(GROUPS[group]).map((name) => name.length));
+  const lines = Object.entries(GROUPS[group]).map(
+    ([name, { summary }]) =>
+      `  ${name.padEnd(width)}  ${summary}${name === DEFAULTS[group] ? ' (default)' : ''}`,
+  );
+  const name = DEFAULTS[group] === undefined ? 'NAME' : '[NAME]';
+  return [`usage: npm run ${group} -- ${name} [arguments]`, '', ...lines, ''].join('\n');
+}
