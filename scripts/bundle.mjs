@@ -12,7 +12,7 @@ const FILE_BESIDE = /new URL\('([^']+)', import\.meta\.url\)/g;
 /** What every node loads before it starts its consensus, and after: one file each, with their imports. */
 const PARTS_OF_NODE = [
   { name: 'ahead', test: /[\\/]consensus-child\.js$/, priority: 1 },
-  { name: 'server', test: /cli[\\/]serve(-program)?\.js$/ },
+  { name: 'server', test: /cli[\\/]serve[\\/]serve(-program)?\.js$/ },
 ];
 
 /** One character beyond Latin-1 has V8 keep the whole file in two bytes for each. */

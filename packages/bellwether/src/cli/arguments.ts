@@ -1,7 +1,7 @@
 import { isServiceName } from '@bellwether/basics';
 import { InvalidArgumentError, Option } from 'commander';
 import { NODE_ID_MAX } from '../config/value-rules.ts';
-import type { Server } from './ask-word.ts';
+import type { Server } from '../remote/ask-word.ts';
 
 /** @throws InvalidArgumentError unless it is a whole number from `min` to `max` */
 export function wholeArgument(text: string, min: number, max: number): number {

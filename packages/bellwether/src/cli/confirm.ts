@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
-import { EXIT_USAGE } from '../exit-codes.ts';
-import { UserError } from './user-error.ts';
+import { EXIT_USAGE } from '../common/exit-codes.ts';
+import { UserError } from '../common/user-error.ts';
 
 export const UNCHANGED = 'Nothing was changed.';
 

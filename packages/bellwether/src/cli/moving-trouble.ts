@@ -2,22 +2,22 @@ import { rmSync } from 'node:fs';
 import { ClusterError } from '@bellwether/cluster/internal';
 import { StorageError } from '@bellwether/storage';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
-import { fileTrouble } from '../file-trouble.ts';
-import { MovingError } from '../moving/moving-error.ts';
-import { UserError } from './user-error.ts';
+import { DataError } from '../common/data-error.ts';
+import { describeFileError } from '../common/file-errors.ts';
+import { UserError } from '../common/user-error.ts';
 
 /** What a person can do something about becomes a UserError; all else is thrown on. */
 export async function explainingFiles<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    const isKnown = [MovingError, ZookeeperFileError, StorageError, ClusterError].some(
+    const isKnown = [DataError, ZookeeperFileError, StorageError, ClusterError].some(
       (each) => error instanceof each,
     );
     if (isKnown) throw new UserError((error as Error).message);
     const { path, syscall } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
-    throw new UserError(`${path === undefined ? '' : `${path}: `}${fileTrouble(error)}`);
+    throw new UserError(`${path === undefined ? '' : `${path}: `}${describeFileError(error)}`);
   }
 }
 

@@ -1,32 +1,32 @@
 import type { Command } from 'commander';
-import { DEV_NODES_MAX, DEV_SUPER_USER } from '../dev/dev-limits.ts';
-import type { DevOptions } from '../dev/dev.ts';
-import { portArgument, wholeArgument, timeoutArgument } from './arguments.ts';
+import { packageVersion } from '../common/release.ts';
+import { DEV_NODES_MAX, DEV_SUPER_USER } from '../tools/dev/dev-limits.ts';
+import type { DevOptions } from '../tools/dev/dev.ts';
+import { portArgument, timeoutArgument, wholeArgument } from './arguments.ts';
 import { addBackup } from './backup/backup-command.ts';
-import { addCertificates } from './certificates-command.ts';
-import { addGroups } from './groups-command.ts';
-import { addHealth } from './health-command.ts';
+import { addRecover } from './backup/recover-command.ts';
+import { addCertificates } from './certificates/certificates-command.ts';
+import { addGroups } from './cluster/groups-command.ts';
+import { addMembers } from './cluster/members-command.ts';
+import { addPrepareStop } from './cluster/prepare-stop-command.ts';
+import { addTransfer } from './cluster/transfer-command.ts';
 import { finishHelp } from './help.ts';
 import { addHistory } from './history/history-command.ts';
-import { addImport } from './import-command.ts';
-import { addInspect } from './inspect-command.ts';
 import { addKeys } from './keys/keys-command.ts';
 import { addShell } from './keys/shell-command.ts';
-import { addMeasure } from './measure-command.ts';
-import { addMembers } from './members-command.ts';
-import { addPlan } from './plan-command.ts';
-import { addPrepareStop } from './prepare-stop-command.ts';
-import { addRecover } from './recover-command.ts';
+import { addImport } from './migrate/import-command.ts';
+import { addInspect } from './migrate/inspect-command.ts';
+import { addTakeover } from './migrate/takeover-command.ts';
+import { addMeasure } from './plan/measure-command.ts';
+import { addPlan } from './plan/plan-command.ts';
 import { bareProgram } from './run-program.ts';
-import { addServe } from './serve-command.ts';
-import type { FailoversOptions } from './failovers.ts';
+import { addServe } from './serve/serve-command.ts';
 import { addTls, serverOption } from './server-option.ts';
 import { simulate } from './simulate.ts';
-import type { StatusOptions } from './status.ts';
-import { addTakeover } from './takeover-command.ts';
-import { addTransfer } from './transfer-command.ts';
-import { addUpgradeCheck } from './upgrade-check-command.ts';
-import { packageVersion } from '../release.ts';
+import type { FailoversOptions } from './status/failovers.ts';
+import { addHealth } from './status/health-command.ts';
+import type { StatusOptions } from './status/status.ts';
+import { addUpgradeCheck } from './status/upgrade-check-command.ts';
 
 const PROGRAM_HELP = `
 Examples:
@@ -114,7 +114,7 @@ function addDev(program: Command, onExitCode: (code: number) => void): void {
     .option('--restart', 'start a node again when its process ends', false)
     .addHelpText('after', DEV_HELP)
     .action(async (options: DevOptions) => {
-      const { dev } = await import('../dev/dev.ts');
+      const { dev } = await import('../tools/dev/dev.ts');
       onExitCode(await dev(options));
     });
 }
@@ -129,7 +129,7 @@ function addStatus(program: Command, onExitCode: (code: number) => void): void {
     .option('--json', 'for programs', false)
     .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)
     .action(async (options: StatusOptions) => {
-      const { showStatus } = await import('./status.ts');
+      const { showStatus } = await import('./status/status.ts');
       onExitCode(await showStatus(options));
     });
 }
@@ -143,7 +143,7 @@ function addFailovers(program: Command, onExitCode: (code: number) => void): voi
     .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)
     .addHelpText('after', FAILOVERS_HELP)
     .action(async (options: FailoversOptions) => {
-      const { showFailovers } = await import('./failovers.ts');
+      const { showFailovers } = await import('./status/failovers.ts');
       onExitCode(await showFailovers(options));
     });
 }

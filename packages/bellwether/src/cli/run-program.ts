@@ -1,8 +1,8 @@
 import { Command, CommanderError } from 'commander';
+import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../common/exit-codes.ts';
+import { packageVersion } from '../common/release.ts';
+import { UserError } from '../common/user-error.ts';
 import { ConfigError } from '../config/findings.ts';
-import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../exit-codes.ts';
-import { packageVersion } from '../release.ts';
-import { UserError } from './user-error.ts';
 
 /** What commander says of any wrong argument, unless a command has a code of its own. */
 const COMMANDER_FAILED = 1;

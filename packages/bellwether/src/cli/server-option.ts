@@ -1,19 +1,15 @@
 import { type Command, Option } from 'commander';
-import { CLIENT_PORT_DEFAULT } from '../config/addresses.ts';
-import { EXIT_FAILED, HEALTH_EXIT_CODES } from '../exit-codes.ts';
+import { CLIENT_PORT_DEFAULT } from '../common/addresses.ts';
+import { EXIT_FAILED, HEALTH_EXIT_CODES } from '../common/exit-codes.ts';
+import { UserError } from '../common/user-error.ts';
+import { nameOf, type Server } from '../remote/ask-word.ts';
+import { PASSPHRASE_VARIABLE, TLS_VARIABLE } from '../remote/server-tls.ts';
+import type { TlsFlags } from '../remote/tls-flags.ts';
 import { serversArgument } from './arguments.ts';
-import { nameOf, type Server } from './ask-word.ts';
 import { withServiceTargets } from './service-servers.ts';
-import type { TlsFlags } from './tls-flags.ts';
-import { UserError } from './user-error.ts';
 
 /** Set once, it spares `--server` in every command. */
 export const SERVER_VARIABLE = 'BELLWETHER_SERVER';
-
-/** 1: the same as --tls. */
-export const TLS_VARIABLE = 'BELLWETHER_TLS';
-/** Whoever sees the list of processes sees what is typed, so this comes by the environment alone. */
-export const PASSPHRASE_VARIABLE = 'BELLWETHER_TLS_PASSPHRASE';
 
 const SERVER_DEFAULT: Server = { host: '127.0.0.1', port: CLIENT_PORT_DEFAULT };
 
@@ -87,7 +83,7 @@ async function useTls(_: Command, command: Command): Promise<void> {
   if ((tls ?? ca ?? cert ?? key ?? process.env[TLS_VARIABLE]) === undefined) return;
   // With --if-running before an installation there are no keys yet, either.
   if (server.length === 0) return;
-  const { tlsFrom } = await import('./tls-flags.ts');
+  const { tlsFrom } = await import('../remote/tls-flags.ts');
   try {
     const found = tlsFrom(flags);
     if (found === undefined) return;

@@ -1,5 +1,5 @@
-import { isUnknownName, isServiceName, lookUpService } from '@bellwether/basics';
-import { nameOf, type Server } from './ask-word.ts';
+import { isServiceName, isUnknownName, lookUpService } from '@bellwether/basics';
+import { nameOf, type Server } from '../remote/ask-word.ts';
 
 /** The SRV name that each list of targets came from, by `keyOf` the list. */
 const services = new Map<string, string>();

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { UserError } from './user-error.ts';
+import { UserError } from '../common/user-error.ts';
 
 const SIMULATOR = '@bellwether/simulator';
 

@@ -4,6 +4,6 @@ import { startConsensusAhead } from '@bellwether/cluster/ahead';
 export async function run(args: readonly string[]): Promise<number> {
   // First of all, so that the two processes of a node load their code at the same time.
   startConsensusAhead();
-  const { runServe } = await import('./serve-program.ts');
+  const { runServe } = await import('./serve/serve-program.ts');
   return await runServe(args);
 }

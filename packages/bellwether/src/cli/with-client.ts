@@ -1,10 +1,10 @@
 import { prepareNames, TlsError } from '@bellwether/basics';
 import { Client, isClientError } from '@bellwether/client';
-import { nameOf, type Server } from './ask-word.ts';
-import { clientLogins, type LoginOptions } from './login.ts';
-import { noAnswerBecause } from './no-answer.ts';
+import { UserError } from '../common/user-error.ts';
+import { nameOf, type Server } from '../remote/ask-word.ts';
+import { clientLogins, type LoginOptions } from '../remote/login.ts';
+import { noAnswerBecause } from '../remote/no-answer.ts';
 import { connectStringOf } from './service-servers.ts';
-import { UserError } from './user-error.ts';
 
 /** What a command says of its client. */
 export interface ClientOptions extends LoginOptions {

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
-import type { NodeConfig } from '../node-config.ts';
-import { withDefaults } from './complete-config.ts';
+import { withDefaults } from '@bellwether/basics';
+import type { ServerConfig } from '../zookeeper/server-config.ts';
 import { BACKUPS_DEFAULT } from './defaults.ts';
 import type { Findings } from './findings.ts';
 import { pathSlip } from './slips.ts';
-import type { ZooSettings } from './zoo-settings.ts';
+import type { ZooSettings } from './zoo-cfg/zoo-settings.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 
@@ -23,7 +23,7 @@ interface GivenBackups {
 }
 
 /** @param base the directory against which a relative path is resolved */
-export function resolveBackups(given: GivenBackups, base: string): NodeConfig['backups'] {
+export function resolveBackups(given: GivenBackups, base: string): ServerConfig['backups'] {
   const { directory, ...schedule } = given;
   return { ...withDefaults(BACKUPS_DEFAULT, schedule), directory: resolve(base, directory) };
 }
@@ -32,7 +32,7 @@ export function resolveBackups(given: GivenBackups, base: string): NodeConfig['b
 export function readZooBackups(
   settings: ZooSettings,
   findings: Findings,
-): Pick<NodeConfig, 'history' | 'backups'> {
+): Pick<ServerConfig, 'history' | 'backups'> {
   const read = (group: string, key: keyof typeof BACKUP_RANGES): number | undefined => {
     const [min, max] = BACKUP_RANGES[key];
     return settings.whole(`bellwether.${group}.${key}`, min, max);

@@ -1,6 +1,7 @@
 import type { NodeId } from '@bellwether/raft';
-import type { MemberConfig, SessionConfig, TimingConfig } from '../node-config.ts';
-import { serverIdOf } from '../server-id.ts';
+import { serverIdOf } from '../common/server-id.ts';
+import type { MemberConfig, TimingConfig } from '../node/node-config.ts';
+import type { SessionConfig } from '../zookeeper/server-config.ts';
 import type { Findings, Place } from './findings.ts';
 
 /** A value together with where it was written. */

@@ -1,17 +1,17 @@
 import { extname, resolve } from 'node:path';
-import { fileTrouble } from '../file-trouble.ts';
-import type { NodeConfig } from '../node-config.ts';
+import { describeFileError } from '../common/file-errors.ts';
+import { readSettingsFile } from '../common/settings-file.ts';
+import type { ServerConfig } from '../zookeeper/server-config.ts';
 import { ConfigError, type Finding, Findings } from './findings.ts';
-import { readSettingsFile } from './settings-file.ts';
 import { readZoneVariable } from './zone-settings.ts';
 
 export interface LoadedConfig {
-  readonly config: NodeConfig;
+  readonly config: ServerConfig;
   readonly warnings: readonly Finding[];
   readonly notes: readonly Finding[];
 }
 
-type Reader = (text: string, file: string, findings: Findings) => NodeConfig | undefined;
+type Reader = (text: string, file: string, findings: Findings) => ServerConfig | undefined;
 
 /** The settings of one node, in a file whose format is known and whose reader is yet to be chosen. */
 export class ConfigFile {
@@ -41,7 +41,7 @@ function readOrReport(file: string, findings: Findings): string {
   try {
     return readSettingsFile(file);
   } catch (error) {
-    findings.error({ file, line: 1, column: 1 }, 'it cannot be read', fileTrouble(error));
+    findings.error({ file, line: 1, column: 1 }, 'it cannot be read', describeFileError(error));
     return '';
   }
 }

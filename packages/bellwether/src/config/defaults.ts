@@ -1,15 +1,8 @@
 import { DEFAULT_TIMING } from '@bellwether/cluster';
-import type { HistoryBounds } from '@bellwether/storage';
-import type {
-  AuditConfig,
-  BackupsConfig,
-  LimitsConfig,
-  MetricsConfig,
-  SessionConfig,
-  TimingConfig,
-} from '../node-config.ts';
-import type { LogSettings } from '../logger.ts';
-import { SERVER_LIMITS } from '../server/limits.ts';
+import type { LogSettings } from '../common/log/logger.ts';
+import type { BackupsConfig, MetricsConfig, TimingConfig } from '../node/node-config.ts';
+import { SERVER_LIMITS } from '../zookeeper/limits.ts';
+import type { AuditConfig, LimitsConfig, SessionConfig } from '../zookeeper/server-config.ts';
 
 export const CLUSTER_ID_DEFAULT = 'bellwether';
 
@@ -40,7 +33,7 @@ export const METRICS_DEFAULT: MetricsConfig = {
   address: undefined,
   port: 7000,
   prefix: '',
-  process: 'told',
+  process: 'included',
 };
 
 /** As much as ZooKeeper's sample of an audit log keeps. */
@@ -53,11 +46,9 @@ export const AUDIT_DEFAULT: Omit<AuditConfig, 'file'> = {
 
 const DAY_MS = 86_400_000;
 
-export const HISTORY_DEFAULT: HistoryBounds = { ageMsMax: DAY_MS, bytesMax: 2 ** 30 };
-
 export const BACKUPS_DEFAULT: Omit<BackupsConfig, 'directory'> = { everyMs: DAY_MS, keep: 7 };
 
-export { DIGEST_DEFAULT } from '../server/connections/digest-scheme.ts';
+export { DIGEST_DEFAULT } from '../zookeeper/connections/digest-scheme.ts';
 
 export const LOG_DEFAULT: LogSettings = { level: 'info', format: 'text' };
 

@@ -1,12 +1,12 @@
 import {
   DIGEST_ALGORITHMS,
   DIGEST_DEFAULT,
-  digestId,
   type DigestAlgorithm,
   type DigestConfig,
-} from '../server/connections/digest-scheme.ts';
+  digestId,
+} from '../zookeeper/connections/digest-scheme.ts';
 import type { Findings, Place } from './findings.ts';
-import type { ZooSettings } from './zoo-settings.ts';
+import type { ZooSettings } from './zoo-cfg/zoo-settings.ts';
 
 const ALGORITHM_KEY = 'DigestAuthenticationProvider.digestAlg';
 const ENABLED_KEY = 'DigestAuthenticationProvider.enabled';

@@ -1,4 +1,4 @@
-import { FOUR_LETTER_WORDS } from '../server/reports/four-letter-words.ts';
+import { FOUR_LETTER_WORDS } from '../zookeeper/reports/four-letter-words.ts';
 
 /** Spells "*" out, and leaves out what is no word. */
 export function resolveWords(words: readonly string[]): readonly string[] {

@@ -1,6 +1,6 @@
 import { ConfigFile, type LoadedConfig } from './config-file.ts';
-import { readYamlConfig } from './yaml-config.ts';
-import { readZooConfig } from './zoo-cfg.ts';
+import { readYamlConfig } from './yaml/yaml-config.ts';
+import { readZooConfig } from './zoo-cfg/zoo-cfg.ts';
 
 export type { LoadedConfig };
 

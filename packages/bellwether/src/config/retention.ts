@@ -1,7 +1,7 @@
 import type { LogRetention } from '@bellwether/cluster';
 import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from '@bellwether/storage';
-import type { NodeConfig } from '../node-config.ts';
-import type { ZooSettings } from './zoo-settings.ts';
+import type { ServerConfig } from '../zookeeper/server-config.ts';
+import type { ZooSettings } from './zoo-cfg/zoo-settings.ts';
 
 /** The lowest and the highest value of each setting of `retention`. */
 export const RETENTION_RANGES: Readonly<Record<keyof LogRetention, readonly [number, number]>> = {
@@ -11,7 +11,7 @@ export const RETENTION_RANGES: Readonly<Record<keyof LogRetention, readonly [num
 };
 
 /** ZooKeeper's `snapCount` counts transactions, not bytes, so the keys are our own. */
-export function readZooRetention(settings: ZooSettings): NodeConfig['retention'] {
+export function readZooRetention(settings: ZooSettings): ServerConfig['retention'] {
   const read = (key: keyof LogRetention): number | undefined =>
     settings.whole(`bellwether.retention.${key}`, ...RETENTION_RANGES[key]);
   return {

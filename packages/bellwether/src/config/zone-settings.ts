@@ -1,9 +1,9 @@
 import { isZone, ZONE_RULE } from '@bellwether/cluster/internal';
-import type { NodeConfig } from '../node-config.ts';
+import type { ServerConfig } from '../zookeeper/server-config.ts';
 import type { Placed } from './checks.ts';
 import type { Findings } from './findings.ts';
 import { REMOVE_DEAD_MS_MIN, REPLACE_DEAD_MS_MIN } from './value-rules.ts';
-import type { ZooSettings } from './zoo-settings.ts';
+import type { ZooSettings } from './zoo-cfg/zoo-settings.ts';
 
 const VARIABLE = 'BELLWETHER_ZONE';
 
@@ -11,7 +11,7 @@ const VARIABLE = 'BELLWETHER_ZONE';
 export function readZooZone(
   settings: ZooSettings,
   findings: Findings,
-): Pick<NodeConfig, 'zone' | 'removeDeadAfterMs' | 'replaceDeadAfterMs'> {
+): Pick<ServerConfig, 'zone' | 'removeDeadAfterMs' | 'replaceDeadAfterMs'> {
   const afterMs = (key: string, min: number): number | undefined =>
     settings.text(key)?.value === 'never'
       ? undefined

@@ -1,12 +1,12 @@
 import type { Leadership } from '@bellwether/cluster';
 import { ConsensusClient } from '@bellwether/cluster/internal';
+import { createLogger } from '../common/log/logger.ts';
 import { completeConfig } from '../config/complete-config.ts';
-import { consensusLines } from '../log/consensus-lines.ts';
-import { createLogger } from '../logger.ts';
-import type { NodeConfig } from '../node-config.ts';
-import { consensusOptionsOf } from '../server/node-consensus.ts';
-import { SYSTEM } from '../server/system.ts';
-import { ZookeeperServer } from '../server/zookeeper-server.ts';
+import { consensusLines } from '../node/log/consensus-lines.ts';
+import { consensusOptionsOf } from '../node/node-consensus.ts';
+import { SYSTEM } from '../node/system.ts';
+import type { ServerConfig } from '../zookeeper/server-config.ts';
+import { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
 import type { ClientPort } from './client-port.ts';
 import type { NodePlan, RunningNode } from './ensemble.ts';
 import { LOOPBACK } from './ports.ts';
@@ -106,7 +106,7 @@ export class ServerNode implements RunningNode {
 function settingsOf(
   { id, peers, clusterId, dataDir }: NodePlan,
   ports: readonly ClientPort[],
-): NodeConfig {
+): ServerConfig {
   const peerPort = peers[id - 1]!.port;
   return completeConfig({
     nodeId: id,

@@ -1,5 +1,5 @@
 import { Cluster, type ClusterOptions, type StateMachine } from '@bellwether/cluster';
-import { ConsensusClient, withConsensus, type MakeConsensus } from '@bellwether/cluster/internal';
+import { ConsensusClient, type MakeConsensus, withConsensus } from '@bellwether/cluster/internal';
 import { Ensemble, type NodePlan } from './ensemble.ts';
 import { BaseTestNodes, checkNodeCount, type NodeCount, type TestNodes } from './test-nodes.ts';
 

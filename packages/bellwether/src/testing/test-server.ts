@@ -1,11 +1,16 @@
 import { inspect } from 'node:util';
-import { mistakeInOptions, type KnownOptions } from '@bellwether/basics';
+import { type KnownOptions, mistakeInOptions } from '@bellwether/basics';
 import { Client, type ConnectOptions } from '@bellwether/client';
 import { ClientPort } from './client-port.ts';
 import { Ensemble } from './ensemble.ts';
 import { ServerNode } from './server-node.ts';
-import { BaseTestNodes, checkNodeCount } from './test-nodes.ts';
-import type { NodeCount, NodeRef, TestNodes } from './test-nodes.ts';
+import {
+  BaseTestNodes,
+  checkNodeCount,
+  type NodeCount,
+  type NodeRef,
+  type TestNodes,
+} from './test-nodes.ts';
 
 export interface TestServerOptions {
   /** Default: 1. */

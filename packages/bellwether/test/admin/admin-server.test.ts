@@ -3,11 +3,11 @@ import { request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import type { NodeControl } from '../../src/admin/control.ts';
-import { createLogger } from '../../src/logger.ts';
-import type { AdminConfig } from '../../src/node-config.ts';
-import type { HandOver } from '../../src/server/members/hand-over.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import type { NodeControl } from '../../src/node/admin/transfer-command.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
+import type { AdminConfig } from '../../src/node/node-config.ts';
+import type { HandOver } from '../../src/node/members/hand-over.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

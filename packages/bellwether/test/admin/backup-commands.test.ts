@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { lastZxid, replacementOf, ReplacementSteps } from '@bellwether/coordination';
 import { JuteWriter, OpCode, Permission, writeSetAclRequest } from '@bellwether/protocol';
 import { describe, expect, it, vi } from 'vitest';
-import { BackupReader } from '../../src/moving/backup/backup-reader.ts';
-import { BACKUP_LIMITS } from '../../src/moving/backup/limits.ts';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { BackupReader } from '../../src/zookeeper/backup-format/backup-reader.ts';
+import { BACKUP_LIMITS } from '../../src/zookeeper/backup-format/limits.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { poll } from '../interop/poll.ts';
 import {
   beginRestore,

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import { createLogger } from '../../src/logger.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { COMPARED, shapeOf, type RecordedShapes, type Shape } from './fields.ts';
 

@@ -5,11 +5,11 @@ import { Client } from '@bellwether/client';
 import { replacementOf } from '@bellwether/coordination';
 import { Permission, type Acl } from '@bellwether/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { askWord } from '../../src/cli/ask-word.ts';
-import { Condition } from '../../src/condition/condition.ts';
-import { HealthServer } from '../../src/condition/health-server.ts';
-import { MetricsServer } from '../../src/metrics/metrics-server.ts';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { askWord } from '../../src/remote/ask-word.ts';
+import { Condition } from '../../src/node/probes/condition.ts';
+import { HealthServer } from '../../src/node/probes/probe-routes.ts';
+import { MetricsServer } from '../../src/node/metrics/metrics-endpoint.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { loggedIn, Visitor } from '../dashboard/visitor.ts';
 import { beginRestore, postRestore, sampleBackup } from '../moving/backup-support.ts';
 
@@ -109,7 +109,7 @@ describe('the Host and Origin rule', () => {
     const { server, log } = visitor.server;
     const place = { address: '127.0.0.1', port: 0 };
     const metrics = new MetricsServer(
-      { ...place, prefix: '', process: 'told' },
+      { ...place, prefix: '', process: 'included' },
       server.inspection,
       log,
     );

@@ -1,6 +1,6 @@
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { runAdminCommand } from '../../src/admin/admin-commands.ts';
+import { runAdminCommand } from '../../src/zookeeper/admin/admin-commands.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { exchange } from '../server/support/test-client.ts';
 import { READING_RULES, ZABBIX_VALUES } from './reading-rules.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { expect, onTestFinished, test } from 'vitest';
-import { askAdmin } from '../../src/cli/admin/ask-admin.ts';
-import { tlsFrom } from '../../src/cli/tls-flags.ts';
+import { askAdmin } from '../../src/remote/admin/ask-admin.ts';
+import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 test.skipIf(whyNoCertificates() !== undefined)(

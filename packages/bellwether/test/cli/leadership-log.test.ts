@@ -1,7 +1,7 @@
 import type { Role } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { LeadershipLog } from '../../src/cli/leadership-log.ts';
-import { createLogger } from '../../src/logger.ts';
+import { LeadershipLog } from '../../src/node/log/leadership-log.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
 
 function linesOf(use: (note: (role: Role, term: number, leaderId: number) => void) => void) {
   const lines: string[] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parsePoint } from '../../src/history/point-in-time.ts';
+import { parsePoint } from '../../src/zookeeper/history/point-in-time.ts';
 import { outcomeOf } from '../support/outcome.ts';
 
 const NOON_MS = Date.UTC(2026, 2, 1, 12);

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { Failover } from '@bellwether/cluster';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { nameOf } from '../../src/cli/ask-word.ts';
+import { nameOf } from '../../src/remote/ask-word.ts';
 import { type Outcome, outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { serverThat } from '../support/word-server.ts';

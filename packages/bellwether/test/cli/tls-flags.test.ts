@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { join } from 'node:path';
 import { CertificateAuthority, whyNoCertificates, type Certified } from '@bellwether/testbed';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { tlsFrom } from '../../src/cli/tls-flags.ts';
+import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 test('TLS is asked for by any of its flags, or by a variable that is not off', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { nameOf } from '../../src/cli/ask-word.ts';
-import type { NodeView } from '../../src/server/reports/node-view.ts';
+import { nameOf } from '../../src/remote/ask-word.ts';
+import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { viewOf } from '../health/support.ts';
 import { type Outcome, outcomeOf } from '../support/outcome.ts';
 import { serverThat, summaryOf } from '../support/word-server.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { BUILT_COMMAND, SmallDisk, whyNoNetworks } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { AuditFile } from '../../src/security/audit/audit-file.ts';
+import { AuditFile } from '../../src/zookeeper/audit/audit-file.ts';
 import { sampleBackup, startWithAdmin } from '../moving/backup-support.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';

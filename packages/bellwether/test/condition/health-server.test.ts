@@ -1,10 +1,10 @@
 import type { PeerStatus } from '@bellwether/cluster';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { Condition } from '../../src/condition/condition.ts';
-import { HealthServer } from '../../src/condition/health-server.ts';
-import type { Heartbeat } from '../../src/condition/heartbeat.ts';
-import { HEALTH_LIMITS } from '../../src/condition/limits.ts';
-import { SERVER_LIMITS } from '../../src/server/limits.ts';
+import { Condition } from '../../src/node/probes/condition.ts';
+import { HealthServer } from '../../src/node/probes/probe-routes.ts';
+import type { Heartbeat } from '../../src/node/probes/heartbeat.ts';
+import { HEALTH_LIMITS } from '../../src/node/probes/limits.ts';
+import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 let node: TestServer;

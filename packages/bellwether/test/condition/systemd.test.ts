@@ -1,10 +1,10 @@
 import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Condition } from '../../src/condition/condition.ts';
-import { HEALTH_LIMITS } from '../../src/condition/limits.ts';
-import { Systemd } from '../../src/condition/systemd.ts';
-import { createLogger } from '../../src/logger.ts';
+import { Condition } from '../../src/node/probes/condition.ts';
+import { HEALTH_LIMITS } from '../../src/node/probes/limits.ts';
+import { Systemd } from '../../src/node/probes/systemd.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 it.runIf(process.platform === 'linux')(

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { directorySizes } from '../../src/server/reports/directory-sizes.ts';
+import { directorySizes } from '../../src/zookeeper/reports/directory-sizes.ts';
 
 let directory: string;
 

@@ -3,7 +3,7 @@ import {
   groupsThatCount,
   isPlainMajority,
   type WeighedVoter,
-} from '../../src/config/hierarchical-quorum.ts';
+} from '../../src/config/zoo-cfg/hierarchical-quorum.ts';
 
 /** Voters by group: their weights. */
 function votersOf(...groups: readonly (readonly number[])[]): readonly WeighedVoter[] {

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { decodeSettings } from '../../src/config/settings-file.ts';
+import { decodeSettings } from '../../src/common/settings-file.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const TEXT = 'dataDir=/srv/données\nclientPort=2181\n';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { formatFinding, ConfigError } from '../../src/config/findings.ts';
 import { loadConfig, type LoadedConfig } from '../../src/config/load-config.ts';
-import { nodeIdOf } from '../../src/server-id.ts';
+import { nodeIdOf } from '../../src/common/server-id.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const FULL = `

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { TIMING_DEFAULT } from '../../src/config/defaults.ts';
 import { ConfigError } from '../../src/config/findings.ts';
 import { loadConfig, type LoadedConfig } from '../../src/config/load-config.ts';
-import { SERVER_LIMITS } from '../../src/server/limits.ts';
-import { nodeIdOf, serverIdOf } from '../../src/server-id.ts';
+import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
+import { nodeIdOf, serverIdOf } from '../../src/common/server-id.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const SERVERS = `server.1=zoo1:2888:3888
@@ -424,12 +424,12 @@ leaderServes=no\naudit.impl.class=org.X\n`;
     const provider = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
     const text = `${base}metricsProvider.className=${provider}\n`;
     const { config, notes, warnings } = load({ text });
-    expect(config.metrics).toMatchObject({ port: 7000, prefix: '', process: 'told' });
+    expect(config.metrics).toMatchObject({ port: 7000, prefix: '', process: 'included' });
     expect([...notes, ...warnings]).toEqual([]);
     const secure = `${text}metricsProvider.httpsPort=7443\n`;
     expect(mistakesOf({ text: secure })).toEqual([[4, 'metricsProvider.httpsPort is 7443']]);
     const both = `${secure}metricsProvider.httpPort=7001\nmetricsProvider.exportJvmInfo=false\n`;
-    expect(load({ text: both }).config.metrics).toMatchObject({ port: 7001, process: 'leftOut' });
+    expect(load({ text: both }).config.metrics).toMatchObject({ port: 7001, process: 'excluded' });
     const named = `${text}metricsProvider.prefix=zk_\n`;
     expect(load({ text: named }).config.metrics?.prefix).toBe('zk_');
     const wrong = `${text}metricsProvider.prefix=zk-\n`;

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ConfigError } from '../../src/config/findings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { SECURITY_KEYS } from '../../src/config/zoo-security.ts';
-import type { NodeConfig } from '../../src/node-config.ts';
+import { SECURITY_KEYS } from '../../src/config/zoo-cfg/zoo-security.ts';
+import type { ServerConfig } from '../../src/zookeeper/server-config.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-function load(lines: string): NodeConfig {
+function load(lines: string): ServerConfig {
   const directory = scratchDirectory();
   const text = `dataDir=${directory}\nclientPort=2181\n${lines}\n`;
   return loadConfig(join(scratchDirectory({ 'zoo.cfg': text }), 'zoo.cfg')).config;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { AdminConfig } from '../../src/node-config.ts';
+import type { AdminConfig } from '../../src/node/node-config.ts';
 import type { TestSettings } from '../server/support/test-server.ts';
 import { loggedIn, Visitor } from './visitor.ts';
 

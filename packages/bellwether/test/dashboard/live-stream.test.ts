@@ -1,11 +1,10 @@
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ClusterWatch } from '../../src/dashboard/cluster-watch.ts';
-import { DASHBOARD_LIMITS } from '../../src/dashboard/limits.ts';
-import { LiveStream } from '../../src/dashboard/live-stream.ts';
-import { LoadHistory } from '../../src/dashboard/load-history.ts';
-import type { LiveNode } from '../../src/dashboard/messages.ts';
+import { ClusterWatch } from '../../src/zookeeper/dashboard/cluster-watch.ts';
+import { DASHBOARD_LIMITS } from '../../src/zookeeper/dashboard/limits.ts';
+import { type LiveNode, LiveStream } from '../../src/zookeeper/dashboard/live-stream.ts';
+import { LoadHistory } from '../../src/zookeeper/dashboard/load-history.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 /** A page, and the leaders that it was told of. */

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request, type RequestOptions } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import type { NodeControl } from '../../src/admin/control.ts';
-import { Dashboard } from '../../src/dashboard/dashboard.ts';
-import type { AdminConfig } from '../../src/node-config.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import type { NodeControl } from '../../src/node/admin/transfer-command.ts';
+import { Dashboard } from '../../src/zookeeper/dashboard/dashboard.ts';
+import type { AdminConfig } from '../../src/node/node-config.ts';
 import { TestServer, type TestSettings } from '../server/support/test-server.ts';
 
 export interface Answer {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NameServer, Network } from '@bellwether/testbed';
 import { afterAll, afterEach, beforeAll, expect, vi } from 'vitest';
-import type { ClusterHealth } from '../../src/health/cluster-health.ts';
+import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import { IMAGE_ROOT } from '../interop/image.ts';
 import { poll } from '../interop/poll.ts';
 import { ControlPlane, NAMESPACE } from './control-plane.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BUILT_COMMAND, findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { StopVerdict } from '../../src/health/stop-verdict.ts';
+import type { StopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import { ROOT } from '../docs/blocks.ts';
 import { type TestCluster, withCluster } from '../interop/cluster-fixture.ts';
 import { poll } from '../interop/poll.ts';

@@ -4,10 +4,10 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { numberOfNodes, prepareDirectory, writePids } from '../../src/dev/data-directory.ts';
-import { layOut } from '../../src/dev/dev-layout.ts';
-import { awaitLeftovers } from '../../src/dev/leftovers.ts';
-import { checkPorts } from '../../src/dev/ports.ts';
+import { numberOfNodes, prepareDirectory, writePids } from '../../src/tools/dev/data-directory.ts';
+import { layOut } from '../../src/tools/dev/dev-layout.ts';
+import { awaitLeftovers } from '../../src/tools/dev/leftovers.ts';
+import { checkPorts } from '../../src/tools/dev/ports.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 describe('the number of nodes', () => {

@@ -2,9 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { prepareDirectory } from '../../src/dev/data-directory.ts';
-import { DevCluster } from '../../src/dev/dev-cluster.ts';
-import { layOut } from '../../src/dev/dev-layout.ts';
+import { prepareDirectory } from '../../src/tools/dev/data-directory.ts';
+import { DevCluster } from '../../src/tools/dev/dev-cluster.ts';
+import { layOut } from '../../src/tools/dev/dev-layout.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const FAKE = fileURLToPath(new URL('fake-node.mjs', import.meta.url));

@@ -1,8 +1,13 @@
 import { describe, expect, test, vi } from 'vitest';
-import type { NodeReport } from '../../src/dev/node-report.ts';
-import { changesBetween, isReady, leaderOf, type NodeView } from '../../src/dev/cluster-view.ts';
-import { screenFor } from '../../src/dev/screen.ts';
-import { tableOf } from '../../src/dev/table.ts';
+import type { NodeReport } from '../../src/tools/dev/node-report.ts';
+import {
+  changesBetween,
+  isReady,
+  leaderOf,
+  type NodeView,
+} from '../../src/tools/dev/cluster-view.ts';
+import { screenFor } from '../../src/tools/dev/screen.ts';
+import { tableOf } from '../../src/tools/dev/table.ts';
 
 function view(id: number, report?: Partial<NodeReport>): NodeView {
   const full: NodeReport = {

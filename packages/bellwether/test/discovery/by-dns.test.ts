@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { namedNodes } from '../../src/discovery/named-nodes.ts';
+import { namedNodes } from '../../src/node/discovery/named-nodes.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { names, publish, SERVICE, useNameServer } from './records.ts';
 

@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { firstStart, type Surroundings, type Waiting } from '../../src/discovery/first-start.ts';
-import { numberInName } from '../../src/discovery/node-number.ts';
-import { waitingView } from '../../src/discovery/waiting-view.ts';
+import {
+  firstStart,
+  type Surroundings,
+  type Waiting,
+} from '../../src/node/discovery/first-start.ts';
+import { numberInName } from '../../src/node/discovery/named-nodes.ts';
+import { waitingView } from '../../src/node/discovery/waiting-view.ts';
 import { configurationOf, viewOf } from '../health/support.ts';
 
 const discovery = { name: 'zk.test', founders: 3, peerPort: 2888, emptyVoter: 'waits' } as const;

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { readBeginning } from '../../src/discovery/beginning-file.ts';
-import { assumedScenario, withConfig } from '../../src/plan/plan-scenario.ts';
-import { nodeIdOf } from '../../src/server-id.ts';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { readBeginning } from '../../src/node/discovery/bootstrap-file.ts';
+import { assumedScenario, withConfig } from '../../src/tools/plan/plan-scenario.ts';
+import { nodeIdOf } from '../../src/common/server-id.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const machine = vi.hoisted(() => ({ name: 'zk-0' }));

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CertificateAuthority, findFreePorts, whyNoCertificates } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { withCluster } from '../interop/cluster-fixture.ts';
 import { titleOf, zkCli } from '../interop/requirements.ts';
 import { runZkCli } from '../interop/zkcli.ts';

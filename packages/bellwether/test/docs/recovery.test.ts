@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { Client } from '@bellwether/client';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { GROUP } from '../interop/cluster-config.ts';
 import { TestCluster } from '../interop/cluster-fixture.ts';
 import { alterSnapshot, snapshotOf } from '../interop/damage.ts';

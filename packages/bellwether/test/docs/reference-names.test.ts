@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ErrorCode } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
-import { COMMAND_NAMES } from '../../src/admin/admin-commands.ts';
+import { COMMAND_NAMES } from '../../src/zookeeper/admin/admin-commands.ts';
 import { ROOT } from './blocks.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');

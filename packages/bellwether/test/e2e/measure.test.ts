@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { BUILT_COMMAND } from '@bellwether/testbed';
 import { describe, expect, test } from 'vitest';
-import type { MeasureReport } from '../../src/measure/measure-report.ts';
+import type { MeasureReport } from '../../src/tools/measure/measure-report.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { freePort, READY, startDev } from './dev-process.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { lookupIn, names } from '@bellwether/basics';
 import { BUILT_COMMAND, findFreePorts, NameServer, ServerProcess } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

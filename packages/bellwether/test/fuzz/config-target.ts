@@ -1,6 +1,6 @@
 import { Findings } from '../../src/config/findings.ts';
-import { readYamlConfig } from '../../src/config/yaml-config.ts';
-import { readZooConfig } from '../../src/config/zoo-cfg.ts';
+import { readYamlConfig } from '../../src/config/yaml/yaml-config.ts';
+import { readZooConfig } from '../../src/config/zoo-cfg/zoo-cfg.ts';
 import { count, FuzzFailure, type Counts } from './fuzz-failure.ts';
 import { mutate } from './mutations.ts';
 import type { Random } from './random.ts';

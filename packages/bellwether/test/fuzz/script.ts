@@ -7,7 +7,7 @@ import {
   writeMultiRequest,
   writeSetWatchesRequest,
 } from '@bellwether/protocol';
-import { FOUR_LETTER_WORDS } from '../../src/server/reports/four-letter-words.ts';
+import { FOUR_LETTER_WORDS } from '../../src/zookeeper/reports/four-letter-words.ts';
 import { mutate } from './mutations.ts';
 import type { Random } from './random.ts';
 import { REQUESTS, sampleOf } from './samples.ts';

@@ -1,4 +1,4 @@
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { Bystander } from './bystander.ts';
 import { expectationOf } from './expectation.ts';

@@ -1,4 +1,4 @@
-import { FrameReader } from '../../src/server/connections/frame-reader.ts';
+import { FrameReader } from '../../src/zookeeper/connections/frame-reader.ts';
 import { FuzzFailure } from './fuzz-failure.ts';
 import type { Random } from './random.ts';
 

@@ -1,5 +1,5 @@
 import { TestServer } from '../server/support/test-server.ts';
-import { membersAskedFor } from '../../src/server/members/reconfig-request.ts';
+import { membersAskedFor } from '../../src/zookeeper/members/reconfig-request.ts';
 import { SASL_USER, SUPER_USER, type Scenario } from './scenarios.ts';
 
 const FOUNDER = 'server.1=127.0.0.1:2888:3888:participant;127.0.0.1:2181';

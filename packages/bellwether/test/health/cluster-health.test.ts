@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type ClusterHealth, healthIn } from '../../src/health/cluster-health.ts';
-import { memberListOf, readMemberList } from '../../src/health/configuration-text.ts';
-import { healthText } from '../../src/health/health-text.ts';
-import type { ServerAnswer } from '../../src/health/server-answer.ts';
+import { type ClusterHealth, healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
+import { memberListOf, readMemberList } from '../../src/remote/cluster-check/configuration-text.ts';
+import { healthText } from '../../src/remote/cluster-check/health-text.ts';
+import type { ServerAnswer } from '../../src/remote/server-answer.ts';
 import { answerOf, configurationOf, silence, viewOf } from './support.ts';
 
 /** As far as the members are known, the first answer tells them. */

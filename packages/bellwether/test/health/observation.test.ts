@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Server } from '../../src/cli/ask-word.ts';
-import { leaderAmong, observe } from '../../src/health/observation.ts';
+import type { Server } from '../../src/remote/ask-word.ts';
+import { leaderAmong, observe } from '../../src/remote/cluster-check/observation.ts';
 import { serverThat, summaryOf } from '../support/word-server.ts';
 import { viewOf } from './support.ts';
 

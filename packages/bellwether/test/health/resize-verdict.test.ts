@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { healthIn } from '../../src/health/cluster-health.ts';
-import { memberListOf } from '../../src/health/configuration-text.ts';
-import { resizeObstacle, restartObstacle } from '../../src/health/resize-verdict.ts';
+import { healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
+import { memberListOf } from '../../src/remote/cluster-check/configuration-text.ts';
+import { resizeObstacle, restartObstacle } from '../../src/remote/cluster-check/resize-verdict.ts';
 import { answerOf, configurationOf, silence, viewOf } from './support.ts';
 
 const FIVE = [1, 2, 3, 4, 5];

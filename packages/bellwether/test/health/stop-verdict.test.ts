@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { healthIn } from '../../src/health/cluster-health.ts';
-import { memberListOf } from '../../src/health/configuration-text.ts';
-import type { ServerAnswer } from '../../src/health/server-answer.ts';
-import { stopVerdict, type StopVerdict } from '../../src/health/stop-verdict.ts';
+import { healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
+import { memberListOf } from '../../src/remote/cluster-check/configuration-text.ts';
+import type { ServerAnswer } from '../../src/remote/server-answer.ts';
+import { stopVerdict, type StopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import { answerOf, configurationOf, silence, viewOf } from './support.ts';
 
 async function verdictOn(

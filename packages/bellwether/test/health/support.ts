@@ -1,6 +1,6 @@
-import { NoAnswer } from '../../src/cli/no-answer.ts';
-import type { ServerAnswer } from '../../src/health/server-answer.ts';
-import type { NodeView } from '../../src/server/reports/node-view.ts';
+import { NoAnswer } from '../../src/remote/no-answer.ts';
+import type { NodeView } from '../../src/remote/reports/node-view.ts';
+import type { ServerAnswer } from '../../src/remote/server-answer.ts';
 
 const IDS = [1, 2, 3];
 

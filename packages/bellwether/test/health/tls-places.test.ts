@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readMemberList, withTlsPort } from '../../src/health/configuration-text.ts';
+import { readMemberList, withTlsPort } from '../../src/remote/cluster-check/configuration-text.ts';
 import { configurationOf } from './support.ts';
 
 const placesOf = (list: ReturnType<typeof readMemberList>): readonly (string | undefined)[] =>

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { healthIn } from '../../src/health/cluster-health.ts';
-import { memberListOf } from '../../src/health/configuration-text.ts';
-import { healthText } from '../../src/health/health-text.ts';
-import type { ZoneLayout } from '../../src/health/zone-layout.ts';
-import { zonesReport } from '../../src/health/zones-report.ts';
+import { healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
+import { memberListOf } from '../../src/remote/cluster-check/configuration-text.ts';
+import { healthText } from '../../src/remote/cluster-check/health-text.ts';
+import type { ZoneLayout } from '../../src/remote/cluster-check/zone-layout.ts';
+import { zonesReport } from '../../src/remote/cluster-check/zones-report.ts';
 import { answerOf, viewOf } from './support.ts';
 
 /** A word a node: its zone or `-`, then `L` for a learner, `0` for priority 0. */

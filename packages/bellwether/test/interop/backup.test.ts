@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { BUILT_COMMAND, findFreePorts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { BackupReader } from '../../src/moving/backup/backup-reader.ts';
+import { BackupReader } from '../../src/zookeeper/backup-format/backup-reader.ts';
 import { readBlocks } from '../docs/blocks.ts';
 import { ApacheServer, findReleases } from '../moving/apache-server.ts';
 import { beginRestore, postRestore, sampleBackup } from '../moving/backup-support.ts';

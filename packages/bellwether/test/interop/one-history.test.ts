@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
-import type { GroupReport } from '../../src/groups/group-report.ts';
-import type { ClusterHealth } from '../../src/health/cluster-health.ts';
-import type { NodeView } from '../../src/server/reports/node-view.ts';
+import type { GroupReport } from '../../src/node/groups/group-report.ts';
+import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
+import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { TestCluster } from './cluster-fixture.ts';
 import { SERVER } from './server-command.ts';

@@ -1,6 +1,6 @@
 import { Client, isClientError } from '@bellwether/client';
 import { describe, expect, it } from 'vitest';
-import type { StopVerdict } from '../../src/health/stop-verdict.ts';
+import type { StopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { withCluster } from './cluster-fixture.ts';
 import { RUNS_ALL } from './requirements.ts';

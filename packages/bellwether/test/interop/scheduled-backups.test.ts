@@ -2,7 +2,7 @@ import { chmodSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
-import type { NodeView } from '../../src/server/reports/node-view.ts';
+import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { GROUP } from './cluster-config.ts';

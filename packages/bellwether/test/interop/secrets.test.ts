@@ -10,8 +10,8 @@ import {
   whyNoCertificates,
 } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
-import { FOUR_LETTER_WORDS } from '../../src/server/reports/four-letter-words.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
+import { FOUR_LETTER_WORDS } from '../../src/zookeeper/reports/four-letter-words.ts';
 import { callByOwn, makePrivate } from './callers.ts';
 import { CertificateFiles, STORE_PASSWORD } from './certificate-files.ts';
 import { serverCommand } from './server-command.ts';

@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { askFourLetterWord, askMode, signalNode } from '@bellwether/testbed';
-import type { NodeView } from '../../src/server/reports/node-view.ts';
+import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { poll } from './poll.ts';
 import { serverCommand } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';

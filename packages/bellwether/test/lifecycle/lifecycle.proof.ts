@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { installCommit, installPackage, PRODUCTION, whyNoNetworks } from '@bellwether/testbed';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { StopVerdict } from '../../src/health/stop-verdict.ts';
+import type { StopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import { poll } from '../interop/poll.ts';
 import { java, kazoo } from '../interop/requirements.ts';
 import { GROUP, PORTS, SERVICE, Site } from './site.ts';

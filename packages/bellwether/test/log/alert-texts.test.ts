@@ -1,10 +1,9 @@
 import type { Failover } from '@bellwether/cluster';
 import { afterEach, describe, expect, it } from 'vitest';
 import { completeConfig } from '../../src/config/complete-config.ts';
-import { consensusLines } from '../../src/log/consensus-lines.ts';
-import { sayElection } from '../../src/log/election-line.ts';
-import { createLogger, type Logger } from '../../src/logger.ts';
-import { sayLastWords } from '../../src/server/last-words.ts';
+import { consensusLines } from '../../src/node/log/consensus-lines.ts';
+import { sayElection, sayLastWords } from '../../src/node/log/zookeeper-lines.ts';
+import { createLogger, type Logger } from '../../src/common/log/logger.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 /** The messages of what is logged, without the fields behind them. */

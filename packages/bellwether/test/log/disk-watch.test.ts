@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { DiskWatch } from '../../src/log/disk-watch.ts';
-import { createLogger } from '../../src/logger.ts';
+import { DiskWatch } from '../../src/node/log/disk-watch.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
 
 it('says once for each step that a disk is filling up, and again when it was emptied meanwhile', async () => {
   const lines: string[] = [];

@@ -1,7 +1,7 @@
 import { fstatSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { isJournal } from '../../src/log/journal.ts';
-import { createLogger, type LogFormat } from '../../src/logger.ts';
+import { isJournal } from '../../src/common/log/journal.ts';
+import { createLogger, type LogFormat } from '../../src/common/log/logger.ts';
 
 function linesIn(format: LogFormat): readonly string[] {
   const lines: string[] = [];

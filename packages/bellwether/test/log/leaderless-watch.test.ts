@@ -1,7 +1,7 @@
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
 import { describe, expect, it } from 'vitest';
-import { LeaderlessWatch } from '../../src/log/leaderless-watch.ts';
-import { createLogger } from '../../src/logger.ts';
+import { LeaderlessWatch } from '../../src/node/log/leaderless-watch.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
 
 const leadership = (leaderId: number): Leadership => ({
   role: 'follower',

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { LOG_EVENTS } from '../../src/log/log-events.ts';
+import { LOG_EVENTS } from '../../src/common/log/log-events.ts';
 
 const PAGE = new URL('../../../../docs/reference/log-events.md', import.meta.url);
 

@@ -1,8 +1,8 @@
 import { realTime } from '@bellwether/basics';
 import { followFakeTimers } from '@bellwether/testbed';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { KINDS_MAX, LINES_MAX } from '../../src/log/repeated-lines.ts';
-import { createLogger, type Logger, type LogSettings } from '../../src/logger.ts';
+import { KINDS_MAX, LINES_MAX } from '../../src/common/log/repeated-lines.ts';
+import { createLogger, type Logger, type LogSettings } from '../../src/common/log/logger.ts';
 
 const TEXT: LogSettings = { level: 'info', format: 'text' };
 const JSON_LINES: LogSettings = { level: 'info', format: 'json' };

@@ -7,9 +7,9 @@ import {
   samplesOf,
   unavailability,
   windowsOf,
-} from '../../src/measure/analysis.ts';
-import { calibrated } from '../../src/measure/calibration.ts';
-import type { Probe, ProbeKind } from '../../src/measure/node-prober.ts';
+} from '../../src/tools/measure/analysis.ts';
+import { calibrated } from '../../src/tools/measure/calibration.ts';
+import type { Probe, ProbeKind } from '../../src/tools/measure/node-prober.ts';
 
 const PERIOD_MS = 10;
 

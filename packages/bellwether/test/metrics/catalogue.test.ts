@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { OWN_METRICS } from '../../src/metrics/own-metrics.ts';
-import { ZOOKEEPER_METRICS } from '../../src/metrics/zookeeper-metrics.ts';
+import { OWN_METRICS } from '../../src/node/metrics/node-metrics.ts';
+import { ZOOKEEPER_METRICS } from '../../src/zookeeper/metrics/zookeeper-metrics.ts';
 import { ROOT } from '../docs/blocks.ts';
 import names from './zookeeper-names.json' with { type: 'json' };
 

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { METRICS_DEFAULT } from '../../src/config/defaults.ts';
-import { MetricsServer } from '../../src/metrics/metrics-server.ts';
+import { MetricsServer } from '../../src/node/metrics/metrics-endpoint.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 async function scrape(prefix = ''): Promise<string> {

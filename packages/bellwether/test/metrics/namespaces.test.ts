@@ -1,6 +1,6 @@
 import { JuteWriter } from '@bellwether/protocol';
 import { expect, it } from 'vitest';
-import { Namespaces } from '../../src/metrics/namespaces.ts';
+import { Namespaces } from '../../src/zookeeper/metrics/namespaces.ts';
 
 function namespacesOf(paths: readonly string[]): ReadonlyMap<string, number> {
   const namespaces = new Namespaces();

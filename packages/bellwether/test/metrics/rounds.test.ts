@@ -1,7 +1,7 @@
 import type { CommittedBatch } from '@bellwether/cluster/internal';
 import { expect, it } from 'vitest';
-import { Rounds } from '../../src/metrics/rounds.ts';
-import { ServerStats } from '../../src/server/connections/server-stats.ts';
+import { Rounds } from '../../src/zookeeper/metrics/rounds.ts';
+import { ServerStats } from '../../src/zookeeper/connections/server-stats.ts';
 
 const order = { outstanding: 0, waitingConnections: 0 };
 const own = { size: 0 };

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { json } from 'node:stream/consumers';
 import { SnapshotWriter, UNSAFE_ACL_ID, ZnodeRecord } from '@bellwether/zookeeper-files';
 import { onTestFinished } from 'vitest';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import type { AdminConfig } from '../../src/node-config.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import type { AdminConfig } from '../../src/node/node-config.ts';
 import { TestServer, type TestSettings } from '../server/support/test-server.ts';
 
 export const SAMPLE_ZXID = 0x7_0020_0000;

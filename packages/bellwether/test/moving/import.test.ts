@@ -12,7 +12,7 @@ import { OpCode, readGetEphemeralsResponse, writeGetEphemeralsRequest } from '@b
 import { readIdentity, RealFileSystem } from '@bellwether/storage';
 import { zookeeperPassword } from '@bellwether/zookeeper-files';
 import { describe, expect, test } from 'vitest';
-import { loadBellwether } from '../../src/moving/bellwether-state.ts';
+import { loadBellwether } from '../../src/tools/migrate/bellwether-state.ts';
 import { RawClient } from '../interop/raw-client.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';

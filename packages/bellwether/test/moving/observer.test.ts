@@ -4,12 +4,12 @@ import { ImportedState } from '@bellwether/coordination';
 import { OPEN_ACL } from '@bellwether/protocol';
 import { LiveReplay, Observer, ZnodeRecord, type Change } from '@bellwether/zookeeper-files';
 import { describe, expect, it } from 'vitest';
-import { importEnsemble } from '../../src/moving/import.ts';
-import { findSources, type ZookeeperSource } from '../../src/moving/sources.ts';
-import type { Copy } from '../../src/moving/takeover/follower.ts';
-import { lastStateOf } from '../../src/moving/takeover/last-state.ts';
-import { readBehind } from '../../src/moving/takeover/old-files.ts';
-import { meetsEveryQuorum, readOldMembers } from '../../src/moving/takeover/old-members.ts';
+import { importEnsemble } from '../../src/tools/migrate/import.ts';
+import { findSources, type ZookeeperSource } from '../../src/tools/migrate/sources.ts';
+import type { Copy } from '../../src/tools/takeover/follower.ts';
+import { lastStateOf } from '../../src/tools/takeover/last-state.ts';
+import { readBehind } from '../../src/tools/takeover/old-files.ts';
+import { meetsEveryQuorum, readOldMembers } from '../../src/tools/takeover/old-members.ts';
 import { creation, EPOCH_1, packet, recordsIn, snap } from '../takeover/leader-bytes.ts';
 
 const progress = { begin: () => undefined, add: () => undefined };

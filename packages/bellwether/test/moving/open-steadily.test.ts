@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { openSteadily } from '../../src/moving/open-steadily.ts';
+import { openSteadily } from '../../src/tools/migrate/open-steadily.ts';
 
 const failingAt = (segments: number[]) => (): string => {
   if (segments.length === 0) return 'opened';

@@ -1,6 +1,6 @@
 import { open, rm } from 'node:fs/promises';
 import { expect, it } from 'vitest';
-import { ReadOnlyFiles } from '../../src/moving/read-only-files.ts';
+import { ReadOnlyFiles } from '../../src/tools/migrate/read-only-files.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 it('goes on reading the files that a running node removes and frees', async () => {

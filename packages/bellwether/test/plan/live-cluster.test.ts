@@ -3,10 +3,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { findFreePortsFrom } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import { createLogger } from '../../src/logger.ts';
-import { withLiveCluster } from '../../src/plan/live-cluster.ts';
-import { assumedScenario } from '../../src/plan/plan-scenario.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
+import { withLiveCluster } from '../../src/tools/plan/live-cluster.ts';
+import { assumedScenario } from '../../src/tools/plan/plan-scenario.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 type Answers = Readonly<Record<string, unknown>>;

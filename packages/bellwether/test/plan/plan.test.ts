@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { planPlots } from '../../src/plan/plan-charts.ts';
-import { assumedScenario } from '../../src/plan/plan-scenario.ts';
+import { planPlots } from '../../src/tools/plan/plan-charts.ts';
+import { assumedScenario } from '../../src/tools/plan/plan-scenario.ts';
 import { type Outcome, outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

@@ -5,7 +5,7 @@ import {
   formatDuration,
   formatPercent,
   parseDuration,
-} from '../../src/report/duration.ts';
+} from '../../src/common/text/duration.ts';
 
 describe('durations', () => {
   it.each([

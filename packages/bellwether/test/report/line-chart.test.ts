@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { lineChart, type LineChart } from '../../src/report/line-chart.ts';
-import { scaleOf } from '../../src/report/scale.ts';
+import { lineChart, type LineChart } from '../../src/common/text/line-chart.ts';
+import { scaleOf } from '../../src/common/text/scale.ts';
 
 const CHART: LineChart = {
   title: 'Sheep & bells <>',

@@ -14,7 +14,7 @@ import {
 } from '@bellwether/protocol';
 import { expect, it } from 'vitest';
 import { AUDIT_DEFAULT } from '../../src/config/defaults.ts';
-import { AuditFile } from '../../src/security/audit/audit-file.ts';
+import { AuditFile } from '../../src/zookeeper/audit/audit-file.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

@@ -8,7 +8,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import { contextOptions, subjectOf } from '@bellwether/basics';
 import { isInstalled } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type KeyFiles, loadKeys } from '../../src/security/load-keys.ts';
+import { type KeyFiles, loadKeys } from '../../src/tls/load-keys.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

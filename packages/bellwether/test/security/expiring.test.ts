@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { clusterHealth } from '../../src/health/cluster-health.ts';
-import { healthText } from '../../src/health/health-text.ts';
-import { CERTIFICATE_METRICS } from '../../src/metrics/certificate-metric.ts';
+import { clusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
+import { healthText } from '../../src/remote/cluster-check/health-text.ts';
+import { CERTIFICATE_METRICS } from '../../src/node/metrics/certificate-metric.ts';
 import type { TestServer } from '../server/support/test-server.ts';
 import { HOST, identitiesAt, inDays, serverWith } from './issued-files.ts';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { Client, type TlsOptions } from '@bellwether/client';
 import type { Certified } from '@bellwether/testbed';
 import { onTestFinished } from 'vitest';
-import type { ClientTlsConfig } from '../../src/security/security-config.ts';
+import type { ClientTlsConfig } from '../../src/tls/security-config.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Findings, formatFinding } from '../../src/config/findings.ts';
-import { readJaasUsers } from '../../src/security/jaas-users.ts';
+import { readJaasUsers } from '../../src/config/zoo-cfg/jaas-users.ts';
 
 function usersIn(text: string, properties?: ReadonlyMap<string, string>) {
   const findings = new Findings();

@@ -5,7 +5,7 @@ import {
   type JavaEnvironment,
   readJavaFlags,
   zooKeysIn,
-} from '../../src/security/java-flags.ts';
+} from '../../src/config/zoo-cfg/java-flags.ts';
 
 function flagsOf(variables: JavaEnvironment['variables'], text?: string) {
   const findings = new Findings();

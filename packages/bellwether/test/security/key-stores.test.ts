@@ -2,8 +2,8 @@ import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { KeyFileError } from '../../src/security/key-file-error.ts';
-import { loadKeys, type KeyFiles } from '../../src/security/load-keys.ts';
+import { KeyFileError } from '../../src/tls/key-file-error.ts';
+import { loadKeys, type KeyFiles } from '../../src/tls/load-keys.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { PASSWORD, storePath, storeText } from './stores.ts';
 

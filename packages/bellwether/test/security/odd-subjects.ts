@@ -1,5 +1,5 @@
 import { TAG } from '@bellwether/basics';
-import { derOid, derSequence, derValue } from '../../src/security/der-writer.ts';
+import { derOid, derSequence, derValue } from '../../src/tls/der-writer.ts';
 
 const CN = '2.5.4.3';
 const O = '2.5.4.10';

@@ -2,8 +2,8 @@ import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { KeyMaterial } from '@bellwether/basics';
-import { type KeyFiles, loadKeys } from '../../src/security/load-keys.ts';
-import { RenewedKeys } from '../../src/security/renewed-keys.ts';
+import { type KeyFiles, loadKeys } from '../../src/tls/load-keys.ts';
+import { RenewedKeys } from '../../src/tls/renewed-keys.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { PASSWORD, storeText } from './stores.ts';
 

@@ -4,10 +4,10 @@ import { connect as connectPlain } from 'node:net';
 import { connect } from 'node:tls';
 import { Client, type TlsOptions } from '@bellwether/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import { Authority } from '../../src/security/authority.ts';
-import type { ClientTlsConfig } from '../../src/security/security-config.ts';
-import { digestId } from '../../src/server/connections/digest-scheme.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import { Authority } from '../../src/tls/authority.ts';
+import type { ClientTlsConfig } from '../../src/tls/security-config.ts';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { subjectOf } from '@bellwether/basics';
 import { describe, expect, test } from 'vitest';
-import { derNumber, derSequence } from '../../src/security/der-writer.ts';
+import { derNumber, derSequence } from '../../src/tls/der-writer.ts';
 import { ODD_SUBJECTS } from './odd-subjects.ts';
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

@@ -4,9 +4,9 @@ import type { NodeStatus } from '@bellwether/cluster';
 import { RealFileSystem, writeIdentity } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { completeConfig } from '../../src/config/complete-config.ts';
-import { backupProblems } from '../../src/health/backup-problems.ts';
-import type { Logger } from '../../src/logger.ts';
-import { BackupSchedule } from '../../src/server/scheduled-backups/backup-schedule.ts';
+import { backupProblems } from '../../src/remote/cluster-check/backup-problems.ts';
+import type { Logger } from '../../src/common/log/logger.ts';
+import { BackupSchedule } from '../../src/node/backups/backup-schedule.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const EVERY_MS = 100_000;

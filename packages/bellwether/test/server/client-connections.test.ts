@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ClientConnections } from '../../src/server/connections/client-connections.ts';
-import type { Connection } from '../../src/server/connections/connection.ts';
+import { ClientConnections } from '../../src/zookeeper/connections/client-connections.ts';
+import type { Connection } from '../../src/zookeeper/connections/connection.ts';
 
 /** A connection whose client has so much to take. */
 function withUnsent(unsentBytes: number): Connection {

@@ -10,7 +10,7 @@ import {
   DIGEST_ALGORITHMS,
   DIGEST_DEFAULT,
   digestId,
-} from '../../src/server/connections/digest-scheme.ts';
+} from '../../src/zookeeper/connections/digest-scheme.ts';
 import { TestServer } from './support/test-server.ts';
 
 /**

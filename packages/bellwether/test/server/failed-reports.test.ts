@@ -1,11 +1,11 @@
 import { askFourLetterWord } from '@bellwether/testbed';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { AdminServer } from '../../src/admin/admin-server.ts';
-import { controlOf } from '../../src/admin/control.ts';
-import { Condition } from '../../src/condition/condition.ts';
-import { HealthServer } from '../../src/condition/health-server.ts';
+import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import { controlOf } from '../../src/node/admin/transfer-command.ts';
+import { Condition } from '../../src/node/probes/condition.ts';
+import { HealthServer } from '../../src/node/probes/probe-routes.ts';
 import { METRICS_DEFAULT } from '../../src/config/defaults.ts';
-import { MetricsServer } from '../../src/metrics/metrics-server.ts';
+import { MetricsServer } from '../../src/node/metrics/metrics-endpoint.ts';
 import { TestServer } from './support/test-server.ts';
 
 const PLACE = { address: '127.0.0.1', port: 0 };

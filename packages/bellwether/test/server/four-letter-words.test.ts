@@ -1,9 +1,9 @@
+import { connect } from 'node:net';
 import type { Failover } from '@bellwether/cluster';
 import type { ProgressStatus } from '@bellwether/raft';
-import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { FOUR_LETTER_WORDS, wordOf } from '../../src/server/reports/four-letter-words.ts';
-import type { NodeView } from '../../src/server/reports/node-view.ts';
+import type { NodeView } from '../../src/remote/reports/node-view.ts';
+import { FOUR_LETTER_WORDS, wordOf } from '../../src/zookeeper/reports/four-letter-words.ts';
 import { exchange, type TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

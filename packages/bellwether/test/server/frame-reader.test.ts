@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { FrameReader, type FrameSink } from '../../src/server/connections/frame-reader.ts';
+import { FrameReader, type FrameSink } from '../../src/zookeeper/connections/frame-reader.ts';
 
 class Collector implements FrameSink {
   readonly frames: string[] = [];

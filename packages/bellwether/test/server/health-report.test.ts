@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import type { Vitals } from '@bellwether/cluster/internal';
 import { describe, expect, it } from 'vitest';
-import { healthJson, healthLines } from '../../src/server/reports/health-report.ts';
+import { healthJson, healthLines } from '../../src/node/reports/health-report.ts';
 
 const FOLLOWER: Vitals = {
   role: 'follower',

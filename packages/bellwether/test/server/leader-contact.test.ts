@@ -1,8 +1,8 @@
 import { decodeTouchedSessions } from '@bellwether/coordination';
 import { JuteReader, JuteWriter } from '@bellwether/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
-import { SERVER_LIMITS } from '../../src/server/limits.ts';
-import { until } from '../../src/server/until.ts';
+import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
+import { until } from '../../src/zookeeper/until.ts';
 import type { TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

@@ -1,7 +1,7 @@
 import { ErrorCode, OpCode, writeMultiReadRequest } from '@bellwether/protocol';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { SERVER_LIMITS } from '../../src/server/limits.ts';
+import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
 import { dataOf, exchange } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

@@ -1,7 +1,7 @@
 import { ErrorCode, JuteReader, OpCode, readStat, writeGetDataRequest } from '@bellwether/protocol';
 import { writeGetEphemeralsRequest } from '@bellwether/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { SERVER_LIMITS } from '../../src/server/limits.ts';
+import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
 import type { Reply, TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

@@ -1,6 +1,6 @@
 import { ErrorCode, OpCode, SpecialXid, WatchEventType } from '@bellwether/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { SERVER_LIMITS } from '../../src/server/limits.ts';
+import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
 import { dataOf, exchange, pathOf, type Reply } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

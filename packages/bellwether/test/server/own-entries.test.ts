@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { OwnEntries } from '../../src/server/requests/own-entries.ts';
-import { WaitingRequest } from '../../src/server/connections/waiting-request.ts';
+import { OwnEntries } from '../../src/zookeeper/requests/own-entries.ts';
+import { WaitingRequest } from '../../src/zookeeper/connections/waiting-request.ts';
 
 function waiting(sequence: number): WaitingRequest {
   const request = new WaitingRequest();

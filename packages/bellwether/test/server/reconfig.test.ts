@@ -6,8 +6,8 @@ import {
   type ReconfigRequest,
 } from '@bellwether/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { membersAskedFor } from '../../src/server/members/reconfig-request.ts';
-import { memberConfigOf, serverLine } from '../../src/server/members/member-note.ts';
+import { membersAskedFor } from '../../src/zookeeper/members/reconfig-request.ts';
+import { memberConfigOf, serverLine } from '../../src/node/members/member-note.ts';
 import { dataOf, type Reply, type TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

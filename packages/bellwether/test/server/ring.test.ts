@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Ring } from '../../src/server/requests/ring.ts';
+import { Ring } from '../../src/zookeeper/requests/ring.ts';
 
 describe('Ring', () => {
   it('is a queue, whatever is pushed and taken in between', () => {

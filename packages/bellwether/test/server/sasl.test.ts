@@ -7,7 +7,7 @@ import {
   writeSaslToken,
 } from '@bellwether/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
-import { DigestMd5Exchange } from '../../src/server/connections/digest-md5.ts';
+import { DigestMd5Exchange } from '../../src/zookeeper/connections/digest-md5.ts';
 import { answerTo } from './support/digest-md5-client.ts';
 import type { Reply, TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';

@@ -1,7 +1,7 @@
 import type { Membership, ProgressStatus } from '@bellwether/raft';
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
 import { afterEach, describe, expect, it } from 'vitest';
-import { modeOf, reportOf } from '../../src/server/reports/server-report.ts';
+import { modeOf, reportOf } from '../../src/zookeeper/reports/server-report.ts';
 import { TestServer } from './support/test-server.ts';
 
 const THREE: Membership = { voters: [1, 2, 3], votersOutgoing: [], learners: [4] };

@@ -3,8 +3,8 @@ import { ErrorCode, OpCode, SpecialXid, WatchEventType } from '@bellwether/proto
 import { JuteWriter } from '@bellwether/protocol';
 import { encodeAttachSession, encodeRequestCommand, NO_IDENTITIES } from '@bellwether/coordination';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { encodeExpiry, readExpiry } from '../../src/server/sessions/expiry-command.ts';
-import { until } from '../../src/server/until.ts';
+import { encodeExpiry, readExpiry } from '../../src/zookeeper/sessions/expiry-command.ts';
+import { until } from '../../src/zookeeper/until.ts';
 import { dataOf, NO_PASSWORD } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 

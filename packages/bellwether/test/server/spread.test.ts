@@ -1,6 +1,6 @@
 import { JuteWriter, MOVE_XID, OpCode, writeRequestHeader } from '@bellwether/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
-import { batchOf, isCrowded } from '../../src/server/spread/surplus.ts';
+import { batchOf, isCrowded } from '../../src/zookeeper/spread/client-spread.ts';
 import type { TestClient } from './support/test-client.ts';
 import { TestServer, type TestSettings } from './support/test-server.ts';
 

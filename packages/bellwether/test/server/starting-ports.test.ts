@@ -1,11 +1,11 @@
 import { askFourLetterWord, findFreePorts } from '@bellwether/testbed';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { Condition } from '../../src/condition/condition.ts';
+import { Condition } from '../../src/node/probes/condition.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { askServer } from '../../src/health/server-answer.ts';
-import { createLogger } from '../../src/logger.ts';
-import { StartingPorts } from '../../src/server/starting-ports.ts';
+import { askServer } from '../../src/remote/server-answer.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
+import { StartingPorts } from '../../src/zookeeper/starting-ports.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 it('a slow start answers at the client port, and does not claim to have no cluster', async () => {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import type { Server } from '../../src/cli/ask-word.ts';
+import type { Server } from '../../src/remote/ask-word.ts';
 
 /** A server on this machine that answers each four-letter word as `say` does; undefined: never. */
 export async function serverThat(say: (word: string) => string | undefined): Promise<Server> {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Lookout } from '../../src/moving/takeover/lookout.ts';
+import { Lookout } from '../../src/tools/takeover/lookout.ts';
 
 /** An election port that holds connections, or drops them as a proxy without a server does. */
 async function watchedServer() {

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BUILT_COMMAND, findFreePortBlock } from '@bellwether/testbed';
 import { onTestFinished } from 'vitest';
-import type { Survey } from '../../src/moving/takeover/survey.ts';
+import type { Survey } from '../../src/tools/takeover/survey.ts';
 import { poll } from '../interop/poll.ts';
 import { ServerProcess } from '../interop/server-process.ts';
 import { outcomeOf, type Outcome } from '../support/outcome.ts';

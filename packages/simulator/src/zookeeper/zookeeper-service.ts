@@ -10,7 +10,7 @@ import {
   completeConfig,
   LOG_EVENTS,
   type Logger,
-  type NodeConfig,
+  type ServerConfig,
   readExpiry,
   type ReadGuarantee,
   ZookeeperServer,
@@ -146,7 +146,7 @@ export class ZookeeperService implements SimulatedService {
   }
 }
 
-function settingsOf({ nodeId, members: ids, conditions }: ServicePlace): NodeConfig {
+function settingsOf({ nodeId, members: ids, conditions }: ServicePlace): ServerConfig {
   const members = ids.map((id) => ({
     id,
     host: `node${id}`,

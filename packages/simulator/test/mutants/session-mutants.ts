@@ -47,7 +47,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     'sync is answered when the leader has, not when this node is as far',
     200,
     patch(
-      'bellwether/src/server/requests/reply-order.ts',
+      'bellwether/src/zookeeper/requests/reply-order.ts',
       'return readIndex > 0 && readIndex <= this.#coordinator.lastAppliedIndex;',
       'return readIndex > 0;',
     ),
@@ -59,7 +59,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     seedsMax: 200,
     patches: [
       patch(
-        'bellwether/src/server/requests/read-rounds.ts',
+        'bellwether/src/zookeeper/requests/read-rounds.ts',
         'this.#index > appliedIndex',
         'appliedIndex < 0',
       ),
@@ -72,7 +72,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     seedsMax: 200,
     patches: [
       patch(
-        'bellwether/src/server/requests/reply-order.ts',
+        'bellwether/src/zookeeper/requests/reply-order.ts',
         'request.readRound <= this.#rounds.ended;',
         'request.readRound <= this.#rounds.ended + 1;',
       ),
@@ -113,7 +113,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     'an expiry that an earlier leader decided ends a session of which the next one has heard',
     200,
     patch(
-      'bellwether/src/server/sessions/expiry-command.ts',
+      'bellwether/src/zookeeper/sessions/expiry-command.ts',
       'return expiry.term === term ? payload.subarray(0, CLOSE_SESSION_BYTES) : undefined;',
       'return expiry.term <= term ? payload.subarray(0, CLOSE_SESSION_BYTES) : undefined;',
     ),
@@ -123,7 +123,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     'followers judge sessions by their own clocks, though clients are heard by others',
     40,
     patch(
-      'bellwether/src/server/sessions/session-upkeep.ts',
+      'bellwether/src/zookeeper/sessions/session-tracker.ts',
       "const isLeading = leadership.role === 'leader' && leadership.isServing;",
       'const isLeading = leadership.isServing;',
     ),
@@ -143,7 +143,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     'what a leader is told of a session counts from when it last looked at its clock',
     400,
     patch(
-      'bellwether/src/server/sessions/session-upkeep.ts',
+      'bellwether/src/zookeeper/sessions/session-tracker.ts',
       'this.#tracker.touch(sessionId, sinceTickMs);',
       'this.#tracker.touch(sessionId, sinceTickMs * 0);',
     ),
@@ -153,12 +153,12 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     'every second report of a follower on who was heard is lost',
     100,
     patch(
-      'bellwether/src/server/sessions/session-upkeep.ts',
+      'bellwether/src/zookeeper/sessions/session-tracker.ts',
       'this.#consensus.sendToLeader(new Uint8Array(bytes));',
       'if ((this.#dropped = !this.#dropped)) this.#consensus.sendToLeader(new Uint8Array(bytes));',
     ),
     patch(
-      'bellwether/src/server/sessions/session-upkeep.ts',
+      'bellwether/src/zookeeper/sessions/session-tracker.ts',
       '  #hasLeader = false;',
       '  #hasLeader = false;\n  #dropped = false;',
     ),

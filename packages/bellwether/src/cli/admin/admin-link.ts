@@ -1,14 +1,19 @@
 import type { IncomingMessage } from 'node:http';
 import { decodeArchive, type Image, type Manifest } from '@bellwether/cluster/internal';
-import type { GroupReport } from '../../groups/group-report.ts';
-import type { HistoryReport } from '../../history/changes.ts';
-import type { BackupContent } from '../../moving/backup/backup-content.ts';
-import { nameOf } from '../ask-word.ts';
-import { NoAnswer } from '../no-answer.ts';
-import { UserError } from '../user-error.ts';
-import { withoutTls, type AdminEndpoint } from './admin-endpoint.ts';
+import { UserError } from '../../common/user-error.ts';
+import type { GroupReport } from '../../node/groups/group-report.ts';
+import { type AdminEndpoint, withoutTls } from '../../remote/admin/admin-endpoint.ts';
+import {
+  type AdminRequest,
+  askAdmin,
+  fieldsOf,
+  type JsonFields,
+} from '../../remote/admin/ask-admin.ts';
+import { nameOf } from '../../remote/ask-word.ts';
+import { NoAnswer } from '../../remote/no-answer.ts';
+import type { BackupContent } from '../../zookeeper/backup-format/backup-content.ts';
+import type { HistoryReport } from '../../zookeeper/history/changes.ts';
 import type { AdminOptions } from './admin-options.ts';
-import { askAdmin, fieldsOf, type AdminRequest, type JsonFields } from './ask-admin.ts';
 
 /** The node has answered, and not with what was asked for. */
 export class AdminRefusal extends UserError {

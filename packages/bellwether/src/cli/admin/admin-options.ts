@@ -1,9 +1,10 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { AdminUrl } from '../../remote/admin/admin-endpoint.ts';
+import type { LoginOptions } from '../../remote/login.ts';
+import type { ServerTls } from '../../remote/server-tls.ts';
 import { timeoutArgument } from '../arguments.ts';
-import { withLogin, type LoginOptions } from '../login.ts';
-import { serverOption, TLS_GROUP, type ServerOptions } from '../server-option.ts';
-import type { ServerTls } from '../server-tls.ts';
-import type { AdminUrl } from './admin-endpoint.ts';
+import { withLogin } from '../login-options.ts';
+import { serverOption, type ServerOptions, TLS_GROUP } from '../server-option.ts';
 
 /** The options of every command that uses an admin server. */
 export interface AdminOptions extends ServerOptions, LoginOptions {
@@ -36,7 +37,7 @@ export function withAdminAccess(command: Command): Command {
 async function useAdminTls(_: Command, command: Command): Promise<void> {
   const { adminCa, adminCert, adminKey, ...flags } = command.opts<Flags>();
   if ((adminCa ?? adminCert ?? adminKey) === undefined) return;
-  const { tlsFrom } = await import('../tls-flags.ts');
+  const { tlsFrom } = await import('../../remote/tls-flags.ts');
   const own = (adminCert ?? adminKey) === undefined ? flags : { cert: adminCert, key: adminKey };
   try {
     const tls = tlsFrom({ ca: adminCa ?? flags.ca, cert: own.cert, key: own.key });

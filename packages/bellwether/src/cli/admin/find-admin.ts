@@ -1,9 +1,12 @@
-import { healthIn } from '../../health/cluster-health.ts';
-import { observe } from '../../health/observation.ts';
-import type { ServerAnswer } from '../../health/server-answer.ts';
-import { UserError } from '../user-error.ts';
-import { whyDown } from '../why-down.ts';
-import { endpointAt, reportedEndpoint, type AdminEndpoint } from './admin-endpoint.ts';
+import { UserError } from '../../common/user-error.ts';
+import {
+  type AdminEndpoint,
+  endpointAt,
+  reportedEndpoint,
+} from '../../remote/admin/admin-endpoint.ts';
+import { healthIn, whyDown } from '../../remote/cluster-check/cluster-health.ts';
+import { observe } from '../../remote/cluster-check/observation.ts';
+import type { ServerAnswer } from '../../remote/server-answer.ts';
 import type { ClusterOptions } from './admin-options.ts';
 
 const SURVEY_MS_MAX = 5_000;

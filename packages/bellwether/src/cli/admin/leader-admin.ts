@@ -1,8 +1,11 @@
-import { healthIn, type ClusterHealth } from '../../health/cluster-health.ts';
-import { leaderAmong, observe } from '../../health/observation.ts';
-import { UserError } from '../user-error.ts';
-import { whyDown } from '../why-down.ts';
-import { reportedEndpoint, type AdminEndpoint } from './admin-endpoint.ts';
+import { UserError } from '../../common/user-error.ts';
+import { type AdminEndpoint, reportedEndpoint } from '../../remote/admin/admin-endpoint.ts';
+import {
+  type ClusterHealth,
+  healthIn,
+  whyDown,
+} from '../../remote/cluster-check/cluster-health.ts';
+import { leaderAmong, observe } from '../../remote/cluster-check/observation.ts';
 import type { AdminOptions } from './admin-options.ts';
 
 /** The leader's admin server, and the health of its cluster. */

@@ -1,9 +1,12 @@
-import { unfinishedPath, type Image } from '@bellwether/cluster/internal';
+import { type Image, unfinishedPath } from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
-import { clusterBackupPath, saveClusterBackup } from '../../moving/backup/cluster-file.ts';
-import type { SavedCluster } from '../../moving/backup/cluster-file.ts';
-import { survivingServers } from '../../moving/backup/tree-replayer.ts';
-import type { Progress } from '../../moving/progress.ts';
+import type { Progress } from '../../common/progress.ts';
+import { survivingServers } from '../../tools/backup/tree-replayer.ts';
+import {
+  clusterBackupPath,
+  saveClusterBackup,
+  type SavedCluster,
+} from '../../zookeeper/backup-format/cluster-file.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';

@@ -1,19 +1,23 @@
 import { unfinishedPath } from '@bellwether/cluster/internal';
-import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_DONE, EXIT_USAGE } from '../../exit-codes.ts';
-import type { PointInTime } from '../../history/point-in-time.ts';
-import type { BackupContent } from '../../moving/backup/backup-content.ts';
-import { backupPath, saveBackup, type SavedBackup } from '../../moving/backup/backup-file.ts';
-import { backupOfNodes } from '../../moving/backup/stopped-nodes.ts';
-import { ProgressLine, type Progress } from '../../moving/progress.ts';
-import { textTable } from '../../report/text-table.ts';
 import { isStandardOutput } from '@bellwether/storage';
-import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
-import { UserError } from '../user-error.ts';
+import { zxidText } from '@bellwether/zookeeper-files';
+import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
+import { type Progress, ProgressLine } from '../../common/progress.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import { UserError } from '../../common/user-error.ts';
+import { backupOfNodes } from '../../tools/backup/stopped-nodes.ts';
+import type { BackupContent } from '../../zookeeper/backup-format/backup-content.ts';
+import {
+  backupPath,
+  saveBackup,
+  type SavedBackup,
+} from '../../zookeeper/backup-format/backup-file.ts';
+import type { PointInTime } from '../../zookeeper/history/point-in-time.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { withPastTree } from '../history/past-tree.ts';
+import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
 import { backUpAll, type Report } from './backup-all.ts';
 import { counted } from './restore-text.ts';
 

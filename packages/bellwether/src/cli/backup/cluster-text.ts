@@ -1,8 +1,8 @@
 import type { SurvivingGroup, SurvivorReport } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
-import type { ClusterSummary, GroupSummary } from '../../moving/backup/cluster-file.ts';
-import { textTable } from '../../report/text-table.ts';
-import { serverIdOf } from '../../server-id.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import type { ClusterSummary, GroupSummary } from '../../zookeeper/backup-format/cluster-file.ts';
 import { counted } from './restore-text.ts';
 
 /** No group can have this name. */

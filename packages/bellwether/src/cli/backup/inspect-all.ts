@@ -1,12 +1,15 @@
 import { statSync } from 'node:fs';
 import { summaryOf } from '@bellwether/cluster/internal';
-import { EXIT_USAGE } from '../../exit-codes.ts';
-import { isClusterBackup, openAnyBackup } from '../../moving/backup/cluster-file.ts';
-import { verifyClusterBackup } from '../../moving/backup/cluster-file.ts';
-import type { InputFile } from '../../moving/file-content.ts';
-import type { Progress } from '../../moving/progress.ts';
-import { textTable } from '../../report/text-table.ts';
-import { UserError } from '../user-error.ts';
+import { EXIT_USAGE } from '../../common/exit-codes.ts';
+import type { Progress } from '../../common/progress.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import { UserError } from '../../common/user-error.ts';
+import {
+  isClusterBackup,
+  openAnyBackup,
+  verifyClusterBackup,
+} from '../../zookeeper/backup-format/cluster-file.ts';
+import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import { clusterFields, clusterText, nameOfGroup } from './cluster-text.ts';
 
 /** Verifies a whole-cluster backup, and returns what to print; undefined for any other input. */

@@ -3,24 +3,32 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { groupLabel, type Manifest, type SavedGroup } from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_USAGE } from '../../exit-codes.ts';
-import type { BackupSummary } from '../../moving/backup/backup-reader.ts';
-import { clusterBackupPath, openClusterBackup } from '../../moving/backup/cluster-file.ts';
-import { timeStamp } from '../../moving/backup/cluster-file.ts';
-import { BACKUP_LIMITS } from '../../moving/backup/limits.ts';
-import { loadTree } from '../../moving/backup/loaded-backup.ts';
-import { lossesOf, type Losses } from '../../moving/backup/losses.ts';
-import type { InputFile } from '../../moving/file-content.ts';
-import type { Progress } from '../../moving/progress.ts';
-import { serverIdOf } from '../../server-id.ts';
+import { EXIT_USAGE } from '../../common/exit-codes.ts';
+import type { Progress } from '../../common/progress.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import { UserError } from '../../common/user-error.ts';
+import { loadTree } from '../../tools/backup/loaded-backup.ts';
+import { type Losses, lossesOf } from '../../tools/backup/losses.ts';
+import type { BackupSummary } from '../../zookeeper/backup-format/backup-reader.ts';
+import {
+  clusterBackupPath,
+  openClusterBackup,
+  timeStamp,
+} from '../../zookeeper/backup-format/cluster-file.ts';
+import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
+import { BACKUP_LIMITS } from '../../zookeeper/backup-format/limits.ts';
 import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
-import { UserError } from '../user-error.ts';
 import { saveAll } from './backup-all.ts';
 import { nameOfGroup } from './cluster-text.ts';
-import { checkRestore, savingPresent, sendTree } from './restore-cluster.ts';
-import type { LiveRestoreOptions, Telling } from './restore-cluster.ts';
+import {
+  checkRestore,
+  type LiveRestoreOptions,
+  savingPresent,
+  sendTree,
+  type Telling,
+} from './restore-cluster.ts';
 import { counted, planFields, planText } from './restore-text.ts';
 
 export interface RestoreAllOptions extends LiveRestoreOptions {

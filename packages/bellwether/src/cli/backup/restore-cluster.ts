@@ -1,22 +1,25 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { zxidText } from '@bellwether/zookeeper-files';
-import { backupPath } from '../../moving/backup/backup-file.ts';
-import { zxidAfterRestore, type BackupSummary } from '../../moving/backup/backup-reader.ts';
-import { timeStamp } from '../../moving/backup/cluster-file.ts';
-import { loadBackup } from '../../moving/backup/loaded-backup.ts';
-import { lossesOf, type Losses } from '../../moving/backup/losses.ts';
-import { unpacked, type InputFile } from '../../moving/file-content.ts';
-import { MovingError } from '../../moving/moving-error.ts';
-import type { Progress } from '../../moving/progress.ts';
-import { INDETERMINATE } from '../../server/backups/running-restore.ts';
 import { followLinks, isOpenAs, STANDARD_STREAM } from '@bellwether/storage';
-import { confirm, UNCHANGED } from '../confirm.ts';
-import { UserError } from '../user-error.ts';
+import { zxidText } from '@bellwether/zookeeper-files';
+import { DataError } from '../../common/data-error.ts';
+import type { Progress } from '../../common/progress.ts';
+import { UserError } from '../../common/user-error.ts';
+import { loadBackup } from '../../tools/backup/loaded-backup.ts';
+import { type Losses, lossesOf } from '../../tools/backup/losses.ts';
+import { backupPath } from '../../zookeeper/backup-format/backup-file.ts';
+import {
+  type BackupSummary,
+  zxidAfterRestore,
+} from '../../zookeeper/backup-format/backup-reader.ts';
+import { timeStamp } from '../../zookeeper/backup-format/cluster-file.ts';
+import { type InputFile, unpacked } from '../../zookeeper/backup-format/file-content.ts';
+import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
-import { save } from './backup.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
+import { confirm, UNCHANGED } from '../confirm.ts';
+import { save } from './backup.ts';
 import { counted, planFields, planText } from './restore-text.ts';
 
 export interface LiveRestoreOptions extends ClusterOptions {
@@ -71,7 +74,7 @@ interface Zxids {
   readonly present: number;
 }
 
-/** @throws MovingError when zxids cannot go on from there */
+/** @throws DataError when zxids cannot go on from there */
 const lowestZxidAfter = ({ backup, present }: Zxids, { above = 0 }: LiveRestoreOptions): number =>
   zxidAfterRestore(backup, Math.max(present, above));
 
@@ -141,11 +144,11 @@ export async function savingPresent(
     const beside = isFile && !isOpenAs(file.path, 0) ? dirname(file.path) : '.';
     const path = pathOf(wanted ?? join(beside, name));
     if (isFile && existsSync(path) && followLinks(path) === followLinks(file.path)) {
-      throw new MovingError(`${path} is the backup that is to be restored`);
+      throw new DataError(`${path} is the backup that is to be restored`);
     }
     return (await write(path)).file;
   } catch (error) {
-    if (!(error instanceof MovingError)) throw error;
+    if (!(error instanceof DataError)) throw error;
     const advice = 'Say with --save where the present state is to go.';
     throw new UserError(`${error.message}\n${advice} ${UNCHANGED}`);
   }

@@ -1,8 +1,8 @@
 import { zxidText } from '@bellwether/zookeeper-files';
-import type { BackupSummary } from '../../moving/backup/backup-reader.ts';
-import type { Affected, Losses } from '../../moving/backup/losses.ts';
-import { formatDuration } from '../../report/duration.ts';
-import { textTable } from '../../report/text-table.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import type { Affected, Losses } from '../../tools/backup/losses.ts';
+import type { BackupSummary } from '../../zookeeper/backup-format/backup-reader.ts';
 
 type Rows = readonly (readonly string[])[];
 

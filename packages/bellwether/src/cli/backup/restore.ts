@@ -1,22 +1,28 @@
 import { resolve } from 'node:path';
-import { newClusterFrom, unfinishedDirectory } from '@bellwether/cluster/internal';
-import { writeInitialDirectories } from '@bellwether/cluster/internal';
-import { zxidText } from '@bellwether/zookeeper-files';
-import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
-import { EXIT_DONE, EXIT_USAGE } from '../../exit-codes.ts';
-import { zxidAfterRestore } from '../../moving/backup/backup-reader.ts';
-import { isClusterBackup, openClusterBackup } from '../../moving/backup/cluster-file.ts';
-import { verifyClusterBackup } from '../../moving/backup/cluster-file.ts';
-import { coordinatorOf, loadBackup } from '../../moving/backup/loaded-backup.ts';
-import { treeInitialState } from '../../moving/backup/tree-replayer.ts';
-import type { InputFile } from '../../moving/file-content.ts';
-import { checkIsFree, writeInitialDirectory } from '../../moving/initial-directory.ts';
-import { openInput } from '../../moving/input-file.ts';
-import { ProgressLine } from '../../moving/progress.ts';
+import {
+  newClusterFrom,
+  unfinishedDirectory,
+  writeInitialDirectories,
+} from '@bellwether/cluster/internal';
 import { isStandardOutput } from '@bellwether/storage';
+import { zxidText } from '@bellwether/zookeeper-files';
+import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
+import { ProgressLine } from '../../common/progress.ts';
+import { UserError } from '../../common/user-error.ts';
+import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
+import { coordinatorOf, loadBackup } from '../../tools/backup/loaded-backup.ts';
+import { treeInitialState } from '../../tools/backup/tree-replayer.ts';
+import { checkIsFree, writeInitialDirectory } from '../../tools/migrate/initial-directory.ts';
+import { openInput } from '../../tools/migrate/input-file.ts';
+import { zxidAfterRestore } from '../../zookeeper/backup-format/backup-reader.ts';
+import {
+  isClusterBackup,
+  openClusterBackup,
+  verifyClusterBackup,
+} from '../../zookeeper/backup-format/cluster-file.ts';
+import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import { restoreSubtree, type SubtreeRestoreOptions } from '../history/restore-subtree.ts';
 import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
-import { UserError } from '../user-error.ts';
 import { clusterFields, clusterText } from './cluster-text.ts';
 import { restoreAll } from './restore-all.ts';
 import { restoreCluster, type Telling } from './restore-cluster.ts';

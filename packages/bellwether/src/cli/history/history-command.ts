@@ -1,7 +1,11 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { POINT_IN_TIME_LIMITS } from '../../history/limits.ts';
-import { CHANGE_KINDS, parsePoint, type PointInTime } from '../../history/point-in-time.ts';
-import { parseDuration } from '../../report/duration.ts';
+import { parseDuration } from '../../common/text/duration.ts';
+import { POINT_IN_TIME_LIMITS } from '../../zookeeper/history/limits.ts';
+import {
+  CHANGE_KINDS,
+  parsePoint,
+  type PointInTime,
+} from '../../zookeeper/history/point-in-time.ts';
 import { withCluster } from '../admin/admin-options.ts';
 import { wholeArgument } from '../arguments.ts';
 import type { HistoryOptions } from './history.ts';

@@ -1,14 +1,23 @@
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_DONE } from '../../exit-codes.ts';
-import { searchHistory } from '../../history/changes.ts';
-import type { Burst, ChangeQuery, HistoryReport } from '../../history/changes.ts';
-import { pointText, rangeText, timeText, type Position } from '../../history/point-in-time.ts';
-import { storedHistory } from '../../history/stored-history.ts';
-import { ProgressLine } from '../../moving/progress.ts';
-import { textTable } from '../../report/text-table.ts';
+import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { ProgressLine } from '../../common/progress.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import { storedHistory } from '../../tools/backup/stored-history.ts';
+import {
+  type Burst,
+  type ChangeQuery,
+  type HistoryReport,
+  searchHistory,
+} from '../../zookeeper/history/changes.ts';
+import {
+  pointText,
+  type Position,
+  rangeText,
+  timeText,
+} from '../../zookeeper/history/point-in-time.ts';
 import { counted } from '../backup/restore-text.ts';
 import { explainingFiles } from '../moving-trouble.ts';
-import { linkToHistory, type HistorySource } from './past-tree.ts';
+import { type HistorySource, linkToHistory } from './past-tree.ts';
 
 export interface HistoryOptions extends HistorySource, Omit<ChangeQuery, 'path'> {
   readonly from?: string;

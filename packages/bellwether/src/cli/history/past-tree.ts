@@ -1,14 +1,14 @@
 import { freeze } from '@bellwether/coordination';
-import type { GroupReport } from '../../groups/group-report.ts';
-import { pointText, type PointInTime } from '../../history/point-in-time.ts';
-import { storedHistory } from '../../history/stored-history.ts';
-import { backupOf, type BackupContent } from '../../moving/backup/backup-content.ts';
-import { MovingError } from '../../moving/moving-error.ts';
-import type { Progress } from '../../moving/progress.ts';
+import { DataError } from '../../common/data-error.ts';
+import type { Progress } from '../../common/progress.ts';
+import { UserError } from '../../common/user-error.ts';
+import type { GroupReport } from '../../node/groups/group-report.ts';
+import { storedHistory } from '../../tools/backup/stored-history.ts';
+import { type BackupContent, backupOf } from '../../zookeeper/backup-format/backup-content.ts';
+import { type PointInTime, pointText } from '../../zookeeper/history/point-in-time.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
-import { UserError } from '../user-error.ts';
 
 export interface HistorySource extends ClusterOptions {
   readonly group?: string;
@@ -33,7 +33,7 @@ export async function findGroup(link: AdminLink, name: string): Promise<GroupRep
 /**
  * Gives `use` the tree as it was at `point`, from a node or from the first directory that has it.
  *
- * @throws UserError; MovingError; StorageError
+ * @throws UserError; DataError; StorageError
  */
 export async function withPastTree<T>(
   point: PointInTime,
@@ -49,10 +49,10 @@ export async function withPastTree<T>(
   for (const directory of options.from) {
     const history = storedHistory(directory, options.group, progress);
     const tree = await history.treeAt(point).catch((error: unknown) => {
-      if (!(error instanceof MovingError)) throw error;
+      if (!(error instanceof DataError)) throw error;
       refusals.push(`${directory}: ${error.message}`);
     });
     if (tree !== undefined) return await use(await backupOf(freeze(tree)), directory);
   }
-  throw new MovingError(refusals.join('\n'));
+  throw new DataError(refusals.join('\n'));
 }

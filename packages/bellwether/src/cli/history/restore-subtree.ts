@@ -1,21 +1,26 @@
-import { isClientError, type Client } from '@bellwether/client';
+import { type Client, isClientError } from '@bellwether/client';
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_USAGE } from '../../exit-codes.ts';
-import { observe } from '../../health/observation.ts';
-import { isWithin } from '../../history/changes.ts';
-import { planSubtree, SavedTree, SYSTEM_ROOT } from '../../history/subtree-plan.ts';
-import type { SubtreeOptions, SubtreePlan } from '../../history/subtree-plan.ts';
-import { SubtreeWriter } from '../../history/subtree-writer.ts';
-import { loadBackup } from '../../moving/backup/loaded-backup.ts';
-import { openInput } from '../../moving/input-file.ts';
-import { textTable } from '../../report/text-table.ts';
+import { EXIT_USAGE } from '../../common/exit-codes.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import { UserError } from '../../common/user-error.ts';
+import { observe } from '../../remote/cluster-check/observation.ts';
+import { loadBackup } from '../../tools/backup/loaded-backup.ts';
+import {
+  planSubtree,
+  SavedTree,
+  type SubtreeOptions,
+  type SubtreePlan,
+  SYSTEM_ROOT,
+} from '../../tools/backup/subtree-plan.ts';
+import { SubtreeWriter } from '../../tools/backup/subtree-writer.ts';
+import { openInput } from '../../tools/migrate/input-file.ts';
+import { isWithin } from '../../zookeeper/history/changes.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { serversArgument } from '../arguments.ts';
 import type { LiveRestoreOptions, Telling } from '../backup/restore-cluster.ts';
 import { affectedText, counted, planFields, planText } from '../backup/restore-text.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
-import { UserError } from '../user-error.ts';
 import { withClient } from '../with-client.ts';
 import { findGroup } from './past-tree.ts';
 
@@ -29,7 +34,7 @@ const RESUME = 'The subtree may be restored in part. Run the same command again 
  * Says what the cluster lacks of a subtree, asks, and writes it.
  *
  * @returns the report for programs
- * @throws UserError; MovingError; ZookeeperFileError
+ * @throws UserError; DataError; ZookeeperFileError
  */
 export async function restoreSubtree(
   file: string,

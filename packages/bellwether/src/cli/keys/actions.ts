@@ -1,6 +1,11 @@
-import { isClientError } from '@bellwether/client';
-import type { Client, DataAndStat, Stat, WatchEvent } from '@bellwether/client';
-import { UserError } from '../user-error.ts';
+import {
+  type Client,
+  type DataAndStat,
+  isClientError,
+  type Stat,
+  type WatchEvent,
+} from '@bellwether/client';
+import { UserError } from '../../common/user-error.ts';
 import { forTerminal, nameForTerminal, statLines, textOf } from './text.ts';
 
 /** Where a command writes to. */

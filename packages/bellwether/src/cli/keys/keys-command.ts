@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import type { Client } from '@bellwether/client';
 import { type Command, Option } from 'commander';
-import { loginOptions } from '../login.ts';
+import { UserError } from '../../common/user-error.ts';
 import { timeoutArgument, wholeArgument } from '../arguments.ts';
+import { loginOptions } from '../login-options.ts';
 import { serverOption } from '../server-option.ts';
-import { UserError } from '../user-error.ts';
 import { type ClientOptions, withClient } from '../with-client.ts';
 import {
   create,

@@ -1,8 +1,8 @@
 import { createInterface, type Interface } from 'node:readline/promises';
 import type { Client } from '@bellwether/client';
 import { Command, CommanderError } from 'commander';
-import { nameOf } from '../ask-word.ts';
-import { UserError } from '../user-error.ts';
+import { UserError } from '../../common/user-error.ts';
+import { nameOf } from '../../remote/ask-word.ts';
 import { type ClientOptions, withClient } from '../with-client.ts';
 import { type Output, STANDARD_OUTPUT } from './actions.ts';
 import { complete } from './completion.ts';

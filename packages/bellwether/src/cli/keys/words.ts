@@ -1,4 +1,4 @@
-import { UserError } from '../user-error.ts';
+import { UserError } from '../../common/user-error.ts';
 
 /**
  * The words of a line as a shell has them: spaces part them, quotes keep them together, and a

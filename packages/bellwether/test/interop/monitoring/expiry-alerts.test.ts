@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { BACKUP_METRICS } from '../../../src/metrics/backup-metrics.ts';
-import { CERTIFICATE_METRICS } from '../../../src/metrics/certificate-metric.ts';
+import { BACKUP_METRICS } from '../../../src/node/metrics/backup-metrics.ts';
+import { CERTIFICATE_METRICS } from '../../../src/node/metrics/certificate-metric.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
 import { prometheus, titleOf } from '../requirements.ts';
 import { DEPLOY } from './queries.ts';

@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { CertificateAuthority, findFreePorts, whyNoCertificates } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { NO_SUCH_PART, ZOOKEEPER_METRICS } from '../../../src/metrics/zookeeper-metrics.ts';
+import {
+  NO_SUCH_PART,
+  ZOOKEEPER_METRICS,
+} from '../../../src/zookeeper/metrics/zookeeper-metrics.ts';
 import { TestClient } from '../../server/support/test-client.ts';
 import names from '../../metrics/zookeeper-names.json' with { type: 'json' };
 import { TestCluster } from '../cluster-fixture.ts';

@@ -16,7 +16,7 @@ import type {
 import { encodeMembers } from '@bellwether/cluster/testing';
 import { encodeMembership } from '@bellwether/raft';
 import { JuteReader, JuteWriter } from '@bellwether/protocol';
-import { assert } from '../../../src/server/assert.ts';
+import { assert } from '../../../src/common/assert.ts';
 import type { LogIndex, NodeId, RaftStatus, RequestId, Term } from '@bellwether/raft';
 import { CommittedList, type ListedEntry } from './committed-list.ts';
 

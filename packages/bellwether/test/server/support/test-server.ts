@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto';
+import { createLogger, type Logger, type LogSink } from '../../../src/common/log/logger.ts';
 import { completeConfig, type GivenConfig } from '../../../src/config/complete-config.ts';
-import { createLogger, type Logger, type LogSink } from '../../../src/logger.ts';
-import { FOUR_LETTER_WORDS } from '../../../src/server/reports/four-letter-words.ts';
-import type { NodeConfig } from '../../../src/node-config.ts';
-import { AuditLog } from '../../../src/security/audit/audit-log.ts';
-import { NodeSecurity } from '../../../src/security/node-security.ts';
-import { ZookeeperServer } from '../../../src/server/zookeeper-server.ts';
+import { NodeSecurity } from '../../../src/tls/node-security.ts';
+import { AuditLog } from '../../../src/zookeeper/audit/audit-log.ts';
+import { FOUR_LETTER_WORDS } from '../../../src/zookeeper/reports/four-letter-words.ts';
+import type { ServerConfig } from '../../../src/zookeeper/server-config.ts';
+import { ZookeeperServer } from '../../../src/zookeeper/zookeeper-server.ts';
 import { LoopbackConsensus } from './loopback-consensus.ts';
 import { TestClient } from './test-client.ts';
 
 /** What tests say of their server's settings. */
 export type TestSettings = Partial<GivenConfig>;
 
-function configOf(given: TestSettings): NodeConfig {
+function configOf(given: TestSettings): ServerConfig {
   return completeConfig({
     nodeId: 1,
     dataDir: '/nonexistent',

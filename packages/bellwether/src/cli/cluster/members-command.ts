@@ -1,0 +1,70 @@
+import type { Command } from 'commander';
+import { memberIdArgument, peerAddressArgument, timeoutArgument } from '../arguments.ts';
+import { withLogin } from '../login-options.ts';
+import { serverOption } from '../server-option.ts';
+import type { AddOptions, MembersOptions } from './members.ts';
+import { addResize } from './resize-command.ts';
+
+const MEMBERS_HELP = `
+Without a command, the members are listed. docs/operating/membership.md explains how nodes join and leave.`;
+
+const ADD_HELP = `
+Start the node with "join: true" in its configuration, before or after this. A voter learns first, and
+votes by itself once it has kept up for two seconds. For a member that is there already, this changes
+its address or its role.`;
+
+/** bellwether members: list, add, remove. */
+export function addMembers(program: Command, onExitCode: (code: number) => void): void {
+  const members = program
+    .command('members')
+    .description('list the members of a cluster, add one, remove one, while it runs')
+    .addHelpText('after', MEMBERS_HELP);
+  withServers(members.command('list', { isDefault: true }), 'how long all of it may take', 2_000)
+    .description('show the members, and how many may be lost')
+    .allowExcessArguments()
+    .action(async (options: MembersOptions, command: Command) => {
+      const [unknown] = command.args;
+      if (unknown !== undefined) members.error(`error: unknown command '${unknown}'`);
+      const { listMembers } = await import('./members.ts');
+      onExitCode(await listMembers(options));
+    });
+  withServers(
+    withLogin(members.command('add'), 'superUser'),
+    'how long to wait for an answer',
+    10_000,
+  )
+    .description('make a node a member, or change one')
+    .argument('<id>', 'its nodeId', memberIdArgument)
+    .argument('<host:port>', 'where its peers reach it', peerAddressArgument)
+    .requiredOption('--client <[address:]port>', 'where clients reach it')
+    .option('--learner', 'it receives everything and never votes', false)
+    .option('--replace <id>', 'the member that it replaces once it can vote', memberIdArgument)
+    .addHelpText('after', ADD_HELP)
+    .action(async (id: number, address: string, options: AddOptions) => {
+      const { addMember } = await import('./members.ts');
+      onExitCode(await addMember(id, address, options));
+    });
+  withServers(
+    withLogin(members.command('remove'), 'superUser'),
+    'how long to wait for an answer',
+    10_000,
+  )
+    .description('take nodes out of the cluster, running or not')
+    .argument('<id...>', 'their nodeIds', memberIdsArgument)
+    .action(async (ids: readonly number[], options: MembersOptions) => {
+      const { removeMembers } = await import('./members.ts');
+      onExitCode(await removeMembers(ids, options));
+    });
+  addResize(members, onExitCode);
+}
+
+function withServers(command: Command, timeoutHelp: string, timeoutMs: number): Command {
+  return command
+    .addOption(serverOption())
+    .option('--json', 'for programs', false)
+    .option('--timeout <ms>', timeoutHelp, timeoutArgument, timeoutMs);
+}
+
+function memberIdsArgument(text: string, before: readonly number[] | undefined): readonly number[] {
+  return [...(before ?? []), memberIdArgument(text)];
+}

@@ -1,0 +1,64 @@
+import { UserError } from '../../common/user-error.ts';
+import { type ClusterHealth, whyDown } from '../../remote/cluster-check/cluster-health.ts';
+import { type MemberList, readMemberList } from '../../remote/cluster-check/configuration-text.ts';
+import { findMembers, membersText } from '../../remote/cluster-check/members-report.ts';
+import {
+  deciders,
+  type Joining,
+  type MemberChange,
+  memberJoins,
+  membersLeave,
+  whyMembersStay,
+} from '../../remote/member-change.ts';
+import { type ClientOptions, withClient } from '../with-client.ts';
+
+export interface MembersOptions extends ClientOptions {
+  readonly json: boolean;
+}
+
+export interface AddOptions extends MembersOptions, Joining {}
+
+/** @returns 1 when so many voters don't answer that nothing can be decided */
+export async function listMembers(options: MembersOptions): Promise<number> {
+  const { health, report } = await findMembers(options.server, options.timeout);
+  if (report === undefined) throw new UserError(whyUnknown(health));
+  const text = options.json
+    ? `${JSON.stringify(report, undefined, 2)}\n`
+    : membersText(report, health);
+  process.stdout.write(text);
+  return health.tolerance < 0 ? 1 : 0;
+}
+
+function whyUnknown(health: ClusterHealth): string {
+  if (health.status === 'down') return whyDown(health);
+  return 'this server is on its own: it has no members to show';
+}
+
+/** @throws UserError when it can't be or the cluster refuses, with what to do about it */
+export async function addMember(id: number, address: string, options: AddOptions): Promise<number> {
+  // Mistakes in the arguments are reported before a server is asked.
+  memberJoins(id, address, options, []);
+  const members = await deciders(options.server, options.timeout);
+  return await decide(memberJoins(id, address, options, members), options);
+}
+
+/** @throws UserError when it can't be or the cluster refuses, with what to do about it */
+export async function removeMembers(
+  ids: readonly number[],
+  options: MembersOptions,
+): Promise<number> {
+  return await decide(membersLeave(ids, await deciders(options.server, options.timeout)), options);
+}
+
+async function decide({ change, notes }: MemberChange, options: MembersOptions): Promise<number> {
+  const { data } = await withClient(options, (client) => client.reconfig(change), whyMembersStay);
+  const { version, members } = readMemberList(Buffer.from(data ?? []).toString()) ?? NOBODY;
+  const ids = members.map(({ id }) => id);
+  const text = options.json
+    ? JSON.stringify({ versionText: version, version, members: ids }, undefined, 2)
+    : [...notes, `members as of version ${version}: ${ids.join(', ')}`].join('\n');
+  process.stdout.write(`${text}\n`);
+  return 0;
+}
+
+const NOBODY: MemberList = { version: '0', members: [] };

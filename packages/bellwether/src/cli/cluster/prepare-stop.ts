@@ -1,0 +1,62 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ADMIN_PATH_DEFAULT } from '../../common/addresses.ts';
+import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
+import { UserError } from '../../common/user-error.ts';
+import { VOTERS_FOR_RESTARTS } from '../../remote/cluster-check/resize-verdict.ts';
+import type { NodeView } from '../../remote/reports/node-view.ts';
+import { askServer } from '../../remote/server-answer.ts';
+import type { AdminOptions } from '../admin/admin-options.ts';
+import { awaitVerdict, type UpgradeCheckOptions } from '../status/upgrade-check.ts';
+import { transferByLeader } from './transfer.ts';
+
+export type PrepareStopOptions = Omit<UpgradeCheckOptions, 'node'> & AdminOptions;
+
+/** Under load a successor may be behind for a moment. */
+const HAND_OVER_MS_MAX = 5_000;
+const AGAIN_MS = 200;
+
+/**
+ * Makes the best of a stop that can be delayed, but not refused.
+ *
+ * @returns 1 if the cluster still needs the node when the time is over
+ */
+export async function prepareStop(options: PrepareStopOptions): Promise<number> {
+  const [server, ...more] = options.server;
+  if (server === undefined || more.length > 0) {
+    throw new UserError('name only the node that is to stop with --server', EXIT_USAGE);
+  }
+  const look = async (): Promise<NodeView | undefined> =>
+    (await askServer(server, performance.now() + options.timeout)).view;
+  const view = await look();
+  const isWorthWaiting =
+    view !== undefined && view.mode !== null && view.voters.length >= VOTERS_FOR_RESTARTS;
+  const reason = isWorthWaiting ? (await awaitVerdict(options)).reason : null;
+  const handedTo = await handOver(await look(), options);
+  const ready = reason === null;
+  const words = ready ? 'ready to stop' : `the cluster still needs it: ${reason}`;
+  const text = options.json
+    ? JSON.stringify({ ready, reason, handedTo }, undefined, 2)
+    : `${words}${handedTo === null ? '' : `; handed over to node ${handedTo}`}`;
+  process.stdout.write(`${text}\n`);
+  return ready ? EXIT_DONE : EXIT_FAILED;
+}
+
+/** @returns who leads instead; null where nothing was handed over */
+async function handOver(
+  view: NodeView | undefined,
+  options: PrepareStopOptions,
+): Promise<number | null> {
+  if (view?.mode !== 'leader' || view.admin === null) return null;
+  const to = view.voters.find((id) => view.peers.some((one) => one.node === id && one.connected));
+  if (to === undefined) return null;
+  for (const untilMs = performance.now() + HAND_OVER_MS_MAX; ; await sleep(AGAIN_MS)) {
+    try {
+      return (await transferByLeader({ ...options, to, path: ADMIN_PATH_DEFAULT })).leader;
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      if (performance.now() < untilMs) continue;
+      process.stderr.write(`it hands over when it is stopped: ${error.message}\n`);
+      return null;
+    }
+  }
+}

@@ -1,0 +1,164 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
+import { UserError } from '../../common/user-error.ts';
+import { readSuperLogin } from '../../config/yaml/yaml-super-password.ts';
+import { namedNodes } from '../../node/discovery/named-nodes.ts';
+import { nameOf, type Server } from '../../remote/ask-word.ts';
+import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts';
+import { findMembers, type FoundMembers } from '../../remote/cluster-check/members-report.ts';
+import { resizeObstacle, restartObstacle } from '../../remote/cluster-check/resize-verdict.ts';
+import type { Obstacle } from '../../remote/cluster-check/stop-verdict.ts';
+import { memberJoins, whyMembersStay } from '../../remote/member-change.ts';
+import { withClient } from '../with-client.ts';
+import type { MembersOptions } from './members.ts';
+
+interface ResizeOptions extends MembersOptions {
+  /** Port for clients of the new members. */
+  readonly client: number;
+  /** Milliseconds: for the cluster to bear the change, and again for those who leave to be gone. */
+  readonly wait: number;
+  readonly passwordFile?: string;
+  readonly dryRun: boolean;
+  readonly upgradeCheck?: boolean;
+  readonly spare?: number;
+}
+
+export interface ScaleOptions extends ResizeOptions {
+  /** host:port for peers, with `{id}` in it. */
+  readonly address: string;
+  readonly firstId: number;
+}
+
+export interface SyncOptions extends ResizeOptions {
+  readonly peerPort: number;
+}
+
+interface Wanted {
+  readonly id: number;
+  readonly address: string;
+  readonly client: number;
+}
+
+interface Resized {
+  readonly members: readonly number[];
+  readonly added: readonly number[];
+  readonly removed: readonly number[];
+}
+
+const AGAIN_MS = 500;
+const LOOK_MS_MAX = 3_000;
+
+/** Makes `count` nodes with consecutive ids the members. @throws UserError when that is refused */
+export async function scaleMembers(count: number, options: ScaleOptions): Promise<number> {
+  const { firstId, address, client, server } = options;
+  if (server.length === 0) return tell({ members: [], added: [], removed: [] }, options);
+  const ids = Array.from({ length: count }, (_, at) => firstId + at);
+  const wanted = ids.map((id) => ({ id, address: address.replaceAll('{id}', `${id}`), client }));
+  return tell(await resize(wanted, options), options);
+}
+
+/** Makes the nodes that DNS has under `name` the members. @throws UserError when that is refused */
+export async function syncMembers(name: string, options: SyncOptions): Promise<number> {
+  const wanted = (await namedNodes(name, options.client)).map(({ id, host, port }) => {
+    return { id, address: `${host}:${options.peerPort}`, client: port };
+  });
+  return tell(await resize(wanted, options), options);
+}
+
+async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promise<Resized> {
+  const login = loginOf(options);
+  const members = wanted.map(({ id }) => id);
+  const { health, report } = await waitFor(options, 'refused', (now) => {
+    const restart = options.upgradeCheck ? restartObstacle(now, members, options.spare) : undefined;
+    return resizeObstacle(now, members) ?? restart;
+  });
+  // A node on its own tells no list.
+  const present = report?.members.map(({ id }) => id) ?? [loneId(health)];
+  const joining = wanted.filter(({ id }) => !present.includes(id));
+  const removed = present.filter((id) => !members.includes(id));
+  const resized = { members, added: joining.map(({ id }) => id), removed };
+  const lines = joining.map(({ id, address, client }) => {
+    const how = { client: String(client), learner: false };
+    return memberJoins(id, address, how, report?.members ?? []).change.joining;
+  });
+  if (options.dryRun) return resized;
+  if (lines.length + removed.length > 0) {
+    // What was judged is what is changed.
+    const fromConfig = report === undefined ? -1 : Number.parseInt(report.version, 16);
+    const change = { joining: lines.join(','), leaving: removed.join(','), fromConfig };
+    const server = serversThatStay(options.server, health, members);
+    await withClient(
+      { ...options, ...login, server },
+      (client) => client.reconfig(change),
+      whyMembersStay,
+    );
+  }
+  await waitFor(options, 'decided, but not done', (now) => stillVoting(now, members));
+  return resized;
+}
+
+/** One that leaves may close the connection before it has answered. All that were named, where none of them stays. */
+function serversThatStay(
+  named: readonly Server[],
+  { nodes }: ClusterHealth,
+  members: readonly number[],
+): readonly Server[] {
+  const staying = nodes.filter(
+    ({ node, state }) => state === 'serving' && members.includes(node ?? -1),
+  );
+  const chosen = named.filter((one) => staying.some(({ clients }) => clients === nameOf(one)));
+  return chosen.length > 0 ? chosen : named;
+}
+
+function loneId({ leader }: ClusterHealth): number {
+  if (typeof leader?.node === 'number') return leader.node;
+  throw new UserError('the server does not tell its members: allow the four-letter word view');
+}
+
+function loginOf({ passwordFile }: ResizeOptions): { readonly auth?: string } {
+  try {
+    return passwordFile === undefined ? {} : { auth: readSuperLogin(passwordFile) };
+  } catch (error) {
+    throw new UserError(`--password-file ${passwordFile}: ${(error as Error).message}`, EXIT_USAGE);
+  }
+}
+
+/** Whoever stops the removed nodes earlier may stop the majority that has to commit their removal. */
+function stillVoting(health: ClusterHealth, members: readonly number[]): Obstacle | undefined {
+  const advice = 'keep all nodes running, start the new ones, and run this again';
+  if (health.leader === null) return { reason: 'there is no leader', advice };
+  const voting = health.nodes.filter(({ role, phase }) => role === 'voter' && phase !== null);
+  const stranger = [health.leader, ...voting].find(
+    ({ node }) => node !== null && !members.includes(node),
+  );
+  return stranger && { reason: `node ${stranger.node} still votes`, advice };
+}
+
+async function waitFor(
+  { server, timeout, wait }: ResizeOptions,
+  otherwise: string,
+  obstacleIn: (health: ClusterHealth) => Obstacle | undefined,
+): Promise<FoundMembers> {
+  const untilMs = performance.now() + wait;
+  for (let told = ''; ; await sleep(AGAIN_MS)) {
+    const found = await findMembers(server, Math.min(timeout, LOOK_MS_MAX));
+    const obstacle = obstacleIn(found.health);
+    if (obstacle === undefined) return found;
+    const { reason, advice } = obstacle;
+    if (performance.now() > untilMs) throw new UserError(`${otherwise}: ${reason}\n  ${advice}`);
+    if (reason !== told) process.stderr.write(`waiting: ${reason}\n`);
+    told = reason;
+  }
+}
+
+function tell(resized: Resized, { json, dryRun }: ResizeOptions): number {
+  const { members, added, removed } = resized;
+  const would = dryRun ? 'would be ' : '';
+  const lines = [
+    ...(added.length > 0 ? [`${would}added: ${added.join(', ')}`] : []),
+    ...(removed.length > 0 ? [`${would}removed: ${removed.join(', ')}`] : []),
+    members.length > 0 ? `members: ${members.join(', ')}` : 'no node runs: nothing to do',
+  ];
+  process.stdout.write(`${json ? JSON.stringify(resized, undefined, 2) : lines.join('\n')}\n`);
+  return EXIT_DONE;
+}

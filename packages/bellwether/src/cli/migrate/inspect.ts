@@ -1,0 +1,118 @@
+import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { ProgressLine } from '../../common/progress.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import { UserError } from '../../common/user-error.ts';
+import { withStreamsRead } from '../../tools/migrate/input-file.ts';
+import { inspect, type InspectionReport } from '../../tools/migrate/inspect.ts';
+import type { PathEvent } from '../../tools/migrate/path-history.ts';
+import { findSources } from '../../tools/migrate/sources.ts';
+import { inspectClusterBackup } from '../backup/inspect-all.ts';
+import { explainingFiles } from '../moving-trouble.ts';
+
+export interface InspectOptions {
+  readonly path?: string;
+  readonly subtrees: number;
+  readonly json: boolean;
+}
+
+const SESSIONS_SHOWN = 10;
+const number = (value: number): string => value.toLocaleString('en-US');
+const dateOf = (ms: number): string => new Date(ms).toISOString();
+
+/** @throws UserError */
+export async function showInspection(
+  paths: readonly string[],
+  options: InspectOptions,
+): Promise<number> {
+  const progress = new ProgressLine();
+  const text = await explainingFiles(async () => {
+    const inputs = await withStreamsRead(paths);
+    const ofBackup = await inspectClusterBackup(inputs, options, progress);
+    if (ofBackup !== undefined) return ofBackup;
+    const [source, other] = findSources(inputs);
+    if (source === undefined || other !== undefined) {
+      throw new UserError(`${paths.join(' and ')} are of two servers: inspect one at a time`, 2);
+    }
+    const report = await inspect(source, { ...options, progress });
+    return options.json ? jsonOf(report) : textOf(report, options);
+  }).finally(() => progress.end());
+  process.stdout.write(`${text}\n`);
+  return EXIT_DONE;
+}
+
+function jsonOf({ lastChangeMs, history, digest, ...report }: InspectionReport): string {
+  const lastChange = lastChangeMs === undefined ? null : dateOf(lastChangeMs);
+  const events = history?.map(({ timeMs, ...event }) => ({ time: dateOf(timeMs), ...event }));
+  const all = { ...report, digest: digest ?? null, lastChange, history: events };
+  return JSON.stringify(all, undefined, 2);
+}
+
+const DIGESTS = {
+  matches: 'matches: the tree is exactly what the server had',
+  differs: 'DIFFERS from that of the server: something is missing, or was changed',
+  unknown: 'not known: the files have none for their last change',
+} as const;
+
+function textOf(report: InspectionReport, { path }: InspectOptions): string {
+  const { system, source, lastZxid, lastChangeMs, znodes, bytes, ephemerals, digest } = report;
+  const when = lastChangeMs === undefined ? '' : `, ${dateOf(lastChangeMs)}`;
+  const rows = [
+    [system, source],
+    ['last zxid', `${lastZxid}${when}`],
+    [
+      'znodes',
+      `${number(znodes)}, ${number(ephemerals)} of them ephemeral; ${number(bytes)} bytes`,
+    ],
+    ['sessions', number(report.sessions.length)],
+    ...(digest === undefined ? [] : [['digest', DIGESTS[digest]]]),
+    ['read', report.readFrom.join(', ')],
+    ...report.notes.map((note) => ['note', note]),
+  ];
+  return [
+    ...textTable(rows),
+    ...subtreeLines(report),
+    ...sessionLines(report),
+    ...(report.history === undefined ? [] : historyLines(path ?? '', report.history)),
+  ].join('\n');
+}
+
+function subtreeLines({ largest }: InspectionReport): readonly string[] {
+  if (largest.length === 0) return [];
+  const rows = largest.map(({ path, znodes, bytes }) => [
+    number(znodes),
+    number(bytes),
+    shown(path),
+  ]);
+  return ['', ...textTable([['znodes', 'bytes', 'below'], ...rows], ['right', 'right', 'left'])];
+}
+
+function sessionLines({ sessions }: InspectionReport): readonly string[] {
+  if (sessions.length === 0) return [];
+  const rows = sessions
+    .slice(0, SESSIONS_SHOWN)
+    .map(({ id, timeoutMs, ephemerals }) => [id, `${number(timeoutMs)} ms`, number(ephemerals)]);
+  const more = sessions.length - rows.length;
+  return [
+    '',
+    ...textTable([['session', 'timeout', 'ephemerals'], ...rows], ['left', 'right', 'right']),
+    ...(more > 0 ? [`and ${number(more)} more: --json has them all`] : []),
+  ];
+}
+
+function historyLines(path: string, events: readonly PathEvent[]): readonly string[] {
+  if (events.length === 0) return ['', `${shown(path)}: the logs that are left say nothing of it`];
+  const rows = events.map(({ timeMs, zxid, session, what }) => [
+    dateOf(timeMs),
+    zxid,
+    session,
+    what,
+  ]);
+  return ['', ...textTable([['time', 'zxid', 'session', shown(path)], ...rows])];
+}
+
+/** What clients named a znode stays text on a terminal. */
+const shown = (path: string): string =>
+  // eslint-disable-next-line no-control-regex
+  path.replace(/[\u0000-\u001F\u007F-\u009F]/g, (character) =>
+    JSON.stringify(character).slice(1, -1),
+  );

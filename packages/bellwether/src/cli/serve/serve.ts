@@ -1,0 +1,194 @@
+import { withDefaults } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
+import { describeFileError } from '../../common/file-errors.ts';
+import {
+  createLogger,
+  type LogFormat,
+  type Logger,
+  type LogLevel,
+} from '../../common/log/logger.ts';
+import { serverIdOf, withServerIds } from '../../common/server-id.ts';
+import { onStopSignals, outliveReaders } from '../../common/stop-signals.ts';
+import { UserError } from '../../common/user-error.ts';
+import { ConfigFile, type LoadedConfig } from '../../config/config-file.ts';
+import { formatFinding } from '../../config/findings.ts';
+import { DiskWatch } from '../../node/log/disk-watch.ts';
+import { LeadershipLog } from '../../node/log/leadership-log.ts';
+import { Condition } from '../../node/probes/condition.ts';
+import { Systemd } from '../../node/probes/systemd.ts';
+import { type RunningServer, startServer } from '../../node/start-node.ts';
+import { reportToParent } from '../../tools/dev/parent.ts';
+import type { ServerConfig } from '../../zookeeper/server-config.ts';
+
+export interface ServeOptions {
+  /** Only check the configuration. */
+  readonly check: boolean;
+  /** With `check`. */
+  readonly json: boolean;
+  /** Before what the configuration says of the log. */
+  readonly logLevel?: LogLevel;
+  readonly logFormat?: LogFormat;
+  /** A child of `bellwether dev`: reports to its parent, and ends with it. */
+  readonly supervised: boolean;
+}
+
+/** After this a stop that hangs is cut short. */
+const STOP_MS_MAX = 10_000;
+/** A change of leadership is logged and reported so much later. */
+const LEADERSHIP_TOLD_MS = 25;
+
+/**
+ * Runs one node until it is told to stop.
+ *
+ * @throws ConfigError; UserError when the node cannot start
+ */
+export async function serve(file: string, options: ServeOptions): Promise<number> {
+  if (options.check) {
+    const { checkConfig } = await import('./check-config.ts');
+    return checkConfig(file, options.json ? 'json' : 'text');
+  }
+  const loaded = await load(new ConfigFile(file));
+  const { logLevel: level, logFormat: format } = options;
+  const config = { ...loaded.config, log: withDefaults(loaded.config.log, { level, format }) };
+  logFindings(loaded, createLogger(config.log, 'serve'));
+  outliveReaders();
+  return await runNode(config, options);
+}
+
+/** As `loadConfig`, without the time and memory that the reader of the other format takes. */
+async function load(file: ConfigFile): Promise<LoadedConfig> {
+  if (file.isYaml)
+    return file.readWith((await import('../../config/yaml/yaml-config.ts')).readYamlConfig);
+  return file.readWith((await import('../../config/zoo-cfg/zoo-cfg.ts')).readZooConfig);
+}
+
+/** As `serve`, with settings that have been read. */
+export async function runNode(
+  config: ServerConfig,
+  options: Pick<ServeOptions, 'supervised'> & {
+    readonly onStarted?: (server: RunningServer) => void;
+  },
+): Promise<number> {
+  const log = createLogger(config.log, 'serve');
+  // Before anything starts: whoever stops us while we do must be heard.
+  const stopReason = stopRequest(options.supervised, log);
+  const condition = new Condition();
+  const systemd = Systemd.connect(condition, log, process.env);
+  const started = await Promise.race([stopReason, start(config, condition)]);
+  if (typeof started === 'string') process.exit(0);
+  options.onStarted?.(started);
+
+  const { clientAddress, secureAddress } = started;
+  const { address, port } = clientAddress;
+  const tlsPort = secureAddress?.port;
+  const node = serverIdOf(config.nodeId);
+  log.event('listening', 'listening for clients', { node, address, port, tlsPort });
+  new DiskWatch(log).start([...new Set([config.dataDir, config.dataLogDir ?? config.dataDir])]);
+  const report = options.supervised ? reportToParent(started) : undefined;
+  const leadership = new LeadershipLog(log);
+  const tell = (): void => {
+    leadership.note(started.status());
+    report?.();
+  };
+  const tellSoon = soonOnce(tell);
+  started.onLeadership(tellSoon);
+  // A node may have its leader before it has its port.
+  if (started.status().isServing) tellSoon();
+  log.event('stopping', 'stopping', { because: await stopReason });
+  systemd?.stop();
+  await stopWithin(started, STOP_MS_MAX);
+  log.event('stopped', 'stopped');
+  // A worker or a socket that lingers must not keep a stopped node alive.
+  process.exit(0);
+}
+
+/**
+ * Called any number of times, calls `action` once a moment later. When a leader is lost its followers have many
+ * a step to tell of, and something better to do.
+ */
+function soonOnce(action: () => void): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const act = (): void => {
+    timer = undefined;
+    action();
+  };
+  return () => void (timer ??= setTimeout(act, LEADERSHIP_TOLD_MS));
+}
+
+export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): void {
+  for (const warning of warnings) log.event('settings', formatFinding(warning));
+  for (const note of notes) log.event('settingsNote', formatFinding(note));
+}
+
+async function start(config: ServerConfig, condition: Condition): Promise<RunningServer> {
+  try {
+    return await startServer(config, 'process', condition);
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const failure = new UserError(
+      `node ${serverIdOf(config.nodeId)} cannot start: ${withServerIds(advise(error, config))}`,
+    );
+    failure.cause = error;
+    throw failure;
+  }
+}
+
+function advise(error: Error, config: ServerConfig): string {
+  const system = (error.cause ?? error) as NodeJS.ErrnoException;
+  const { code, syscall } = system;
+  // Behind address translation, as in a cloud, the others know an address that this machine has not.
+  const isForeign = code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND';
+  if (isForeign && isClusterError(error, 'LISTEN_FAILED')) {
+    const everywhere = 'peerListenAddress: 0.0.0.0 (zoo.cfg: quorumListenOnAllIPs=true)';
+    return `${error.message}: if the others reach it there all the same, write ${everywhere}`;
+  }
+  if (code === 'EADDRINUSE') return `${error.message}: another process has the port`;
+  if (code === 'EADDRNOTAVAIL') return `${error.message}: this machine has no such address`;
+  if (syscall === 'listen') return `${error.message}: is the port allowed to this user?`;
+  const isDirectory = isClusterError(error, 'DATA_DIR_FAILED') || system.path === config.dataDir;
+  if (!isDirectory) return error.message;
+  return `${directoriesFor(system, config)}: ${describeFileError(system)}${ownerAdvice(system)}`;
+}
+
+/** Such as for a volume that root has created, or files that root has imported. */
+function ownerAdvice({ code }: NodeJS.ErrnoException): string {
+  const user = process.getuid?.();
+  if (code !== 'EACCES' || user === undefined) return '';
+  return `: give the directory and its files to user ${user} with "chown -R ${user} DIRECTORY"`;
+}
+
+/** The directory that an error is about, or both where it does not say. */
+function directoriesFor({ message }: Error, { dataDir, dataLogDir }: ServerConfig): string {
+  const ofData = `dataDir is ${dataDir}`;
+  const ofLog = `dataLogDir is ${dataLogDir}`;
+  if (dataLogDir === undefined || message.includes(`'${dataDir}`)) return ofData;
+  return message.includes(`'${dataLogDir}`) ? ofLog : `${ofData}, ${ofLog}`;
+}
+
+/**
+ * Resolves with why the node is to stop. A second signal ends it at once. Ctrl-C and the end of the terminal reach
+ * the whole process group: `bellwether dev` decides in which order things end.
+ */
+function stopRequest(isSupervised: boolean, log: Logger): Promise<string> {
+  return new Promise((resolve) => {
+    let isStopping = false;
+    const onSignal = (signal: NodeJS.Signals): void => {
+      if (isStopping) process.exit(1);
+      isStopping = true;
+      resolve(signal);
+    };
+    if (!isSupervised) return void onStopSignals(onSignal);
+    process.on('SIGTERM', onSignal);
+    for (const signal of ['SIGINT', 'SIGHUP'] as const) {
+      process.on(signal, () => log.debug(`${signal} is not for us`));
+    }
+    process.on('disconnect', () => resolve('the parent process is gone'));
+    if (!process.connected) resolve('the parent process is gone');
+  });
+}
+
+async function stopWithin(server: RunningServer, timeoutMs: number): Promise<void> {
+  const timer = setTimeout(() => process.exit(1), timeoutMs);
+  await server.stop();
+  clearTimeout(timer);
+}

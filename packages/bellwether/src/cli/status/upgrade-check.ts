@@ -1,0 +1,103 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
+import { UserError } from '../../common/user-error.ts';
+import { nameOf, type Server } from '../../remote/ask-word.ts';
+import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
+import { HEARD_MS_MAX, type NodeHealth } from '../../remote/cluster-check/node-health.ts';
+import { type Observation, observe } from '../../remote/cluster-check/observation.ts';
+import { nodeName } from '../../remote/cluster-check/problems.ts';
+import { stopVerdict, type StopVerdict } from '../../remote/cluster-check/stop-verdict.ts';
+import type { ServerOptions } from '../server-option.ts';
+
+export interface UpgradeCheckOptions extends ServerOptions {
+  /** Id of the node that is to stop; the one server that is named when undefined. */
+  readonly node?: number;
+  readonly spare?: number;
+  /** For how long to ask again until it can, milliseconds. */
+  readonly wait: number;
+  readonly json: boolean;
+  /** For each question, milliseconds. */
+  readonly timeout: number;
+}
+
+const AGAIN_MS = 1_000;
+
+/**
+ * Says whether a node can be stopped now.
+ *
+ * @returns 0 if it can, 1 if not
+ * @throws UserError when it is not clear which node is meant, or nobody knows it
+ */
+export async function upgradeCheck(options: UpgradeCheckOptions): Promise<number> {
+  const verdict = await awaitVerdict(options);
+  const json = `${JSON.stringify(verdict, undefined, 2)}\n`;
+  process.stdout.write(options.json ? json : textOf(verdict));
+  return verdict.canStop ? EXIT_DONE : EXIT_FAILED;
+}
+
+/** The first yes, or the last no when the time is over. Says on standard error what it waits for. */
+export async function awaitVerdict(options: UpgradeCheckOptions): Promise<StopVerdict> {
+  const untilMs = performance.now() + options.wait;
+  let told: string | null = null;
+  for (;;) {
+    const verdict = await judgeTwice(options);
+    const { canStop, reason } = verdict;
+    if (canStop || performance.now() + AGAIN_MS > untilMs) return verdict;
+    if (reason !== told) process.stderr.write(`waiting: ${reason}\n`);
+    told = reason;
+    await sleep(AGAIN_MS);
+  }
+}
+
+/** A node that ended a moment ago may still count as heard: only what holds for longer than that is a yes. */
+async function judgeTwice(options: UpgradeCheckOptions): Promise<StopVerdict> {
+  const first = await judge(options);
+  if (!first.canStop) return first;
+  await sleep(HEARD_MS_MAX);
+  return await judge(options);
+}
+
+async function judge({ server, node, spare, timeout }: UpgradeCheckOptions): Promise<StopVerdict> {
+  const [first, ...more] = server;
+  if (first === undefined || (node === undefined && more.length > 0)) {
+    throw new UserError(
+      'several servers are named: say with --node which one is to stop',
+      EXIT_USAGE,
+    );
+  }
+  const observation = await observe(server, timeout);
+  const health = await healthIn(observation);
+  const found =
+    node === undefined
+      ? serverIn(health, observation, first)
+      : health.nodes.find((one) => one.node === node);
+  if (found === undefined && health.leader !== null) {
+    const ids = health.nodes.flatMap((one) => one.node ?? []).join(', ');
+    if (ids === '')
+      throw new UserError(
+        'the servers do not tell their ids: name only the one that is to stop, without --node',
+      );
+    throw new UserError(`there is no node ${node}: the members are ${ids}`);
+  }
+  return stopVerdict(health, found, spare);
+}
+
+/** It may have been named in another way than the members name it. */
+function serverIn(
+  { nodes }: ClusterHealth,
+  { answers }: Observation,
+  server: Server,
+): NodeHealth | undefined {
+  const name = nameOf(server);
+  const id = answers.find((answer) => nameOf(answer.server) === name)?.id;
+  return nodes.find(({ node, clients }) => (id === undefined ? clients === name : node === id));
+}
+
+function textOf(verdict: StopVerdict): string {
+  const { canStop, leads, reason, advice, order, node } = verdict;
+  if (!canStop) return `no: ${reason}\n  ${advice}\n`;
+  const others = order.filter((id) => id !== node);
+  const last =
+    leads && others.length > 0 ? `; it leads: take it last, after ${others.join(', ')}` : '';
+  return `yes: ${nodeName(verdict)} can be stopped${last}\n`;
+}

@@ -1,0 +1,103 @@
+import { isHost, type ListenConfig, PORT_MAX } from './addresses.ts';
+
+/** What a `server.N` line says. */
+export interface ZooServer {
+  readonly host: string;
+  /** The quorum port: the one that other nodes connect to. */
+  readonly port: number;
+  /** Where ZooKeeper elects; nothing listens there. */
+  readonly electionPort: number;
+  readonly role: 'voter' | 'learner';
+  /** Behind the semicolon; undefined when there is none. */
+  readonly clientAddress: string | undefined;
+  readonly clientPort: number | undefined;
+  /** Behind a second semicolon, as ZooKeeper 3.10 has it: where clients come by TLS. */
+  readonly secureClient: ListenConfig | undefined;
+  /** Further addresses of the same node, which are not used. */
+  readonly otherAddresses: readonly string[];
+}
+
+/** What is wrong with a line, to be read after `server.N=...: `. */
+export interface ZooServerMistake {
+  readonly mistake: string;
+}
+
+const FORM = 'write host:port:port[:role][;[address:]clientPort]';
+const ROLES: Readonly<Record<string, ZooServer['role']>> = {
+  participant: 'voter',
+  observer: 'learner',
+};
+
+/**
+ * Reads `host:quorumPort:electionPort[:role][;[clientAddress:]clientPort]`, where several
+ * `host:...:...` may stand between bars and IPv6 addresses stand in brackets.
+ */
+export function readZooServer(value: string): ZooServer | ZooServerMistake {
+  const [servers = '', client, secure, ...more] = value.split(';');
+  if (more.length > 0) return { mistake: `there are too many semicolons; ${FORM}` };
+  const addresses = servers.split('|').map((address) => address.trim());
+  const parsed = addresses.map(readAddress);
+  const mistake = parsed.find((address) => 'mistake' in address);
+  if (mistake) return mistake;
+  const first = parsed.find((address) => 'host' in address);
+  const isEmpty = (part: string | undefined): boolean => part === undefined || part.trim() === '';
+  // `;;1237` has a port for TLS alone.
+  const hasClient = secure === undefined ? client !== undefined : !isEmpty(client);
+  const clientPart = hasClient ? readClient(client ?? '') : NO_CLIENT;
+  const securePart = isEmpty(secure) ? NO_CLIENT : readClient(secure ?? '');
+  if (!first) return { mistake: FORM };
+  if ('mistake' in clientPart) return clientPart;
+  if ('mistake' in securePart) return securePart;
+  const { clientAddress: address, clientPort: port } = securePart;
+  const secureClient = port === undefined ? undefined : { address, port };
+  return { ...first, ...clientPart, secureClient, otherAddresses: addresses.slice(1) };
+}
+
+/** More colons than host:port:port:role has, between what an IPv6 address is made of. */
+const UNBRACKETED = /^[\da-f]{0,4}:([\da-f]{0,4}:){3,}/i;
+
+type ServerAddress = Pick<ZooServer, 'host' | 'port' | 'electionPort' | 'role'>;
+
+function readAddress(text: string): ServerAddress | ZooServerMistake {
+  const [host = '', port, electionPort, roleName, ...more] = splitAtColons(text);
+  if (UNBRACKETED.test(text)) {
+    return { mistake: `an IPv6 address has to stand in brackets, as [2001:db8::1]; ${FORM}` };
+  }
+  if (!isHost(host)) return { mistake: `"${host}" is not a host name or address; ${FORM}` };
+  if (port === undefined || electionPort === undefined || more.length > 0) {
+    return { mistake: `"${text}" does not have the right number of parts; ${FORM}` };
+  }
+  for (const digits of [port, electionPort]) {
+    if (!isPort(digits, 1)) return { mistake: `"${digits}" is not a port (1 to ${PORT_MAX})` };
+  }
+  const role = ROLES[(roleName ?? 'participant').toLowerCase()];
+  if (!role) return { mistake: `"${roleName}" is not a role; write participant or observer` };
+  return { host, port: Number(port), electionPort: Number(electionPort), role };
+}
+
+type ClientPart = Pick<ZooServer, 'clientAddress' | 'clientPort'>;
+
+const NO_CLIENT: ClientPart = { clientAddress: undefined, clientPort: undefined };
+
+function readClient(text: string): ClientPart | ZooServerMistake {
+  const parts = splitAtColons(text.trim());
+  const port = parts.at(-1) ?? '';
+  const address = parts.length > 1 ? parts[0] : undefined;
+  if (parts.length > 2 || !isPort(port, 0)) {
+    return { mistake: `";${text}" is not a client port; write ;2181 or ;address:2181` };
+  }
+  if (address !== undefined && !isHost(address)) {
+    return { mistake: `"${address}" is not an address for clients` };
+  }
+  return { clientAddress: address, clientPort: Number(port) };
+}
+
+/** Parts between colons; colons within brackets belong to an IPv6 address, whose brackets go. */
+function splitAtColons(text: string): string[] {
+  const parts = text.match(/\[[^\]]*\]|[^:]+|(?<=:)(?=:|$)/g) ?? [];
+  return parts.map((part) => part.replace(/^\[(.*)\]$/, '$1').trim());
+}
+
+function isPort(digits: string, min: number): boolean {
+  return /^\d{1,5}$/.test(digits) && Number(digits) >= min && Number(digits) <= PORT_MAX;
+}

@@ -1,0 +1,93 @@
+import { dirname, resolve } from 'node:path';
+import type { KeyFiles } from '../../tls/load-keys.ts';
+import type {
+  AdminTlsConfig,
+  ClientTlsConfig,
+  PeerTlsConfig,
+  SecurityConfig,
+} from '../../tls/security-config.ts';
+import type { Findings } from '../findings.ts';
+import { type Settings, tlsSchema } from '../settings-schema.ts';
+import type { YamlDocument } from './yaml-document.ts';
+
+type Tls = NonNullable<Settings['tls']>;
+
+/** How a cluster comes to TLS, step by step, each a rolling restart. */
+const PEERS = {
+  accepted: { call: 'plain', accept: 'both' },
+  preferred: { call: 'tls', accept: 'both' },
+  required: { call: 'tls', accept: 'tls' },
+} as const;
+
+/** One set of files for all; a port that is not named stays plain, except the peers'. */
+export function resolveSecurity(settings: Settings, file: string): SecurityConfig | undefined {
+  const { tls } = settings;
+  if (tls === undefined) return undefined;
+  const files = filesOf(tls, dirname(file));
+  return {
+    superSubject: tls.superSubject,
+    clients: clientsOf(tls, files),
+    peers: (settings.peers ?? settings.discovery) && peersOf(tls, files),
+    admin: settings.admin && adminOf(tls, files),
+  };
+}
+
+function filesOf(tls: Tls, directory: string): KeyFiles {
+  const { password, passwordFile } = tls;
+  const passwordPath = passwordFile && resolve(directory, passwordFile);
+  const storeOf = (path: string | undefined) =>
+    path === undefined ? undefined : { path: resolve(directory, path), password, passwordPath };
+  return {
+    keyStore: storeOf(tls.key),
+    certificates: storeOf(tls.certificate),
+    trustStore: storeOf(tls.ca),
+    revocationLists: tls.revocationLists?.map((list) => resolve(directory, list)),
+  };
+}
+
+function clientsOf({ clients, ciphers }: Tls, files: KeyFiles): ClientTlsConfig | undefined {
+  if (clients === undefined) return undefined;
+  const { port, address, certificates = 'need', plainPort = 'plain' } = clients;
+  return {
+    files,
+    ciphers,
+    callers: certificates,
+    listen: port === undefined ? undefined : { address, port },
+    otherPort: plainPort,
+  };
+}
+
+function peersOf(tls: Tls, files: KeyFiles): PeerTlsConfig | undefined {
+  const { peers = 'required', checkNames = true, peerNames, ciphers } = tls;
+  return peers === 'off' ? undefined : { ...PEERS[peers], files, ciphers, checkNames, peerNames };
+}
+
+function adminOf({ admin = 'accepted', superSubject, clients, ciphers }: Tls, files: KeyFiles) {
+  if (admin === 'off') return undefined;
+  // A request for a certificate can make a browser prompt its user: ask only where one counts.
+  const identifiesClients = clients !== undefined && clients.certificates !== 'none';
+  const callers = identifiesClients || superSubject !== undefined ? 'want' : 'none';
+  const accept = admin === 'required' ? 'tls' : 'both';
+  return { files, ciphers, callers, accept } satisfies AdminTlsConfig;
+}
+
+/** Certificates of others can only be judged by a CA. */
+export function checkTls(
+  document: YamlDocument,
+  root: Readonly<Record<string, unknown>>,
+  findings: Findings,
+): void {
+  const parsed = tlsSchema.safeParse(root['tls']);
+  if (!parsed.success) return;
+  const { ca, clients, peers } = parsed.data;
+  const asksClients = clients !== undefined && (clients.certificates ?? 'need') !== 'none';
+  const asksPeers = (root['peers'] ?? root['discovery']) !== undefined && peers !== 'off';
+  if (ca === undefined && (asksClients || asksPeers)) {
+    const advice = 'name the file with the certificate of the CA that has signed them';
+    findings.error(document.placeOfKey(['tls']), 'tls.ca is missing', advice);
+  }
+  if (clients !== undefined && clients.port === undefined && clients.plainPort !== 'both') {
+    const advice = 'name a port for TLS, or let the other port take both (plainPort: both)';
+    findings.error(document.placeOf(['tls', 'clients']), 'clients have no port for TLS', advice);
+  }
+}

@@ -1,0 +1,58 @@
+import { isHost, PORT_MAX } from '../../common/addresses.ts';
+import type { MetricsConfig } from '../../node/node-config.ts';
+import { METRICS_DEFAULT } from '../defaults.ts';
+import type { Findings } from '../findings.ts';
+import type { Property } from '../properties.ts';
+import { METRICS_PREFIX, PREFIX_ERROR } from '../value-rules.ts';
+import type { ZooSettings } from './zoo-settings.ts';
+
+const PROVIDER = /\.PrometheusMetricsProvider$/;
+const IN_CLEAR = 'metrics are told by HTTP only';
+
+/** Keys with a meaning here that depends on their value, or on others: `readZooMetrics` says what there is to say. */
+export const isOfPrometheus = ({ key, value }: Pick<Property, 'key' | 'value'>): boolean =>
+  key === 'metricsProvider.httpsPort' ||
+  (key === 'metricsProvider.className' && PROVIDER.test(value));
+
+/** ZooKeeper opens the port when its provider for Prometheus is named. */
+export function readZooMetrics(
+  settings: ZooSettings,
+  findings: Findings,
+): MetricsConfig | undefined {
+  const provider = settings.text('metricsProvider.className');
+  if (provider === undefined || !PROVIDER.test(provider.value)) return undefined;
+  const address = settings.text('metricsProvider.httpHost');
+  if (address !== undefined && !isHost(address.value)) {
+    const what = `metricsProvider.httpHost is "${address.value}"`;
+    findings.error(address.place, what, 'it must be a host name or an IP address');
+  }
+  const port = settings.whole('metricsProvider.httpPort', 0, PORT_MAX);
+  reportSecurePort(settings, findings, port);
+  const prefix = settings.text('metricsProvider.prefix');
+  if (prefix !== undefined && !METRICS_PREFIX.test(prefix.value)) {
+    const what = `metricsProvider.prefix is "${prefix.value}"`;
+    findings.error(prefix.place, what, `it must be ${PREFIX_ERROR}`);
+  }
+  const isProcessTold = settings.switch('metricsProvider.exportJvmInfo') !== false;
+  return {
+    ...METRICS_DEFAULT,
+    address: address?.value,
+    port: port ?? METRICS_DEFAULT.port,
+    prefix: prefix?.value ?? METRICS_DEFAULT.prefix,
+    process: isProcessTold ? 'included' : 'excluded',
+  };
+}
+
+/** Whoever wants them by TLS alone must not get a port in clear without a word. */
+function reportSecurePort(
+  settings: ZooSettings,
+  findings: Findings,
+  port: number | undefined,
+): void {
+  const secure = settings.property('metricsProvider.httpsPort');
+  if (secure === undefined) return;
+  const what = `metricsProvider.httpsPort is ${secure.value}`;
+  if (port === undefined) {
+    findings.error(secure.place, what, `${IN_CLEAR}: set metricsProvider.httpPort instead`);
+  } else findings.warn(secure.place, what, `${IN_CLEAR}, on metricsProvider.httpPort`);
+}

@@ -1,0 +1,69 @@
+import { join } from 'node:path';
+import type { NodeId } from '@bellwether/raft';
+import { nodeIdOf, serverIdOf } from '../../common/server-id.ts';
+import { readSettingsFile } from '../../common/settings-file.ts';
+import type { Placed } from '../checks.ts';
+import type { Findings, Place } from '../findings.ts';
+import { NODE_ID_MAX } from '../value-rules.ts';
+import type { ZooMember } from './zoo-members.ts';
+import type { ZooSettings } from './zoo-settings.ts';
+
+/** The id of a server that has no `server.N` lines and no myid. */
+const STANDALONE_ID: NodeId = 1;
+
+/**
+ * Which of the members this node is: the file `myid` in `dataDir` says so, unless it is the only
+ * one.
+ */
+export function readNodeId(
+  dataDir: Placed<string> | undefined,
+  members: readonly ZooMember[],
+  settings: ZooSettings,
+  findings: Findings,
+): Placed<NodeId> | undefined {
+  if (dataDir === undefined) return undefined;
+  const file = join(dataDir.value, 'myid');
+  const text = readMyId(file);
+  const lines = settings.serverLines.length;
+  if (lines === 1) return idOfOnlyServer(text, file, members[0], findings);
+  if (text !== undefined) return idIn(text, file, findings);
+  if (lines === 0) return { value: STANDALONE_ID, place: settings.filePlace };
+  const ids = members.map((member) => serverIdOf(member.config.id)).join(', ');
+  const advice = `write this node's id into it (one of ${ids})`;
+  findings.error(dataDir.place, `there is no file ${file}`, advice);
+  return undefined;
+}
+
+/** ZooKeeper runs a server that is listed alone whatever its myid says, and without one. */
+function idOfOnlyServer(
+  text: string | undefined,
+  file: string,
+  only: ZooMember | undefined,
+  findings: Findings,
+): Placed<NodeId> | undefined {
+  if (only === undefined) return undefined;
+  const { config, place } = only;
+  const id = serverIdOf(config.id);
+  if (text !== undefined && text !== String(id)) {
+    const advice = `the only server line says ${id}, which holds`;
+    findings.warn({ file, line: 1, column: 1 }, `this node's id is "${text.slice(0, 40)}"`, advice);
+  }
+  return { value: config.id, place };
+}
+
+function idIn(text: string, file: string, findings: Findings): Placed<NodeId> | undefined {
+  const place: Place = { file, line: 1, column: 1 };
+  const id = Number(text);
+  if (/^\d+$/.test(text) && id <= NODE_ID_MAX) return { value: nodeIdOf(id), place };
+  const advice = `it must hold a whole number from 0 to ${NODE_ID_MAX} and nothing else`;
+  findings.error(place, `"${text.slice(0, 40)}" is not a node's id`, advice);
+  return undefined;
+}
+
+function readMyId(file: string): string | undefined {
+  try {
+    return readSettingsFile(file).trim();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,143 @@
+/*
+ * Every key of ZooKeeper's that has to do with who may do what, and with who can listen to it. docs/reference/configuration.md has
+ * the same table, with reasons. What asks for protection that is not there is refused, never dropped.
+ */
+import { isOff } from '../booleans.ts';
+import type { Findings } from '../findings.ts';
+import type { Property } from '../properties.ts';
+
+/** What can be asked for and is not there. */
+const BETWEEN_NODES = 'SASL between nodes without TLS';
+type Missing = typeof BETWEEN_NODES | 'classes of Java that tell who a client is';
+
+/**
+ * - works: it does here what it does there.
+ * - no effect: nothing is less protected without it.
+ * - anything else: the missing protection; a file that switches the key on is refused.
+ */
+export type SecurityVerdict = 'works' | 'no effect' | Missing;
+
+/** A key that ends with a dot stands for all that begin with it. */
+export const SECURITY_KEYS: Readonly<Record<string, SecurityVerdict>> = {
+  '4lw.commands.whitelist': 'works',
+  'admin.enableServer': 'works',
+  'admin.forceHttps': 'works',
+  'admin.names': 'works',
+  'admin.needClientAuth': 'works',
+  'admin.portUnification': 'works',
+  'admin.restore.enabled': 'works',
+  'admin.serverAddress': 'works',
+  'admin.snapshot.enabled': 'works',
+  allowSaslFailedClients: 'works',
+  'client.portUnification': 'works',
+  clientPortAddress: 'works',
+  'DigestAuthenticationProvider.digestAlg': 'works',
+  'DigestAuthenticationProvider.enabled': 'works',
+  'DigestAuthenticationProvider.superDigest': 'works',
+  'enforce.auth.enabled': 'works',
+  'enforce.auth.schemes': 'works',
+  portUnification: 'works',
+  reconfigEnabled: 'works',
+  'sasl.serverconfig': 'works',
+  'SASLAuthenticationProvider.superPassword': 'works',
+  secureClientPort: 'works',
+  secureClientPortAddress: 'works',
+  sessionRequireClientSASLAuth: 'works',
+  'ssl.ciphersuites': 'works',
+  'ssl.clientAuth': 'works',
+  'ssl.crl': 'works',
+  'ssl.keyStore.': 'works',
+  'ssl.ocsp': 'works',
+  'ssl.quorum.ciphersuites': 'works',
+  'ssl.quorum.clientAuth': 'works',
+  'ssl.quorum.crl': 'works',
+  'ssl.quorum.hostnameVerification': 'works',
+  'ssl.quorum.keyStore.': 'works',
+  'ssl.quorum.ocsp': 'works',
+  'ssl.quorum.peerNames': 'works',
+  'ssl.quorum.trustStore.': 'works',
+  'ssl.trustStore.': 'works',
+  sslQuorum: 'works',
+  superUser: 'works',
+  'superUser.': 'works',
+  'X509AuthenticationProvider.superUser': 'works',
+
+  'quorum.auth.enableSasl': 'SASL between nodes without TLS',
+  'quorum.auth.learnerRequireSasl': 'SASL between nodes without TLS',
+  'quorum.auth.serverRequireSasl': 'SASL between nodes without TLS',
+  'authProvider.': 'classes of Java that tell who a client is',
+  'ssl.authProvider': 'classes of Java that tell who a client is',
+  'ssl.context.supplier.class': 'classes of Java that tell who a client is',
+  'ssl.quorum.context.supplier.class': 'classes of Java that tell who a client is',
+
+  'client.certReload': 'no effect',
+  'client.secure': 'no effect',
+  ensembleAuthName: 'no effect',
+  'fips-mode': 'no effect',
+  'IPAuthenticationProvider.usexforwardedfor': 'no effect',
+  jaasLoginRenew: 'no effect',
+  'kerberos.': 'no effect',
+  letAnySaslUserDoX: 'no effect',
+  'netty.server.': 'no effect',
+  'quorum.auth.': 'no effect',
+  requireClientAuthScheme: 'no effect',
+  requireKerberosConfig: 'no effect',
+  'sasl.': 'no effect',
+  'security.auth_to_local': 'no effect',
+  'ssl.': 'no effect',
+  sslQuorumReloadCertFiles: 'no effect',
+};
+
+/** Whether a key changes something here, or is refused. */
+export function hasEffect(key: string): boolean {
+  const verdict = SECURITY_KEYS[securityKeyOf(key) ?? ''];
+  return verdict !== undefined && verdict !== 'no effect';
+}
+
+/** ZooKeeper's own classes: each is there without being named. */
+const PROVIDER_CLASS =
+  /^(org\.apache\.zookeeper\.server\.auth\.(Digest|IP|SASL|X509)AuthenticationProvider|x509)$/;
+
+/** The longest that fits stands for a key. */
+function securityKeyOf(key: string): string | undefined {
+  if (Object.hasOwn(SECURITY_KEYS, key)) return key;
+  return Object.keys(SECURITY_KEYS)
+    .filter((one) => one.endsWith('.') && key.startsWith(one))
+    .sort((a, b) => b.length - a.length)[0];
+}
+
+/** What becomes of a key; undefined when it has nothing to do with security. */
+export function securityVerdictOn({ key, value }: Property): SecurityVerdict | undefined {
+  const known = securityKeyOf(key);
+  const isProvider = known === 'authProvider.' || known === 'ssl.authProvider';
+  if (isProvider && PROVIDER_CLASS.test(value)) return 'works';
+  return known === undefined ? undefined : SECURITY_KEYS[known];
+}
+
+const ADVICE =
+  'sslQuorum=true has the nodes prove who they are; remove the rest only if the cluster may go without';
+
+/**
+ * One mistake that names all protection that is asked for and missing.
+ *
+ * @param hasPeerTls whether nodes show each other certificates: that protects as well as SASL
+ */
+export function refuseMissingProtection(
+  properties: readonly Property[],
+  hasPeerTls: boolean,
+  findings: Findings,
+): void {
+  const asked = new Map<SecurityVerdict, string[]>();
+  let first: Property | undefined;
+  for (const property of properties) {
+    const verdict = securityVerdictOn(property);
+    if (verdict === undefined || verdict === 'works' || verdict === 'no effect') continue;
+    if (isOff(property.value) || (hasPeerTls && verdict === BETWEEN_NODES)) continue;
+    first ??= property;
+    asked.set(verdict, [...(asked.get(verdict) ?? []), property.key]);
+  }
+  if (first === undefined) return;
+  const missing = [...asked].map(([what, keys]) => `${what} (${keys.join(', ')})`).join('; ');
+  const advice = `${missing}. ${ADVICE}`;
+  findings.error(first.place, 'this asks for protection that is not there', advice);
+}

@@ -1,0 +1,46 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
+import { z } from 'zod';
+import { serverIdOf } from '../../common/server-id.ts';
+import { readSettingsFile } from '../../common/settings-file.ts';
+import { peerSchema } from '../../config/settings-schema.ts';
+import { memberOf } from '../../config/yaml/yaml-config.ts';
+import type { Beginning } from './first-start.ts';
+
+/*
+ * The founders of a cluster are not in its log, so every start needs the list of the first one. It is kept in the
+ * data directory, as the settings `join` and `peers` would have it.
+ */
+const FILE = 'discovered.json';
+const fileSchema = z.object({ join: z.boolean(), peers: z.array(peerSchema).min(1) });
+
+/**
+ * Undefined before the first start.
+ *
+ * @throws Error when the file is damaged
+ */
+export function readBeginning(dataDir: string): Beginning | undefined {
+  const path = join(dataDir, FILE);
+  if (!existsSync(path)) return undefined;
+  const text = readSettingsFile(path);
+  try {
+    const kept = fileSchema.parse(JSON.parse(text));
+    return { start: kept.join ? 'joins' : 'founds', members: kept.peers.map(memberOf) };
+  } catch (cause) {
+    const advice = 'delete it while other members run, and the node asks them again';
+    throw new Error(`${path} is damaged: ${advice}`, { cause });
+  }
+}
+
+/** Durable when it returns; a crash leaves the whole file or none. */
+export function writeBeginning(dataDir: string, { start, members }: Beginning): void {
+  const path = join(dataDir, FILE);
+  const peers = members.map((member) => ({ ...member, id: serverIdOf(member.id) }));
+  const text = JSON.stringify({ join: start === 'joins', peers }, undefined, 2);
+  const files = new RealFileSystem();
+  files.makeDirectory(dataDir);
+  writeFileSync(`${path}.tmp`, `${text}\n`, { ...PRIVATE_FILE, flush: true });
+  files.rename(`${path}.tmp`, path);
+  files.syncDirectory(dataDir);
+}

@@ -1,0 +1,126 @@
+import { accessSync, constants } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findDirectoryOwner, openNewestSnapshot, RealFileSystem } from '@bellwether/storage';
+import type { Logger } from '../../common/log/logger.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import { nameOf } from '../../remote/ask-word.ts';
+import { askServer, type ServerAnswer } from '../../remote/server-answer.ts';
+import type { ServerConfig } from '../../zookeeper/server-config.ts';
+import type { StartingPorts } from '../../zookeeper/starting-ports.ts';
+import type { DiscoveryConfig, MemberConfig } from '../node-config.ts';
+import { configuredPlace } from '../own-address.ts';
+import type { Condition } from '../probes/condition.ts';
+import { type Beginning, firstStart, type Surroundings, type Waiting } from './first-start.ts';
+import { namedNodes } from './named-nodes.ts';
+import { waitingView } from './waiting-view.ts';
+
+const AGAIN_MS = 500;
+const ANSWER_MS_MAX = 3_000;
+
+/** Where a node reports what it waits for. */
+export interface Reports {
+  readonly log: Logger;
+  readonly condition: Condition;
+  readonly ports: StartingPorts;
+}
+
+/**
+ * The settings with the members that `discovery` leads to. At a node's first start this waits, and
+ * reports for what, until it is clear whether the node founds a cluster or joins one.
+ */
+export async function withDiscovered(
+  config: ServerConfig,
+  reports: Reports,
+): Promise<ServerConfig> {
+  const { discovery, dataDir } = config;
+  if (discovery === undefined) return config;
+  const { readBeginning, writeBeginning } = await import('./bootstrap-file.ts');
+  const kept = readBeginning(dataDir);
+  if (kept !== undefined) return { ...config, ...kept };
+  const beginning = await discover(config, discovery, reports);
+  writeBeginning(dataDir, beginning);
+  const nodes = beginning.members.map(({ host }) => host).sort();
+  const text = `this node ${beginning.start} the cluster`;
+  reports.log.event('discovered', text, { nodes: nodes.join(',') });
+  return { ...config, ...beginning };
+}
+
+async function discover(
+  config: ServerConfig,
+  discovery: DiscoveryConfig,
+  { log, condition, ports }: Reports,
+): Promise<Beginning> {
+  const id = serverIdOf(config.nodeId);
+  const hasData = checkDirectory(config.dataDir);
+  const initialIndex = initialIndexIn(config);
+  /** The first proposal stands: two different ones could become two clusters. */
+  let proposed: readonly MemberConfig[] | undefined;
+  const report = (next: Waiting): void => {
+    proposed ??= next.proposes;
+    condition.waitsFor = next.waitsFor;
+    ports.view = waitingView(id, next.waitsFor, next.proposes && proposed);
+  };
+  report({ waitsFor: `${discovery.name} is being looked up` });
+  for (; ; await sleep(AGAIN_MS)) {
+    const next = await askOnce(config, { id, discovery, hasData, initialIndex });
+    if ('start' in next) {
+      condition.waitsFor = undefined;
+      ports.view = undefined;
+      return next;
+    }
+    report(next);
+    await ports.open();
+    log.event('discoveryWaits', `waiting: ${next.waitsFor}`);
+  }
+}
+
+/**
+ * Returns whether the directory has data. A node that cannot use its directory must not answer
+ * that it has no cluster.
+ *
+ * @throws the system's error
+ */
+function checkDirectory(dataDir: string): boolean {
+  const files = new RealFileSystem();
+  files.makeDirectory(dataDir);
+  accessSync(dataDir, constants.R_OK | constants.W_OK | constants.X_OK);
+  return findDirectoryOwner(files, dataDir) !== undefined;
+}
+
+function initialIndexIn({ dataDir, clusterId }: ServerConfig): number | undefined {
+  const reader = openNewestSnapshot(new RealFileSystem(), dataDir, clusterId);
+  reader?.close();
+  return reader?.metadata.membership.voters.length === 0 ? reader.metadata.index : undefined;
+}
+
+async function askOnce(
+  config: ServerConfig,
+  own: Pick<Surroundings, 'id' | 'discovery' | 'hasData' | 'initialIndex'>,
+): Promise<Beginning | Waiting> {
+  const { id, discovery } = own;
+  const { port, tls } = configuredPlace(config);
+  const named = await namedNodes(discovery.name, port).catch((error: Error) => error);
+  if (named instanceof Error) return { waitsFor: named.message };
+  const untilMs = performance.now() + ANSWER_MS_MAX;
+  const others = named.filter((node) => node.id !== id);
+  const answers = await Promise.all(
+    others.map((node) => askServer({ ...node, ...(tls && { tls }) }, untilMs)),
+  );
+  const views = answers.flatMap(({ view }) => view ?? []);
+  const [unclear] = answers.flatMap((answer, at) => whyUnclear(answer, others[at]!.id) ?? []);
+  return firstStart({ ...own, named, views, unclear });
+}
+
+/**
+ * Only a node's own answer shows what it has. A refused connection, a closed one and a timeout all
+ * look the same for an empty node and for a stopped member with data.
+ */
+function whyUnclear(answer: ServerAnswer, id: number): string | undefined {
+  const { server, view, failure, starting } = answer;
+  if (view?.node === id) return undefined;
+  const reason =
+    view === undefined
+      ? (failure?.reason ?? starting ?? 'it does not answer "view"')
+      : `node ${view.node} answers there`;
+  return `node ${id} at ${nameOf(server)} must answer before a cluster is founded: ${reason}`;
+}

@@ -1,0 +1,35 @@
+import { serverIdOf } from '../../common/server-id.ts';
+import type { NodeView } from '../../remote/reports/node-view.ts';
+import { serverLine } from '../members/member-note.ts';
+import type { MemberConfig } from '../node-config.ts';
+
+/**
+ * The answer to `view` of a node that waits in discovery.
+ *
+ * @param proposed the founders that this node proposes, if any. Nodes that do not know the field
+ *   `waitsFor` read them as the list of a cluster that has not had an election yet.
+ */
+export function waitingView(
+  id: number,
+  waitsFor: string,
+  proposed: readonly MemberConfig[] = [],
+): NodeView {
+  const lines = proposed.map((member) => serverLine(member, serverIdOf(member.id)));
+  return {
+    node: id,
+    waitsFor,
+    mode: null,
+    leader: null,
+    term: 0,
+    leadingSinceMs: null,
+    configuration: lines.length === 0 ? '' : [...lines, 'version=0'].join('\n'),
+    leaving: '',
+    voters: proposed.map((member) => serverIdOf(member.id)),
+    applied: 0,
+    peers: [],
+    peersInClear: null,
+    stall: null,
+    disk: null,
+    admin: null,
+  };
+}

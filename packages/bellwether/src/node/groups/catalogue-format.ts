@@ -1,0 +1,42 @@
+/*
+ * The catalogue of groups lies in the log and the snapshots of the group without a name, beside
+ * its tree and not in it: no client can change it, and no restore replaces it.
+ *
+ *   entry      byte 128 | a CatalogueCommand as JSON
+ *   snapshot   chunks of byte 128 | a piece of the catalogue as JSON, before those of the tree
+ *
+ * A cluster that never had a group writes neither.
+ */
+import { type Catalogue, isClusterError } from '@bellwether/cluster/internal';
+
+const MARK = 128;
+const PIECE_BYTES = 64 * 1024;
+
+/** Of an entry's payload, or of a chunk. */
+export const isOfCatalogue = (bytes: Uint8Array): boolean => bytes[0] === MARK;
+
+export const marked = (json: Uint8Array): Uint8Array => Buffer.concat([Buffer.of(MARK), json]);
+export const unmarked = (bytes: Uint8Array): Uint8Array => bytes.subarray(1);
+
+/** Applies the payload of an entry. A rejected command changes nothing. */
+export function applyMarked(catalogue: Catalogue, payload: Uint8Array): void {
+  try {
+    catalogue.apply(catalogue.codec.decode(unmarked(payload)));
+  } catch (error) {
+    if (!isClusterError(error, 'COMMAND_REJECTED')) throw error;
+  }
+}
+
+/** The catalogue as it is at this call, then the tree. */
+export function withCatalogue(
+  catalogue: Catalogue,
+  tree: Iterator<Uint8Array>,
+): Iterator<Uint8Array> {
+  if (catalogue.newest === 0) return tree;
+  const json = Buffer.concat([...catalogue.snapshot()]);
+  let at = 0;
+  return {
+    next: () =>
+      at < json.length ? { value: marked(json.subarray(at, (at += PIECE_BYTES))) } : tree.next(),
+  };
+}

@@ -1,0 +1,65 @@
+import type { Leadership, NodeStatus } from '@bellwether/cluster';
+import { NO_NODE } from '@bellwether/raft';
+import type { Logger } from '../../common/log/logger.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+
+/** A failover is over long before, and so is the start of nodes that are started together. */
+const FIRST_MS = 5_000;
+const PAUSE_MS_MAX = 600_000;
+
+/**
+ * Says that nobody leads, and which nodes are missing: after a while, and ever more rarely while it
+ * lasts.
+ */
+export class LeaderlessWatch {
+  readonly #log: Logger;
+  readonly #nowMs: () => number;
+  readonly #status: () => NodeStatus | undefined;
+  #sinceMs: number | undefined;
+  #nextMs = FIRST_MS;
+
+  /**
+   * @param nowMs monotonic clock
+   * @param status undefined until the consensus has reported
+   */
+  constructor(log: Logger, nowMs: () => number, status: () => NodeStatus | undefined) {
+    this.#log = log;
+    this.#nowMs = nowMs;
+    this.#status = status;
+    this.#sinceMs = nowMs();
+  }
+
+  onLeadership({ leaderId }: Leadership): void {
+    if (leaderId === NO_NODE) this.#sinceMs ??= this.#nowMs();
+    else this.#sinceMs = undefined;
+  }
+
+  tick(): void {
+    if (this.#sinceMs === undefined) {
+      this.#nextMs = FIRST_MS;
+      return;
+    }
+    const lastedMs = this.#nowMs() - this.#sinceMs;
+    const status = lastedMs < this.#nextMs ? undefined : this.#status();
+    if (status === undefined) return;
+    this.#nextMs = Math.min(lastedMs * 4, lastedMs + PAUSE_MS_MAX);
+    this.#say(status, Math.round(lastedMs / 1000));
+  }
+
+  #say({ isMember, raft, peers }: NodeStatus, seconds: number): void {
+    const { voters } = raft.membership;
+    // One that has yet to join has nobody to miss.
+    if (!isMember || voters.length === 0) return;
+    const isThere = (id: number): boolean =>
+      id === raft.id || peers.some(({ nodeId, connected }) => nodeId === id && connected);
+    const present = voters.filter(isThere);
+    const away = voters.filter((id) => !isThere(id)).map(serverIdOf);
+    const reach = `this node reaches ${present.length} of ${voters.length} voters`;
+    const isMajority = present.length * 2 > voters.length;
+    const text = isMajority
+      ? `nobody leads, though ${reach}`
+      : `no majority: ${reach}, and nothing can be written`;
+    const advice = isMajority ? 'see in the logs of the others why none is elected' : undefined;
+    this.#log.event('noLeader', text, { away: away.join(', ') || undefined, seconds, advice });
+  }
+}

@@ -1,0 +1,39 @@
+import type { Failover } from '@bellwether/cluster';
+import type { NodeId } from '@bellwether/raft';
+import { describeFileError } from '../../common/file-errors.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import { leaderIdAmong, serverIdOf } from '../../common/server-id.ts';
+import type { NodeConfig } from '../node-config.ts';
+
+/** Says how long there was nobody who led, in the words of ZooKeeper. */
+export function sayElection(
+  log: Logger,
+  { newLeaderId, oldLeaderId, totalMs, cause }: Failover,
+  nodeIds: readonly NodeId[],
+  ownId: NodeId,
+): void {
+  const role = newLeaderId === ownId ? 'LEADING' : 'FOLLOWING';
+  const text = `${role} - LEADER ELECTION TOOK - ${Math.round(totalMs)} MS`;
+  const leader = leaderIdAmong(nodeIds, newLeaderId);
+  log.event('electionTook', text, { leader, before: leaderIdAmong(nodeIds, oldLeaderId), cause });
+}
+
+/** Says why the node can't go on, in the words in which alerts know it from ZooKeeper. */
+export function sayLastWords(log: Logger, error: Error, config: NodeConfig): void {
+  const { nodeId, dataDir, dataLogDir } = config;
+  const system = [error, error.cause].find(isSystemError);
+  const thread = system === undefined ? 'main' : `SyncThread:${serverIdOf(nodeId)}`;
+  const line = `Severe unrecoverable error, from thread : ${thread}`;
+  const text = `${line}. The node stops, because going on would not be safe`;
+  if (system === undefined) return log.event('unrecoverable', text, { error });
+  const reason = describeFileError(system);
+  const advice =
+    system.code === 'ENOSPC'
+      ? 'make room there, then start the node again'
+      : 'look at that disk, then start the node again';
+  log.event('unrecoverable', text, { reason, error, dataDir, dataLogDir, advice });
+}
+
+function isSystemError(error: unknown): error is NodeJS.ErrnoException {
+  return error instanceof Error && 'syscall' in error && error.syscall !== undefined;
+}

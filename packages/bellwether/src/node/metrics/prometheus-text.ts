@@ -1,0 +1,63 @@
+import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
+import type { Metric, Sample } from './metric.ts';
+
+export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+
+/**
+ * Prometheus' text format. The values live where they are counted, and some are there at times only, so a
+ * registry that keeps them a second time would cost more than these lines.
+ *
+ * @param prefix in front of every name
+ */
+export function prometheusText(
+  metrics: readonly Metric[],
+  report: ServerReport,
+  prefix: string,
+): string {
+  let text = '';
+  for (const metric of metrics) {
+    const samples = metric.samples(report);
+    if (samples.length > 0) text += textOf(metric, prefix + metric.name, samples);
+  }
+  return text;
+}
+
+interface Written {
+  readonly name: string;
+  readonly samples: readonly Sample[];
+  readonly text: string;
+}
+
+const written = new WeakMap<Metric, Written>();
+
+/** What is the same array as in the last answer is not written anew: histograms are long, and change seldom. */
+function textOf(metric: Metric, name: string, samples: readonly Sample[]): string {
+  const last = written.get(metric);
+  if (last?.samples === samples && last.name === name) return last.text;
+  let text = `# HELP ${name} ${metric.help}\n# TYPE ${name} ${metric.type}\n`;
+  for (const sample of samples) text += line(name, sample);
+  written.set(metric, { name, samples, text });
+  return text;
+}
+
+const line = (name: string, { suffix = '', labels, value }: Sample): string =>
+  `${name}${suffix}${labels === undefined ? '' : labelText(labels)} ${numberText(value)}\n`;
+
+function labelText(labels: NonNullable<Sample['labels']>): string {
+  let text = '';
+  for (const key of Object.keys(labels)) {
+    text += `${text === '' ? '{' : ','}${key}="${escaped(String(labels[key]))}"`;
+  }
+  return text === '' ? '' : `${text}}`;
+}
+
+const SPECIAL = /[\\"\n]/;
+const escaped = (text: string): string =>
+  SPECIAL.test(text)
+    ? text.replace(/[\\"\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`))
+    : text;
+
+function numberText(value: number): string {
+  if (Number.isFinite(value)) return String(value);
+  return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
+}

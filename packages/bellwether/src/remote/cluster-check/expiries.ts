@@ -1,0 +1,38 @@
+import { adviceOnExpiry, describeExpiry } from '@bellwether/basics';
+import type { CertificateExpiry, NodeView } from '../reports/node-view.ts';
+import type { ServerAnswer } from '../server-answer.ts';
+
+/** A certificate of the node is a problem when fewer days are left. */
+const CERTIFICATE_DAYS_MIN = 14;
+
+/** A client's certificate is not the cluster's problem, nor is a short-lived list that is kept fresh. */
+function isProblem({ use, daysLeft, isOverdue }: CertificateExpiry): boolean {
+  if (use === 'client') return false;
+  return use === 'revocationList' ? isOverdue : daysLeft < CERTIFICATE_DAYS_MIN;
+}
+
+/** @param node its name in a message */
+export function expiryProblems(node: string, view: NodeView | undefined) {
+  if (view?.expiring !== undefined) {
+    return view.expiring.filter(isProblem).map((each) => ({
+      what: `${node}: ${describeExpiry(each, each.daysLeft)}`,
+      advice: adviceOnExpiry(each.use),
+    }));
+  }
+  // Older releases report a number only.
+  const days = view?.certificateDaysLeft ?? Infinity;
+  if (days >= CERTIFICATE_DAYS_MIN) return [];
+  const what =
+    days < 0 ? 'has a certificate that has expired' : `has a certificate for ${days} days`;
+  return [
+    { what: `${node} ${what}`, advice: 'replace its file by a renewed one; the log names it' },
+  ];
+}
+
+/** What expires within 30 days and does not impair the cluster; nodes share most of it. */
+export function expiryNotes(answers: readonly ServerAnswer[]): readonly string[] {
+  const all = answers
+    .flatMap(({ view }) => view?.expiring ?? [])
+    .filter((each) => !isProblem(each));
+  return [...new Set(all.map((each) => describeExpiry(each, each.daysLeft)))];
+}

@@ -1,0 +1,83 @@
+import { nameOf } from '../ask-word.ts';
+import type { ServerAnswer } from '../server-answer.ts';
+import type { ListedMember } from './configuration-text.ts';
+import type { Observation } from './observation.ts';
+import { sameHostAmong } from './same-host.ts';
+
+/** A member with what it said, or a server that was named and is none. */
+export interface FoundNode {
+  /** undefined for a server that is no member, and where nobody says which one it is. */
+  readonly member: ListedMember | undefined;
+  readonly answer: ServerAnswer | undefined;
+  /** As of now; null for a server that is no member. */
+  readonly role: 'voter' | 'learner' | null;
+}
+
+/** The members in order of their ids, then the others. */
+export async function foundNodes({ list, answers }: Observation): Promise<readonly FoundNode[]> {
+  if (list === undefined) {
+    return answers.map((answer) => ({ member: undefined, answer, role: 'voter' }));
+  }
+  const left = new Set(answers);
+  // Several servers of Apache ZooKeeper on one host: nobody tells which is which.
+  const alike = list.members.filter(({ clients }) => clients === undefined);
+  const found = list.members.flatMap((member): FoundNode[] => {
+    const own = [...left].filter((answer) => isOf(member, answer));
+    for (const answer of own) left.delete(answer);
+    const answer = own.find(({ state }) => state !== 'silent') ?? own[0];
+    return answer === undefined && alike.includes(member)
+      ? []
+      : [{ member, answer, role: kindOf(member) }];
+  });
+  const others = left.size === 0 ? [] : await withoutOtherNames([...left], list.members);
+  const placed = new Set(found.map(({ member }) => member));
+  const unplaced = alike.filter((member) => !placed.has(member));
+  const idOf = ({ member }: FoundNode): number => member?.id ?? Number.MAX_SAFE_INTEGER;
+  return [...found, ...strangers(others, unplaced)].sort((a, b) => idOf(a) - idOf(b));
+}
+
+const kindOf = ({ votes }: ListedMember): 'voter' | 'learner' => (votes ? 'voter' : 'learner');
+
+/** A server that reports no id is known by its address. */
+function isOf(member: ListedMember, { server, id, view }: ServerAnswer): boolean {
+  const isAlone = view?.configuration === '' && view.waitsFor === undefined;
+  if (id !== undefined && !isAlone) return id === member.id;
+  return member.clients !== undefined && nameOf(member.clients) === nameOf(server);
+}
+
+/** Leaves out members that were named in another way, as localhost for 127.0.0.1. */
+async function withoutOtherNames(
+  answers: readonly ServerAnswer[],
+  members: readonly ListedMember[],
+): Promise<readonly ServerAnswer[]> {
+  const known = members.flatMap(({ clients }) => clients ?? []);
+  const hosts = [...known, ...answers.map(({ server }) => server)].map(({ host }) => host);
+  const isSameHost = await sameHostAmong(hosts);
+  return answers.filter(
+    ({ server, view }) =>
+      view !== undefined ||
+      !known.some(({ host, port }) => port === server.port && isSameHost(host, server.host)),
+  );
+}
+
+/** @param unplaced members that any of them may be */
+function strangers(
+  answers: readonly ServerAnswer[],
+  unplaced: readonly ListedMember[],
+): readonly FoundNode[] {
+  const [member, ...more] = unplaced;
+  const [answer] = answers;
+  if (answer === undefined) {
+    return unplaced.map((one) => ({ member: one, answer, role: kindOf(one) }));
+  }
+  const isSure = member !== undefined && more.length === 0 && answers.length === 1;
+  if (isSure && answer.view === undefined) return [{ member, answer, role: kindOf(member) }];
+  const kinds = unplaced.map(kindOf);
+  const named = answers.map((answer): FoundNode => {
+    const role = answer.mode === 'observer' ? 'learner' : 'voter';
+    const at = answer.view === undefined ? kinds.indexOf(role) : -1;
+    if (at >= 0) kinds.splice(at, 1);
+    return { member: undefined, answer, role: at >= 0 ? role : null };
+  });
+  return [...named, ...kinds.map((role) => ({ member: undefined, answer: undefined, role }))];
+}

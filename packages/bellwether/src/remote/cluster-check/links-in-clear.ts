@@ -1,0 +1,33 @@
+import type { ServerAnswer } from '../server-answer.ts';
+
+/** Two nodes that are connected. */
+export type Link = readonly [node: number, other: number];
+
+/**
+ * The connections between nodes that are without TLS, as far as the nodes tell.
+ *
+ * @returns null when no node has TLS
+ */
+export function linksInClear(answers: readonly ServerAnswer[]): readonly Link[] | null {
+  const links = new Map<string, Link>();
+  let isTls = false;
+  for (const { view } of answers) {
+    // Builds before TLS don't tell.
+    const peers = view?.peersInClear ?? undefined;
+    if (view === undefined || peers === undefined) continue;
+    isTls = true;
+    for (const peer of peers) {
+      const link = [Math.min(view.node, peer), Math.max(view.node, peer)] as const;
+      links.set(link.join(), link);
+    }
+  }
+  return isTls ? [...links.values()].sort(([a, b], [c, d]) => a - c || b - d) : null;
+}
+
+/** A line for people; undefined where there is no TLS. */
+export function linksText(links: readonly Link[] | null): string | undefined {
+  if (links === null) return undefined;
+  if (links.length === 0) return 'all known connections between nodes use TLS';
+  const names = links.map(([node, other]) => `${node} and ${other}`);
+  return `still without TLS: the connections between nodes ${names.join(', ')}`;
+}

@@ -1,0 +1,240 @@
+import type { Stall } from '@bellwether/cluster/internal';
+import { digits } from '../../common/text/digits.ts';
+import { CLOSED, REFUSED } from '../no-answer.ts';
+import { backupProblems } from './backup-problems.ts';
+import {
+  areForeign,
+  hasDataProblem,
+  lastingOutage,
+  MAKE_ROOM,
+  repairs,
+  twoHistories,
+} from './data-problems.ts';
+import { expiryProblems } from './expiries.ts';
+import type { FoundNode } from './found-nodes.ts';
+import type { NodeHealth } from './node-health.ts';
+import type { Quorum } from './quorum.ts';
+
+/** Something that somebody should look after. */
+export interface Problem {
+  readonly what: string;
+  readonly advice: string;
+}
+
+/** A node with all that is known of it. */
+export interface ExaminedNode extends FoundNode {
+  readonly health: NodeHealth;
+}
+
+/** @returns the gravest first; none when all is well */
+export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): readonly Problem[] {
+  const leaders = nodes.filter(({ health }) => isLeading(health));
+  const isServing = nodes.some(({ health }) => health.state === 'serving');
+  const isStarting = nodes.every(
+    ({ health, answer }) => health.state === 'silent' || answer?.starting !== undefined,
+  );
+  // Nobody is there to say more.
+  if (nodes.every(({ health }) => health.state === 'silent')) return nodes.flatMap(silence);
+  const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
+  const histories = twoHistories(views, quorum);
+  const isExplained = quorum.tolerance >= 0 && views.some(hasDataProblem);
+  return [
+    ...histories,
+    ...(isServing || isStarting || isExplained ? [] : [leaderless(nodes, quorum)]),
+    ...(isServing ? [] : lastingOutage(views)),
+    ...(leaders.length > 1 && histories.length === 0 ? [severalClusters(leaders)] : []),
+    ...views.flatMap(repairs),
+    ...nodes.flatMap((node) => [
+      ...(isServing || isStarting ? [...silence(node), ...isolation(node)] : []),
+      ...unfinishedStart(node),
+      ...strangeness(node),
+      ...unimported(node),
+      ...lag(node),
+      ...waitingGroups(node.health),
+      ...strain(node),
+      ...fullDisk(node),
+      ...expiryProblems(nodeName(node.health), node.answer?.view),
+    ]),
+    ...nodes.flatMap((node) => cutLinks(node, nodes)),
+    ...backupProblems(views),
+  ];
+}
+
+const isLeading = ({ mode }: NodeHealth): boolean => mode === 'leader' || mode === 'standalone';
+
+/** "node 3", or the address of one that does not say who it is. */
+export function nodeName({ node, clients }: Pick<NodeHealth, 'node' | 'clients'>): string {
+  return node === null ? (clients ?? 'a member') : `node ${node}`;
+}
+
+function leaderless(nodes: readonly ExaminedNode[], quorum: Quorum): Problem {
+  const { voters, votersAlive, tolerance } = quorum;
+  const alive = `${votersAlive} of ${voters} voters ${votersAlive === 1 ? 'answers' : 'answer'}`;
+  if (tolerance >= 0) {
+    const advice = 'see in their logs whether they reach each other at their own ports';
+    return { what: `no leader, though ${alive}`, advice };
+  }
+  const silent = nodes.filter(({ health }) => health.role === 'voter' && health.state === 'silent');
+  const wanted = anyOf(
+    -tolerance,
+    silent.map(({ health }) => nodeName(health)),
+  );
+  return {
+    what: `no quorum: ${alive}`,
+    advice: `start ${wanted}; until then nothing can be written`,
+  };
+}
+
+function anyOf(count: number, names: readonly string[]): string {
+  if (count >= names.length) return names.join(' and ');
+  return count === 1 ? names.join(' or ') : `${count} of ${names.join(', ')}`;
+}
+
+function severalClusters(leaders: readonly ExaminedNode[]): Problem {
+  const names = leaders.map(({ health }) => `${nodeName(health)} at ${health.clients}`);
+  return {
+    what: `${names.join(' and ')} both lead`,
+    advice: 'they are of different clusters: name the servers of one with --server',
+  };
+}
+
+function silence({ health, member, answer }: ExaminedNode): readonly Problem[] {
+  if (health.state !== 'silent') return [];
+  const { reason } = health;
+  const where = health.clients === null || health.node === null ? '' : ` at ${health.clients}`;
+  const what = reason?.startsWith('no answer')
+    ? `${nodeName(health)}: ${reason}${where}`
+    : `${nodeName(health)} does not answer${where}${reason === null ? '' : `: ${reason}`}`;
+  const isListed = member !== undefined || answer === undefined;
+  return [{ what, advice: isListed ? adviceOnMember(health) : (answer.failure?.advice ?? HUNG) }];
+}
+
+const HUNG = 'it may hang or be cut off: look at its machine, its network and its log';
+
+/** Its address is right: the members have it. */
+function adviceOnMember({ phase, reason }: NodeHealth): string {
+  // A proxy in front of a stopped node accepts the connection, then closes it.
+  if (reason !== REFUSED && reason !== CLOSED) return HUNG;
+  if (phase === 'joins') return 'start it: it votes once it keeps up';
+  return 'start it; the end of its log says why it stopped';
+}
+
+function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
+  if (answer?.starting === undefined) return [];
+  const ofOpening = answer.starting.includes('the disk is full')
+    ? MAKE_ROOM
+    : 'wait: a long log takes a while to read';
+  const advice =
+    answer.view === undefined
+      ? ofOpening
+      : 'check the DNS records, and start every node that they name';
+  return [{ what: `${nodeName(health)} does not serve yet: ${answer.starting}`, advice }];
+}
+
+function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
+  if (health.state !== 'waiting' || answer?.starting !== undefined) return [];
+  if (hasDataProblem(answer?.view)) return [];
+  return [
+    {
+      what: `${nodeName(health)} answers, and follows no leader`,
+      advice: 'see in its log whether it reaches the others at their own ports',
+    },
+  ];
+}
+
+function strangeness({ health }: ExaminedNode): readonly Problem[] {
+  if (health.role !== null || health.state === 'silent') return [];
+  return [
+    {
+      what: `${nodeName(health)} at ${health.clients} is no member of this cluster`,
+      advice: 'add it with "bellwether members add", or stop it, or leave it out of --server',
+    },
+  ];
+}
+
+function unimported({ health, answer }: ExaminedNode): readonly Problem[] {
+  const directory = answer?.view?.unimportedData;
+  if (directory === undefined || health.state !== 'serving') return [];
+  return [
+    {
+      what: `${nodeName(health)} does not serve ZooKeeper's data in ${directory}, which was not imported`,
+      advice:
+        'to serve it, stop all nodes, move their own data away and use "bellwether import"; ' +
+        'if it is not needed, rename or remove that directory',
+    },
+  ];
+}
+
+function lag({ health }: ExaminedNode): readonly Problem[] {
+  if (health.behind === null || health.behind === 0) return [];
+  return [
+    {
+      what: `${nodeName(health)} lags by ${digits(health.behind)} entries`,
+      advice:
+        'it may be catching up after a start; else its disk, processor or network is too slow',
+    },
+  ];
+}
+
+/** Of a node that serves itself. */
+export function waitingGroups(health: NodeHealth): readonly Problem[] {
+  const { state, groupsWaiting = 0 } = health;
+  if (state !== 'serving' || groupsWaiting === 0) return [];
+  return [
+    {
+      what: `${nodeName(health)} does not serve ${groupsWaiting} of its groups`,
+      advice: 'after a start, wait; else "bellwether groups list" on that node says why',
+    },
+  ];
+}
+
+const STRAINS: Readonly<Record<Stall, Problem>> = {
+  disk: { what: 'waits for its disk', advice: 'look at the disk: is it full, busy or failing?' },
+  service: {
+    what: 'does not get its work done',
+    advice: 'look at its memory and processor: is it swapping, or short of either?',
+  },
+  overload: {
+    what: 'gets too little of its processor',
+    advice: 'look at what else runs on that machine',
+  },
+};
+
+function strain({ health, answer }: ExaminedNode): readonly Problem[] {
+  const stall = answer?.view?.stall ?? null;
+  if (stall === null || answer?.view?.repair?.cause === 'diskFull') return [];
+  const { what, advice } = STRAINS[stall];
+  return [{ what: `${nodeName(health)} ${what}`, advice }];
+}
+
+const FREE_SHARE_MIN = 0.05;
+const FREE_BYTES_ENOUGH = 10 * 1024 ** 3;
+
+function fullDisk({ health, answer }: ExaminedNode): readonly Problem[] {
+  const { freeBytes = Infinity, totalBytes = 0 } = answer?.view?.disk ?? {};
+  if (answer?.view?.repair?.cause === 'diskFull') return [];
+  if (freeBytes >= Math.min(totalBytes * FREE_SHARE_MIN, FREE_BYTES_ENOUGH)) return [];
+  return [
+    {
+      what: `${nodeName(health)} has ${digits(freeBytes / 1024 ** 2)} MiB left on its disk`,
+      advice: 'make room: a node whose disk is full does not serve',
+    },
+  ];
+}
+
+/** Two nodes that both run, and have no way to each other. */
+function cutLinks(from: ExaminedNode, nodes: readonly ExaminedNode[]): readonly Problem[] {
+  const { health, answer } = from;
+  const lost = (answer?.view?.peers ?? []).filter(({ connected }) => !connected);
+  return lost.flatMap(({ node }) => {
+    const to = nodes.find(({ member }) => member?.id === node);
+    const isAlive = to?.health.state === 'serving' || to?.health.state === 'waiting';
+    if (!isAlive || to.member === undefined || areForeign(answer?.view, to.answer?.view)) return [];
+    return [
+      {
+        what: `${nodeName(health)} has no connection to node ${node}`,
+        advice: `let it through to ${to.member.host}, port ${to.member.port}`,
+      },
+    ];
+  });
+}

@@ -1,0 +1,126 @@
+import type { DatedCertificate } from '@bellwether/basics';
+import type { RepairStatus } from '@bellwether/cluster';
+import type { Stall } from '@bellwether/cluster/internal';
+import type { Term } from '@bellwether/raft';
+import type { DiskSpace } from '../../common/disk-space.ts';
+import type { ZoneLayout } from '../cluster-check/zone-layout.ts';
+
+/**
+ * A node's state and its view of the cluster: the answer to the four-letter word and the admin
+ * command `view`. Cluster-wide reports combine the views of all nodes. Node ids are server ids.
+ */
+export interface NodeView {
+  readonly node: number;
+  /** null while the node is not serving. */
+  readonly mode: ServerMode | null;
+  /** null while no leader is known. */
+  readonly leader: number | null;
+  readonly term: Term;
+  /** When this node became the leader, in ms since 1970 by its own clock; null on a follower. */
+  readonly leadingSinceMs: number | null;
+  /** The members in the format of /zookeeper/config; empty for a standalone node. */
+  readonly configuration: string;
+  /** Removed members that still take part, in the same format. */
+  readonly leaving: string;
+  /** The current voters. A joining member votes only once it has caught up. */
+  readonly voters: readonly number[];
+  /** The index of the last applied entry. */
+  readonly applied: number;
+  /** The zxid of that entry, which exceeds the index after a restore. Absent in older releases. */
+  readonly zxid?: number;
+  readonly peers: readonly PeerView[];
+  /** The peers connected in plaintext; null when this node has no TLS. */
+  readonly peersInClear: readonly number[] | null;
+  /** The reason why the node runs but makes no progress. */
+  readonly stall: Stall | null;
+  /** The data or the log file system, whichever has less free space; null when unknown. */
+  readonly disk: DiskSpace | null;
+  readonly admin: AdminAddress | null;
+  /** Days until its first certificate expires; null without TLS, absent in older releases. */
+  readonly certificateDaysLeft?: number | null;
+  /** Certificates that expire within 30 days. Absent when there are none. */
+  readonly expiring?: readonly CertificateExpiry[];
+  /** The zones of the members. Absent in older releases. */
+  readonly layout?: ZoneLayout;
+  /** The number of named groups on this node that are not serving. Absent when 0. */
+  readonly groupsWaiting?: number;
+  /** The named group that this view describes. Absent for the default group. */
+  readonly group?: string;
+  /** Absent unless this node has a backup schedule. */
+  readonly backups?: BackupStatus;
+  /** A directory with ZooKeeper data that was never imported. */
+  readonly unimportedData?: string;
+  /** Absent in older releases. */
+  readonly history?: HistoryView;
+  /** Absent unless the node is repairing itself or needs a repair. */
+  readonly repair?: RepairView;
+  /** The repairs of up to 20 named groups. */
+  readonly groupRepairs?: readonly (RepairView & { readonly group: string })[];
+  /** The time since the node last had a serving leader. Absent while it has one. */
+  readonly leaderlessMs?: number;
+  /** Present only while the node waits in discovery, and so belongs to no cluster. */
+  readonly waitsFor?: string;
+}
+
+/** read-only: there is no quorum, and read-only clients are served from the local state. */
+export type ServerMode = 'leader' | 'follower' | 'observer' | 'standalone' | 'read-only';
+
+export interface AdminAddress {
+  readonly host: string;
+  readonly port: number;
+  /** The URL prefix of the commands. */
+  readonly path: string;
+}
+
+export interface PeerView {
+  readonly node: number;
+  readonly connected: boolean;
+  /** The time since its last heartbeat; null if there was none. */
+  readonly silentMs: number | null;
+  /** Its commit index in that heartbeat. Absent in older releases. */
+  readonly committed?: number | null;
+}
+
+/** A certificate or revocation list that expires soon. */
+export interface CertificateExpiry {
+  readonly use: DatedCertificate['use'];
+  readonly subject: string;
+  readonly daysLeft: number;
+  /** It should have been renewed by now. */
+  readonly isOverdue: boolean;
+}
+
+/** The history that a node holds, and the members that it rejects for holding another. */
+export interface HistoryView {
+  readonly id: string | null;
+  readonly description: string;
+  readonly foreign: readonly { readonly node: number; readonly description: string }[];
+}
+
+export type RepairView = Pick<RepairStatus, 'cause' | 'phase' | 'message'>;
+
+/** The cluster's scheduled backups. Times are cluster time, in ms since 1970. */
+export interface BackupStatus {
+  readonly last?: GoodBackup;
+  /** Present only if no backup has succeeded since. */
+  readonly failure?: FailedBackup;
+  readonly everyMs: number;
+  /** The age of the last good backup, or of the schedule while there is none. */
+  readonly ageMs: number;
+  readonly isOverdue: boolean;
+}
+
+export interface GoodBackup {
+  /** When it started. */
+  readonly timeMs: number;
+  /** The node that wrote it. */
+  readonly node: number;
+  readonly file: string;
+  readonly bytes: number;
+}
+
+export interface FailedBackup {
+  readonly timeMs: number;
+  readonly node: number;
+  readonly reason: string;
+}

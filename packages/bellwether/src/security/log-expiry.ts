@@ -1,9 +1,0 @@
-import { watchExpiry, type DatedCertificate } from '@bellwether/basics';
-import type { Logger } from '../logger.ts';
-
-/** Logs what expires soon, until the returned function is called. */
-export function logExpiry(inUse: () => readonly DatedCertificate[], log: Logger): () => void {
-  return watchExpiry(inUse, ({ level, text }) =>
-    log.event(level === 'error' ? 'certificateEnded' : 'certificateEnds', text),
-  );
-}

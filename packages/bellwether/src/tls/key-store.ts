@@ -1,0 +1,119 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { type DerValue, partsOf, readDer, TAG, wholeOf } from '@bellwether/basics';
+import { describeFileError } from '../common/file-errors.ts';
+import { JKS_MAGIC, readJks } from './jks.ts';
+import { KeyFileError } from './key-file-error.ts';
+import { isPem, readPem } from './pem.ts';
+import { readPkcs12 } from './pkcs12.ts';
+import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
+import { damaged, type StoreBytes, type StoreContents } from './store-contents.ts';
+
+/** A file of keys or certificates, as settings name it. */
+export interface StoreFile {
+  readonly path: string;
+  /** In clear; it is needed only where something is encrypted. */
+  readonly password?: string | undefined;
+  /** A file that has the password; it wins over `password`. */
+  readonly passwordPath?: string | undefined;
+}
+
+const JCEKS_MAGIC = 0xcececece;
+const PKCS12_VERSION = 3;
+
+/**
+ * Reads PEM, DER, PKCS7, PKCS12 and JKS. The content tells which, not the name: `keytool` has written PKCS12 into
+ * files named `.jks` since Java 9.
+ *
+ * @throws KeyFileError
+ */
+export function readStore(store: StoreFile): StoreContents {
+  const bytes = readKeyFile(store.path);
+  const { passwordPath } = store;
+  return readContents({ file: store.path, bytes, password: passwordOf(store), passwordPath });
+}
+
+/** @throws KeyFileError with the reason in words */
+export function readKeyFile(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const advice = 'correct the path in the settings, or let this user read the file';
+    throw new KeyFileError(path, `it can't be read (${describeFileError(error)})`, advice);
+  }
+}
+
+/** One line end at the end of a file is of the editor, not of the password. */
+function passwordOf({ password = '', passwordPath }: StoreFile): string {
+  if (passwordPath === undefined) return password;
+  return readKeyFile(passwordPath)
+    .toString('utf8')
+    .replace(/\r?\n$/, '');
+}
+
+function readContents(store: StoreBytes): StoreContents {
+  const contents = guarded(store.file, () => readerFor(store)(store));
+  return { ...contents, openKeys: () => guarded(store.file, contents.openKeys) };
+}
+
+/** Whatever else goes wrong in there: the bytes are not as the format wants them. */
+function guarded<T>(file: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof KeyFileError ? error : damaged(file);
+  }
+}
+
+function readerFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreContents {
+  if (bytes.length === 0) throw new KeyFileError(file, 'it is empty', 'copy it here once more');
+  const magic = bytes.length < 4 ? 0 : bytes.readUInt32BE(0);
+  if (magic === JKS_MAGIC) return readJks;
+  if (magic === JCEKS_MAGIC) throw notReadHere(file, 'JCEKS', '');
+  if (isPem(bytes)) return readPem;
+  if (bytes[0] !== TAG.sequence) throw unknownFormat(file);
+  const [first] = partsOf(readDer(bytes));
+  if (first?.tag === TAG.integer && wholeOf(first) === PKCS12_VERSION) return readPkcs12;
+  if (isPkcs7(first)) return readDerPkcs7;
+  if (isBcfks(first)) throw notReadHere(file, 'BCFKS', BOUNCY_CASTLE);
+  return readDerCertificate;
+}
+
+/** Bouncy Castle's format begins with how it is encrypted; a certificate never does. */
+function isBcfks(first: DerValue | undefined): boolean {
+  const [algorithm] = first?.tag === TAG.sequence ? partsOf(first) : [];
+  return algorithm?.tag === TAG.sequence && partsOf(algorithm)[0]?.tag === TAG.oid;
+}
+
+/** Java has BCFKS only from a jar of its own. */
+const BOUNCY_CASTLE =
+  ' -providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider -providerpath bc-fips.jar';
+
+function notReadHere(file: string, format: string, provider: string): KeyFileError {
+  const source = `-srckeystore ${quoted(file)} -srcstoretype ${format}`;
+  const target = `-destkeystore ${quoted(`${file}.p12`)} -deststoretype PKCS12`;
+  const advice = `convert it with: keytool -importkeystore ${source} ${target}${provider}`;
+  return new KeyFileError(file, `it is in the format ${format}, which is not read here`, advice);
+}
+
+/** For a shell, where it matters. */
+const quoted = (path: string): string =>
+  /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+
+function readDerCertificate({ file, bytes }: StoreBytes): StoreContents {
+  try {
+    const certificates = [new X509Certificate(bytes)];
+    return { certificates, trusted: certificates, openKeys: () => [] };
+  } catch {
+    throw unknownFormat(file);
+  }
+}
+
+function readDerPkcs7({ file, bytes }: StoreBytes): StoreContents {
+  const certificates = certificatesInPkcs7(readDer(bytes), file);
+  return { certificates, trusted: certificates, openKeys: () => [] };
+}
+
+function unknownFormat(file: string): KeyFileError {
+  return new KeyFileError(file, 'it is neither PEM, PKCS12 nor JKS', 'name a file that is');
+}

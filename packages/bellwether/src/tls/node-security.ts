@@ -1,0 +1,74 @@
+import { X509Certificate } from 'node:crypto';
+import type { DatedCertificate, KeyMaterial } from '@bellwether/basics';
+import type { PeerTls } from '@bellwether/cluster';
+import type { Logger } from '../common/log/logger.ts';
+import type { KeyFiles } from './load-keys.ts';
+import { logExpiry } from './log-expiry.ts';
+import { RenewedKeys } from './renewed-keys.ts';
+import type { SecurityConfig, TlsConfig } from './security-config.ts';
+import { TlsListener } from './tls-listener.ts';
+
+/**
+ * The keys of a node for its clients, its peers and its operators. Files that are replaced are used without a
+ * restart; connections that stand keep what they began with.
+ */
+export class NodeSecurity {
+  readonly clients: TlsListener | undefined;
+  readonly admin: TlsListener | undefined;
+  /** As the node starts. */
+  readonly peers: PeerTls | undefined;
+  /** Told when the peers' keys were renewed. */
+  onPeersRenewed: (material: KeyMaterial) => void = () => undefined;
+  readonly #log: Logger;
+  readonly #keys: RenewedKeys[] = [];
+  readonly #endWatch: () => void;
+
+  /** @throws KeyFileError when the files can't be used */
+  constructor({ clients, peers, admin }: SecurityConfig, log: Logger) {
+    this.#log = log;
+    this.clients = clients && this.#door('clients', clients);
+    this.admin = admin && this.#door('the admin server', admin);
+    if (peers !== undefined) {
+      const { files, ...how } = peers;
+      const keys = this.#open('peers', files, (material) => this.onPeersRenewed(material));
+      this.peers = { ...how, material: keys.material };
+    }
+    this.#endWatch = logExpiry(() => this.certificates, log);
+  }
+
+  /** Certificates and revocation lists of all ports, and overdue certificates of clients, each once. */
+  get certificates(): readonly DatedCertificate[] {
+    const all = [
+      ...this.#keys.flatMap(({ certificates }) => certificates),
+      ...[this.clients, this.admin].flatMap((door) => door?.overdueClients.certificates ?? []),
+    ];
+    const byName = new Map(all.map((one) => [`${one.use} ${one.subject} ${one.endMs}`, one]));
+    return [...byName.values()];
+  }
+
+  close(): void {
+    this.#endWatch();
+    for (const keys of this.#keys) keys.close();
+  }
+
+  #door(use: string, config: TlsConfig): TlsListener {
+    const keys = this.#open(use, config.files, (material) => door.renew(material));
+    const door = new TlsListener(config, keys.material);
+    return door;
+  }
+
+  #open(use: string, files: KeyFiles, onRenewed: (material: KeyMaterial) => void): RenewedKeys {
+    const keys = new RenewedKeys({
+      files,
+      onRenewed: (material) => {
+        const until = material.cert && new X509Certificate(material.cert).validTo;
+        const fields = { for: use, until };
+        this.#log.event('certificatesRenewed', 'renewed certificates are used', fields);
+        onRenewed(material);
+      },
+      onTrouble: (text) => this.#log.event('certificatesRefused', text),
+    });
+    this.#keys.push(keys);
+    return keys;
+  }
+}

@@ -1,0 +1,57 @@
+import { areOfOneHistory } from '@bellwether/cluster/internal';
+import { freeze } from '@bellwether/coordination';
+import { readIdentity, RealFileSystem } from '@bellwether/storage';
+import { DataError } from '../../common/data-error.ts';
+import type { Progress } from '../../common/progress.ts';
+import { type BackupContent, backupOf } from '../../zookeeper/backup-format/backup-content.ts';
+import { loadBellwether, logEndOf } from '../migrate/bellwether-state.ts';
+import { findOwnSource } from '../migrate/sources.ts';
+
+export interface BackupOfNodes {
+  readonly content: BackupContent;
+  /** The directory that was taken. */
+  readonly from: string;
+  readonly notes: readonly string[];
+  /** The named groups, if the cluster has any. */
+  readonly groupsLeftOut?: readonly string[];
+}
+
+/**
+ * A backup of what a stopped cluster would go on with: the whole log of the node that would win an election
+ * (Raft, section 5.4.1). Among a majority of the voters, that one has every acknowledged write.
+ *
+ * @throws DataError; StorageError
+ */
+export async function backupOfNodes(
+  paths: readonly string[],
+  progress: Progress,
+): Promise<BackupOfNodes> {
+  const nodes = paths.map(findOwnSource).map((source) => ({ source, ...logEndOf(source) }));
+  const best = nodes.sort((a, b) => b.term - a.term || b.index - a.index)[0]!;
+  const from = best.source.name;
+  const identityOf = (directory: string) => readIdentity(new RealFileSystem(), directory);
+  const stranger = nodes.find(
+    ({ clusterId, source, index }) =>
+      clusterId !== best.clusterId ||
+      (index > 0 && !areOfOneHistory(identityOf(source.name), identityOf(from))),
+  );
+  if (stranger !== undefined) {
+    throw new DataError(`${from} and ${stranger.source.name} belong to different clusters`);
+  }
+  const twin = nodes.find((node) => node !== best && node.nodeId === best.nodeId);
+  if (twin !== undefined) {
+    // With dataLogDir, a copy of a data directory points at the log of the machine on which it lies.
+    throw new DataError(`${from} and ${twin.source.name} lead to the log of the same node`);
+  }
+  const { coordinator, catalogue } = loadBellwether(best.source, progress, undefined, 'logged');
+  const members = Buffer.from(coordinator.configuration().data ?? []).toString();
+  const voters = [...members.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, id]) =>
+    Number(id),
+  );
+  const read = voters.filter((id) => nodes.some(({ nodeId }) => nodeId === id)).length;
+  const isMajority = voters.length === 0 || 2 * read > voters.length;
+  const note = `${read} of ${voters.length} voters may lack the newest writes: name the directories of a majority`;
+  const leftOut = catalogue.groups.size > 0 && { groupsLeftOut: [...catalogue.groups.keys()] };
+  const content = await backupOf(freeze(coordinator));
+  return { content, from, notes: isMajority ? [] : [note], ...leftOut };
+}

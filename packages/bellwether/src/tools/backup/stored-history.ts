@@ -1,0 +1,75 @@
+import { Catalogue, COMMAND_HEADER_BYTES } from '@bellwether/cluster/internal';
+import {
+  findDirectoryOwner,
+  type GroupId,
+  type HistoryBase,
+  LogHistory,
+  RealFileSystem,
+} from '@bellwether/storage';
+import { DataError } from '../../common/data-error.ts';
+import type { Progress } from '../../common/progress.ts';
+import { applyMarked, isOfCatalogue, unmarked } from '../../node/groups/catalogue-format.ts';
+import { TreeHistory } from '../../zookeeper/history/tree-history.ts';
+import { findOwnSource } from '../migrate/sources.ts';
+
+/**
+ * The history in a data directory, whose node may be running.
+ *
+ * @param groupName the default group when undefined
+ * @throws DataError; StorageError
+ */
+export function storedHistory(
+  path: string,
+  groupName: string | undefined,
+  progress: Progress,
+): TreeHistory {
+  const fileSystem = new RealFileSystem();
+  const directory = findOwnSource(path).name;
+  const owner = findDirectoryOwner(fileSystem, directory);
+  if (owner === undefined) throw new DataError(`${directory}: there is no log of Bellwether`);
+  const place = { fileSystem, directory, clusterId: owner.clusterId };
+  const group = groupName === undefined ? undefined : findGroup(new LogHistory(place), groupName);
+  if (groupName !== undefined && group === undefined) {
+    throw new DataError(`${directory} knows no group ${JSON.stringify(groupName)}`);
+  }
+  const log = new LogHistory({ ...place, group });
+  progress.begin('replaying the history', log.bytes);
+  return new TreeHistory({ log, onSlice: (_tree, bytes) => progress.add(bytes) });
+}
+
+/** The last group of that name, even if it has been removed. */
+function findGroup(log: LogHistory, name: string): GroupId | undefined {
+  for (const base of log.bases.toReversed()) {
+    const catalogue = catalogueAt(log, base);
+    let id = catalogue.groups.get(name)?.id;
+    for (const entries of log.entriesAfter(base)) {
+      for (const { kind, data } of entries) {
+        const payload = data.subarray(COMMAND_HEADER_BYTES);
+        if (kind !== 'command' || !isOfCatalogue(payload)) continue;
+        applyMarked(catalogue, payload);
+        id = catalogue.groups.get(name)?.id ?? id;
+      }
+    }
+    if (id !== undefined) return id;
+  }
+  return undefined;
+}
+
+function catalogueAt(log: LogHistory, base: HistoryBase): Catalogue {
+  const catalogue = new Catalogue();
+  const reader = log.openSnapshot(base);
+  const pieces: Uint8Array[] = [];
+  try {
+    // The first chunk is the runtime's own.
+    reader?.readChunk();
+    let chunk = reader?.readChunk();
+    for (; chunk && isOfCatalogue(chunk); chunk = reader?.readChunk()) pieces.push(unmarked(chunk));
+  } finally {
+    reader?.close();
+  }
+  if (pieces.length === 0) return catalogue;
+  const sink = catalogue.restore();
+  sink.write(Buffer.concat(pieces));
+  sink.end();
+  return catalogue;
+}

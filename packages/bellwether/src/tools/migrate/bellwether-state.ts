@@ -1,0 +1,133 @@
+import { Catalogue, COMMAND_HEADER_BYTES } from '@bellwether/cluster/internal';
+import { Coordinator } from '@bellwether/coordination';
+import type { Entry, EntryId, SnapshotMetadata } from '@bellwether/raft';
+import { findDirectoryOwner, LogStore, type SnapshotReader } from '@bellwether/storage';
+import { DataError } from '../../common/data-error.ts';
+import type { Progress } from '../../common/progress.ts';
+import { applyMarked, isOfCatalogue, unmarked } from '../../node/groups/catalogue-format.ts';
+import { applyEntry, type CommandWatcher } from '../../zookeeper/history/apply-entry.ts';
+import { openSteadily } from './open-steadily.ts';
+import { ReadOnlyFiles } from './read-only-files.ts';
+import type { BellwetherSource } from './sources.ts';
+
+/** What the data directory of a node comes to. */
+export interface BellwetherState {
+  readonly coordinator: Coordinator;
+  /** The named groups of the cluster. */
+  readonly catalogue: Catalogue;
+  readonly clusterId: string;
+  readonly nodeId: number;
+  /** The term of the last entry that is known to be committed. */
+  readonly lastTerm: number;
+  /** When the newest command was ordered; 0 when the log has none. */
+  readonly lastTimeMs: number;
+  /** Entries behind it that a leader may yet have committed. */
+  readonly undecided: number;
+  /** 0: there is none. */
+  readonly snapshotIndex: number;
+  readonly firstIndex: number;
+}
+
+const READ_BYTES = 4 * 2 ** 20;
+
+/**
+ * Reads the data of a node, which may be running, and changes nothing.
+ *
+ * @param entries logged: also those that it does not know to be committed, as it would as the next leader
+ * @throws StorageError; DataError
+ */
+export function loadBellwether(
+  source: BellwetherSource,
+  progress: Progress,
+  watcher?: CommandWatcher,
+  entries: 'committed' | 'logged' = 'committed',
+): BellwetherState {
+  const { log, clusterId, nodeId } = openSteadily(() => openLog(source));
+  try {
+    const coordinator = new Coordinator();
+    const snapshot = log.snapshot();
+    const catalogue = new Catalogue();
+    restore({ coordinator, catalogue }, log, progress);
+    const commit = entries === 'logged' ? log.lastIndex() : log.hardState().commit;
+    const applied = { lastTerm: snapshot.term, lastTimeMs: 0 };
+    const from = snapshot.index + 1;
+    progress.begin('applying the log', log.logBytes);
+    for (let next = from; next <= commit;) {
+      for (const entry of log.entries(next, commit, READ_BYTES)) {
+        applyEntry(coordinator, entry, applied, watcher);
+        applyToCatalogue(catalogue, entry);
+        progress.add(entry.data.length);
+        next = entry.index + 1;
+      }
+    }
+    const undecided = log.lastIndex() - Math.max(commit, snapshot.index);
+    const places = { snapshotIndex: snapshot.index, firstIndex: log.firstIndex() };
+    return { coordinator, catalogue, clusterId, nodeId, ...applied, undecided, ...places };
+  } finally {
+    log.close();
+  }
+}
+
+type Owner = Pick<BellwetherState, 'clusterId' | 'nodeId'>;
+
+/** The last entry of a node's log, and whose it is. @throws StorageError; DataError */
+export function logEndOf(source: BellwetherSource): EntryId & Owner {
+  const { log, ...owner } = openLog(source);
+  try {
+    const index = log.lastIndex();
+    return { index, term: log.term(index), ...owner };
+  } finally {
+    log.close();
+  }
+}
+
+function openLog({ name }: BellwetherSource): Owner & { readonly log: LogStore } {
+  const fileSystem = new ReadOnlyFiles();
+  const owner = findDirectoryOwner(fileSystem, name);
+  if (owner === undefined) throw new DataError(`${name}: there is no log of Bellwether`);
+  return { ...owner, log: LogStore.open({ fileSystem, directory: name, ...owner }) };
+}
+
+function restore(state: DefaultGroup, log: LogStore, progress: Progress): void {
+  const reader = log.openSnapshot();
+  if (reader === undefined) return;
+  const { index }: SnapshotMetadata = reader.metadata;
+  progress.begin('reading the snapshot', reader.bytes);
+  // The first chunk is the runtime's own.
+  reader.readChunk();
+  function* chunks(from: SnapshotReader): Generator<Uint8Array> {
+    for (let chunk = from.readChunk(); chunk !== undefined; chunk = from.readChunk()) {
+      yield chunk;
+      progress.add(chunk.length);
+    }
+  }
+  restoreChunks(state, chunks(reader), index);
+  reader.close();
+}
+
+type DefaultGroup = Pick<BellwetherState, 'coordinator' | 'catalogue'>;
+
+/** Restores the chunks of a snapshot that follow its preamble. */
+export function restoreChunks(
+  { coordinator, catalogue }: DefaultGroup,
+  chunks: Iterable<Uint8Array>,
+  index: number,
+): void {
+  const pieces: Uint8Array[] = [];
+  coordinator.restoreBegin();
+  for (const chunk of chunks) {
+    if (isOfCatalogue(chunk)) pieces.push(unmarked(chunk));
+    else coordinator.restoreChunk(chunk);
+  }
+  coordinator.restoreEnd(index);
+  if (pieces.length === 0) return;
+  const sink = catalogue.restore();
+  sink.write(Buffer.concat(pieces));
+  sink.end();
+}
+
+/** Ignores an entry that is about anything else. */
+export function applyToCatalogue(catalogue: Catalogue, { kind, data }: Entry): void {
+  const payload = data.subarray(COMMAND_HEADER_BYTES);
+  if (kind === 'command' && isOfCatalogue(payload)) applyMarked(catalogue, payload);
+}

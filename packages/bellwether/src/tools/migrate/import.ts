@@ -1,0 +1,130 @@
+import { beginWith, Coordinator } from '@bellwether/coordination';
+import {
+  epochOf,
+  firstZxidOf,
+  type Proof,
+  zookeeperPassword,
+  ZXID_MAX,
+  zxidText,
+} from '@bellwether/zookeeper-files';
+import { DataError } from '../../common/data-error.ts';
+import type { Progress } from '../../common/progress.ts';
+import { bestSource } from './best-source.ts';
+import { checkIsFree, writeInitialDirectory } from './initial-directory.ts';
+import type { Source } from './sources.ts';
+import { type LoadOptions, loadZookeeper, type ZookeeperState } from './zookeeper-state.ts';
+
+export interface ImportOptions {
+  readonly progress: Progress;
+  /** The new data directory; undefined: only says what would be. */
+  readonly to: string | undefined;
+  readonly clusterId: string;
+  readonly damage: LoadOptions['damage'];
+  /** recent: kept if the last transaction is so young that their clients may come back. */
+  readonly sessions: 'keep' | 'drop' | 'recent';
+  readonly nowMs: number;
+}
+
+export interface ImportReport {
+  readonly source: string;
+  readonly znodes: number;
+  readonly sessions: number;
+  readonly sessionsDropped: number;
+  readonly ephemeralsDeleted: number;
+  /** The zxid of the last transaction that was read. */
+  readonly lastZxid: string;
+  /** Where the cluster goes on: above all that any client has seen. */
+  readonly nextZxid: string;
+  readonly digest: Proof['digest'];
+  /** The digest of the imported state: equal wherever the same was imported. */
+  readonly stateDigest: string;
+  readonly notes: readonly string[];
+}
+
+/** After this no client waits for its session any more. */
+const RECENT_MS = 3_600_000;
+const PATHS_NAMED = 3;
+
+/**
+ * Makes a data directory for the founders of a cluster of what servers of ZooKeeper have left. Their files stay as
+ * they are, and when anything is wrong there is no directory.
+ *
+ * @throws DataError; ZookeeperFileError; the system's error
+ */
+export async function importEnsemble(
+  sources: readonly Source[],
+  options: ImportOptions,
+): Promise<ImportReport> {
+  const { progress, to, clusterId, damage } = options;
+  if (to !== undefined) checkIsFree(to);
+  const best = await bestSource(sources, progress);
+  let before = 0;
+  const keepsSessions = (count: number, lastTimeMs: number): boolean => {
+    before = count;
+    if (options.sessions !== 'recent') return options.sessions === 'keep';
+    return options.nowMs - lastTimeMs < RECENT_MS;
+  };
+  const found = await loadZookeeper(best.source, { progress, damage, keepsSessions });
+  const notes = [...best.notes, ...found.notes, ...checked(found, damage)];
+  // The name of a backup says nothing of its epoch.
+  const epoch = Math.max(best.epoch, epochOf(found.lastZxid));
+  const index = firstZxidOf(epoch + 1);
+  if (index > ZXID_MAX) throw new DataError(`epoch ${epoch} is beyond what can be counted`);
+  const coordinator = settled(found, index);
+  const timeMs = found.lastTimeMs;
+  if (to !== undefined) {
+    await writeInitialDirectory(to, { coordinator, clusterId, origin: 'import', timeMs }, progress);
+  }
+  return {
+    source: best.source.name,
+    znodes: coordinator.znodeCount,
+    sessions: found.sessions.size,
+    sessionsDropped: before - found.sessions.size,
+    ephemeralsDeleted: found.ownerless.length,
+    lastZxid: zxidText(found.lastZxid),
+    nextZxid: zxidText(index),
+    digest: found.proof.digest,
+    stateDigest: coordinator.digest(),
+    notes,
+  };
+}
+
+/** What speaks against the result: reasons to refuse it, or notes where damage is to be skipped. */
+function checked(found: ZookeeperState, damage: LoadOptions['damage']): readonly string[] {
+  const { gaps, proof, withoutAcl } = found;
+  const [gap] = gaps;
+  const problems = [
+    ...(gap === undefined
+      ? []
+      : [`transactions are missing between ${zxidText(gap.after)} and ${zxidText(gap.before)}`]),
+    ...(proof.digest === 'differs'
+      ? ['the tree is not what the server had: its digest differs, so logs are missing']
+      : []),
+    ...(withoutAcl.length === 0 ? [] : [`no ACL is known for ${some(withoutAcl)}`]),
+  ];
+  if (problems.length === 0) return [];
+  if (damage === 'skip' && withoutAcl.length === 0) return problems;
+  const advice = withoutAcl.length > 0 ? '' : ', or take what there is with --skip-damaged';
+  const refusal = `${problems.join('; ')}: use the directory of another server${advice}`;
+  const read = `read: ${[found.snapshot ?? 'no snapshot', ...found.logs].join(', ')}`;
+  throw new DataError([refusal, read, ...found.notes].join('\n'));
+}
+
+function settled({ state, sessions }: ZookeeperState, index: number): Coordinator {
+  const kept = [...sessions].map(([clientId, timeoutMs]) => {
+    return { clientId, timeoutMs, passwd: zookeeperPassword(clientId) };
+  });
+  const orphans = state.finish(kept);
+  if (orphans.length > 0) {
+    throw new DataError(`${some(orphans)} have no parent: use the directory of another server`);
+  }
+  const coordinator = new Coordinator();
+  beginWith(coordinator, state, index);
+  return coordinator;
+}
+
+function some(paths: readonly string[]): string {
+  const more = paths.length - PATHS_NAMED;
+  const named = paths.slice(0, PATHS_NAMED).join(', ');
+  return more > 0 ? `${named} and ${more} more` : named;
+}

@@ -1,0 +1,156 @@
+import { allZnodes, lastZxid, type ZnodeView } from '@bellwether/coordination';
+import { type Proof, wideId, zxidText } from '@bellwether/zookeeper-files';
+import type { Progress } from '../../common/progress.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import { type BellwetherState, loadBellwether } from './bellwether-state.ts';
+import { BellwetherHistory, type PathEvent, ZookeeperHistory } from './path-history.ts';
+import type { BellwetherSource, Source, ZookeeperSource } from './sources.ts';
+import { largestSubtrees, type Subtree } from './subtrees.ts';
+import { loadZookeeper, readLog } from './zookeeper-state.ts';
+
+export interface InspectedSession {
+  /** In hexadecimal. */
+  readonly id: string;
+  readonly timeoutMs: number;
+  readonly ephemerals: number;
+}
+
+/** What files hold, without who wrote them. */
+interface Content {
+  readonly znodes: number;
+  /** Bytes of all paths and data. */
+  readonly bytes: number;
+  readonly ephemerals: number;
+  readonly sessions: readonly InspectedSession[];
+  readonly largest: readonly Subtree[];
+}
+
+export interface InspectionReport extends Content {
+  readonly system: 'ZooKeeper' | 'Bellwether';
+  readonly source: string;
+  readonly lastZxid: string;
+  /** When that was; undefined when no log tells. */
+  readonly lastChangeMs: number | undefined;
+  /** Whether the tree is the one that the server had: undefined for Bellwether, which proves it elsewhere. */
+  readonly digest: Proof['digest'] | undefined;
+  readonly readFrom: readonly string[];
+  /** What is unusual about them, as sentences. */
+  readonly notes: readonly string[];
+  /** What was done to the path that was asked for. */
+  readonly history: readonly PathEvent[] | undefined;
+}
+
+export interface InspectOptions {
+  readonly progress: Progress;
+  /** How many subtrees the report lists. */
+  readonly subtrees: number;
+  /** Whose history is wanted. */
+  readonly path?: string | undefined;
+}
+
+/**
+ * Reads what is there, and changes nothing.
+ *
+ * @throws ZookeeperFileError; StorageError; DataError; the system's error
+ */
+export async function inspect(source: Source, options: InspectOptions): Promise<InspectionReport> {
+  return source.kind === 'zookeeper'
+    ? await inspectZookeeper(source, options)
+    : inspectBellwether(source, options);
+}
+
+async function inspectZookeeper(
+  source: ZookeeperSource,
+  options: InspectOptions,
+): Promise<InspectionReport> {
+  const { progress, path } = options;
+  const found = await loadZookeeper(source, { progress, damage: 'refuse' });
+  const { state, sessions, proof, gaps, ownerless } = found;
+  const gapNotes = gaps.map(
+    ({ after, before }) =>
+      `transactions are missing between ${zxidText(after)} and ${zxidText(before)}`,
+  );
+  const goneNotes =
+    ownerless.length === 0
+      ? []
+      : [
+          `${ownerless.length} ephemerals of sessions that are gone: a server deletes them as it starts`,
+        ];
+  return {
+    system: 'ZooKeeper',
+    source: source.name,
+    lastZxid: zxidText(found.lastZxid),
+    lastChangeMs: found.lastTimeMs || undefined,
+    ...contentOf(state.allZnodes(), sessions, options.subtrees),
+    digest: proof.digest,
+    readFrom: [...(found.snapshot === undefined ? [] : [found.snapshot]), ...found.logs],
+    notes: [...found.notes, ...gapNotes, ...goneNotes],
+    history: path === undefined ? undefined : await zookeeperHistory(source, path, progress),
+  };
+}
+
+/** From all logs that are still there, also those that no start would read. */
+async function zookeeperHistory(
+  { logs }: ZookeeperSource,
+  path: string,
+  progress: Progress,
+): Promise<readonly PathEvent[]> {
+  const history = new ZookeeperHistory(path);
+  const total = logs.reduce((sum, { bytes }) => sum + bytes, 0);
+  progress.begin(`looking for ${path}`, total);
+  for (const log of logs) {
+    await readLog(log, { progress, damage: 'skip' }, (transaction) => history.add(transaction));
+  }
+  return history.events;
+}
+
+function inspectBellwether(source: BellwetherSource, options: InspectOptions): InspectionReport {
+  const { progress, path, subtrees } = options;
+  const history = path === undefined ? undefined : new BellwetherHistory(path);
+  const found = loadBellwether(source, progress, history);
+  const { coordinator, undecided, snapshotIndex, lastTimeMs } = found;
+  const sessions = new Map<bigint, number>();
+  for (const { id, clientId, timeoutMs } of coordinator.sessions.values()) {
+    sessions.set(clientId ?? BigInt(id), timeoutMs);
+  }
+  const note = `${undecided} entries behind it, which a leader may or may not have committed`;
+  return {
+    system: 'Bellwether',
+    source: `${source.name}, ${ownerText(found)}`,
+    lastZxid: zxidText(lastZxid(coordinator)),
+    lastChangeMs: lastTimeMs || undefined,
+    ...contentOf(allZnodes(coordinator), sessions, subtrees),
+    digest: undefined,
+    readFrom: [...(snapshotIndex === 0 ? [] : [`snapshot of ${zxidText(snapshotIndex)}`]), 'log'],
+    notes: undecided === 0 ? [] : [note],
+    history: history?.events,
+  };
+}
+
+/** An import that no node has begun with yet has no number. */
+const ownerText = ({ nodeId, clusterId }: BellwetherState): string =>
+  `${nodeId === 0 ? 'for any node' : `node ${serverIdOf(nodeId)}`} of cluster "${clusterId}"`;
+
+function contentOf(
+  znodes: Iterable<ZnodeView>,
+  timeouts: ReadonlyMap<bigint, number>,
+  subtrees: number,
+): Content {
+  const owned = new Map<bigint, number>();
+  let count = 0;
+  let bytes = 0;
+  let ephemerals = 0;
+  for (const znode of znodes) {
+    count++;
+    bytes += znode.path.length + znode.dataLength;
+    if (znode.ephemeralOwner === 0) continue;
+    ephemerals++;
+    const owner = wideId(znode.ephemeralOwnerHigh, znode.ephemeralOwnerLow);
+    owned.set(owner, (owned.get(owner) ?? 0) + 1);
+  }
+  const sessions = [...timeouts].map(([id, timeoutMs]) => {
+    return { id: `0x${id.toString(16)}`, timeoutMs, ephemerals: owned.get(id) ?? 0 };
+  });
+  sessions.sort((a, b) => b.ephemerals - a.ephemerals);
+  return { znodes: count, bytes, ephemerals, sessions, largest: largestSubtrees(znodes, subtrees) };
+}

@@ -1,0 +1,172 @@
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, dirname, extname, join, resolve } from 'node:path';
+import { dataFileOf } from '@bellwether/zookeeper-files';
+import { DataError } from '../../common/data-error.ts';
+import { describeFileError } from '../../common/file-errors.ts';
+import { readSettingsFile } from '../../common/settings-file.ts';
+import { Findings } from '../../config/findings.ts';
+import { readProperties } from '../../config/properties.ts';
+import { type InputFile, kindOfInput } from '../../zookeeper/backup-format/file-content.ts';
+
+/** A snapshot or a log of ZooKeeper. */
+export interface StoredFile extends InputFile {
+  /** By its name; undefined when that says nothing. */
+  readonly zxid: number | undefined;
+}
+
+/** What one server of ZooKeeper has left. Files are in the order of their zxids. */
+export interface ZookeeperSource {
+  readonly kind: 'zookeeper';
+  readonly name: string;
+  readonly snapshots: readonly StoredFile[];
+  readonly logs: readonly StoredFile[];
+  /** The epoch of the leader that it followed last; undefined for a server on its own. */
+  readonly currentEpoch: number | undefined;
+}
+
+/** The data directory of a node of Bellwether. */
+export interface BellwetherSource {
+  readonly kind: 'bellwether';
+  readonly name: string;
+}
+
+export type Source = ZookeeperSource | BellwetherSource;
+
+const SETTINGS = ['.cfg', '.conf', '.properties'];
+const OWN_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.(state|snap))$/;
+/** Where a node that is started with a zoo.cfg has its data. */
+const OWN_SUBDIRECTORY = 'bellwether';
+
+/**
+ * Finds what can be read at each path: a data directory, a `version-2`, a single file, or the zoo.cfg that names the
+ * directories. A directory that has logs alone belongs to the one before it that has none.
+ *
+ * @throws DataError
+ */
+export function findSources(paths: readonly (string | InputFile)[]): readonly Source[] {
+  const sources: Source[] = [];
+  for (const path of paths) {
+    const next =
+      typeof path === 'string' ? findSource(resolve(path)) : ofFile({ ...path, zxid: undefined });
+    const last = sources.at(-1);
+    if (next.kind === 'zookeeper' && next.snapshots.length === 0 && last?.kind === 'zookeeper') {
+      if (last.logs.length === 0) {
+        sources[sources.length - 1] = { ...last, logs: next.logs };
+        continue;
+      }
+    }
+    sources.push(next);
+  }
+  return sources;
+}
+
+function findSource(path: string): Source {
+  try {
+    if (statSync(path).isDirectory()) return inDirectory(path, [path]);
+    if (SETTINGS.includes(extname(path).toLowerCase())) return bySettings(path);
+    return ofFile(storedFile(path));
+  } catch (error) {
+    if (error instanceof DataError) throw error;
+    throw new DataError(`${path}: ${describeFileError(error)}`);
+  }
+}
+
+/** One snapshot or log, whatever it is called. */
+function ofFile(file: StoredFile): Source {
+  const { path } = file;
+  const kind = kindOfInput(file);
+  if (kind === 'cluster') {
+    throw new DataError(`${path}: this is a whole-cluster backup: use "bellwether restore"`);
+  }
+  if (kind === 'bellwether' && file.content !== undefined) {
+    throw new DataError(`${path}: this is one file of a node: name its data directory`);
+  }
+  if (kind === 'bellwether') return { kind: 'bellwether', name: dirname(path) };
+  const isLog = kind === 'log' || dataFileOf(basename(path))?.kind === 'log';
+  const files = isLog ? { snapshots: [], logs: [file] } : { snapshots: [file], logs: [] };
+  return { kind: 'zookeeper', name: path, ...files, currentEpoch: undefined };
+}
+
+function bySettings(path: string): Source {
+  const properties = readProperties(readSettingsFile(path), path, new Findings());
+  const valueOf = (wanted: string): string | undefined =>
+    properties.find(({ key }) => key.toLowerCase() === wanted.toLowerCase())?.value;
+  const dataDir = valueOf('dataDir');
+  if (dataDir === undefined) throw new DataError(`${path}: it names no dataDir`);
+  const here = dirname(path);
+  const logDir = valueOf('dataLogDir') || dataDir;
+  return inDirectory(resolve(here, dataDir), [resolve(here, dataDir), resolve(here, logDir)]);
+}
+
+function inDirectory(name: string, directories: readonly string[]): Source {
+  const found = directories.flatMap((each) => [each, join(each, 'version-2')]);
+  const files = [...new Set(found)].flatMap(filesIn);
+  if (files.length > 0) {
+    const ofKind = (kind: 'snapshot' | 'log'): readonly StoredFile[] =>
+      files
+        .filter((path) => dataFileOf(basename(path))?.kind === kind)
+        .map(storedFile)
+        .sort((a, b) => (a.zxid ?? 0) - (b.zxid ?? 0));
+    const [snapshots, logs] = [ofKind('snapshot'), ofKind('log')];
+    return { kind: 'zookeeper', name, snapshots, logs, currentEpoch: readEpoch(found) };
+  }
+  const own = ownIn(name);
+  if (own !== undefined) return own;
+  const expected =
+    'neither snapshot.* and log.* of ZooKeeper (in it or in version-2), nor data of Bellwether';
+  throw new DataError(`${name}: there is ${expected}`);
+}
+
+/** The data of a node, also where the files of the ZooKeeper before it lie beside them. @throws DataError */
+export function findOwnSource(path: string): BellwetherSource {
+  const own = ownIn(resolve(path));
+  if (own === undefined) throw new DataError(`${path} is no data directory of Bellwether`);
+  return own;
+}
+
+/** The directory that holds a node's data, or would: a node may be empty, or have set it all aside. */
+export function ownDirectoryIn(path: string): string {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
+    throw new DataError(`${path} is not a directory`);
+  }
+  const below = join(resolve(path), OWN_SUBDIRECTORY);
+  const isBelow = statSync(below, { throwIfNoEntry: false })?.isDirectory() === true;
+  return ownIn(resolve(path))?.name ?? (isBelow ? below : resolve(path));
+}
+
+/** Where a node with this `dataDir` expects its data. `myid` is the sign of a zoo.cfg. */
+export function ownTargetIn(path: string): string {
+  const directory = ownDirectoryIn(path);
+  const isBare = ownIn(directory) === undefined && namesIn(directory).includes('myid');
+  return isBare ? join(directory, OWN_SUBDIRECTORY) : directory;
+}
+
+function ownIn(directory: string): BellwetherSource | undefined {
+  const name = [directory, join(directory, OWN_SUBDIRECTORY)].find((each) =>
+    namesIn(each).some((file) => OWN_FILE.test(file)),
+  );
+  return name === undefined ? undefined : { kind: 'bellwether', name };
+}
+
+const namesIn = (directory: string): readonly string[] =>
+  existsSync(directory) ? readdirSync(directory) : [];
+
+const filesIn = (directory: string): readonly string[] =>
+  namesIn(directory)
+    .filter((name) => dataFileOf(name) !== undefined)
+    .map((name) => join(directory, name))
+    .filter((path) => statSync(path).isFile());
+
+function storedFile(path: string): StoredFile {
+  return { path, bytes: statSync(path).size, zxid: dataFileOf(basename(path))?.zxid };
+}
+
+function readEpoch(directories: readonly string[]): number | undefined {
+  const file = directories
+    .map((each) => join(each, 'currentEpoch'))
+    .find((path) => existsSync(path));
+  if (file === undefined) return undefined;
+  const text = readFileSync(file, 'utf8').trim();
+  // A crash may leave it empty; the zxids tell the epoch too.
+  return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
+}

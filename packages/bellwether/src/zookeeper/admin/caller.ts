@@ -1,0 +1,123 @@
+/* Who sent an HTTP request, in the terms of ACLs. */
+import { isUtf8 } from 'node:buffer';
+import { timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { TLSSocket } from 'node:tls';
+import { certificateOf } from '@bellwether/basics';
+import type { Identity } from '@bellwether/protocol';
+import { SASL_HEADER } from '../../common/admin-headers.ts';
+import { Refusal } from '../../common/refusal.ts';
+import { certifiedIdentities } from '../../tls/certified.ts';
+import { Credentials } from '../connections/credentials.ts';
+import { DigestScheme } from '../connections/digest-scheme.ts';
+import type { Reader } from '../reports/visible-paths.ts';
+import type { ServerConfig } from '../server-config.ts';
+
+export interface Caller {
+  readonly address: string;
+  /** The same as a ZooKeeper client would have with this address, certificate and password. */
+  readonly identities: readonly Identity[];
+  /** No scheme accepts a password that it sent. In scheme digest, any password is some user's. */
+  readonly hasWrongPassword: boolean;
+}
+
+/** Accepts a password however it arrived: see `isConfidential`. */
+export function callerOf(request: IncomingMessage, settings: ServerConfig): Caller {
+  const { socket } = request;
+  const { remoteAddress: address = '' } = socket;
+  const credentials = new Credentials(address);
+  const certificate = isSecure(socket) ? certificateOf(socket) : undefined;
+  if (certificate !== undefined) {
+    const superSubject = settings.security?.superSubject;
+    for (const one of certifiedIdentities(certificate.raw, superSubject)) credentials.add(one);
+  }
+  let hasWrongPassword = false;
+  for (const password of passwordsIn(request)) {
+    const bySasl = saslIdentities(password, settings);
+    for (const identity of bySasl) credentials.add(identity);
+    const byDigest = credentials.authenticate(
+      'digest',
+      password,
+      new DigestScheme(settings.digest),
+    );
+    hasWrongPassword ||= !byDigest && bySasl.length === 0;
+  }
+  return { address, identities: credentials.identities, hasWrongPassword };
+}
+
+export const isSuperUser = ({ identities }: Caller): boolean =>
+  identities.some(({ scheme }) => scheme === 'super');
+
+/** Why the client ports would reject this caller; undefined if they would accept it. */
+function whyNoAccess(caller: Caller, settings: ServerConfig): string | undefined {
+  const { requiredSchemes = [], client, security } = settings;
+  const hasAnyOf = (schemes: readonly string[]): boolean =>
+    caller.identities.some(({ scheme }) => schemes.includes(scheme));
+  if (caller.hasWrongPassword) return 'wrong user or password';
+  if (requiredSchemes.length > 0 && !hasAnyOf(requiredSchemes)) {
+    return `log in: znodes are for users of scheme ${requiredSchemes.join(', ')}`;
+  }
+  const needsCertificate = client.port === undefined && security?.clients?.callers === 'need';
+  // The super user's password also counts: plain HTTP and most browsers present no certificate.
+  if (!needsCertificate || hasAnyOf(['x509', 'super'])) return undefined;
+  return security.admin === undefined
+    ? 'clients need a certificate, and this admin server has no HTTPS (tls.admin): log in as a super user'
+    : 'clients need a certificate: present one over HTTPS, or log in as a super user';
+}
+
+/** @throws Refusal for a caller that the client ports would reject */
+export function checkAccess(caller: Caller, settings: ServerConfig): void {
+  const reason = whyNoAccess(caller, settings);
+  if (reason !== undefined) throw new Refusal(403, reason);
+}
+
+/** The caller as a report's reader. A password that crossed a network in plaintext is ignored. */
+export function readerOf(request: IncomingMessage, settings: ServerConfig): Reader {
+  const caller = callerOf(request, settings);
+  const identities = caller.identities.filter(
+    ({ scheme }) => isConfidential(request) || scheme === 'ip',
+  );
+  return whyNoAccess({ ...caller, identities }, settings) === undefined ? identities : undefined;
+}
+
+/** Each `user:password` of a request: `digest ...` is ZooKeeper's form, `Basic` is curl's. */
+export function passwordsIn({ headers }: IncomingMessage): readonly Buffer[] {
+  return [headers.authorization, headers[SASL_HEADER]].flatMap((header) => {
+    const [, scheme = '', proof = ''] = /^(\S+) +(\S.*)$/.exec(String(header ?? '')) ?? [];
+    if (scheme.toLowerCase() === 'basic') return [Buffer.from(proof, 'base64')];
+    if (scheme.toLowerCase() !== 'digest') return [];
+    // A header holds bytes: curl sends UTF-8, Python Latin-1.
+    const sent = Buffer.from(proof, 'latin1');
+    return [isUtf8(sent) ? sent : Buffer.from(proof, 'utf8')];
+  });
+}
+
+function saslIdentities(proof: Buffer, settings: ServerConfig): readonly Identity[] {
+  const user = proof.toString('utf8').split(':', 1)[0]!;
+  const password = settings.saslUsers.get(user);
+  if (password === undefined) return [];
+  const expected = Buffer.from(`${user}:${password}`);
+  if (proof.length !== expected.length || !timingSafeEqual(proof, expected)) return [];
+  const identity = { scheme: 'sasl', id: user };
+  const isSuper = settings.saslSuperUsers?.includes(user) === true;
+  return isSuper ? [{ scheme: 'super', id: user }, identity] : [identity];
+}
+
+export function isSecure(socket: IncomingMessage['socket']): socket is TLSSocket {
+  return 'encrypted' in socket && socket.encrypted === true;
+}
+
+export function isLoopback(address: string): boolean {
+  return address === '::1' || /^(::ffff:)?127\./.test(address);
+}
+
+/** Whether a password in this request was safe from eavesdroppers. */
+export function isConfidential({ socket }: IncomingMessage): boolean {
+  return isSecure(socket) || isLoopback(socket.remoteAddress ?? '');
+}
+
+/** From this machine, and not through a proxy or under a DNS name that another party controls. */
+export function isLocal({ socket, headers: { host = '' } }: IncomingMessage): boolean {
+  const isLocalName = /^(localhost|[\d.]+|\[[\da-f:.]+\])(:\d+)?$/i.test(host);
+  return isLocalName && isLoopback(socket.remoteAddress ?? '');
+}

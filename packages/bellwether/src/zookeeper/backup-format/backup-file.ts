@@ -1,0 +1,89 @@
+import { statSync } from 'node:fs';
+import { resolve, sep } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { isClusterError, isPacked, writeOutput } from '@bellwether/cluster/internal';
+import { isStandardOutput, isStream, STANDARD_STREAM } from '@bellwether/storage';
+import { DataError } from '../../common/data-error.ts';
+import { describeFileError } from '../../common/file-errors.ts';
+import type { Progress } from '../../common/progress.ts';
+import type { BackupContent } from './backup-content.ts';
+import { BackupReader, type BackupSummary } from './backup-reader.ts';
+import { kindOfFile } from './file-content.ts';
+
+export interface SavedBackup extends BackupSummary {
+  readonly file: string;
+  /** The size of the file, packed if it is. */
+  readonly bytes: number;
+}
+
+/**
+ * Where a backup goes. In a directory, or a path that ends with a slash, it gets the name that ZooKeeper looks for.
+ *
+ * @throws DataError when something is there that is no backup
+ */
+export function backupPath(wanted: string, zxid: number): string {
+  const stream = streamPath(wanted);
+  if (stream !== undefined) return stream;
+  const there = statSync(wanted, { throwIfNoEntry: false });
+  if (there?.isDirectory() ?? (wanted.endsWith('/') || wanted.endsWith(sep))) {
+    return resolve(wanted, `snapshot.${zxid.toString(16)}`);
+  }
+  const replaced = ['empty', isPacked(wanted) ? 'gzip' : 'snapshot'];
+  if (there !== undefined && !(there.isFile() && replaced.includes(kindOfFile(wanted)))) {
+    const isOfCluster = there.isFile() && kindOfFile(wanted) === 'cluster';
+    const what = isOfCluster ? 'a whole-cluster backup: add --all, or' : 'no backup:';
+    throw new DataError(`${wanted} is there and is ${what} name another file`);
+  }
+  return resolve(wanted);
+}
+
+/** Undefined unless it is standard output, a pipe or a device. @throws DataError for a terminal */
+export function streamPath(wanted: string): string | undefined {
+  if (isStandardOutput(wanted) && process.stdout.isTTY) {
+    throw new DataError('standard output is a terminal: redirect it, or name a file');
+  }
+  if (wanted === STANDARD_STREAM) return wanted;
+  return isStandardOutput(wanted) || isStream(wanted) ? resolve(wanted) : undefined;
+}
+
+/**
+ * Writes a backup, and checks it on the way. A file is complete and on disk, or as it was before.
+ *
+ * @throws DataError; ZookeeperFileError
+ */
+export async function saveBackup(
+  content: BackupContent,
+  file: string,
+  progress?: Progress,
+): Promise<SavedBackup> {
+  const reader = new BackupReader('the backup');
+  const name = file === STANDARD_STREAM ? 'standard output' : file;
+  let summary: BackupSummary | undefined;
+  let bytes = 0;
+  async function* checked(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of content.chunks) {
+      reader.feed(chunk);
+      progress?.add(chunk.length);
+      yield chunk;
+    }
+    summary = reader.end();
+  }
+  async function* counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      yield chunk;
+    }
+  }
+  const write = (chunks: AsyncIterable<Uint8Array>): Promise<void> =>
+    writeOutput(file, counted(chunks));
+  progress?.begin(`writing ${name}`, content.bytes);
+  try {
+    await (isPacked(file) ? pipeline(checked(), createGzip(), write) : write(checked()));
+    return { ...summary!, file, bytes };
+  } catch (error) {
+    if (isClusterError(error)) throw new DataError(error.message);
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    throw new DataError(`${name} can't be written: ${describeFileError(error)}`);
+  }
+}

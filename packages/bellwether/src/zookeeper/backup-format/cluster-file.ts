@@ -1,0 +1,143 @@
+/* A whole-cluster backup of a server: an archive whose parts are snapshots in ZooKeeper's format. */
+import { statSync } from 'node:fs';
+import { resolve, sep } from 'node:path';
+import {
+  ARCHIVE_MAGIC,
+  checkKind,
+  decodeArchive,
+  groupLabel,
+  type Image,
+  type Manifest,
+  type Part,
+  saveArchive,
+} from '@bellwether/cluster/internal';
+import { STANDARD_STREAM } from '@bellwether/storage';
+import { DataError } from '../../common/data-error.ts';
+import { describeFileError } from '../../common/file-errors.ts';
+import type { Progress } from '../../common/progress.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import { streamPath } from './backup-file.ts';
+import { BackupReader, type BackupSummary } from './backup-reader.ts';
+import { type InputFile, kindOfInput, unpacked } from './file-content.ts';
+
+/** One tree in a whole-cluster backup. */
+export interface GroupSummary extends BackupSummary {
+  /** Null for the default group. */
+  readonly name: string | null;
+  /** The servers on which it lives; null for all. */
+  readonly nodes: readonly number[] | null;
+  /** The distance of its port from each node's client port. */
+  readonly portOffset: number;
+}
+
+export interface ClusterSummary {
+  readonly clusterId: string;
+  readonly createdMs: number;
+  /** The default group first. */
+  readonly groups: readonly GroupSummary[];
+}
+
+export interface SavedCluster extends ClusterSummary {
+  readonly file: string;
+  readonly bytes: number;
+}
+
+/** `20261226T193000Z` */
+export const timeStamp = (): string => new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
+
+/** Where the backup goes. In a directory, or a path that ends with a slash, it is named by the time. */
+export function clusterBackupPath(wanted: string): string {
+  const stream = streamPath(wanted);
+  if (stream !== undefined) return stream;
+  const there = statSync(wanted, { throwIfNoEntry: false });
+  const isDirectory = there?.isDirectory() ?? (wanted.endsWith('/') || wanted.endsWith(sep));
+  return isDirectory ? resolve(wanted, `cluster-${timeStamp()}.backup`) : resolve(wanted);
+}
+
+/**
+ * Checks each tree on the way, and the file before it gets its name.
+ *
+ * @throws DataError; ClusterError; ZookeeperFileError; what the image throws
+ */
+export async function saveClusterBackup(
+  image: Image,
+  file: string,
+  progress?: Progress,
+): Promise<SavedCluster> {
+  const groups: GroupSummary[] = [];
+  try {
+    const { bytes } = await saveArchive(checked(image, groups, progress), file);
+    const { clusterId, createdMs } = image.manifest;
+    return { file, bytes, clusterId, createdMs, groups };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    const name = file === STANDARD_STREAM ? 'standard output' : file;
+    throw new DataError(`${name} can't be written: ${describeFileError(error)}`);
+  }
+}
+
+/** Reads all of it. @throws DataError; ClusterError; ZookeeperFileError */
+export async function verifyClusterBackup(image: Image): Promise<ClusterSummary> {
+  const groups: GroupSummary[] = [];
+  for await (const { chunks } of checked(image, groups).parts) {
+    for await (const chunk of chunks) void chunk;
+  }
+  const { clusterId, createdMs } = image.manifest;
+  return { clusterId, createdMs, groups };
+}
+
+/** Whether a file is a whole-cluster backup, compressed or not. */
+export async function isClusterBackup(file: InputFile): Promise<boolean> {
+  if (kindOfInput(file) !== 'gzip') return kindOfInput(file) === 'cluster';
+  for await (const chunk of unpacked(file, () => undefined)) {
+    return Buffer.from(chunk.subarray(0, ARCHIVE_MAGIC.length)).toString() === ARCHIVE_MAGIC;
+  }
+  return false;
+}
+
+/** That of a server or of a program. @throws ClusterError; ZookeeperFileError */
+export function openAnyBackup(file: InputFile, progress: Progress): Promise<Image> {
+  progress.begin(`reading ${file.path}`, file.bytes);
+  return decodeArchive(
+    file.path,
+    unpacked(file, (bytes) => progress.add(bytes)),
+  );
+}
+
+/** @throws ClusterError, also for the backup of a program; ZookeeperFileError */
+export async function openClusterBackup(file: InputFile, progress: Progress): Promise<Image> {
+  const image = await openAnyBackup(file, progress);
+  checkKind(file.path, image.manifest.kind, 'server');
+  return image;
+}
+
+function groupSummaryOf(
+  { groups }: Manifest,
+  name: string | null,
+  tree: BackupSummary,
+): GroupSummary {
+  const { nodes, portOffset = 0 } = groups.find((group) => group.name === name) ?? {};
+  return { name, nodes: nodes?.map(serverIdOf) ?? null, portOffset, ...tree };
+}
+
+/** The same image; each tree is added to `summaries` once its checksums have held. */
+function checked(
+  { manifest, parts }: Image,
+  summaries: GroupSummary[],
+  progress?: Progress,
+): Image {
+  async function* chunksOf({ group, bytes, chunks }: Part): AsyncGenerator<Uint8Array> {
+    progress?.begin(`writing ${groupLabel(group)}`, bytes ?? 0);
+    const reader = new BackupReader(`the tree of ${groupLabel(group)}`);
+    for await (const chunk of chunks) {
+      reader.feed(chunk);
+      progress?.add(chunk.length);
+      yield chunk;
+    }
+    summaries.push(groupSummaryOf(manifest, group, reader.end()));
+  }
+  async function* each(): AsyncGenerator<Part> {
+    for await (const part of parts) yield { ...part, chunks: chunksOf(part) };
+  }
+  return { manifest, parts: each() };
+}

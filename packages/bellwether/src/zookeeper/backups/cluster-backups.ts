@@ -1,0 +1,231 @@
+import {
+  encodePartHead,
+  groupLabel,
+  type GroupRecord,
+  type Image,
+  type NodeFailure,
+  nodesToAsk,
+  type Part,
+  PeerStreamError,
+  PeerStreams,
+  readPart,
+  savedGroupOf,
+} from '@bellwether/cluster/internal';
+import { ownsRoot } from '@bellwether/coordination';
+import type { Identity } from '@bellwether/protocol';
+import type { NodeId } from '@bellwether/raft';
+import { ZookeeperFileError } from '@bellwether/zookeeper-files';
+import { DataError } from '../../common/data-error.ts';
+import { Refusal } from '../../common/refusal.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import type { UnnamedServer } from '../../node/groups/default-group.ts';
+import { doorsOf } from '../../node/groups/group-ports.ts';
+import type { BackupContent } from '../backup-format/backup-content.ts';
+import { saveClusterBackup, type SavedCluster } from '../backup-format/cluster-file.ts';
+import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
+import type { Backups } from './backups.ts';
+import { INDETERMINATE, type Restored, type RestoreWishes } from './running-restore.ts';
+
+/** The backups of one tree, on this node or through a peer. */
+export type TreeBackups = Pick<Backups, 'backUp' | 'checkRestore' | 'restore'>;
+
+/** To a peer that has the group. It checks the caller's rights. */
+type Request = { readonly group: string } & (
+  | { readonly type: 'backup'; readonly caller: readonly Identity[] }
+  /** Without the token of a file, it is only checked. */
+  | { readonly type: 'restore'; readonly wishes: RestoreWishes; readonly token?: string }
+);
+
+interface Replica {
+  readonly service: ZookeeperServer;
+  readonly options: ZookeeperServerOptions;
+}
+
+const SUPER_USER = [{ scheme: 'super', id: '' }];
+const NOT_HERE = 404;
+const BUSY = 429;
+
+/** Backups of all groups of a server, also of those that live on other nodes. */
+export class ClusterBackups {
+  readonly #unnamed: UnnamedServer;
+  readonly #options: ZookeeperServerOptions;
+  readonly #replicaOf: (group: string) => Replica | undefined;
+  readonly #streams: PeerStreams<Request>;
+
+  /** @param replicaOf undefined for a group that is not open on this node */
+  constructor(
+    node: { readonly unnamed: UnnamedServer; readonly options: ZookeeperServerOptions },
+    replicaOf: (group: string) => Replica | undefined,
+  ) {
+    this.#unnamed = node.unnamed;
+    this.#options = node.options;
+    this.#replicaOf = replicaOf;
+    this.#streams = new PeerStreams(
+      (to, bytes) => node.options.consensus.sendTo(to, bytes),
+      (request, from) => this.#serve(request, from),
+    );
+  }
+
+  /** The named groups of the cluster. */
+  get groups(): ReadonlyMap<string, GroupRecord> {
+    return this.#unnamed.catalogueLog.catalogue.groups;
+  }
+
+  /**
+   * Writes all groups to a file, and verifies it before it gets its name.
+   *
+   * @throws Refusal; DataError; ClusterError. The file is then as it was
+   */
+  async save(file: string): Promise<SavedCluster> {
+    return await saveClusterBackup(await this.image(SUPER_USER), file);
+  }
+
+  /**
+   * The groups one after the other, each with every write that was acknowledged before this call.
+   *
+   * @param only the named groups to include, as far as they exist; all when absent
+   * @throws Refusal, here or while the parts are read
+   */
+  async image(caller: readonly Identity[], only?: readonly string[]): Promise<Image> {
+    await this.#unnamed.backups.read(caller, () => Promise.resolve());
+    const { consensus, settings, wallMs } = this.#options;
+    const groups = [...this.groups.values()].filter(({ name }) => only?.includes(name) ?? true);
+    const doors = doorsOf(consensus.status, this.#unnamed.inspection.clientPlace?.port ?? 0);
+    const manifest = {
+      kind: 'server',
+      clusterId: settings.clusterId,
+      createdMs: Math.round(wallMs()),
+      members: doors.map(({ id }) => id),
+      basePort: Math.min(...doors.map(({ clientPort }) => clientPort)),
+      newestGroup: this.#unnamed.catalogueLog.catalogue.newest,
+      groups: groups.map(savedGroupOf),
+    } as const;
+    return { manifest, parts: this.#parts([null, ...groups], caller) };
+  }
+
+  /** For a group that is not open on this node; undefined if the cluster has none of that name. */
+  throughPeers(name: string): TreeBackups | undefined {
+    const group = this.groups.get(name);
+    if (group === undefined) return undefined;
+    const request = { type: 'restore', group: name } as const;
+    return {
+      backUp: async (caller, use) => {
+        for await (const { index, bytes = 0, chunks } of this.#parts([group], caller)) {
+          return await use({ zxid: index, bytes, chunks: chunks as BackupContent['chunks'] });
+        }
+        throw new Refusal(NOT_HERE, `there is no group ${name}`);
+      },
+      checkRestore: async (wishes) => void (await this.#ask(group, { ...request, wishes })),
+      restore: (backup, wishes) =>
+        this.#streams.offer(backup, (token) => this.#ask(group, { ...request, wishes, token })),
+    };
+  }
+
+  /** False when the message is of another kind. */
+  onMessage(from: NodeId, bytes: Uint8Array): boolean {
+    return this.#streams.onMessage(from, bytes);
+  }
+
+  async *#parts(
+    groups: readonly (GroupRecord | null)[],
+    caller: readonly Identity[],
+  ): AsyncGenerator<Part> {
+    const { consensus } = this.#options;
+    for (const record of groups) {
+      const group = record?.name ?? null;
+      yield* readPart({
+        group,
+        nodes: record === null ? [consensus.nodeId] : nodesToAsk(record, consensus.status),
+        read: (node) =>
+          group === null || node === consensus.nodeId
+            ? this.#ownTree(group, caller)
+            : this.#streams.request(node, { type: 'backup', group, caller }),
+        isLocalTo: (error) => [undefined, NOT_HERE, BUSY].includes(statusOf(error)),
+        explain: (failures) => refusalOf(group, failures, 503),
+      });
+    }
+  }
+
+  /** The tree stays frozen until the stream is closed. */
+  async *#ownTree(group: string | null, caller: readonly Identity[]): AsyncGenerator<Uint8Array> {
+    const { service, options } = this.#replica(group);
+    let release = (): void => {};
+    let released: Promise<void> | undefined;
+    const content = await new Promise<BackupContent>((resolve, reject) => {
+      const hold = (frozen: BackupContent): Promise<void> => {
+        resolve(frozen);
+        return new Promise((done) => (release = done));
+      };
+      released = service.backups.backUp(caller, hold).catch(reject);
+    });
+    try {
+      if (!ownsRoot(service.coordinator, caller)) {
+        throw new Refusal(
+          403,
+          'this needs a user with all five permissions on /, or the super user',
+        );
+      }
+      const timeMs = options.consensus.status.timeMs ?? options.wallMs();
+      const { zxid: index, bytes } = content;
+      yield encodePartHead({ index, bytes, term: service.leadership.term, timeMs });
+      yield* content.chunks;
+    } finally {
+      release();
+      await released;
+    }
+  }
+
+  #replica(group: string | null): Replica {
+    if (group === null) return { service: this.#unnamed, options: this.#options };
+    const replica = this.#replicaOf(group);
+    if (replica === undefined) throw new Refusal(NOT_HERE, 'the group is not open there');
+    return replica;
+  }
+
+  /** Asks one peer: a file can be sent only once. */
+  async #ask(group: GroupRecord, request: Request & { type: 'restore' }): Promise<Restored> {
+    const { consensus } = this.#options;
+    const node = nodesToAsk(group, consensus.status).find((id) => id !== consensus.nodeId);
+    if (node === undefined) throw refusalOf(group.name, [], 503);
+    try {
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of this.#streams.request(node, request)) chunks.push(chunk);
+      return JSON.parse(Buffer.concat(chunks).toString()) as Restored;
+    } catch (error) {
+      const ifSilent = request.token === undefined ? 503 : INDETERMINATE;
+      throw refusalOf(group.name, [{ node, error: error as Error }], ifSilent);
+    }
+  }
+
+  async *#serve(request: Request, from: NodeId): AsyncGenerator<Uint8Array> {
+    if (request.type === 'backup') return yield* this.#ownTree(request.group, request.caller);
+    const { backups } = this.#replica(request.group).service;
+    const { wishes, token } = request;
+    try {
+      const restored = await (token === undefined
+        ? backups.checkRestore(wishes)
+        : backups.restore(this.#streams.accept(from, token), wishes));
+      yield Buffer.from(JSON.stringify(restored ?? {}));
+    } catch (error) {
+      const isAboutFile = [ZookeeperFileError, DataError, PeerStreamError].some(
+        (kind) => error instanceof kind,
+      );
+      throw isAboutFile ? new Refusal(400, (error as Error).message) : error;
+    }
+  }
+}
+
+const statusOf = (error: Error): number | undefined => (error as Partial<Refusal>).httpStatus;
+
+function refusalOf(
+  group: string | null,
+  failures: readonly NodeFailure[],
+  ifSilent: number,
+): Refusal {
+  const reasons = failures.map(({ node, error }) => `node ${serverIdOf(node)}: ${error.message}`);
+  const last = failures.at(-1);
+  const status = last === undefined ? 503 : (statusOf(last.error) ?? ifSilent);
+  const reason = reasons.join('; ') || 'none of its nodes is connected';
+  return new Refusal(status === NOT_HERE ? 503 : status, `${groupLabel(group)}: ${reason}`);
+}

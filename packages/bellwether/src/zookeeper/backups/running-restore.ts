@@ -1,0 +1,170 @@
+import { realTime } from '@bellwether/basics';
+import type { Consensus } from '@bellwether/cluster/internal';
+import {
+  abandonReplacement,
+  type Coordinator,
+  lastZxid,
+  ReplacementSteps,
+  type StepResult,
+} from '@bellwether/coordination';
+import type { Identity } from '@bellwether/protocol';
+import type { NodeId } from '@bellwether/raft';
+import { zxidText } from '@bellwether/zookeeper-files';
+import { Refusal } from '../../common/refusal.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import type { Waits } from '../../node/waits.ts';
+import { BackupReader, zxidAfterRestore } from '../backup-format/backup-reader.ts';
+import { BACKUP_LIMITS } from '../backup-format/limits.ts';
+import type { RollCall } from './restore-check.ts';
+import { lackOf } from './room.ts';
+import { checkMayDestroyAll } from './tree-rights.ts';
+
+/** Who asks for a restore, and with which options. */
+export interface RestoreWishes {
+  readonly caller: readonly Identity[];
+  /** Zxids go on above this one, too. */
+  readonly aboveZxid: number;
+  /** Members that are down, and have a release that understands a restore. */
+  readonly absent: readonly NodeId[];
+}
+
+/** A restore that has happened. */
+export interface Restored {
+  readonly backupZxid: number;
+  /** The zxid of the entry that did it. */
+  readonly zxid: number;
+  readonly sessionsEnded: number;
+}
+
+interface Parts {
+  readonly consensus: Consensus;
+  readonly coordinator: Coordinator;
+  readonly rollCall: RollCall;
+  readonly waits: Waits;
+}
+
+/** The one refusal after which it is not known whether the restore has happened. */
+export const INDETERMINATE = 504;
+
+/**
+ * Brings a backup into the log as it arrives, and commits it once its checksums have held. Its entries are proposed
+ * like any write, so they outlast a change of leader.
+ */
+export class RunningRestore {
+  readonly id: number;
+  readonly #parts: Parts;
+  readonly #steps: ReplacementSteps;
+  readonly #size = { znodes: 0, bytes: 0 };
+  #hasBegun = false;
+  #inFlight = 0;
+  /** The first result that ends it. */
+  #end: Exclude<StepResult, { readonly kind: 'taken' }> | undefined;
+
+  constructor(id: number, parts: Parts) {
+    this.id = id;
+    this.#parts = parts;
+    this.#steps = new ReplacementSteps(id);
+  }
+
+  /** @throws Refusal; ZookeeperFileError; DataError; what `backup` throws */
+  async run(
+    backup: AsyncIterable<Uint8Array>,
+    { caller, aboveZxid }: RestoreWishes,
+  ): Promise<Restored> {
+    const { consensus, coordinator, rollCall } = this.#parts;
+    try {
+      const backupZxid = await this.#stage(backup);
+      // Somebody may have joined between the first call and the first entry. Later changes end the restore.
+      await rollCall.complete();
+      // Clients may have protected znodes while the file arrived.
+      checkMayDestroyAll(coordinator, caller);
+      const zxidMin = zxidAfterRestore(backupZxid, Math.max(lastZxid(coordinator), aboveZxid));
+      return { backupZxid, ...(await this.#commit(zxidMin)) };
+    } catch (error) {
+      if (this.#hasBegun) consensus.propose(abandonReplacement(this.id));
+      throw error;
+    }
+  }
+
+  /** One of its entries was applied here. */
+  onStep(result: StepResult): void {
+    this.#inFlight--;
+    if (result.kind !== 'taken') this.#end ??= result;
+  }
+
+  /** @returns the backup's zxid */
+  async #stage(backup: AsyncIterable<Uint8Array>): Promise<number> {
+    const { sliceBytes, piecesInFlightMax } = BACKUP_LIMITS;
+    const reader = new BackupReader('the backup', (znode) => {
+      this.#size.znodes++;
+      this.#size.bytes += znode.path.length + (znode.data?.length ?? 0);
+      this.#steps.add(znode);
+    });
+    for await (const chunk of backup) {
+      for (let at = 0; at < chunk.length; at += sliceBytes) {
+        reader.feed(chunk.subarray(at, at + sliceBytes));
+        await this.#proposePieces(piecesInFlightMax - 1);
+        await new Promise<void>((resolve) => void realTime.setImmediate(resolve));
+      }
+    }
+    const { zxid } = reader.end();
+    this.#steps.end();
+    await this.#proposePieces(0);
+    return zxid;
+  }
+
+  async #proposePieces(inFlightMax: number): Promise<void> {
+    for (const piece of this.#steps.pieces()) {
+      this.#checkRoom();
+      if (!this.#hasBegun) this.#propose(this.#steps.begin());
+      this.#propose(piece);
+      if (await this.#isDownTo(inFlightMax)) continue;
+      throw new Refusal(503, 'this node has lost touch with a majority: see "bellwether health"');
+    }
+  }
+
+  async #commit(zxidMin: number): Promise<Omit<Restored, 'backupZxid'>> {
+    this.#propose(this.#steps.commit(zxidMin));
+    await this.#isDownTo(0);
+    const end = this.#end;
+    if (end?.kind === 'replaced') return { zxid: end.zxid, sessionsEnded: end.sessionsEnded };
+    throw new Refusal(
+      INDETERMINATE,
+      'no majority has confirmed the last step. It may still happen: ' +
+        `the zxid of the cluster is then ${zxidText(zxidMin)} or higher`,
+    );
+  }
+
+  #propose(step: Uint8Array): void {
+    this.#hasBegun = true;
+    this.#inFlight++;
+    this.#parts.consensus.propose(step);
+  }
+
+  /** Waits until no more entries are in flight; false when that takes too long. */
+  async #isDownTo(count: number): Promise<boolean> {
+    const isOver = (): boolean => this.#inFlight <= count || this.#end !== undefined;
+    const isInTime = await this.#parts.waits.until(isOver, BACKUP_LIMITS.leaderMsMax);
+    const end = this.#end;
+    if (end?.kind === 'malformed') throw new Refusal(400, `the backup is no tree: ${end.why}`);
+    if (end?.kind !== 'void') return isInTime;
+    throw new Refusal(
+      409,
+      'another restore began, the members changed, or it stood still too long',
+    );
+  }
+
+  #checkRoom(): void {
+    const { coordinator, rollCall } = this.#parts;
+    const present = { znodes: coordinator.znodeCount, bytes: coordinator.approximateDataSize };
+    for (const [id, room] of rollCall.rooms) {
+      const lack = lackOf(room, present, this.#size);
+      if (lack === undefined) continue;
+      throw new Refusal(
+        507,
+        `node ${serverIdOf(id)} has ${lack}, too little to hold the backup beside its tree: ` +
+          'give it more, or restore into new nodes with --to',
+      );
+    }
+  }
+}

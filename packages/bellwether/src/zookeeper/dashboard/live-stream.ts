@@ -1,0 +1,131 @@
+import type { ServerResponse } from 'node:http';
+import { Refusal } from '../../common/refusal.ts';
+import { healthJson, type HealthJson } from '../../node/reports/health-report.ts';
+import { nodeView } from '../../node/reports/node-view.ts';
+import type { NodeView } from '../../remote/reports/node-view.ts';
+import type { Inspection } from '../reports/inspection.ts';
+import type { ClusterWatch } from './cluster-watch.ts';
+import { DASHBOARD_LIMITS } from './limits.ts';
+import type { LoadHistory } from './load-history.ts';
+
+/**
+ * What happens, as server-sent events: each is made once for all who look, and none while nobody does. `node` is
+ * how this node sees itself and the others, `cluster` what all nodes say.
+ */
+export class LiveStream {
+  readonly #inspection: Inspection;
+  readonly #load: LoadHistory;
+  readonly #cluster: ClusterWatch;
+  readonly #viewers = new Set<ServerResponse>();
+  #timers: readonly NodeJS.Timeout[] = [];
+  /** For who comes next, so that a page is complete at once. */
+  #newestCluster: Buffer | undefined;
+
+  constructor(inspection: Inspection, load: LoadHistory, cluster: ClusterWatch) {
+    this.#inspection = inspection;
+    this.#load = load;
+    this.#cluster = cluster;
+    inspection.onChange = () => this.#onChange();
+  }
+
+  /** @throws Refusal when there are too many already */
+  add(response: ServerResponse): void {
+    if (this.#viewers.size >= DASHBOARD_LIMITS.viewersMax) {
+      throw new Refusal(503, `${this.#viewers.size} pages look at this node already: close some`);
+    }
+    response.writeHead(200, {
+      'Content-Type': 'text/event-stream',
+      'Cache-Control': 'no-store',
+      'X-Content-Type-Options': 'nosniff',
+      // Some proxies would collect it otherwise.
+      'X-Accel-Buffering': 'no',
+    });
+    response.on('close', () => this.#remove(response));
+    // A page that has lost its node tries again soon.
+    response.write('retry: 500\n\n');
+    response.write(this.#nodeEvent());
+    if (this.#newestCluster !== undefined) response.write(this.#newestCluster);
+    this.#viewers.add(response);
+    if (this.#viewers.size === 1) this.#begin();
+  }
+
+  close(): void {
+    for (const viewer of this.#viewers) viewer.destroy();
+    this.#end();
+  }
+
+  #begin(): void {
+    const { nodeEveryMs, clusterEveryMs } = DASHBOARD_LIMITS;
+    this.#timers = [
+      setInterval(() => this.#tell(this.#nodeEvent()), nodeEveryMs),
+      setInterval(() => void this.#tellCluster(), clusterEveryMs),
+    ];
+    void this.#tellCluster();
+    // A page that has lost the leader comes just when the status is yet to tell of the next one.
+    this.#onChange();
+  }
+
+  #end(): void {
+    for (const timer of this.#timers) clearInterval(timer);
+    this.#timers = [];
+    this.#newestCluster = undefined;
+  }
+
+  #remove(viewer: ServerResponse): void {
+    this.#viewers.delete(viewer);
+    if (this.#viewers.size === 0) this.#end();
+  }
+
+  #onChange(): void {
+    if (this.#viewers.size === 0) return;
+    for (const delayMs of DASHBOARD_LIMITS.changeToldMs) {
+      setTimeout(() => this.#tell(this.#nodeEvent()), delayMs).unref();
+    }
+    setTimeout(() => void this.#tellCluster(), DASHBOARD_LIMITS.changeToldMs[0]).unref();
+  }
+
+  async #tellCluster(): Promise<void> {
+    const seen = await this.#cluster.look();
+    if (seen === undefined || this.#viewers.size === 0) return;
+    this.#newestCluster = eventOf('cluster', seen);
+    this.#tell(this.#newestCluster);
+  }
+
+  #nodeEvent(): Buffer {
+    const { status, failovers } = this.#inspection;
+    const node: LiveNode = {
+      atMs: Date.now(),
+      view: nodeView(this.#inspection),
+      health: status === undefined ? null : healthJson(status),
+      load: this.#load.newest,
+      failovers: failovers?.recent.at(-1)?.number ?? 0,
+    };
+    return eventOf('node', node);
+  }
+
+  #tell(event: Buffer): void {
+    for (const viewer of this.#viewers) {
+      if (viewer.writableLength > DASHBOARD_LIMITS.unsentBytesMax) viewer.destroy();
+      else viewer.write(event);
+    }
+  }
+}
+
+function eventOf(name: string, data: object): Buffer {
+  return Buffer.from(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
+}
+
+/* What the pages are told. packages/dashboard/src/dashboard/link/messages.ts has the same, as they read it. */
+
+/** The event `node`. */
+export interface LiveNode {
+  /** By the clock of the node, ms since 1970. */
+  readonly atMs: number;
+  readonly view: NodeView;
+  /** null while it is starting. */
+  readonly health: HealthJson | null;
+  /** The load of the last second: see LOAD_FIELDS. */
+  readonly load: readonly number[];
+  /** The number of the newest failover that it has seen. */
+  readonly failovers: number;
+}

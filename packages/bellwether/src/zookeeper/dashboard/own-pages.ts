@@ -1,0 +1,67 @@
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import { CHANGE_HEADER } from '../../common/admin-headers.ts';
+import { nameIn } from '../../node/http/origin-rule.ts';
+import type { Inspection } from '../reports/inspection.ts';
+import type { ClusterWatch, PagesPlace } from './cluster-watch.ts';
+
+/** The dashboards of this cluster's nodes: the only pages that may call another origin here. */
+export class OwnPages {
+  readonly #inspection: Inspection;
+  readonly #cluster: ClusterWatch;
+
+  constructor(inspection: Inspection, cluster: ClusterWatch) {
+    this.#inspection = inspection;
+    this.#cluster = cluster;
+  }
+
+  /** Where the pages may connect: to this node, and to the others if this one is gone. */
+  policy({ host = '' }: IncomingHttpHeaders): string {
+    const hosts = new Set([nameIn(host), ...this.#inspection.members.map((one) => one.host)]);
+    // The policy knows no IPv6 addresses.
+    const others = [...hosts].filter((one) => /^[\w.-]+$/.test(one));
+    const nodes = others.flatMap((one) => [`http://${one}:*`, `https://${one}:*`]);
+    return [
+      "default-src 'none'",
+      "script-src 'self'",
+      "style-src 'self'",
+      "img-src 'self'",
+      `connect-src 'self' ${nodes.join(' ')}`,
+      "base-uri 'none'",
+      "form-action 'none'",
+      "frame-ancestors 'none'",
+    ].join('; ');
+  }
+
+  /** Pages that have been open for longer than this node runs are unknown until the others are asked. */
+  async hasSent({ headers }: IncomingMessage): Promise<boolean> {
+    const { origin = '' } = headers;
+    const ownName = nameIn(headers.host ?? '');
+    if (!URL.canParse(origin)) return false;
+    const { host, port, protocol } = new URL(origin);
+    const fromPort = Number(port) || (protocol === 'https:' ? 443 : 80);
+    const isAmong = (pages: readonly PagesPlace[]): boolean =>
+      pages.some((one) => one.port === fromPort && isSame(nameIn(host), one.host, ownName));
+    if (isAmong(this.#cluster.pages)) return true;
+    await this.#cluster.look();
+    return isAmong(this.#cluster.pages);
+  }
+}
+
+/** What the browser may send from the page of another node. */
+export function answerPreflight(response: ServerResponse): void {
+  response.writeHead(204, {
+    'Access-Control-Allow-Methods': 'GET, POST',
+    'Access-Control-Allow-Headers': `authorization, content-type, ${CHANGE_HEADER}`,
+    'Access-Control-Max-Age': '600',
+  });
+  response.end();
+}
+
+/** Whether a page's host is the one that the cluster knows, or the one under which this node was reached. */
+function isSame(from: string, known: string, ownName: string): boolean {
+  return from === known || from === ownName || (isLoopback(from) && isLoopback(known));
+}
+
+function isLoopback(name: string): boolean {
+  return name === 'localhost' || name === '::1' || /^127\.[\d.]+$/.test(name);
+}

@@ -1,0 +1,101 @@
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { send, TEXT } from '../../node/http/respond.ts';
+
+/** Where `npm run build` puts them; they are part of the package. */
+const DIRECTORY = fileURLToPath(new URL('../../../pages/', import.meta.url));
+const INDEX = 'index.html';
+const NOT_BUILT = 'the pages are not built: run "npm run build"\n';
+
+const TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html;charset=utf-8',
+  '.js': 'text/javascript;charset=utf-8',
+  '.css': 'text/css;charset=utf-8',
+  '.svg': 'image/svg+xml',
+};
+
+/** A file as it is sent. */
+interface Page {
+  readonly type: string;
+  readonly bytes: Buffer;
+  readonly etag: string;
+  /** Compressed when somebody first wants it. */
+  packed: Promise<Buffer> | undefined;
+}
+
+/** The files of the dashboard, all read when somebody first wants one, and again after they were built anew. */
+export class Pages {
+  #pages: ReadonlyMap<string, Page> = new Map();
+  #builtMs = 0;
+
+  /** Whether there is such a file. A path is looked up, and never opened. */
+  has(path: string): boolean {
+    return this.#current.has(nameOf(path));
+  }
+
+  async serve(
+    path: string,
+    policy: string,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
+    const name = nameOf(path);
+    const page = this.#current.get(name);
+    if (page === undefined) return send(response, 404, TEXT, NOT_BUILT);
+    const { type, bytes, etag } = page;
+    // A name with a hash in it never means anything else.
+    const isLasting = name.startsWith('assets/');
+    const headers = {
+      'Content-Type': type,
+      'Cache-Control': isLasting ? 'public, max-age=31536000, immutable' : 'no-cache',
+      'Content-Security-Policy': policy,
+      'Referrer-Policy': 'no-referrer',
+      'X-Content-Type-Options': 'nosniff',
+      ETag: etag,
+      Vary: 'Accept-Encoding',
+    };
+    if (request.headers['if-none-match'] === etag) {
+      response.writeHead(304, headers).end();
+      return;
+    }
+    const takesPacked = /\bgzip\b/.test(request.headers['accept-encoding'] ?? '');
+    const body = takesPacked ? await (page.packed ??= promisify(gzip)(bytes)) : bytes;
+    response.writeHead(200, {
+      ...headers,
+      ...(takesPacked && { 'Content-Encoding': 'gzip' }),
+      'Content-Length': body.length,
+    });
+    response.end(request.method === 'HEAD' ? undefined : body);
+  }
+
+  get #current(): ReadonlyMap<string, Page> {
+    const builtMs = statSync(join(DIRECTORY, INDEX), { throwIfNoEntry: false })?.mtimeMs;
+    if (builtMs !== undefined && builtMs !== this.#builtMs) {
+      this.#pages = new Map(filesBelow('').map((name) => [name, readPage(name)]));
+      this.#builtMs = builtMs;
+    }
+    return this.#pages;
+  }
+}
+
+const nameOf = (path: string): string => (path === '/' ? INDEX : path.slice(1));
+
+function filesBelow(directory: string): readonly string[] {
+  const entries = readdirSync(join(DIRECTORY, directory), { withFileTypes: true });
+  return entries.flatMap((entry) => {
+    const name = directory === '' ? entry.name : `${directory}/${entry.name}`;
+    return entry.isDirectory() ? filesBelow(name) : [name];
+  });
+}
+
+function readPage(name: string): Page {
+  const bytes = readFileSync(join(DIRECTORY, name));
+  const hash = createHash('sha256').update(bytes).digest('base64url').slice(0, 16);
+  const type = TYPES[extname(name)] ?? 'application/octet-stream';
+  return { type, bytes, etag: `"${hash}"`, packed: undefined };
+}

@@ -1,0 +1,66 @@
+import type { IncomingMessage } from 'node:http';
+import { Refusal } from '../../common/refusal.ts';
+import {
+  type Caller,
+  callerOf,
+  checkAccess,
+  isConfidential,
+  passwordsIn,
+} from '../admin/caller.ts';
+import type { ServerConfig } from '../server-config.ts';
+import type { Person } from './inner-client.ts';
+
+/** One request of a page: who asks, and for what. */
+export class Visit {
+  readonly request: IncomingMessage;
+  readonly query: URLSearchParams;
+  readonly settings: ServerConfig;
+
+  constructor(request: IncomingMessage, query: URLSearchParams, settings: ServerConfig) {
+    this.request = request;
+    this.query = query;
+    this.settings = settings;
+  }
+
+  /** @throws Refusal for a password that is wrong, or has crossed a network in plaintext */
+  get caller(): Caller {
+    const { request, settings } = this;
+    if (!isConfidential(request) && passwordsIn(request).length > 0) {
+      const reason = 'a password is accepted only over HTTPS, or from this machine';
+      throw new Refusal(403, `${reason}: see docs/operating/security.md`);
+    }
+    const caller = callerOf(request, settings);
+    if (caller.hasWrongPassword) throw new Refusal(403, 'wrong user or password');
+    return caller;
+  }
+
+  /**
+   * The caller, as a user who reads or changes znodes.
+   *
+   * @throws Refusal if the client ports would reject this user
+   */
+  get person(): Person {
+    const { caller } = this;
+    checkAccess(caller, this.settings);
+    return caller;
+  }
+
+  text(name: string): string {
+    return this.query.get(name) ?? '';
+  }
+
+  /** @throws Refusal unless it begins with a slash */
+  get path(): string {
+    const path = this.text('path');
+    if (!path.startsWith('/')) throw new Refusal(400, 'path: a path that begins with a slash');
+    return path;
+  }
+
+  /** @throws Refusal for what is no whole number */
+  whole(name: string, otherwise: number): number {
+    const text = this.text(name);
+    if (text === '') return otherwise;
+    if (!/^\d{1,15}$/.test(text)) throw new Refusal(400, `${name}: a whole number`);
+    return Number(text);
+  }
+}

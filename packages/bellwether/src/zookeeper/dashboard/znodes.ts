@@ -1,0 +1,121 @@
+import type { Coordinator, ZnodeView } from '@bellwether/coordination';
+import { type Acl, ErrorCode, type Identity } from '@bellwether/protocol';
+import { Refusal } from '../../common/refusal.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import { asClientsSee } from '../members/configuration-view.ts';
+import { DASHBOARD_LIMITS } from './limits.ts';
+import { type NamesWanted, nextNames } from './names.ts';
+
+export interface ChildRow {
+  readonly name: string;
+  readonly children: number;
+  readonly dataLength: number;
+  readonly ephemeral: boolean;
+}
+
+export interface ChildrenPage {
+  readonly path: string;
+  readonly total: number;
+  readonly children: readonly ChildRow[];
+  readonly more: number;
+}
+
+/** The next children of a znode, for somebody who may read it. */
+export async function childrenPage(
+  coordinator: Coordinator,
+  who: readonly Identity[],
+  path: string,
+  wanted: NamesWanted,
+): Promise<ChildrenPage> {
+  const parent = found(coordinator.getChildren(path, who, undefined), path);
+  const list = parent.listChildren();
+  const { names, more } = await nextNames(list, wanted).finally(() => list.release());
+  const children = names.flatMap((name) => {
+    const below = path === '/' ? `/${name}` : `${path}/${name}`;
+    // What its Stat says of a znode's size, `exists` tells those who may read it; others see its name.
+    const child = coordinator.exists(below, who, undefined);
+    if (child === ErrorCode.noNode) return [];
+    if (typeof child === 'number') return [{ ...NOT_SHOWN, name }];
+    const { numChildren, dataLength, ephemeralOwner } = child;
+    return [{ name, children: numChildren, dataLength, ephemeral: ephemeralOwner !== 0 }];
+  });
+  return { path, total: list.length, children, more };
+}
+
+const NOT_SHOWN = { children: 0, dataLength: 0, ephemeral: false };
+
+export interface ZnodeShown {
+  readonly path: string;
+  /** In base64: the first part of it, unless it is short. null: there is none. */
+  readonly data: string | null;
+  readonly stat: ZnodeStat;
+  /** null for a person who may not see them. */
+  readonly acls: readonly Acl[] | null;
+  /** Whose an ephemeral is. */
+  readonly owner: { readonly session: number; readonly node: number | null } | null;
+}
+
+interface ZnodeStat {
+  readonly czxid: number;
+  readonly mzxid: number;
+  readonly pzxid: number;
+  readonly ctime: number;
+  readonly mtime: number;
+  readonly version: number;
+  readonly cversion: number;
+  readonly aversion: number;
+  readonly dataLength: number;
+  readonly numChildren: number;
+}
+
+/** All that somebody may know of a znode. */
+export function showZnode(
+  coordinator: Coordinator,
+  who: readonly Identity[],
+  path: string,
+): ZnodeShown {
+  const znode = asClientsSee(path, found(coordinator.getData(path, who, undefined), path));
+  const { data, ephemeralOwner: session } = znode;
+  const owner = coordinator.sessions.get(session)?.owner;
+  const acls = coordinator.getAcl(path, who);
+  return {
+    path,
+    data: data && Buffer.from(data.subarray(0, DASHBOARD_LIMITS.dataBytesShown)).toString('base64'),
+    stat: statOf(znode),
+    acls: typeof acls === 'number' ? null : acls.acls,
+    owner: session === 0 ? null : { session, node: owner === undefined ? null : serverIdOf(owner) },
+  };
+}
+
+function statOf(znode: ZnodeView): ZnodeStat {
+  const { czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion } = znode;
+  const { dataLength, numChildren } = znode;
+  return {
+    czxid,
+    mzxid,
+    pzxid,
+    ctime,
+    mtime,
+    version,
+    cversion,
+    aversion,
+    dataLength,
+    numChildren,
+  };
+}
+
+/** All of a znode's data, in memory of its own. */
+export function dataOf(coordinator: Coordinator, who: readonly Identity[], path: string): Buffer {
+  const znode = asClientsSee(path, found(coordinator.getData(path, who, undefined), path));
+  return Buffer.from(znode.data ?? []);
+}
+
+/** @throws Refusal in words for what clients get as a number */
+export function found<T>(answer: T | number, path: string): T {
+  if (typeof answer !== 'number') return answer;
+  if (answer === ErrorCode.noNode) throw new Refusal(404, `there is no znode ${path}`);
+  if (answer === ErrorCode.noAuth) {
+    throw new Refusal(403, `you may not read ${path}: log in as somebody whom its ACL names`);
+  }
+  throw new Refusal(400, `${path} is no path of a znode`);
+}

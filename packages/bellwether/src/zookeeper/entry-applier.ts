@@ -1,0 +1,128 @@
+import { type CommittedBatch, membersInEntry } from '@bellwether/cluster/internal';
+import type { Coordinator } from '@bellwether/coordination';
+import { assert } from '../common/assert.ts';
+import { isOfCatalogue } from '../node/groups/catalogue-format.ts';
+import type { KnownMembers } from '../node/members/known-members.ts';
+import type { AuditLog } from './audit/audit-log.ts';
+import type { ClientConnections } from './connections/client-connections.ts';
+import type { Connection } from './connections/connection.ts';
+import type { ServerStats } from './connections/server-stats.ts';
+import { type WaitingRequest, WaitKind } from './connections/waiting-request.ts';
+import { configurationOf } from './members/configuration-view.ts';
+import type { OwnEntries } from './requests/own-entries.ts';
+import type { ReplyOrder } from './requests/reply-order.ts';
+import { withoutStaleExpiry } from './sessions/expiry-command.ts';
+import type { SessionHandshake } from './sessions/session-handshake.ts';
+import type { SessionUpkeep } from './sessions/session-tracker.ts';
+
+/** Applies committed entries, and brings their outcomes to those clients of this node that wait. */
+export class EntryApplier {
+  readonly #coordinator: Coordinator;
+  readonly #own: OwnEntries;
+  readonly #order: ReplyOrder;
+  readonly #handshake: SessionHandshake;
+  readonly #connections: ClientConnections;
+  readonly #stats: ServerStats;
+  readonly #members: KnownMembers;
+  readonly #upkeep: SessionUpkeep;
+  readonly #audit: AuditLog | undefined;
+  readonly #applyToCatalogue: ((entry: CommittedBatch) => void) | undefined;
+  readonly #onLost = (request: WaitingRequest): void => this.#lose(request);
+  #applying: Connection | undefined;
+
+  constructor(options: {
+    readonly coordinator: Coordinator;
+    readonly own: OwnEntries;
+    readonly order: ReplyOrder;
+    readonly handshake: SessionHandshake;
+    readonly connections: ClientConnections;
+    readonly stats: ServerStats;
+    readonly members: KnownMembers;
+    readonly upkeep: SessionUpkeep;
+    readonly audit: AuditLog | undefined;
+    readonly applyToCatalogue: ((entry: CommittedBatch) => void) | undefined;
+  }) {
+    this.#coordinator = options.coordinator;
+    this.#own = options.own;
+    this.#order = options.order;
+    this.#handshake = options.handshake;
+    this.#connections = options.connections;
+    this.#stats = options.stats;
+    this.#members = options.members;
+    this.#upkeep = options.upkeep;
+    this.#audit = options.audit;
+    this.#applyToCatalogue = options.applyToCatalogue;
+  }
+
+  /** Whose request is being applied just now: it hears of it by its reply. */
+  get applying(): Connection | undefined {
+    return this.#applying;
+  }
+
+  /** The entry at which the batch stands. */
+  apply(entry: CommittedBatch): void {
+    if (entry.kind === 'membership') return this.#applyMembership(entry);
+    const payload =
+      entry.kind === 'command' ? withoutStaleExpiry(entry.payload, entry.term) : undefined;
+    if (payload === undefined) return this.#coordinator.skip(entry.index);
+    if (isOfCatalogue(payload)) {
+      this.#applyToCatalogue?.(entry);
+      return this.#coordinator.skip(entry.index);
+    }
+    this.#stats.commits++;
+    this.#stats.proposalBytes.add(payload.length);
+    this.#upkeep.onApplied(payload);
+    this.#audit?.beforeApply(payload, this.#coordinator);
+    const own = entry.isOwn ? this.#own.take(entry.sequence, this.#onLost) : undefined;
+    if (own !== undefined) this.#order.beforeApply(own);
+    if (own?.connection !== undefined) {
+      return this.#applyOwn(own, own.connection, entry, payload);
+    }
+    if (own !== undefined) this.#order.requests.release(own);
+    this.#coordinator.apply(entry.index, entry.timeMs, payload, 'none');
+  }
+
+  /** It may be one step of many on the way to the same members. */
+  #applyMembership({ index, payload }: CommittedBatch): void {
+    const members = membersInEntry(payload);
+    if (members === undefined) return this.#coordinator.skip(index);
+    this.#members.onDecided(members);
+    const { version, timeMs } = members;
+    const data = configurationOf(members);
+    if (data === undefined) return this.#coordinator.skip(index);
+    this.#coordinator.configure(index, { version, timeMs, data });
+  }
+
+  #applyOwn(
+    own: WaitingRequest,
+    connection: Connection,
+    entry: CommittedBatch,
+    payload: Uint8Array,
+  ): void {
+    const { index, timeMs } = entry;
+    this.#applying = connection;
+    const outcome = this.#coordinator.apply(index, timeMs, payload, 'outcome');
+    this.#applying = undefined;
+    assert(outcome !== undefined, 'an outcome was wanted');
+    if (own.kind === WaitKind.write)
+      this.#audit?.onRequest(connection, payload, own.opCode, outcome);
+    // Its own watch events may have been more than its client takes.
+    if (own.connection === undefined) return this.#order.requests.release(own);
+    const { zxid } = this.#order;
+    if (own.kind !== WaitKind.write) {
+      this.#handshake.onApplied(own, zxid, outcome);
+      if (!connection.isOpen) return;
+      this.#connections.onOpen(connection);
+      this.#audit?.onSessionOpened(connection);
+      return;
+    }
+    this.#order.onApplied(own, zxid, outcome);
+    if (outcome.kind === 'sessionClosed') connection.end();
+  }
+
+  /** Its entry was never seen here, so its client must be left to find out how it ended. */
+  #lose(request: WaitingRequest): void {
+    request.connection?.destroy();
+    this.#order.requests.release(request);
+  }
+}

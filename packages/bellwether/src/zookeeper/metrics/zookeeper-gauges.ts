@@ -1,0 +1,49 @@
+import { gauge, type MonitoredMetric } from '../../node/metrics/metric.ts';
+import type { ServerReport } from '../reports/server-report.ts';
+
+type OfLeader = NonNullable<ServerReport['learners']>;
+
+/** Boards tell the leader by what only a leader has, so it must be absent elsewhere. */
+const ofLeader = (
+  name: string,
+  help: string,
+  valueOf: (learners: OfLeader) => number,
+): MonitoredMetric => gauge(name, help, ({ learners }) => learners && valueOf(learners));
+
+export const ZOOKEEPER_GAUGES: readonly MonitoredMetric[] = [
+  gauge('approximate_data_size', 'bytes of all paths and data', (r) => r.dataBytes),
+  gauge('avg_latency', 'mean latency of requests in ms', (r) => r.stats.latencyMs.mean, 'fraction'),
+  gauge('min_latency', 'shortest latency of a request in ms', (r) => r.stats.latencyMs.min),
+  gauge('max_latency', 'longest latency of a request in ms', (r) => r.stats.latencyMs.max),
+  gauge('auth_failed_count', 'logins that were refused', (r) => r.stats.authFailures),
+  gauge('ephemerals_count', 'ephemeral znodes', (r) => r.ephemerals),
+  gauge('global_sessions', 'sessions of the whole cluster', (r) => r.sessions),
+  gauge('local_sessions', 'sessions that only this node knows', (r) => r.localSessions),
+  gauge('last_client_response_size', 'bytes of the last reply', (r) => r.stats.replyBytes.last),
+  gauge('min_client_response_size', 'bytes of the shortest reply', (r) => r.stats.replyBytes.min),
+  gauge('max_client_response_size', 'bytes of the longest reply', (r) => r.stats.replyBytes.max),
+  gauge('max_file_descriptor_count', 'files that may be open', (r) => r.openFilesMax),
+  gauge('open_file_descriptor_count', 'files that are open', (r) => r.openFiles),
+  gauge('num_alive_connections', 'connections of clients', (r) => r.connections),
+  gauge('outstanding_requests', 'requests that wait', (r) => r.outstandingRequests),
+  gauge('outstanding_tls_handshake', 'TLS handshakes under way', (r) => r.stats.handshakesPending),
+  gauge('packets_received', 'requests of clients', (r) => r.stats.packetsReceived),
+  gauge('packets_sent', 'replies and events to clients', (r) => r.stats.packetsSent),
+  gauge('quorum_size', 'voters', (r) => r.quorumSize),
+  gauge('uptime', 'ms since the node began to serve', (r) => r.uptimeMs),
+  gauge('watch_count', 'watches of this node', (r) => r.watches),
+  gauge('znode_count', 'znodes', (r) => r.znodes),
+  ofLeader('leader_uptime', 'ms since this node leads', (l) => l.leaderUptimeMs),
+  ofLeader('learners', 'nodes that follow this one', (l) => l.learners),
+  ofLeader('synced_followers', 'voters that keep up', (l) => l.syncedFollowers),
+  ofLeader('synced_observers', 'learners that keep up', (l) => l.syncedObservers),
+  ofLeader(
+    'synced_non_voting_followers',
+    'there are none: whoever keeps up votes or learns',
+    () => 0,
+  ),
+  ofLeader('pending_syncs', 'syncs that wait', (l) => l.pendingSyncs),
+  ofLeader('last_proposal_size', 'bytes of the last entry', (l) => l.proposalBytes.last),
+  ofLeader('min_proposal_size', 'bytes of the shortest entry', (l) => l.proposalBytes.min),
+  ofLeader('max_proposal_size', 'bytes of the longest entry', (l) => l.proposalBytes.max),
+];

@@ -1,0 +1,51 @@
+import { counter, gauge, type MonitoredMetric } from '../../node/metrics/metric.ts';
+import { totals } from '../../node/metrics/summary-metric.ts';
+import { ZOOKEEPER_COUNTERS } from './zookeeper-counters.ts';
+import { ZOOKEEPER_GAUGES } from './zookeeper-gauges.ts';
+import { ZOOKEEPER_SUMMARIES } from './zookeeper-summaries.ts';
+
+export const NO_SUCH_PART = 'there is no such part here';
+
+/** A cleaner of watches, caches of replies, a throttle of connections, and the like. */
+const ABSENT_COUNTERS = [
+  'add_dead_watcher_stall_time',
+  'dead_watchers_cleared',
+  'dead_watchers_queued',
+  'ensemble_auth_fail',
+  'ensemble_auth_skip',
+  'ensemble_auth_success',
+  'insecure_admin_count',
+  'quit_leading_due_to_disloyal_voter',
+  'response_packet_cache_hits',
+  'response_packet_cache_misses',
+  'response_packet_get_children_cache_hits',
+  'response_packet_get_children_cache_misses',
+  'throttled_ops',
+  'tls_handshake_exceeded',
+  'unrecoverable_error_count',
+];
+
+const ABSENT_SUMMARIES = [
+  'connection_token_deficit',
+  'dead_watchers_cleaner_latency',
+  'om_commit_process_time_ms',
+  'om_proposal_process_time_ms',
+  'time_waiting_empty_pool_in_commit_processor_read_ms',
+];
+
+/** Parts of ZooKeeper's server that have no counterpart here. Boards ask for them, and get a 0. */
+const ABSENT_PARTS: readonly MonitoredMetric[] = [
+  gauge('connection_drop_probability', NO_SUCH_PART, () => 0, 'fraction'),
+  gauge('non_mtls_local_conn_count', NO_SUCH_PART, () => 0),
+  gauge('non_mtls_remote_conn_count', NO_SUCH_PART, () => 0),
+  ...ABSENT_COUNTERS.map((name) => counter(name, NO_SUCH_PART, () => 0)),
+  ...ABSENT_SUMMARIES.map((name) => totals(name, NO_SUCH_PART, () => ({ count: 0, sum: 0 }))),
+];
+
+/** By ZooKeeper's names and types, without a prefix, as its own provider writes them. */
+export const ZOOKEEPER_METRICS: readonly MonitoredMetric[] = [
+  ...ZOOKEEPER_GAUGES,
+  ...ZOOKEEPER_COUNTERS,
+  ...ZOOKEEPER_SUMMARIES,
+  ...ABSENT_PARTS,
+];

@@ -1,0 +1,53 @@
+import { serverIdOf } from '../../common/server-id.ts';
+import { serverLine } from '../../node/members/member-note.ts';
+import { SERVER_LIMITS } from '../limits.ts';
+import type { Inspection } from './inspection.ts';
+
+/** One key of the configuration, as `conf` names it. */
+export type ConfigurationEntry = readonly [key: string, value: string | number];
+
+/**
+ * What `conf` tells. Time-outs of elections stand where ZooKeeper has initLimit and syncLimit: that
+ * many ticks of silence part a follower from its leader.
+ */
+export function configuration(inspection: Inspection): readonly ConfigurationEntry[] {
+  const { settings } = inspection;
+  const { nodeId, client, session, limits, timing, dataDir, dataLogDir } = settings;
+  const { dataBytes, logBytes } = inspection.directorySizes();
+  return [
+    ['clientPort', client.port ?? -1],
+    ['secureClientPort', settings.security?.clients?.listen?.port ?? -1],
+    ['dataDir', dataDir],
+    ['dataDirSize', dataBytes],
+    ['dataLogDir', dataLogDir ?? dataDir],
+    ['dataLogSize', logBytes],
+    ['tickTime', timing.tickMs],
+    ['maxClientCnxns', limits.connectionsPerAddressMax],
+    ['minSessionTimeout', session.timeoutMsMin],
+    ['maxSessionTimeout', session.timeoutMsMax],
+    ['clientPortListenBacklog', SERVER_LIMITS.listenBacklog],
+    ['serverId', serverIdOf(nodeId)],
+  ];
+}
+
+/** What it tells of the ensemble besides; empty for a node on its own. */
+export function quorumConfiguration(inspection: Inspection): readonly ConfigurationEntry[] {
+  const { nodeId, timing } = inspection.settings;
+  const { members } = inspection;
+  const own = members.find((member) => member.id === nodeId);
+  if (members.length < 2 || own === undefined) return [];
+  return [
+    ['initLimit', timing.electionTicksMin],
+    ['syncLimit', timing.electionTicksMin],
+    ['electionAlg', 3],
+    ['electionPort', own.electionPort ?? own.port],
+    ['quorumPort', own.port],
+    ['peerType', own.role === 'learner' ? 1 : 0],
+  ];
+}
+
+/** Members as lines of a zoo.cfg. */
+export function membershipLines({ members }: Inspection): readonly string[] {
+  const byNumber = [...members].sort((a, b) => serverIdOf(a.id) - serverIdOf(b.id));
+  return byNumber.map((member) => serverLine(member, serverIdOf(member.id)));
+}

@@ -1,0 +1,222 @@
+/*
+ * Four-letter words: the first four bytes of a connection, where a frame would have its length. The
+ * answer is text, and the connection ends with it. Names of fields and their order are ZooKeeper's.
+ */
+import { type Logger, onReportFailed } from '../../common/log/logger.ts';
+import { failoversJson } from '../../node/reports/failover-report.ts';
+import { healthLines } from '../../node/reports/health-report.ts';
+import { nodeView } from '../../node/reports/node-view.ts';
+import type { NodeView } from '../../remote/reports/node-view.ts';
+import { configuration, membershipLines, quorumConfiguration } from './configuration-report.ts';
+import { connectionLine } from './connection-line.ts';
+import { environment } from './environment.ts';
+import { byPath, type Inspection } from './inspection.ts';
+import { decimal, monitorText } from './monitor-value.ts';
+import { monitorValues } from './monitor-values.ts';
+import type { ServerReport } from './server-report.ts';
+import { dumpLines } from './session-dump.ts';
+import { type Reader, visiblePaths } from './visible-paths.ts';
+
+const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
+const hex = (value: number | bigint): string => `0x${value.toString(16)}`;
+const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join('');
+
+type Answer = (inspection: Inspection, reader: Reader) => string;
+
+/** Answers that do not depend on whether anything is served. */
+const ALWAYS: Readonly<Record<string, Answer>> = {
+  ruok: () => 'imok',
+  envi: () => lines(['Environment:', ...environment().map(([key, value]) => `${key}=${value}`)]),
+  gtmk: ({ traceMask }) => String(traceMask),
+  stmk: ({ traceMask }) => String(traceMask),
+  isro: readOnlyState,
+  dgst: digestLines,
+  fovr: failoverLines,
+  hlth: ({ status, certificateDaysLeft: days }) =>
+    status === undefined ? `${NOT_SERVING}\n` : lines(healthLines(status, days)),
+  view: (inspection) => `${JSON.stringify(nodeView(inspection))}\n`,
+};
+
+const WHILE_SERVING: Readonly<Record<string, Answer>> = {
+  conf: configurationLines,
+  cons: (inspection) =>
+    lines([...inspection.connections().map((one) => connectionLine(one, 'full')), '']),
+  crst: resetConnections,
+  dirs: directoryLines,
+  dump: (inspection, reader) => lines(dumpLines(inspection, reader)),
+  hash: hashLine,
+  mntr: monitor,
+  srst: resetServer,
+  srvr: (inspection) => summary(inspection, []),
+  stat: (inspection) => summary(inspection, clients(inspection)),
+  wchc: watchesBySession,
+  wchp: watchesByPath,
+  wchs: watchSummary,
+};
+
+/**
+ * Every word of ZooKeeper's, `dgst`, which tells whether two nodes hold the same tree, `fovr`: the
+ * newest changes of leadership that this node has seen, `hlth`: how it and its peers are, and
+ * `view`: how it sees the cluster.
+ */
+export const FOUR_LETTER_WORDS: readonly string[] = [
+  ...Object.keys(ALWAYS),
+  ...Object.keys(WHILE_SERVING),
+].sort();
+
+/** Its argument, eight bytes, comes behind it. */
+export const SET_TRACE_MASK = 'stmk';
+export const TRACE_MASK_BYTES = 8;
+
+/** The four characters that a bad frame length spells, or undefined when they are not a word. */
+export function wordOf(length: number): string | undefined {
+  const word = String.fromCharCode(
+    (length >>> 24) & 0xff,
+    (length >>> 16) & 0xff,
+    (length >>> 8) & 0xff,
+    length & 0xff,
+  );
+  return FOUR_LETTER_WORDS.includes(word) ? word : undefined;
+}
+
+/** What a word is answered with that is not in the whitelist. */
+export function refusalOf(word: string): string {
+  return `${word} is not executed because it is not in the whitelist.\n`;
+}
+
+/** The whole answer to a word, one of FOUR_LETTER_WORDS. */
+export function answerWord(
+  word: string,
+  inspection: Inspection,
+  reader: Reader,
+  log: Logger,
+): string {
+  try {
+    const always = ALWAYS[word];
+    if (always !== undefined) return always(inspection, reader);
+    if (inspection.mode === undefined) return `${NOT_SERVING}\n`;
+    return WHILE_SERVING[word]?.(inspection, reader) ?? '';
+  } catch (error) {
+    return onReportFailed(log, error);
+  }
+}
+
+/**
+ * The answer of a node that has no state yet; empty for a word whose answer needs one.
+ *
+ * @param view the node's view, or the reason why it has none. An empty view would claim that the
+ *   node belongs to no cluster.
+ */
+export function answerWhileStarting(word: string, view: NodeView | string): string {
+  if (word === 'ruok') return 'imok';
+  if (word === 'isro') return 'null';
+  if (word === 'view') {
+    return `${typeof view === 'string' ? `Starting: ${view}` : JSON.stringify(view)}\n`;
+  }
+  return word === 'hlth' || word in WHILE_SERVING ? `${NOT_SERVING}\n` : '';
+}
+
+function readOnlyState({ mode }: Inspection): string {
+  if (mode === undefined) return 'null';
+  return mode === 'read-only' ? 'ro' : 'rw';
+}
+
+function digestLines(inspection: Inspection): string {
+  const { zxid, digest } = inspection.digest();
+  return lines([`zxid ${zxid}`, `digest ${digest}`]);
+}
+
+function failoverLines(inspection: Inspection): string {
+  return `${JSON.stringify(failoversJson(inspection))}\n`;
+}
+
+/** ZooKeeper keeps a digest for every 128th transaction; here it is taken now. */
+function hashLine(inspection: Inspection): string {
+  const { zxid, digest } = inspection.digest();
+  return lines([`${zxid.toString(16)}: ${digest}`]);
+}
+
+function configurationLines(inspection: Inspection): string {
+  const quorum = quorumConfiguration(inspection);
+  const entries = [...configuration(inspection), ...quorum];
+  const text = lines(entries.map(([key, value]) => `${key}=${value}`));
+  if (quorum.length === 0) return text;
+  const membership = ['membership: ', ...membershipLines(inspection)];
+  return `${text}${lines(membership)}version=0`;
+}
+
+function resetConnections(inspection: Inspection): string {
+  inspection.resetConnectionStats();
+  return lines(['Connection stats reset.']);
+}
+
+function resetServer({ stats }: Inspection): string {
+  stats.reset();
+  return lines(['Server stats reset.']);
+}
+
+function directoryLines(inspection: Inspection): string {
+  const { dataBytes, logBytes } = inspection.directorySizes();
+  return lines([`datadir_size: ${dataBytes}`, `logdir_size: ${logBytes}`]);
+}
+
+function monitor(inspection: Inspection): string {
+  const values = monitorValues(inspection.report());
+  return lines(values.map(([name, value]) => `zk_${name}\t${monitorText(value)}`));
+}
+
+function clients(inspection: Inspection): readonly string[] {
+  const all = inspection.connections().map((one) => connectionLine(one, 'brief'));
+  return ['Clients:', ...all, ''];
+}
+
+function summary(inspection: Inspection, extra: readonly string[]): string {
+  const report = inspection.report();
+  const { stats, mode, learners } = report;
+  const isReadOnly = mode === 'read-only';
+  return lines([
+    `Zookeeper version: ${report.version}`,
+    ...(isReadOnly ? ['READ-ONLY mode; serving only read-only clients'] : []),
+    ...extra,
+    `Latency min/avg/max: ${latencies(report)}`,
+    `Received: ${stats.packetsReceived}`,
+    `Sent: ${stats.packetsSent}`,
+    `Connections: ${report.connections}`,
+    `Outstanding: ${report.outstandingRequests}`,
+    `Zxid: ${hex(report.zxid)}`,
+    `Mode: ${mode}`,
+    `Node count: ${report.znodes}`,
+    ...(learners === undefined ? [] : [`Proposal sizes last/min/max: ${proposalSizes(report)}`]),
+  ]);
+}
+
+function latencies({ stats: { latencyMs } }: ServerReport): string {
+  return `${Math.round(latencyMs.min)}/${decimal(latencyMs.mean)}/${Math.round(latencyMs.max)}`;
+}
+
+function proposalSizes({ stats: { proposalBytes } }: ServerReport): string {
+  return `${proposalBytes.last}/${proposalBytes.min}/${proposalBytes.max}`;
+}
+
+function watchesBySession(inspection: Inspection, reader: Reader): string {
+  const watches = [...visiblePaths(inspection.watches(), inspection.coordinator, reader)];
+  return lines([
+    ...watches.flatMap(([id, paths]) => [hex(id), ...paths.map((path) => `\t${path}`)]),
+    '',
+  ]);
+}
+
+function watchesByPath(inspection: Inspection, reader: Reader): string {
+  const watches = [...byPath(visiblePaths(inspection.watches(), inspection.coordinator, reader))];
+  return lines([
+    ...watches.flatMap(([path, ids]) => [path, ...ids.map((id) => `\t${hex(id)}`)]),
+    '',
+  ]);
+}
+
+function watchSummary({ coordinator: { watches } }: Inspection): string {
+  return lines([
+    `${watches.watchers().size} connections watching ${watches.pathCount} paths`,
+    `Total watches:${watches.watchCount}`,
+  ]);
+}

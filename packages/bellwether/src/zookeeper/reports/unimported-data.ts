@@ -1,0 +1,34 @@
+import { readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { ServerConfig } from '../server-config.ts';
+
+/** An import or a takeover continues in a later epoch, and no cluster counts this far by itself. */
+const IMPORTED_ZXID_MIN = 2 ** 32;
+
+/**
+ * A directory with files of ZooKeeper beside this node's own, when the state does not stem from an
+ * import: the operator probably expects those znodes to be served.
+ */
+export function unimportedData(
+  { dataDir, dataLogDir = dataDir, groupName }: ServerConfig,
+  zxid: number,
+): string | undefined {
+  if (zxid >= IMPORTED_ZXID_MIN || groupName !== undefined) return undefined;
+  return [dataDir, dataLogDir]
+    .flatMap(withZooCfgDirectory)
+    .map((directory) => join(directory, 'version-2'))
+    .find(hasZooKeeperFiles);
+}
+
+/** With a zoo.cfg, a node has a subdirectory of the directory that the file names. */
+const withZooCfgDirectory = (directory: string): readonly string[] =>
+  basename(directory) === 'bellwether' ? [dirname(directory), directory] : [directory];
+
+function hasZooKeeperFiles(directory: string): boolean {
+  try {
+    return readdirSync(directory).some((name) => /^(snapshot|log)\./.test(name));
+  } catch (error) {
+    // It may belong to ZooKeeper's user.
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}

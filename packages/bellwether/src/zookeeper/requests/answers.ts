@@ -1,0 +1,173 @@
+import type { Members } from '@bellwether/cluster';
+import {
+  type Coordinator,
+  lastZxid,
+  type Outcome,
+  writeOutcomeReply,
+} from '@bellwether/coordination';
+import {
+  ErrorCode,
+  JuteReader,
+  ProtocolError,
+  readSyncRequest,
+  SpecialXid,
+  writeGetDataResponse,
+  writeReplyHeader,
+  writeSaslToken,
+  writeSyncResponse,
+} from '@bellwether/protocol';
+import type { LogIndex } from '@bellwether/raft';
+import type { Connection } from '../connections/connection.ts';
+import { SERVER_LIMITS } from '../limits.ts';
+import { asClientsSee, configurationAfter } from '../members/configuration-view.ts';
+import { writeHeaderReply } from './header-reply.ts';
+import type { ReadOperation } from './read-operation.ts';
+import { readOperation, serveRead } from './reads.ts';
+
+/** Writes replies into the outputs of connections. What is malformed is answered, never thrown. */
+export class Answers {
+  readonly #coordinator: Coordinator;
+  readonly #reader = new JuteReader();
+
+  constructor(coordinator: Coordinator) {
+    this.#coordinator = coordinator;
+  }
+
+  /** The reply to a write whose entry is applied. */
+  toWrite(
+    connection: Connection,
+    xid: number,
+    opCode: number,
+    index: LogIndex,
+    outcome: Outcome,
+  ): void {
+    const { output } = connection;
+    const frame = output.beginFrame();
+    writeOutcomeReply(output, xid, index, opCode, outcome);
+    output.endFrame(frame);
+    connection.onReplyWritten();
+  }
+
+  /** The reply to a read, or to what is neither read nor write: body is bytes[start..end). */
+  toRead(
+    connection: Connection,
+    xid: number,
+    opCode: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    const operation = readOperation(opCode);
+    if (operation === undefined) return this.#toUnknown(connection, xid);
+    if (asksForWatch(operation, bytes, end) && this.#watchesTooMuch(connection)) {
+      return this.refusal(connection, xid, ErrorCode.quotaExceeded);
+    }
+    try {
+      const reader = this.#reader.reset(bytes, start, end);
+      serveRead(operation, this.#coordinator, connection, xid, reader);
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      connection.onReplyGivenUp();
+      const zxid = lastZxid(this.#coordinator);
+      writeHeaderReply(connection.output, xid, zxid, ErrorCode.marshallingError);
+    }
+    connection.onReplyWritten();
+  }
+
+  /** The path comes back as it was sent; ZooKeeper does not look at it either. */
+  toSync(connection: Connection, xid: number, bytes: Uint8Array, start: number, end: number): void {
+    const zxid = lastZxid(this.#coordinator);
+    const path = this.#syncPath(bytes, start, end);
+    if (path === undefined) {
+      return this.header(connection, xid, zxid, ErrorCode.marshallingError);
+    }
+    const { output } = connection;
+    const frame = output.beginFrame();
+    writeReplyHeader(output, xid, zxid, ErrorCode.ok);
+    writeSyncResponse(output, path);
+    output.endFrame(frame);
+    connection.onReplyWritten();
+  }
+
+  /**
+   * The configuration as it is now, as getData would answer.
+   *
+   * @param last the members that it leads to, where this node, which is none of them, does not hear of it in the log
+   */
+  toReconfig(
+    connection: Connection,
+    xid: number,
+    verdict: ErrorCode,
+    last: Members | undefined,
+  ): void {
+    const zxid = lastZxid(this.#coordinator);
+    if (verdict !== ErrorCode.ok) return this.header(connection, xid, zxid, verdict);
+    const { output } = connection;
+    const before = this.#coordinator.configuration();
+    const configuration = last === undefined ? before : configurationAfter(before, last);
+    const znode = asClientsSee(before.path, configuration);
+    const frame = output.beginFrame();
+    writeReplyHeader(output, xid, Math.max(zxid, znode.mzxid), ErrorCode.ok);
+    writeGetDataResponse(output, znode.data, znode);
+    output.endFrame(frame);
+    connection.onReplyWritten();
+  }
+
+  /**
+   * What the mechanism has to say; with zxid 0, as in ZooKeeper. null stands behind the error of a proof
+   * that failed: Apache's Java client looks for it, not for the error, and tries for ever without.
+   */
+  toSasl(connection: Connection, xid: number, error: ErrorCode, token: Uint8Array | null): void {
+    const { output } = connection;
+    const frame = output.beginFrame();
+    writeReplyHeader(output, xid, 0, error);
+    writeSaslToken(output, { token });
+    output.endFrame(frame);
+    connection.onReplyWritten();
+  }
+
+  /** Under the number that pings have, whichever it came under, as in ZooKeeper. */
+  toPing(connection: Connection): void {
+    this.header(connection, SpecialXid.ping, lastZxid(this.#coordinator), ErrorCode.ok);
+  }
+
+  /** A header alone, with the zxid of what has been applied. */
+  refusal(connection: Connection, xid: number, error: number): void {
+    this.header(connection, xid, lastZxid(this.#coordinator), error);
+  }
+
+  /** A reply that is a header alone. */
+  header(connection: Connection, xid: number, zxid: number, error: number): void {
+    const { output } = connection;
+    writeHeaderReply(output, xid, zxid, error);
+    connection.onReplyWritten();
+  }
+
+  /** ZooKeeper answers with zxid -1, then closes. */
+  #toUnknown(connection: Connection, xid: number): void {
+    this.header(connection, xid, -1, ErrorCode.unimplemented);
+    connection.end();
+  }
+
+  /** Before the request is read: a single one more, or one setWatches, may go beyond the limit. */
+  #watchesTooMuch(connection: Connection): boolean {
+    const { watches } = this.#coordinator;
+    if (watches.watchCount >= SERVER_LIMITS.watchesMax) return true;
+    const { watchesMax } = connection;
+    return watchesMax > 0 && watches.countOf(connection) >= watchesMax;
+  }
+
+  #syncPath(bytes: Uint8Array, start: number, end: number): string | undefined {
+    try {
+      return readSyncRequest(this.#reader.reset(bytes, start, end)).path;
+    } catch (error) {
+      if (error instanceof ProtocolError) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** @param end of the request's body, whose last byte may be the flag that asks for a watch */
+function asksForWatch({ mayWatch }: ReadOperation, bytes: Uint8Array, end: number): boolean {
+  return mayWatch === 'ifAsked' ? (bytes[end - 1] ?? 0) !== 0 : mayWatch === 'always';
+}

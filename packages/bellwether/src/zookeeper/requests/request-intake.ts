@@ -1,0 +1,311 @@
+import type { Consensus } from '@bellwether/cluster/internal';
+import { encodeCloseSession, encodeRequestCommand, type QuotaRule } from '@bellwether/coordination';
+import {
+  ErrorCode,
+  JuteReader,
+  JuteWriter,
+  MOVE_XID,
+  OpCode,
+  ProtocolError,
+  readAuthRequest,
+  readSaslToken,
+} from '@bellwether/protocol';
+import type { Logger } from '../../common/log/logger.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import type { Connection } from '../connections/connection.ts';
+import { DigestScheme } from '../connections/digest-scheme.ts';
+import { Hold } from '../connections/hold.ts';
+import { SaslAuthentication, type SaslStep } from '../connections/sasl-authentication.ts';
+import type { ServerStats } from '../connections/server-stats.ts';
+import { type WaitingRequest, WaitKind } from '../connections/waiting-request.ts';
+import { SERVER_LIMITS } from '../limits.ts';
+import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
+import type { Answers } from './answers.ts';
+import type { OwnEntries } from './own-entries.ts';
+import { isRefusedWhenReadOnly } from './read-only-rules.ts';
+import type { ReplyOrder } from './reply-order.ts';
+
+const REQUEST_HEADER_BYTES = 8;
+const NO_BODY = new Uint8Array(0);
+
+/**
+ * Takes the requests of open connections: a write is proposed at once, however many are in flight;
+ * a sequential read is answered at once when nothing of its connection waits; everything else queues.
+ */
+export class RequestIntake {
+  readonly #answers: Answers;
+  readonly #order: ReplyOrder;
+  readonly #own: OwnEntries;
+  readonly #stats: ServerStats;
+  readonly #quotaRule: QuotaRule;
+  readonly #digest: DigestScheme;
+  readonly #sasl: SaslAuthentication;
+  readonly #requiredSchemes: readonly string[];
+  readonly #allowsSaslFailures: boolean;
+  readonly #log: Logger;
+  readonly #audit: AuditLog | undefined;
+  readonly #reader = new JuteReader();
+  #command = new JuteWriter();
+  readonly #consensus: Consensus;
+
+  constructor(parts: {
+    readonly answers: Answers;
+    readonly order: ReplyOrder;
+    readonly own: OwnEntries;
+    readonly stats: ServerStats;
+    readonly options: Pick<ZookeeperServerOptions, 'consensus' | 'settings' | 'log' | 'audit'>;
+  }) {
+    this.#answers = parts.answers;
+    this.#order = parts.order;
+    this.#own = parts.own;
+    this.#stats = parts.stats;
+    const { consensus, settings, log, audit } = parts.options;
+    this.#consensus = consensus;
+    this.#quotaRule = settings.limits.quotas;
+    this.#digest = new DigestScheme(settings.digest);
+    this.#sasl = new SaslAuthentication(settings.saslUsers, settings.saslSuperUsers);
+    this.#requiredSchemes = settings.requiredSchemes ?? [];
+    this.#allowsSaslFailures = settings.saslFailures === 'goOn';
+    this.#log = log;
+    this.#audit = audit;
+  }
+
+  /** A frame of an open connection: bytes[start..end), which stay as they are. */
+  onRequest(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
+    // ZooKeeper, too, closes what is too short to be answered.
+    if (end - start < REQUEST_HEADER_BYTES) return connection.destroy();
+    const reader = this.#reader.reset(bytes, start, end);
+    const xid = reader.readInt();
+    const opCode = reader.readInt();
+    const bodyStart = reader.offset;
+    if (this.#requiredSchemes.length > 0 && this.#isTurnedAway(connection, xid, opCode)) return;
+    if (connection.isReadOnly && this.#isAnsweredReadOnly(connection, xid, opCode)) return;
+    switch (opCode) {
+      case OpCode.create:
+      case OpCode.create2:
+      case OpCode.createContainer:
+      case OpCode.createTTL:
+      case OpCode.delete:
+      case OpCode.setData:
+      case OpCode.setACL:
+      case OpCode.check:
+      case OpCode.multi:
+        return this.#onWrite(connection, xid, opCode, bytes.subarray(bodyStart, end));
+      case OpCode.sync:
+        return this.#onSync(connection, xid, bytes, bodyStart, end);
+      case OpCode.reconfig:
+        return this.#onReconfig(connection, xid, bytes, bodyStart, end);
+      case OpCode.ping:
+        return this.#onPing(connection, xid);
+      case OpCode.auth:
+        return this.#onAuth(connection, xid, reader);
+      case OpCode.sasl:
+        return this.#onSasl(connection, xid, reader);
+      case OpCode.closeSession:
+        return this.#onCloseSession(connection, xid);
+      case OpCode.addWatch:
+      case OpCode.setWatches:
+      case OpCode.setWatches2:
+        connection.habits.onWatchRequest(opCode);
+        return this.#onRead(connection, xid, opCode, bytes, bodyStart, end);
+      default:
+        return this.#onRead(connection, xid, opCode, bytes, bodyStart, end);
+    }
+  }
+
+  /**
+   * A request that is longer than it may be, of which only the header is here. In its turn it is answered as what
+   * can't be understood. What has no number of its own gets no such answer, but the end of the connection.
+   */
+  onTooLong(connection: Connection, bytes: Uint8Array, start: number): void {
+    const xid = this.#reader.reset(bytes, start, start + REQUEST_HEADER_BYTES).readInt();
+    if (xid < 0) return connection.destroy();
+    this.#onRead(connection, xid, OpCode.getData, NO_BODY, 0, 0);
+  }
+
+  /** Proposes the command in `command`; `request` waits for its entry. */
+  propose(connection: Connection, request: WaitingRequest, command: JuteWriter): void {
+    request.sequence = this.#consensus.propose(command.view());
+    this.#own.push(request);
+    this.#order.push(connection, request);
+  }
+
+  /** An empty writer for one command, which is to be proposed before the next one is asked for. */
+  command(): JuteWriter {
+    // After a very long one its buffer is not kept.
+    if (this.#command.capacity > SERVER_LIMITS.commandKeptBytesMax)
+      this.#command = new JuteWriter();
+    this.#command.reset();
+    return this.#command;
+  }
+
+  /** Ends a session that no client waits for. */
+  closeSession(sessionId: number): void {
+    const command = this.command();
+    encodeCloseSession(command, sessionId, 'client');
+    this.#consensus.propose(command.view());
+  }
+
+  #onWrite(connection: Connection, xid: number, opCode: number, body: Uint8Array): void {
+    const request = this.#order.requests.take(connection, WaitKind.write, xid, opCode);
+    const command = this.command();
+    const { sessionId, credentials } = connection;
+    const { nodeId } = this.#consensus;
+    const { encoded } = credentials;
+    encodeRequestCommand(command, sessionId, nodeId, opCode, encoded, body, this.#quotaRule);
+    this.propose(connection, request, command);
+  }
+
+  #onCloseSession(connection: Connection, xid: number): void {
+    const { closeSession } = OpCode;
+    const request = this.#order.requests.take(connection, WaitKind.write, xid, closeSession);
+    const command = this.command();
+    encodeCloseSession(command, connection.sessionId, 'client');
+    connection.isLeaving = true;
+    this.propose(connection, request, command);
+  }
+
+  /** Whoever asks for something has to prove who it is first, where that is required. */
+  #isTurnedAway(connection: Connection, xid: number, opCode: number): boolean {
+    if (opCode === OpCode.auth || opCode === OpCode.sasl) return false;
+    if (connection.credentials.hasAnyOf(this.#requiredSchemes)) return false;
+    this.#onAnsweredAtOnce(connection, xid, opCode);
+    this.#onAuthFailed(connection);
+    const fields = { client: connection.remote, schemes: this.#requiredSchemes.join(', ') };
+    this.#log.event('loginMissing', 'a client does not say who it is', fields);
+    this.#answers.header(connection, xid, 0, ErrorCode.sessionClosedRequireSaslAuth);
+    connection.end();
+    return true;
+  }
+
+  /** Without a quorum nothing is written, and a session that the cluster knows is not ended. */
+  #isAnsweredReadOnly(connection: Connection, xid: number, opCode: number): boolean {
+    const isClose = opCode === OpCode.closeSession;
+    if (!isClose && !isRefusedWhenReadOnly(opCode)) return false;
+    const isLocal = isClose && this.#order.isLocal(connection.sessionId);
+    this.#onAnsweredAtOnce(connection, xid, opCode);
+    this.#answers.refusal(connection, xid, isLocal ? ErrorCode.ok : ErrorCode.notReadOnly);
+    if (isLocal) connection.end();
+    return true;
+  }
+
+  #onAnsweredAtOnce({ traffic }: Connection, xid: number, opCode: number): void {
+    const { turnMs } = this.#stats;
+    this.#stats.onAnsweredAtOnce();
+    traffic.onAnswered(xid, opCode, this.#order.zxid, turnMs, turnMs);
+  }
+
+  #onSync(
+    connection: Connection,
+    xid: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    const request = this.#order.requests.take(connection, WaitKind.sync, xid, OpCode.sync);
+    request.keepFrame(bytes, start, end);
+    request.readRequestId = this.#consensus.readIndex();
+    this.#order.push(connection, request);
+  }
+
+  /** Nothing more is read of the connection until it is answered: it may take a while. */
+  #onReconfig(
+    connection: Connection,
+    xid: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    const { reconfig } = OpCode;
+    const request = this.#order.requests.take(connection, WaitKind.reconfig, xid, reconfig);
+    request.keepFrame(bytes, start, end);
+    request.readRequestId = this.#consensus.readIndex();
+    connection.hold(Hold.reconfig);
+    this.#order.push(connection, request);
+  }
+
+  /** Before its turn: a client without a leader must not think that its server is dead. */
+  #onPing(connection: Connection, xid: number): void {
+    this.#onAnsweredAtOnce(connection, xid, OpCode.ping);
+    if (xid === MOVE_XID) connection.habits.offersToMove = true;
+    this.#answers.toPing(connection);
+  }
+
+  /** Before its turn and with zxid 0, as in ZooKeeper. Who can't prove what it says is sent away. */
+  #onAuth(connection: Connection, xid: number, reader: JuteReader): void {
+    this.#onAnsweredAtOnce(connection, xid, OpCode.auth);
+    const { scheme, result } = authenticate(connection, reader, this.#digest);
+    if (result === ErrorCode.marshallingError) return connection.destroy();
+    this.#answers.header(connection, xid, 0, result);
+    if (result === ErrorCode.ok) return;
+    const text = `Authentication failed for scheme: ${scheme}`;
+    this.#log.event('loginFailed', text, { client: connection.remote });
+    this.#onAuthFailed(connection);
+    connection.end();
+  }
+
+  #onAuthFailed(connection: Connection): void {
+    this.#stats.authFailures++;
+    this.#audit?.onLoginFailed(connection);
+  }
+
+  /** Before its turn and with zxid 0, as `auth`; clients send nothing else until it is done. */
+  #onSasl(connection: Connection, xid: number, reader: JuteReader): void {
+    this.#onAnsweredAtOnce(connection, xid, OpCode.sasl);
+    const step = this.#saslStep(connection, reader);
+    const { ok, authFailed } = ErrorCode;
+    if (step.outcome === 'continues') return this.#answers.toSasl(connection, xid, ok, step.token);
+    this.#onAuthFailed(connection);
+    const { reason, user } = step;
+    this.#log.event('loginFailed', 'SASL failed', { client: connection.remote, user, reason });
+    this.#answers.toSasl(connection, xid, authFailed, null);
+    if (!this.#allowsSaslFailures) connection.end();
+  }
+
+  #saslStep(connection: Connection, reader: JuteReader): SaslStep {
+    try {
+      return this.#sasl.step(connection, readSaslToken(reader).token);
+    } catch (error) {
+      if (error instanceof ProtocolError) return { outcome: 'failed', reason: 'it is malformed' };
+      throw error;
+    }
+  }
+
+  #onRead(
+    connection: Connection,
+    xid: number,
+    opCode: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    if (connection.waiting.first() === undefined && !connection.isLinearizable) {
+      this.#onAnsweredAtOnce(connection, xid, opCode);
+      this.#stats.onReadAtOnce(bytes, start);
+      return this.#answers.toRead(connection, xid, opCode, bytes, start, end);
+    }
+    const request = this.#order.requests.take(connection, WaitKind.read, xid, opCode);
+    request.keepFrame(bytes, start, end);
+    this.#order.push(connection, request);
+  }
+}
+
+/** marshallingError: no answer but the end of the connection, as in ZooKeeper. */
+function authenticate(
+  connection: Connection,
+  reader: JuteReader,
+  digest: DigestScheme,
+): { readonly scheme: string; readonly result: ErrorCode } {
+  try {
+    const { scheme, auth } = readAuthRequest(reader);
+    const isProved = connection.credentials.authenticate(scheme, auth, digest);
+    return { scheme, result: isProved ? ErrorCode.ok : ErrorCode.authFailed };
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    const isNameless = error.code === 'missingString';
+    return {
+      scheme: 'none',
+      result: isNameless ? ErrorCode.authFailed : ErrorCode.marshallingError,
+    };
+  }
+}
