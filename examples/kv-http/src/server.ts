@@ -9,10 +9,10 @@ export type StoreCluster = Cluster<Command, number, string, Entry | undefined>;
 const VALUE_CHARACTERS_MAX = 1024 * 1024;
 
 /**
- * `GET`, `PUT` and `DELETE /kv/KEY`. Reads are answered by every node; `?consistency=stale` asks
- * nobody else. Writes are redirected to the leader (307), which curl and fetch follow. A write with
- * `If-Match: VERSION` is done only if the key has that version; 0: only if it is new. `GET
- * /status`: who leads.
+ * Serves `GET`, `PUT` and `DELETE /kv/KEY`. Every node answers reads; `?consistency=stale` contacts
+ * no other node. Writes are redirected to the leader (307), which curl and fetch follow. A write
+ * with `If-Match: VERSION` succeeds only if the key has that version, or with 0 if it is new. `GET
+ * /status` reports the leader.
  */
 export async function serve(cluster: StoreCluster, port: number): Promise<void> {
   const server = createServer((request, response) => {
@@ -47,7 +47,7 @@ async function answer(
   return send(response, version === 0 ? 204 : 200, '', { etag: String(version) });
 }
 
-/** Any node could propose; with a redirect the client knows where to go next time. */
+/** Any node could propose, but a redirect shows the client where to go next time. */
 function redirected(
   { id, leadership, members }: StoreCluster,
   { url }: IncomingMessage,
@@ -56,7 +56,7 @@ function redirected(
   const { leaderId } = leadership;
   const leader = members?.members.find((member) => member.id === leaderId);
   if (leader === undefined || leaderId === id) return false;
-  send(response, 307, `node ${leaderId} leads`, { location: `${leader.note}${url}` });
+  send(response, 307, `the leader is node ${leaderId}`, { location: `${leader.note}${url}` });
   return true;
 }
 
@@ -73,7 +73,7 @@ async function commandOf(key: string, request: IncomingMessage): Promise<Command
   return { kind: 'put', key, value, ...condition };
 }
 
-/** The three outcomes, in HTTP's words. */
+/** Maps failed and indeterminate outcomes to HTTP statuses. */
 function fail(response: ServerResponse, error: unknown): void {
   if (error instanceof WrongVersion) {
     return send(response, 412, error.message, { etag: String(error.version) });

@@ -1,7 +1,7 @@
 import type { CommandContext, RestoreSink, StateMachine } from 'bellwether';
 import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
-/** A value, and how often it was written. */
+/** A value, and the number of times it was written. */
 export interface Entry {
   readonly value: string;
   readonly version: number;
@@ -16,7 +16,7 @@ export type Command =
     }
   | { readonly kind: 'delete'; readonly key: string; readonly ifVersion?: number };
 
-/** The key has another version than the one that was named. */
+/** The key's version does not match the condition. */
 export class WrongVersion extends CommandRejected {
   readonly version: number;
 
@@ -26,12 +26,12 @@ export class WrongVersion extends CommandRejected {
   }
 }
 
-/** Keys with versions: 0 where there is none, so that a put can ask for a key to be new. */
+/** Versioned keys. A missing key has version 0, so that a put can require a new key. */
 export class Store implements StateMachine<Command, number, string, Entry | undefined> {
   readonly codec = valueCodec<Command>();
   #entries = new Map<string, Entry>();
 
-  /** @returns the version afterwards */
+  /** @returns the new version */
   apply(command: Command, _context: CommandContext): number {
     const { key, ifVersion } = command;
     const version = this.#entries.get(key)?.version ?? 0;

@@ -5,13 +5,16 @@ import type { Command, Run, ScheduleCluster } from './schedule.ts';
 /** One run of a job. */
 export interface JobRun {
   readonly slot: number;
-  /** To be handed to whatever the job changes, which refuses a lower one than it has seen. */
+  /**
+   * Pass this to every resource that the job changes, which must reject lower tokens than it has
+   * seen.
+   */
   readonly fencingToken: number;
-  /** Aborts when this node may lead no longer: stop then. */
+  /** Aborts when this node may have lost leadership. The job must stop then. */
   readonly signal: AbortSignal;
 }
 
-/** Something to do again and again. */
+/** A periodic job. */
 export interface Job {
   readonly name: string;
   readonly everyMs: number;
@@ -19,11 +22,11 @@ export interface Job {
 }
 
 /**
- * Runs the jobs on whichever node leads, each slot at least once: what an old leader has begun and
- * not finished is run again by the next one, with a higher token. Slots for which there was no
- * leader are left out. A job that throws is told of, and has its next turn.
+ * Runs the jobs on the current leader, each slot at least once: a run that an old leader did not
+ * finish is repeated by the next one, with a higher token. Slots without a leader are skipped. A
+ * job that throws is reported, and runs again in its next slot.
  *
- * @returns resolves when `signal` aborts or the node stops
+ * @returns a promise that resolves when `signal` aborts or the node stops
  */
 export function runCron(
   cluster: ScheduleCluster,

@@ -3,7 +3,7 @@ import { fencedLog, main } from 'example-support';
 import { runCron, type JobRun } from './cron.ts';
 import { Schedule } from './schedule.ts';
 
-/** The job: a line in a log that is outside of the cluster and knows fencing tokens. */
+/** The job: appends a line to an external log that checks fencing tokens. */
 async function report(
   log: string,
   nodeId: number,
@@ -12,7 +12,7 @@ async function report(
   const line = `slot ${slot} by node ${nodeId}`;
   const body = JSON.stringify({ resource: 'report', token: fencingToken, line });
   const { status } = await fetch(log, { method: 'POST', body, signal });
-  if (status !== 204) throw new Error(`${line}: refused, a later leader has been here`);
+  if (status !== 204) throw new Error(`${line}: refused, because a later leader has written`);
 }
 
 await main({
@@ -35,5 +35,5 @@ await main({
     return { log: log.url, everyMs: '2000' };
   },
   introduce: () =>
-    'Three nodes; the leader reports every 2 s. Kill its process: another one goes on.',
+    'Three nodes; the leader reports every 2 s. Kill its process: another node takes over.',
 });

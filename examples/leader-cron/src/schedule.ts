@@ -4,7 +4,7 @@ import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwe
 /** The newest run of a job. Slot n begins n times the job's interval after 1970. */
 export interface Run {
   readonly slot: number;
-  /** The term of the leader that began it. */
+  /** The term of the leader that started it. */
   readonly term: number;
   readonly isDone: boolean;
 }
@@ -18,8 +18,8 @@ export interface Command {
 export type ScheduleCluster = Cluster<Command, Run, string, Run | undefined>;
 
 /**
- * What was begun, and what was done. A run that was begun and not done may be begun again: its
- * leader is gone, or stopped in the middle of it. A slot that is over is over.
+ * Records the started and finished runs. An unfinished run may be started again, because its leader
+ * is gone or was interrupted. A past slot never runs again.
  */
 export class Schedule implements StateMachine<Command, Run, string, Run | undefined> {
   readonly codec = valueCodec<Command>();

@@ -9,21 +9,21 @@ export type Command =
       readonly kind: 'set';
       readonly key: Binary;
       readonly value: Binary;
-      /** Absent: for ever. */
+      /** If absent, the key never expires. */
       readonly ttlMs?: number;
       readonly only?: 'new' | 'old';
     }
   | { readonly kind: 'delete'; readonly keys: readonly Binary[] }
   | { readonly kind: 'add'; readonly key: Binary; readonly amount: number }
-  /** null: for ever. */
+  /** A ttlMs of null removes the expiry. */
   | { readonly kind: 'expire'; readonly key: Binary; readonly ttlMs: number | null }
   | { readonly kind: 'flush' };
 
-/** How many keys were changed; of `add`, the new value. */
+/** The number of changed keys; for `add`, the new value. */
 export type Result = number;
 
 export interface Query {
-  /** Absent: all of them. */
+  /** Default: all keys. */
   readonly keys?: readonly Binary[];
   readonly nowMs: number;
 }
@@ -31,25 +31,25 @@ export interface Query {
 export interface Entry {
   readonly key: Binary;
   readonly value: Binary;
-  /** By the leaders' clock, ms since 1970; null: never. */
+  /** Expiry in ms since 1970, by the log's time; null for never. */
   readonly expiresMs: number | null;
 }
 
 export type CacheCluster = Cluster<Command, Result, Query, readonly (Entry | undefined)[]>;
 
-/** Beyond it, what was written longest ago goes. */
+/** Above this, the least recently written entries are evicted. */
 const ENTRIES_MAX = 100_000;
-/** This many of the oldest are looked at with each command, for what has expired. */
-const LOOKED_AT = 4;
+/** Each command checks this many of the oldest entries for expiry. */
+const EXPIRY_CHECKS = 4;
 
 /**
- * Keys that may expire. Time is the leader's, as the log has it, so that all nodes agree on what
- * has expired when a command is executed; only reads look at the clock of their node.
+ * Keys with optional expiry. Commands use the time in the log, so that all nodes agree on what has
+ * expired. Only reads use the local clock.
  */
 export class Cache implements StateMachine<Command, Result, Query, readonly (Entry | undefined)[]> {
   readonly codec = valueCodec<Command>();
   readonly #entriesMax: number;
-  /** In the order of writing. */
+  /** In write order. */
   #entries = new Map<Binary, Entry>();
 
   constructor(entriesMax = ENTRIES_MAX) {
@@ -104,16 +104,16 @@ export class Cache implements StateMachine<Command, Result, Query, readonly (Ent
   }
 
   #set({ key, value, ttlMs, only }: Extract<Command, { kind: 'set' }>, timeMs: number): Result {
-    const isThere = this.#get(key, timeMs) !== undefined;
-    if (only !== undefined && isThere !== (only === 'old')) return 0;
+    const exists = this.#get(key, timeMs) !== undefined;
+    if (only !== undefined && exists !== (only === 'old')) return 0;
     this.#put({ key, value, expiresMs: ttlMs === undefined ? null : timeMs + ttlMs });
     return 1;
   }
 
   #delete(key: Binary, timeMs: number): boolean {
-    const isThere = this.#get(key, timeMs) !== undefined;
+    const exists = this.#get(key, timeMs) !== undefined;
     this.#entries.delete(key);
-    return isThere;
+    return exists;
   }
 
   #add(key: Binary, amount: number, timeMs: number): Result {
@@ -134,10 +134,10 @@ export class Cache implements StateMachine<Command, Result, Query, readonly (Ent
   }
 
   #dropExpired(timeMs: number): void {
-    let looked = 0;
+    let checked = 0;
     for (const [key, entry] of this.#entries) {
-      if (looked >= LOOKED_AT) return;
-      looked += 1;
+      if (checked >= EXPIRY_CHECKS) return;
+      checked += 1;
       if (!isAlive(entry, timeMs)) this.#entries.delete(key);
     }
   }

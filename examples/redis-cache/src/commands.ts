@@ -1,13 +1,13 @@
 import { READ_COMMANDS, WRITE_COMMANDS } from './key-commands.ts';
 import { RespError, type Reply } from './resp.ts';
 import { SERVER_COMMANDS } from './server-commands.ts';
-import { text, upper, type Surroundings } from './surroundings.ts';
+import { text, upper, type RequestContext } from './context.ts';
 
-/** What a command takes and does. */
+/** The definition of a command. */
 export interface Definition {
-  /** Arguments, the least and the most. */
+  /** The minimum and maximum number of arguments. */
   readonly takes: readonly [number, number];
-  readonly run: (args: readonly Buffer[], around: Surroundings) => Promise<Reply> | Reply;
+  readonly run: (args: readonly Buffer[], context: RequestContext) => Promise<Reply> | Reply;
 }
 
 const COMMANDS: Readonly<Record<string, Definition>> = {
@@ -16,13 +16,13 @@ const COMMANDS: Readonly<Record<string, Definition>> = {
   ...SERVER_COMMANDS,
 };
 
-/** Whether requests of the same kind may be executed together: a read sees the writes before it. */
+/** Consecutive requests of the same kind may run concurrently. A read sees the writes before it. */
 export function kindOf([name]: readonly Buffer[]): 'read' | 'write' {
   return Object.hasOwn(WRITE_COMMANDS, upper(name)) ? 'write' : 'read';
 }
 
-/** Runs one request. Rejects with what the answer is to be an error for. */
-export async function execute(request: readonly Buffer[], around: Surroundings): Promise<Reply> {
+/** Runs one request. A rejection becomes an error reply. */
+export async function execute(request: readonly Buffer[], context: RequestContext): Promise<Reply> {
   const [name, ...args] = request;
   const word = upper(name);
   const definition = Object.hasOwn(COMMANDS, word) ? COMMANDS[word] : undefined;
@@ -31,5 +31,5 @@ export async function execute(request: readonly Buffer[], around: Surroundings):
   if (args.length < least || args.length > most) {
     return new RespError(`ERR wrong number of arguments for '${word.toLowerCase()}' command`);
   }
-  return definition.run(args, around);
+  return definition.run(args, context);
 }

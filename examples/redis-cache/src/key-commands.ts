@@ -1,7 +1,7 @@
 import type { Command } from './cache.ts';
 import type { Definition } from './commands.ts';
 import { OK, RespError } from './resp.ts';
-import { integer, propose, read, text, upper, valueOf } from './surroundings.ts';
+import { integer, propose, read, text, upper, valueOf } from './context.ts';
 
 const SECOND_MS = 1_000;
 const ANY = Infinity;
@@ -26,63 +26,61 @@ function setOf(args: readonly Buffer[]): Command {
 
 const adding = (sign: 1 | -1): Definition => ({
   takes: [1, 2],
-  run: ([key, amount], around) => {
+  run: ([key, amount], context) => {
     const by = amount === undefined ? 1 : integer(amount);
-    return propose(around, { kind: 'add', key: text(key), amount: sign * by });
+    return propose(context, { kind: 'add', key: text(key), amount: sign * by });
   },
 });
 
 const expiring = (unitMs: number): Definition => ({
   takes: [2, 2],
-  run: ([key, ttl], around) =>
-    propose(around, { kind: 'expire', key: text(key), ttlMs: integer(ttl) * unitMs }),
+  run: ([key, ttl], context) =>
+    propose(context, { kind: 'expire', key: text(key), ttlMs: integer(ttl) * unitMs }),
 });
 
 const timeLeft = (unitMs: number): Definition => ({
   takes: [1, 1],
-  run: async (keys, around) => {
-    const [entry] = await read(around, keys);
+  run: async (keys, context) => {
+    const [entry] = await read(context, keys);
     if (entry === undefined) return -2;
     if (entry.expiresMs === null) return -1;
     return Math.ceil((entry.expiresMs - Date.now()) / unitMs);
   },
 });
 
-/** Those that look at keys. */
 export const READ_COMMANDS: Readonly<Record<string, Definition>> = {
-  GET: { takes: [1, 1], run: async (keys, around) => valueOf((await read(around, keys))[0]) },
-  MGET: { takes: [1, ANY], run: async (keys, around) => (await read(around, keys)).map(valueOf) },
+  GET: { takes: [1, 1], run: async (keys, context) => valueOf((await read(context, keys))[0]) },
+  MGET: { takes: [1, ANY], run: async (keys, context) => (await read(context, keys)).map(valueOf) },
   STRLEN: {
     takes: [1, 1],
-    run: async (keys, around) => (await read(around, keys))[0]?.value.length ?? 0,
+    run: async (keys, context) => (await read(context, keys))[0]?.value.length ?? 0,
   },
   EXISTS: {
     takes: [1, ANY],
-    run: async (keys, around) =>
-      (await read(around, keys)).filter((entry) => entry !== undefined).length,
+    run: async (keys, context) =>
+      (await read(context, keys)).filter((entry) => entry !== undefined).length,
   },
   TTL: timeLeft(SECOND_MS),
   PTTL: timeLeft(1),
-  DBSIZE: { takes: [0, 0], run: async (_args, around) => (await read(around)).length },
+  DBSIZE: { takes: [0, 0], run: async (_args, context) => (await read(context)).length },
 };
 
-/** Those that change them. */
 export const WRITE_COMMANDS: Readonly<Record<string, Definition>> = {
   SET: {
     takes: [2, 6],
-    run: async (args, around) => ((await propose(around, setOf(args))) === 1 ? OK : null),
+    run: async (args, context) => ((await propose(context, setOf(args))) === 1 ? OK : null),
   },
   SETEX: {
     takes: [3, 3],
-    run: async ([key, ttl, value], around) => {
+    run: async ([key, ttl, value], context) => {
       const ttlMs = integer(ttl) * SECOND_MS;
-      await propose(around, { kind: 'set', key: text(key), value: text(value), ttlMs });
+      await propose(context, { kind: 'set', key: text(key), value: text(value), ttlMs });
       return OK;
     },
   },
   DEL: {
     takes: [1, ANY],
-    run: (keys, around) => propose(around, { kind: 'delete', keys: keys.map(text) }),
+    run: (keys, context) => propose(context, { kind: 'delete', keys: keys.map(text) }),
   },
   INCR: adding(1),
   INCRBY: adding(1),
@@ -92,12 +90,12 @@ export const WRITE_COMMANDS: Readonly<Record<string, Definition>> = {
   PEXPIRE: expiring(1),
   PERSIST: {
     takes: [1, 1],
-    run: ([key], around) => propose(around, { kind: 'expire', key: text(key), ttlMs: null }),
+    run: ([key], context) => propose(context, { kind: 'expire', key: text(key), ttlMs: null }),
   },
   FLUSHALL: {
     takes: [0, 1],
-    run: async (_args, around) => {
-      await propose(around, { kind: 'flush' });
+    run: async (_args, context) => {
+      await propose(context, { kind: 'flush' });
       return OK;
     },
   },

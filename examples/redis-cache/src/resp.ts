@@ -6,13 +6,13 @@ const CRLF = '\r\n';
 const ARGUMENTS_MAX = 10_000;
 const ARGUMENT_BYTES_MAX = 8 * 1024 * 1024;
 
-/** What a server answers; a Buffer or null as a bulk string. */
+/** A reply. A Buffer or null is sent as a bulk string. */
 export type Reply = string | number | Buffer | null | RespError | Simple | readonly Reply[];
 
-/** An answer that is an error. */
+/** An error reply. */
 export class RespError extends Error {}
 
-/** A word such as OK. */
+/** A simple string, such as OK. */
 export class Simple {
   readonly word: string;
 
@@ -23,10 +23,10 @@ export class Simple {
 
 export const OK = new Simple('OK');
 
-/** What a client sends is not RESP. */
+/** The client's input is not RESP. */
 export class ProtocolError extends Error {}
 
-/** Takes bytes as they come, and gives requests once they are whole. */
+/** Buffers incoming bytes, and returns complete requests. */
 export class RequestReader {
   #bytes = Buffer.alloc(0);
 
@@ -79,7 +79,6 @@ function countIn(line: string, countMax: number): number {
   throw new ProtocolError(`invalid length '${line}'`);
 }
 
-/** What goes over the wire. */
 export function encodeReply(reply: Reply): Buffer {
   if (reply === null) return Buffer.from(`$-1${CRLF}`);
   if (typeof reply === 'number') return Buffer.from(`:${reply}${CRLF}`);

@@ -1,21 +1,21 @@
 import type { Definition } from './commands.ts';
 import { OK, RespError, Simple, type Reply } from './resp.ts';
-import { addressOf, upper, type Surroundings } from './surroundings.ts';
+import { addressOf, upper, type RequestContext } from './context.ts';
 
 const ANY = Infinity;
 
-/** What a client asks a sentinel: who leads, and who else could be asked. */
-function sentinel([what, name]: readonly Buffer[], around: Surroundings): Reply {
-  const { id, leadership, members } = around.cluster;
+/** Answers a client's Sentinel queries: the leader, and the other nodes to ask. */
+function sentinel([what, name]: readonly Buffer[], context: RequestContext): Reply {
+  const { id, leadership, members } = context.cluster;
   const { leaderId } = leadership;
   switch (upper(what)) {
     case 'GET-MASTER-ADDR-BY-NAME':
-      return leaderId === 0 ? null : addressOf(around, leaderId);
+      return leaderId === 0 ? null : addressOf(context, leaderId);
     case 'SENTINELS':
       return (members?.members ?? [])
         .filter((member) => member.id !== id)
         .map((member) => {
-          const [host, port] = addressOf(around, member.id);
+          const [host, port] = addressOf(context, member.id);
           return ['name', `node ${member.id}`, 'ip', host, 'port', port];
         });
     case 'REPLICAS':
@@ -26,12 +26,12 @@ function sentinel([what, name]: readonly Buffer[], around: Surroundings): Reply 
   }
 }
 
-/** Every node takes writes; clients that look for a master are content with any. */
-function role({ cluster }: Surroundings): Reply {
+/** Every node accepts writes, so each reports itself as a master. */
+function role({ cluster }: RequestContext): Reply {
   return ['master', cluster.appliedIndex, []];
 }
 
-function info({ cluster }: Surroundings): string {
+function info({ cluster }: RequestContext): string {
   const { id, leadership, appliedIndex } = cluster;
   return [
     '# Server',
@@ -50,7 +50,7 @@ const always =
   () =>
     reply;
 
-/** Those that clients send on their own account. */
+/** Commands that client libraries send automatically. */
 export const SERVER_COMMANDS: Readonly<Record<string, Definition>> = {
   PING: { takes: [0, 1], run: ([word]) => word ?? new Simple('PONG') },
   ECHO: { takes: [1, 1], run: ([word]) => word ?? null },
@@ -60,8 +60,8 @@ export const SERVER_COMMANDS: Readonly<Record<string, Definition>> = {
   },
   COMMAND: { takes: [0, ANY], run: always([]) },
   CLIENT: { takes: [1, ANY], run: always(OK) },
-  INFO: { takes: [0, ANY], run: (_args, around) => info(around) },
-  ROLE: { takes: [0, 0], run: (_args, around) => role(around) },
+  INFO: { takes: [0, ANY], run: (_args, context) => info(context) },
+  ROLE: { takes: [0, 0], run: (_args, context) => role(context) },
   SENTINEL: { takes: [1, 2], run: sentinel },
   QUIT: { takes: [0, 0], run: always(OK) },
 };

@@ -3,35 +3,35 @@ import { createServer, type Socket } from 'node:net';
 import { isClusterError } from 'bellwether';
 import { execute, kindOf } from './commands.ts';
 import { encodeReply, ProtocolError, RequestReader, RespError, type Reply } from './resp.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { RequestContext } from './context.ts';
 
-/** Requests of one connection that are under way; more are not read. */
-const UNDER_WAY_MAX = 1_000;
+/** Pending requests per connection. Above this, the socket is paused. */
+const PENDING_MAX = 1_000;
 
 /**
- * Serves RESP. Requests of a connection are answered in their order; writes that follow each other
- * go through the cluster together, and so do reads.
+ * Serves RESP. A connection's requests are answered in order. Consecutive writes go through the
+ * cluster together, as do consecutive reads.
  */
-export async function serve(around: Surroundings, port: number): Promise<void> {
-  const server = createServer({ noDelay: true }, (socket) => new Connection(socket, around));
+export async function serve(context: RequestContext, port: number): Promise<void> {
+  const server = createServer({ noDelay: true }, (socket) => new Connection(socket, context));
   server.listen(port, '127.0.0.1');
   await once(server, 'listening');
 }
 
 class Connection {
   readonly #socket: Socket;
-  readonly #around: Surroundings;
+  readonly #context: RequestContext;
   readonly #reader = new RequestReader();
-  /** The newest request is answered. */
+  /** Resolves when the newest request is answered. */
   #last: Promise<void> = Promise.resolve();
-  /** Those of the other kind before the newest are. */
+  /** Resolves when the earlier requests of the other kind are answered. */
   #turn: Promise<void> = Promise.resolve();
   #kind: 'read' | 'write' = 'read';
-  #underWay = 0;
+  #pending = 0;
 
-  constructor(socket: Socket, around: Surroundings) {
+  constructor(socket: Socket, context: RequestContext) {
     this.#socket = socket;
-    this.#around = around;
+    this.#context = context;
     socket.on('data', (bytes: Buffer) => this.#onData(bytes));
     socket.on('error', () => socket.destroy());
   }
@@ -46,12 +46,12 @@ class Connection {
   }
 
   #take(request: readonly Buffer[]): void {
-    this.#underWay += 1;
-    if (this.#underWay >= UNDER_WAY_MAX) this.#socket.pause();
+    this.#pending += 1;
+    if (this.#pending >= PENDING_MAX) this.#socket.pause();
     const kind = kindOf(request);
     if (kind !== this.#kind) this.#turn = this.#last;
     this.#kind = kind;
-    const reply = this.#turn.then(() => execute(request, this.#around)).catch(errorReply);
+    const reply = this.#turn.then(() => execute(request, this.#context)).catch(errorReply);
     this.#last = this.#last.then(async () => this.#answer(await reply));
     if (String(request[0]).toUpperCase() === 'QUIT') {
       this.#last = this.#last.then(() => void this.#socket.end());
@@ -59,17 +59,17 @@ class Connection {
   }
 
   #answer(reply: Reply): void {
-    this.#underWay -= 1;
-    if (this.#underWay < UNDER_WAY_MAX / 2) this.#socket.resume();
+    this.#pending -= 1;
+    if (this.#pending < PENDING_MAX / 2) this.#socket.resume();
     if (!this.#socket.writable) return;
-    // What is answered together is sent together.
+    // Replies from the same turn share one write.
     this.#socket.cork();
     this.#socket.write(encodeReply(reply));
     process.nextTick(() => this.#socket.uncork());
   }
 }
 
-/** The three outcomes, in Redis' words: TRYAGAIN says that nothing has happened. */
+/** Maps failures to Redis errors. TRYAGAIN means that nothing has happened. */
 function errorReply(error: unknown): RespError {
   if (error instanceof RespError) return error;
   if (!isClusterError(error)) return new RespError(`ERR ${String(error)}`);

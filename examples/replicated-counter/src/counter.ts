@@ -36,12 +36,12 @@ export class Counter {
     return new Counter(await Cluster.start({ ...options, stateMachine: new CounterMachine() }));
   }
 
-  /** Adds `amount`, exactly once, whichever node leads; returns the new value. */
+  /** Adds `amount` exactly once, on any node. Returns the new value. */
   add(amount: number): Promise<number> {
     return this.cluster.propose(amount);
   }
 
-  /** A value at least as new as any that was acknowledged to anybody before the call. */
+  /** Returns a value that includes every addition acknowledged before the call. */
   read(): Promise<number> {
     return this.cluster.read();
   }

@@ -1,6 +1,6 @@
 /*
- * Three members of a replicated counter in one process, for show: in earnest each is a process on a
- * machine of its own. The leader is stopped half-way; the count goes on.
+ * Runs three members of a replicated counter in one process. In production, each would run on its
+ * own machine. The leader is stopped halfway, and counting continues.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -4,14 +4,12 @@ import type { AddressInfo } from 'node:net';
 import type { Client } from 'bellwether/client';
 import { ServiceRegistry, type Registration } from 'bellwether/recipes';
 
-/** Where services are registered. */
+/** The znode under which services are registered. */
 export const REGISTRY = '/services';
-/** What the backends of this example are called. */
+/** The service name of this example's backends. */
 export const SERVICE = 'greeter';
 
-/**
- * Serves HTTP, and can be found as long as its client is connected; resolves with its registration.
- */
+/** Serves HTTP, and stays registered for as long as its client is connected. */
 export async function startBackend(client: Client, name: string): Promise<Registration> {
   const server = createServer((request, response) => {
     response.end(`${name} greets ${request.url?.slice(1) ?? ''}`);

@@ -1,12 +1,12 @@
 import type { ServiceDirectory, ServiceInstance } from 'bellwether/recipes';
 
-/** Instances that one request may try: each failure makes the directory pass over one. */
+/** Instances that one request may try. After a failure, the directory skips that instance. */
 const ATTEMPTS_MAX = 4;
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 /**
- * Gets over HTTP from whichever instance has least to do, of two by chance. An instance that does
- * not answer is passed over, and the next one is asked: only for requests that may be made twice.
+ * Sends HTTP GETs to the less busy of two random instances. If one does not answer, the next is
+ * tried, so use it only for idempotent requests.
  */
 export class BalancedClient {
   readonly #directory: ServiceDirectory;
@@ -15,7 +15,7 @@ export class BalancedClient {
     this.#directory = directory;
   }
 
-  /** The body, once some instance has answered. */
+  /** Returns the body from the first instance that answers. */
   async get(path: string, { signal }: { readonly signal?: AbortSignal } = {}): Promise<string> {
     const failures: unknown[] = [];
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -35,8 +35,8 @@ async function getFrom(
   path: string,
   signal: AbortSignal | undefined,
 ): Promise<string> {
-  const patience = AbortSignal.timeout(PATIENCE_MS);
-  const both = signal === undefined ? patience : AbortSignal.any([signal, patience]);
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const both = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
   const response = await fetch(`http://${address}:${port}${path}`, { signal: both });
   if (response.ok) return response.text();
   throw new Error(`${address}:${port} answered ${response.status}`);

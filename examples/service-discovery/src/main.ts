@@ -16,7 +16,7 @@ const balanced = new BalancedClient(directory);
 
 const pids = backends.map(({ pid }, i) => `${names[i]} is process ${pid}`).join(', ');
 console.log(`Three servers at ${connectString}; ${pids}.
-Kill a backend: the others answer. It is found again by nobody. Ctrl-C ends all.`);
+Kill a backend: the others answer. The killed one is deregistered. Ctrl-C ends all.`);
 
 const controller = new AbortController();
 process.once('SIGINT', () => controller.abort());

@@ -1,6 +1,7 @@
 /*
- * Three nodes of a sharded store in one process, for show: in earnest each has a machine. A range of
- * slots moves while it is written to, and the node that moves it is stopped half-way.
+ * Runs three nodes of a sharded store in one process. In production, each would run on its own
+ * machine. A range of slots moves while it is being written, and the node that moves it is stopped
+ * halfway.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -7,7 +7,7 @@ export const SLOTS = 256;
 
 export const firstOwnerOf = (slot: number): number => Math.floor((slot * SHARDS) / SLOTS);
 
-/** A slot as it moves between shards. `epoch` counts its moves. */
+/** A slot in transit between shards. `epoch` counts its moves. */
 export interface Parcel {
   readonly slot: number;
   readonly epoch: number;
@@ -39,7 +39,7 @@ interface Slot {
   entries: Map<string, string> | undefined;
 }
 
-/** The keys of some slots, and where the slots went that it has given away. */
+/** Holds the keys of some slots, and the new owners of the slots that it has released. */
 export class Shard implements StateMachine<Command, Reply, Query, Reply> {
   readonly codec = valueCodec<Command>();
   readonly #number: number;
@@ -53,7 +53,7 @@ export class Shard implements StateMachine<Command, Reply, Query, Reply> {
     });
   }
 
-  /** `adopt` and `forget` may come twice, or late: the epoch makes them harmless then. */
+  /** `adopt` and `forget` may be duplicated or late. The epoch makes that harmless. */
   apply(command: Command): Reply {
     const slot = this.#slots[command.slot]!;
     const isOwn = slot.owner === this.#number;

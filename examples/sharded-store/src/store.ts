@@ -11,7 +11,7 @@ export const slotOf = (key: string): number => crc32(key) % SLOTS;
 export class Store {
   readonly host: ClusterHost;
   readonly shards: readonly ShardGroup[];
-  /** Where each slot was last found. A wrong guess costs a redirect. */
+  /** The last known owner of each slot. A wrong guess costs a redirect. */
   readonly #owners = Array.from({ length: SLOTS }, (_, slot) => firstOwnerOf(slot));
 
   private constructor(host: ClusterHost, shards: readonly ShardGroup[]) {
@@ -30,13 +30,13 @@ export class Store {
     await this.#atOwner(slot, (shard) => shard.propose({ type: 'put', slot, key, value }));
   }
 
-  /** Linearizable, also while the key moves. */
+  /** Linearizable, even while the key moves. */
   async get(key: string): Promise<string | undefined> {
     const slot = slotOf(key);
     return (await this.#atOwner(slot, (shard) => shard.read({ slot, key }))).value;
   }
 
-  /** Gives the slots from `first` to `last` to shard `to`, one by one, so that few keys wait. */
+  /** Moves the slots from `first` to `last` to shard `to`, one at a time, so that few keys wait. */
   async moveRange(first: number, last: number, to: number): Promise<void> {
     if (!(first in this.#owners && last in this.#owners && to in this.shards)) {
       throw new RangeError(`slots are 0 to ${SLOTS - 1}, shards 0 to ${SHARDS - 1}`);
@@ -46,7 +46,9 @@ export class Store {
     }
   }
 
-  /** Whoever finds a slot on its way delivers it, so a move outlives the node that began it. */
+  /**
+   * Any node that finds a slot in transit delivers it, so a move outlives the node that began it.
+   */
   async #atOwner(slot: number, ask: (shard: ShardGroup) => Promise<Reply>): Promise<Reply> {
     for (;;) {
       const shard = this.shards[this.#owners[slot]!]!;

@@ -2,29 +2,28 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** What was accepted. */
+/** One write to the log. */
 export interface FencedLine {
   readonly resource: string;
   readonly token: number;
   readonly line: string;
 }
 
-/** Something outside the cluster that is changed by whoever leads, or owns a part of it. */
+/** An external resource that is changed by the leader, or by the owner of a shard. */
 export interface FencedLog {
   readonly url: string;
-  /** What was accepted, in order. */
+  /** The accepted writes, in order. */
   readonly lines: readonly FencedLine[];
-  /** What was refused because somebody with a higher token had been there. */
+  /** The writes that were refused because a higher token had been seen. */
   readonly refused: readonly FencedLine[];
-  /** Resolves when `holds` is true after something was written. */
+  /** Resolves once `holds` is true; checked after every write. */
   until(holds: () => boolean): Promise<void>;
   stop(): void;
 }
 
 /**
- * A log with a place for each resource, which refuses (409) whoever comes with a fencing token
- * lower than the highest that it has seen for it. That is all that a resource has to do to be safe
- * against those who believe that they still lead.
+ * A log that refuses (409) a write whose fencing token is lower than the highest seen for its
+ * resource. That is all that a resource needs to be safe from deposed leaders.
  *
  * `POST /` with `{ resource, token, line }`
  */

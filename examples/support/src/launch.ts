@@ -7,19 +7,19 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ConsensusMember } from 'bellwether';
 
-/** Everything that one node of an example has to know: plain data. */
+/** The settings of one node of an example. Plain data. */
 export interface NodePlace {
   readonly id: number;
-  /** For `Cluster.start`; the note of each is where its users find it. */
+  /** For `Cluster.start`. Each member's note is its client address. */
   readonly peers: readonly ConsensusMember[];
   readonly dataDir: string;
-  /** Where this node's users find it, on 127.0.0.1. */
+  /** This node's client port on 127.0.0.1. */
   readonly port: number;
-  /** What else the example wants its nodes to know. */
+  /** Further settings of the example. */
   readonly more: Readonly<Record<string, string>>;
 }
 
-/** A node in a process of its own, which may be killed and started again. */
+/** A node in its own process, which can be killed and restarted. */
 export class LaunchedNode {
   readonly place: NodePlace;
   readonly #program: string;
@@ -45,12 +45,12 @@ export class LaunchedNode {
     ended.catch(() => undefined);
   }
 
-  /** Freezes it, or lets it go on; it is told nothing. */
+  /** Freezes or resumes the process. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#child?.kill(signal);
   }
 
-  /** Ends it at once, as `kill -9` does. */
+  /** Kills the process, as `kill -9` does. */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#child = undefined;
@@ -63,7 +63,7 @@ export class LaunchedNode {
 /** Nodes that were launched together. */
 export interface Launched {
   readonly nodes: readonly LaunchedNode[];
-  /** Ends all of them, and removes their data. */
+  /** Kills all nodes, and removes their data. */
   stop(): Promise<void>;
 }
 
@@ -81,11 +81,11 @@ async function freePorts(count: number): Promise<number[]> {
 }
 
 /**
- * Starts a cluster of processes, each of which runs `program` with its place as the only argument,
- * and sends a message to its parent when it serves.
+ * Starts a cluster of processes. Each runs `program` with its settings as the only argument, and
+ * sends a message to its parent when it serves.
  *
  * @param program URL of a module
- * @param scheme of the addresses in the notes
+ * @param scheme the URL scheme of the addresses in the notes
  */
 export async function launch(
   program: string,

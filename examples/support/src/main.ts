@@ -3,19 +3,19 @@ import { launch, type Launched, type NodePlace } from './launch.ts';
 interface Example {
   /** `import.meta.url` of the example's main module. */
   readonly program: string;
-  /** What one node does; resolves when it serves. */
+  /** Starts one node. Resolves when it serves. */
   readonly startNode: (place: NodePlace) => Promise<unknown>;
-  /** What nodes are told besides, made once. */
+  /** Creates further settings for the nodes. Called once. */
   readonly prepare?: () => Promise<Readonly<Record<string, string>>>;
-  /** The scheme of the addresses at which users find the nodes. */
+  /** The URL scheme of the nodes' client addresses. */
   readonly scheme?: string;
-  /** What to try, for whoever has started it. */
+  /** Returns instructions for the user. */
   readonly introduce: (launched: Launched) => string;
 }
 
 /**
- * The whole of an example's main module: without an argument it starts three processes of itself
- * and says what to try; with one, it is one of them.
+ * An example's entry point. Without an argument, it starts three copies of itself and prints
+ * instructions. With one, it runs as one of the nodes.
  */
 export async function main({
   program,

@@ -9,15 +9,14 @@ import { fileURLToPath } from 'node:url';
 
 /** A cluster of Bellwether servers, for clients of ZooKeeper's protocol. */
 export interface Servers {
-  /** As clients take it. */
   readonly connectString: string;
-  /** Ends the process of a node at once, as `kill -9` does. */
+  /** Kills a node's process, as `kill -9` does. */
   kill(nodeId: number): void;
   stop(): Promise<void>;
 }
 
 const NODES = 3;
-/** Below the ports of outgoing connections, and below those that `packages/testbed` gives out. */
+/** Below the ephemeral ports, and below those that `packages/testbed` assigns. */
 const PORT_MIN = 10_100;
 const PORT_MAX = 11_900;
 
@@ -32,7 +31,7 @@ export async function startServers(): Promise<Servers> {
   const ended = once(child, 'exit').then(() => {
     throw new Error('the servers ended before they served');
   });
-  await Promise.race([saying(child.stdout, 'cluster ready'), ended]);
+  await Promise.race([waitForOutput(child.stdout, 'cluster ready'), ended]);
   ended.catch(() => undefined);
   const ports = Array.from({ length: NODES }, (_, i) => port + i);
   return {
@@ -46,12 +45,12 @@ export async function startServers(): Promise<Servers> {
   };
 }
 
-function saying(stream: Readable, words: string): Promise<void> {
-  let heard = '';
+function waitForOutput(stream: Readable, words: string): Promise<void> {
+  let output = '';
   return new Promise((resolve) => {
     stream.setEncoding('utf8').on('data', (text: string) => {
-      heard += text;
-      if (heard.includes(words)) resolve();
+      output += text;
+      if (output.includes(words)) resolve();
     });
   });
 }
@@ -62,7 +61,7 @@ function pidOf(directory: string, nodeId: number): number {
   return Number(line?.split(' ')[1]);
 }
 
-/** The first of so many ports in a row, all of which were free a moment ago. */
+/** The first of `count` consecutive ports that were free a moment ago. */
 export async function freeRange(count: number): Promise<number> {
   for (;;) {
     const first = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
@@ -74,10 +73,10 @@ export async function freeRange(count: number): Promise<number> {
 
 async function isFree(port: number): Promise<boolean> {
   const server = createServer().listen(port, '127.0.0.1');
-  const isThere = await Promise.race([
+  const isListening = await Promise.race([
     once(server, 'listening').then(() => true),
     once(server, 'error').then(() => false),
   ]).catch(() => false);
   server.close();
-  return isThere;
+  return isListening;
 }

@@ -3,20 +3,20 @@ import { isClusterError, type LeaderTerm } from 'bellwether';
 import type { Command, PoolCluster, PoolState, Result } from './pool.ts';
 
 export interface PoolTiming {
-  /** Between two beats of a worker, and two looks of the leader. */
+  /** The interval of the workers' heartbeats, and of the leader's checks. */
   readonly beatMs: number;
-  /** A worker that has not been heard of for this long loses its shards, and knows that itself. */
+  /** A worker that is silent for this long loses its shards, and stops working on them. */
   readonly lifeMs: number;
 }
 
-/** What the leader does: has workers that are silent expire, and every shard owned, evenly. */
+/** The leader's loop: expires silent workers, and spreads all shards evenly. */
 export async function assignShards(
   cluster: PoolCluster,
   shardCount: number,
   { beatMs, lifeMs }: PoolTiming,
   term: LeaderTerm<Command, Result>,
 ): Promise<void> {
-  // By this node's clock: when it saw a beat first. A new leader gives everybody a whole life.
+  // The local time at which each heartbeat was first seen. A new leader restarts every timeout.
   const seen = new Map<string, { readonly beat: number; readonly atMs: number }>();
   for (;;) {
     // The term's signal ends this wait; a timeout would end `lead` as well.
@@ -25,18 +25,15 @@ export async function assignShards(
     for (const [worker, beat] of state.workers) {
       if (seen.get(worker)?.beat !== beat) seen.set(worker, { beat, atMs: nowMs });
       const silentMs = nowMs - (seen.get(worker)?.atMs ?? nowMs);
-      if (silentMs > lifeMs) await tell(term, { kind: 'expire', worker, beat });
+      if (silentMs > lifeMs) await tryPropose(term, { kind: 'expire', worker, beat });
     }
-    for (const command of nextSteps(state, shardCount)) await tell(term, command);
+    for (const command of nextSteps(state, shardCount)) await tryPropose(term, command);
     await sleep(beatMs, undefined, { signal: term.signal });
   }
 }
 
-/**
- * What is decided in the meantime makes some decisions pointless: they are made anew at the next
- * look.
- */
-async function tell(term: LeaderTerm<Command, Result>, command: Command): Promise<void> {
+/** A decision may be obsolete by the time it is applied. The next check then decides again. */
+async function tryPropose(term: LeaderTerm<Command, Result>, command: Command): Promise<void> {
   try {
     await term.propose(command);
   } catch (error) {
@@ -44,7 +41,7 @@ async function tell(term: LeaderTerm<Command, Result>, command: Command): Promis
   }
 }
 
-/** Shards without an owner go to the worker with fewest; one with too many gives one back. */
+/** Assigns unowned shards to the least loaded worker, and recalls one from an overloaded worker. */
 export function nextSteps({ workers, shards }: PoolState, shardCount: number): Command[] {
   const loads = new Map(workers.map(([worker]) => [worker, 0]));
   for (const { worker } of shards) loads.set(worker, (loads.get(worker) ?? 0) + 1);

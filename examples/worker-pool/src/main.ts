@@ -5,7 +5,7 @@ import { assignShards } from './assigner.ts';
 import { Pool } from './pool.ts';
 import { Worker, type Work } from './worker.ts';
 
-/** Writes a line for its shard again and again, to a log that knows fencing tokens. */
+/** Keeps writing lines for its shard to a log that checks fencing tokens. */
 function writeTo(log: string, worker: string, everyMs: number): Work {
   return async (shard, epoch, signal) => {
     for (let step = 1; !signal.aborted; step++) {

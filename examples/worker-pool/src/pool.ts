@@ -1,37 +1,37 @@
 import type { Cluster, CommandContext, RestoreSink, StateMachine } from 'bellwether';
 import { CommandRejected, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 
-/** A part of the work, and who does it. */
+/** A part of the work, and its owner. */
 export interface Shard {
   readonly shard: number;
   readonly worker: string;
-  /** Rises with every owner: the fencing token. */
+  /** The fencing token, which rises with every new owner. */
   readonly epoch: number;
-  /** Its owner is to release it. */
+  /** True if its owner should release it. */
   readonly isRecalled: boolean;
 }
 
 export interface PoolState {
-  /** By name, and the number of the newest beat of each. */
+  /** Each worker's name, and the number of its latest heartbeat. */
   readonly workers: readonly (readonly [string, number])[];
   readonly shards: readonly Shard[];
 }
 
-/** What workers say, and what the leader decides. */
+/** The workers' reports and the leader's decisions. */
 export type Command =
   | { readonly kind: 'beat'; readonly worker: string }
   | { readonly kind: 'release'; readonly worker: string; readonly shard: number }
   | { readonly kind: 'assign'; readonly worker: string; readonly shard: number }
   | { readonly kind: 'recall'; readonly worker: string; readonly shard: number }
-  /** If it has not been heard of since that beat. */
+  /** Expires the worker, unless it has sent a heartbeat since `beat`. */
   | { readonly kind: 'expire'; readonly worker: string; readonly beat: number };
 
-/** The shards of the worker that the command was about. */
+/** The shards of the worker that the command named. */
 export type Result = readonly Shard[];
 
 export type PoolCluster = Cluster<Command, Result, void, PoolState>;
 
-/** Who is alive, and who owns what. A shard has one owner at a time, or none. */
+/** Tracks live workers and shard ownership. A shard has at most one owner at a time. */
 export class Pool implements StateMachine<Command, Result, void, PoolState> {
   readonly codec = valueCodec<Command>();
   #workers = new Map<string, number>();

@@ -3,14 +3,14 @@ import { isClusterError } from 'bellwether';
 import type { PoolTiming } from './assigner.ts';
 import type { PoolCluster, Shard } from './pool.ts';
 
-/** Works on a shard until the signal aborts; the epoch is the token for whatever it changes. */
+/** Works on a shard until the signal aborts. The epoch is the fencing token for its changes. */
 export type Work = (shard: number, epoch: number, signal: AbortSignal) => Promise<void>;
 
 /**
- * No reason to give up: whether a beat or a release was heard, the next beat's answer tells. A
- * release is rejected when the leader has had this worker expire meanwhile.
+ * Transient errors: the next heartbeat's result shows what took effect. A release is rejected if
+ * the leader has expired this worker meanwhile.
  */
-const PASSING = ['COMMAND_REJECTED', 'OUTCOME_UNKNOWN', 'OVERLOADED', 'TIMED_OUT'] as const;
+const TRANSIENT = ['COMMAND_REJECTED', 'OUTCOME_UNKNOWN', 'OVERLOADED', 'TIMED_OUT'] as const;
 
 interface Task {
   readonly owned: Shard;
@@ -19,9 +19,8 @@ interface Task {
 }
 
 /**
- * Works on the shards that are its own. It says that it is alive again and again, and hears what it
- * owns by the answer; without an answer for `lifeMs` it stops all work, before the leader gives it
- * to others.
+ * Works on the shards that it owns. It proposes regular heartbeats, whose results list those
+ * shards. Without a result for `lifeMs` it stops all work, before the leader can reassign it.
  */
 export class Worker {
   readonly #cluster: PoolCluster;
@@ -38,23 +37,23 @@ export class Worker {
     this.#work = work;
   }
 
-  /** Resolves never; rejects when the node has stopped. */
+  /** Never resolves. Rejects when the node has stopped. */
   async run(): Promise<never> {
     for (;;) {
       try {
         await this.#beat();
       } catch (error) {
-        if (!isClusterError(error, ...PASSING)) throw error;
+        if (!isClusterError(error, ...TRANSIENT)) throw error;
       }
       await sleep(this.#timing.beatMs);
     }
   }
 
   async #beat(): Promise<void> {
-    // A beat counts from the moment at which it was said: the leader counts from later.
-    const saidMs = performance.now();
+    // Count from when the heartbeat was sent. The leader starts counting later.
+    const sentMs = performance.now();
     const owned = await this.#cluster.propose({ kind: 'beat', worker: this.#name });
-    this.#liveUntil(saidMs + this.#timing.lifeMs);
+    this.#liveUntil(sentMs + this.#timing.lifeMs);
     await this.#follow(owned);
   }
 
@@ -80,7 +79,7 @@ export class Worker {
     }
   }
 
-  /** Its next owner begins when this one has ended. */
+  /** The next owner starts only after this one has finished. */
   async #release(shard: number): Promise<void> {
     const task = this.#tasks.get(shard);
     task?.controller.abort();
@@ -94,7 +93,7 @@ export class Worker {
     const { signal } = controller;
     const done = this.#work(owned.shard, owned.epoch, signal).catch((error: unknown) => {
       if (!signal.aborted) console.error(`${this.#name}: shard ${owned.shard}: ${String(error)}`);
-      // Taken up again with the next beat, unless it has been: a newer one is left alone.
+      // The next heartbeat restarts the task. Leave a newer task alone.
       if (this.#tasks.get(owned.shard)?.controller === controller) this.#tasks.delete(owned.shard);
     });
     this.#tasks.set(owned.shard, { owned, controller, done });

@@ -5,6 +5,7 @@
  * @internal
  */
 
+export { onceAborted } from './abort-listeners.ts';
 export { CALL_OPTIONS, type CallOptions } from './call-options.ts';
 export { diagnoseTls, type SilentEnd } from './tls/diagnose.ts';
 export { explainTls } from './tls/explain.ts';
@@ -31,7 +32,7 @@ export {
   noCertificate,
   refusalOfCertificate,
   refusalOfNames,
-  type Shower,
+  type CertificateOwner,
 } from './tls/certificate-check.ts';
 export {
   canonicalHost,
@@ -77,5 +78,9 @@ export { readRevocationList, splitLists } from './tls/revocation-list.ts';
 export { subjectField, subjectOf } from './tls/subject.ts';
 export { contextOptions, type KeyMaterial } from './tls/key-material.ts';
 export { TLS_QUESTION } from './tls/probes.ts';
-export { listenForSpeech, TLS_FIRST_BYTE, type Speech } from './tls/speech.ts';
-export { callMistake, handshakeMistake, isUnknownAuthority } from './tls/words.ts';
+export { listenForSpeech, TLS_FIRST_BYTE, type WireSecurity } from './tls/detect.ts';
+export {
+  describeDialFailure,
+  handshakeMistake,
+  isUnknownAuthority,
+} from './tls/failure-messages.ts';

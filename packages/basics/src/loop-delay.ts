@@ -1,6 +1,6 @@
 import { Summary } from './summary.ts';
 
-/** Measures how late an event loop gets to what is due, by a timer that somebody keeps. */
+/** Measures event loop delay, using a periodic timer that the caller runs. */
 export class LoopDelay {
   readonly ms = new Summary();
   readonly #intervalMs: number;
@@ -10,7 +10,7 @@ export class LoopDelay {
     this.#intervalMs = intervalMs;
   }
 
-  /** The timer has come. */
+  /** Call this each time the timer fires. */
   onTimer(nowMs: number): void {
     if (this.#dueMs < Infinity) this.ms.add(Math.max(0, nowMs - this.#dueMs));
     this.#dueMs = nowMs + this.#intervalMs;

@@ -1,16 +1,16 @@
 import dns, { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 
-/** `address[:port],...` of name servers that are asked in place of the machine's, such as Consul's. */
+/** Lists DNS servers (`address[:port],...`) to use instead of the system's, such as Consul's. */
 const DNS_VARIABLE = 'BELLWETHER_DNS';
 
-/** The resolver's own limits let a dead name server hold a question for more than a minute. */
-const PATIENCE = { timeout: 2_000, tries: 2 };
+/** With the resolver's defaults, a dead DNS server stalls a query for more than a minute. */
+const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 };
 
-/** Attempts of a question that is answered with SERVFAIL, as an overloaded name server does. */
+/** Attempts of a query that gets SERVFAIL, which an overloaded DNS server returns. */
 const ATTEMPTS_MAX = 3;
 
-/** What one SRV record says (RFC 2782). */
+/** An SRV record (RFC 2782). */
 export interface ServiceRecord {
   readonly host: string;
   readonly port: number;
@@ -18,12 +18,12 @@ export interface ServiceRecord {
   readonly priority: number;
 }
 
-/** Whether this names SRV records, as `_zookeeper._tcp.example.com` does. */
+/** True for SRV names such as `_zookeeper._tcp.example.com`. */
 export function isServiceName(name: string): boolean {
   return /^_[\w-]+\._tcp\.[\w.-]+$/i.test(name);
 }
 
-/** Whether a look-up failed because the name servers answered that there is no such record. */
+/** True if a lookup failed because the record does not exist. */
 export function isUnknownName(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return code === 'ENOTFOUND' || code === 'ENODATA';
@@ -44,9 +44,11 @@ export async function lookUpAddresses(host: string): Promise<readonly string[]> 
   return found;
 }
 
-/** The servers of a service, at least one, by priority and name. Rejects with the resolver's `code`. */
+/**
+ * Resolves SRV records, sorted by priority and name. Rejects with a DNS `code` if there are none.
+ */
 export async function lookUpService(name: string): Promise<readonly ServiceRecord[]> {
-  const resolver = chosenResolver() ?? new Resolver(PATIENCE);
+  const resolver = chosenResolver() ?? new Resolver(RESOLVER_OPTIONS);
   const records = await retried(() => resolver.resolveSrv(name)).catch(
     (error: NodeJS.ErrnoException) => {
       throw noService(name, error.code);
@@ -55,7 +57,7 @@ export async function lookUpService(name: string): Promise<readonly ServiceRecor
   const found = new Map<string, ServiceRecord>();
   for (const { name: target, port, priority } of records) {
     const host = target.replace(/\.$/, '').toLowerCase();
-    // The target "." says that the service is not offered.
+    // The target "." means that the service is not offered.
     if (host !== '' && port !== 0) found.set(`${host}:${port}`, { host, port, priority });
   }
   if (found.size === 0) throw noService(name, 'ENODATA');
@@ -64,12 +66,12 @@ export async function lookUpService(name: string): Promise<readonly ServiceRecor
   );
 }
 
-/** The names that the reverse records of an address give; none where it has no such record. */
+/** Reverse lookup. Returns no names if the address has no PTR record. */
 export async function lookUpNames(address: string): Promise<readonly string[]> {
-  const resolver = chosenResolver() ?? new Resolver(PATIENCE);
+  const resolver = chosenResolver() ?? new Resolver(RESOLVER_OPTIONS);
   try {
     if (isIP(address) === 6) return await retried(() => resolver.reverse(address));
-    // `reverse` reads the hosts file first, where a container has a name that nobody else knows.
+    // `reverse` reads the hosts file first, where a container has a name unknown to other hosts.
     const name = `${address.split('.').reverse().join('.')}.in-addr.arpa`;
     return await retried(() => resolver.resolvePtr(name));
   } catch (error) {
@@ -78,7 +80,7 @@ export async function lookUpNames(address: string): Promise<readonly string[]> {
   }
 }
 
-/** The system's resolver retries such a failure by itself; that of Node.js does not. */
+/** The system resolver retries after SERVFAIL; Node.js's does not. */
 async function retried<T>(ask: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -93,20 +95,20 @@ async function retried<T>(ask: () => Promise<T>): Promise<T> {
 function noService(name: string, code: string | undefined): Error {
   const message = isUnknownName({ code })
     ? `${name} has no SRV records: is that its full name, with the domain?`
-    : `the name servers give no answer for ${name} (${code})`;
+    : `the DNS lookup failed for ${name} (${code})`;
   return Object.assign(new Error(message), { code });
 }
 
-/** A new one each time: a resolver keeps answers, and these are asked for because they change. */
+/** Creates a new resolver each time, because a resolver caches answers that may have changed. */
 function chosenResolver(): Resolver | undefined {
   const chosen = process.env[DNS_VARIABLE] ?? '';
   const servers = chosen.split(/[\s,]+/).filter((server) => server !== '');
   if (servers.length === 0) return undefined;
   if (!servers.every(isNameServer)) {
-    const advice = 'write IP addresses with or without a port, such as 127.0.0.1:8600';
+    const advice = 'use IP addresses with an optional port, such as 127.0.0.1:8600';
     throw new Error(`${DNS_VARIABLE} is ${JSON.stringify(chosen)}: ${advice}`);
   }
-  const resolver = new Resolver(PATIENCE);
+  const resolver = new Resolver(RESOLVER_OPTIONS);
   resolver.setServers(servers);
   return resolver;
 }

@@ -2,36 +2,36 @@ import { isIP, type LookupFunction, type Socket } from 'node:net';
 import { lookUpAddresses } from './name-servers.ts';
 import { clearTimer, setTimer, type Timer } from './timers.ts';
 
-/** How long a look-up may take when the last answer is known. */
-const PATIENCE_MS = 250;
+/** Time to wait for a lookup before falling back to the cached answer. */
+const FALLBACK_AFTER_MS = 250;
 const NAMES_MAX = 1_000;
 
 /** The addresses of a name, in any order. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
 /**
- * Looks names up each time, since their addresses change, and remembers the answers. When the first
- * name server is down, each answer takes 5 s and more: whoever dials again and again gets what was
- * said last, and what is said now the next time.
+ * Resolves names on every use, because addresses change, and caches the answers as a fallback. If
+ * the first DNS server is down, each lookup takes 5 s or more. A caller that redials then gets the
+ * cached answer now and the fresh one next time.
  */
 export class AddressBook {
   readonly #lookup: Lookup;
   readonly #known = new Map<string, readonly string[]>();
-  /** A name is asked for once at a time. */
+  /** Lookups in progress, at most one per name. */
   readonly #asked = new Map<string, Promise<readonly string[]>>();
 
   constructor(lookup: Lookup = lookUpAddresses) {
     this.#lookup = lookup;
   }
 
-  /** Rejects when the name servers know nothing, and never did. */
+  /** Rejects only if the lookup fails and nothing is cached. */
   find(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
     const asked = this.#asked.get(host) ?? this.#ask(host);
     const known = this.#known.get(host);
     if (known === undefined) return asked;
     return new Promise((resolve) => {
-      const timer = setTimer(() => resolve(known), PATIENCE_MS);
+      const timer = setTimer(() => resolve(known), FALLBACK_AFTER_MS);
       const onAnswer = (addresses: readonly string[]): void => {
         clearTimer(timer);
         resolve(addresses);
@@ -53,11 +53,11 @@ export class AddressBook {
   }
 }
 
-/** The names that this process has looked up: a second look-up need not wait. */
+/** The process-wide address book. */
 export const names = new AddressBook();
 
 /**
- * An address book as the `lookup` option of `connect` in `node:net`.
+ * Adapts an address book to the `lookup` option of `connect` in `node:net`.
  *
  * @param turn rotates the addresses: one of several may accept connections for another service
  */
@@ -81,17 +81,16 @@ export function lookupIn(book: AddressBook, turn = 0): LookupFunction {
   return (...request) => void answer(...request);
 }
 
-/** Looks hosts up before a request with a time limit. Never rejects: a dial reports the failure. */
+/** Resolves hosts ahead of a request with a timeout. Never rejects: the dial reports failures. */
 export async function prepareNames(hosts: readonly string[]): Promise<void> {
   await Promise.allSettled(hosts.map((host) => names.find(host)));
 }
 
 /**
- * Calls back when a socket takes longer than it may. The time begins when its name was looked up: how
- * long the name servers take says nothing about the other side.
+ * Calls `onLate` after a timeout that starts once the socket's host is resolved, because DNS
+ * latency says nothing about the remote side.
  *
- * @param host that the socket connects to
- * @returns ends it
+ * @returns a function that cancels the timeout
  */
 export function limitTime(
   socket: Socket,

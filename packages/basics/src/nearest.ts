@@ -1,10 +1,9 @@
-/** A name that goes on for so many letters was probably meant: `timeout` for `timeoutMs`. */
+/** A name that is at most this much longer counts as a match: `timeoutMs` for `timeout`. */
 const UNIT_LETTERS_MAX = 2;
 
 /**
- * The one of `known` that was probably meant by `word`, if any is close enough. Differences of case
- * alone always are, a unit that was left out, and the shortest name that has all the words of this
- * one: admin.serverPort for adminPort.
+ * Returns the known name that `word` probably means, if any. Matches typos, different case, a
+ * missing unit, and the shortest name that contains all its words: admin.serverPort for adminPort.
  */
 export function closest(word: string, known: readonly string[]): string | undefined {
   return closestByLetters(word, known) ?? closestByWords(word, known);
@@ -37,10 +36,10 @@ function closestByLetters(word: string, known: readonly string[]): string | unde
   return best;
 }
 
-/** `did you mean "x"?`, or what there is to choose from. */
+/** Returns `did you mean "x"?`, or a list of the valid names. */
 export function suggestion(word: string, known: readonly string[]): string {
   const meant = closest(word, known);
-  return meant === undefined ? `known are ${known.join(', ')}` : `did you mean "${meant}"?`;
+  return meant === undefined ? `expected one of ${known.join(', ')}` : `did you mean "${meant}"?`;
 }
 
 function nameDistance(word: string, candidate: string): number {

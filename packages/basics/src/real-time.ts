@@ -5,7 +5,7 @@
  */
 /* oxlint-disable typescript/unbound-method -- the functions of `process` do not use `this` */
 
-/** Clocks and timers. The names that Node.js has too behave as they do there. */
+/** Clocks and timers. Functions named as in Node.js behave as they do there. */
 export interface RealTime {
   /** Monotonic, in ms with fractions: the real `performance.now()`. */
   readonly nowMs: () => number;

@@ -1,13 +1,13 @@
 import { realTime } from './real-time.ts';
 
 /**
- * What is told of measurements: plain, so that it can be sent. Quantiles are those of the last ten
- * minutes, and NaN where nothing was measured.
+ * A serializable summary of measurements. Quantiles cover the last ten minutes, and are NaN if
+ * there were no measurements.
  */
 export interface Measured {
   readonly count: number;
   readonly sum: number;
-  /** 0 where nothing was measured, as are `max` and `sum`. */
+  /** 0 if there were no measurements, as are `max` and `sum`. */
   readonly min: number;
   readonly max: number;
   readonly p50: number;
@@ -17,19 +17,16 @@ export interface Measured {
   readonly p999: number;
 }
 
-/** Buckets are counted in these parts of one. */
+/** Resolution: values are bucketed in units of 1/64. */
 const PARTS = 64;
 const PARTS_MAX = 2 ** 31 - 1;
-/** Four to each doubling, and one for 0. */
+/** Four buckets per doubling, and one for 0. */
 const BUCKETS = 121;
-/**
- * Quantiles are of the last ten minutes, to two more: those of a whole year would tell nobody of a
- * slow evening.
- */
+/** Quantiles cover the last 10 to 12 minutes: all-time quantiles would hide a recent slowdown. */
 const RECENT_MS = 600_000;
 const STEP_MS = 120_000;
 
-/** The buckets as they were. */
+/** An earlier copy of the buckets. */
 interface Past {
   readonly atMs: number;
   readonly count: number;
@@ -39,8 +36,8 @@ interface Past {
 const NOTHING: Past = { atMs: -Infinity, count: 0, buckets: new Float64Array(BUCKETS) };
 
 /**
- * Counts measurements where they are made, so that nothing is left to do but whole numbers'
- * arithmetic: smallest, largest, sum, and buckets for the quantiles, which are right to a quarter.
+ * A histogram that is cheap enough for hot paths. Tracks minimum, maximum, sum, and buckets that
+ * give quantiles to within 25%.
  */
 export class Summary {
   #min = Infinity;
@@ -49,15 +46,15 @@ export class Summary {
   #count = 0;
   readonly #buckets = new Float64Array(BUCKETS);
   readonly #nowMs: () => number;
-  /** Oldest first; kept while somebody asks. */
+  /** Oldest first. Copies are taken only when quantiles are read. */
   #past: readonly Past[] = [NOTHING];
 
-  /** @param nowMs a clock that only goes forward */
+  /** @param nowMs a monotonic clock */
   constructor(nowMs: () => number = () => realTime.nowMs()) {
     this.#nowMs = nowMs;
   }
 
-  /** `count` measurements of the same value, which is not below 0. */
+  /** Records `count` measurements of the same non-negative value. */
   add(value: number, count = 1): void {
     if (value < this.#min) this.#min = value;
     if (value > this.#max) this.#max = value;
@@ -66,9 +63,7 @@ export class Summary {
     this.#buckets[bucketOf(value)]! += count;
   }
 
-  /**
-   * How many measurements there were of each size, so far: the difference of two is an interval.
-   */
+  /** Returns the all-time bucket counts. The difference of two copies describes an interval. */
   copyBuckets(): Float64Array {
     return this.#buckets.slice();
   }
@@ -98,14 +93,14 @@ export class Summary {
     return this.#count === 0 ? 0 : this.#sum / this.#count;
   }
 
-  /** A copy, as of now. */
+  /** A snapshot of the current values. */
   get measured(): Measured {
     const { count, sum, min, max } = this;
     const [p50, p90, p95, p99, p999] = this.#quantiles([0.5, 0.9, 0.95, 0.99, 0.999]);
     return { count, sum, min, max, p50: p50!, p90: p90!, p95: p95!, p99: p99!, p999: p999! };
   }
 
-  /** What so large a part of the newest measurements is not above; NaN where there is none. */
+  /** Quantiles of the recent measurements; NaN if there are none. */
   #quantiles(shares: readonly number[]): readonly number[] {
     const { buckets: before, count: countBefore } = this.#recentStart();
     const count = this.#count - countBefore;
@@ -121,7 +116,7 @@ export class Summary {
     });
   }
 
-  /** The buckets of ten minutes ago, or of the first time that somebody asked after that. */
+  /** The latest copy of the buckets that is at least ten minutes old, or else the oldest. */
   #recentStart(): Past {
     const atMs = this.#nowMs();
     if (atMs - this.#past.at(-1)!.atMs >= STEP_MS) {
@@ -133,7 +128,7 @@ export class Summary {
   }
 }
 
-/** What so large a part of `count` measurements is not above, by their buckets. */
+/** Computes a quantile from the buckets of `count` measurements. */
 export function quantileIn(buckets: Float64Array, count: number, share: number): number {
   const wanted = share * count;
   let below = 0;
@@ -141,8 +136,8 @@ export function quantileIn(buckets: Float64Array, count: number, share: number):
 }
 
 /**
- * Buckets have their upper bound in them, so that small whole numbers are told as they are. The
- * highest bit says which doubling it is, the two behind it which quarter.
+ * Upper bounds are inclusive, so that small integers are reported exactly. The highest bit selects
+ * the doubling, and the next two bits the quarter.
  */
 function bucketOf(value: number): number {
   const parts = Math.ceil(Math.min(value * PARTS, PARTS_MAX)) - 1;

@@ -7,9 +7,9 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 export type Timer = { current?: NodeJS.Timeout } | undefined;
 
 /**
- * Calls back once, after any delay: a long one is a chain of Node.js timers.
+ * Calls back once after a delay of any length; a long one chains Node.js timers.
  *
- * @param delayMs Infinity: never
+ * @param delayMs Infinity never fires
  */
 export function setTimer(onTime: () => void, delayMs: number): Timer {
   if (delayMs === Infinity) return undefined;

@@ -31,15 +31,15 @@ describe('options', () => {
   });
 
   it.each([
-    [{ acl: [] }, 'there is no option "acl": did you mean "acls"?'],
-    [{ ttl: 5 }, 'there is no option "ttl": did you mean "ttlMs"?'],
-    [{ owner: undefined }, `there is no option "owner": known are ${ALL}`],
-    [{ toString: 1 }, `there is no option "toString": known are ${ALL}`],
-    [Object.create({ acl: [] }), 'there is no option "acl": did you mean "acls"?'],
-    [null, `options are an object with ${ALL}, not null`],
-    [3, `options are an object with ${ALL}, not a number`],
-    [['acls'], `options are an object with ${ALL}, not a list`],
-    [() => undefined, `options are an object with ${ALL}, not a function`],
+    [{ acl: [] }, 'unknown option "acl": did you mean "acls"?'],
+    [{ ttl: 5 }, 'unknown option "ttl": did you mean "ttlMs"?'],
+    [{ owner: undefined }, `unknown option "owner": known are ${ALL}`],
+    [{ toString: 1 }, `unknown option "toString": known are ${ALL}`],
+    [Object.create({ acl: [] }), 'unknown option "acl": did you mean "acls"?'],
+    [null, `options must be an object with ${ALL}, not null`],
+    [3, `options must be an object with ${ALL}, not a number`],
+    [['acls'], `options must be an object with ${ALL}, not a list`],
+    [() => undefined, `options must be an object with ${ALL}, not a function`],
     [{ ttlMs: NaN }, 'ttlMs is NaN: it must be a number of milliseconds, or Infinity'],
     [{ ttlMs: 'secret' }, 'ttlMs is a string: it must be a number of milliseconds, or Infinity'],
     [{ countMax: 0 }, 'countMax is 0: it must be a number above 0'],
@@ -47,7 +47,7 @@ describe('options', () => {
     [{ layout: true }, 'layout is a boolean: known are kazoo, curator'],
     [
       { signal: new AbortController() },
-      'signal is an object: it must be an AbortSignal, as the `signal` of an AbortController',
+      'signal is an object: it must be an AbortSignal, such as the `signal` of an AbortController',
     ],
   ])('%o are refused with a sentence', (given, sentence) => {
     expect(mistakeInOptions(given, KNOWN)).toBe(sentence);

@@ -1,5 +1,5 @@
 /**
- * Starts a node's consensus process, and loads next to nothing for that.
+ * Starts a node's consensus process early. Imports almost nothing, so that it loads fast.
  *
  * @packageDocumentation
  * @internal

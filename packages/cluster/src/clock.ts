@@ -1,29 +1,29 @@
 import { uptime } from 'node:os';
 import { realTime } from '@bellwether/basics';
 
-/** Time as the runtime sees it; the simulator brings its own. */
+/** The runtime's source of time. The simulator supplies its own. */
 export interface Clock {
-  /** Monotonic, in ms with fractions; its zero means nothing. */
+  /** Monotonic time in fractional ms, from an arbitrary origin. */
   nowMs(): number;
   /** Wall clock, ms since 1970; may jump. */
   wallMs(): number;
   /**
-   * For how long the machine has run, in ms, with the time in which it slept: a monotonic clock
-   * stands still then. Where it is absent nothing sleeps.
+   * Machine uptime in ms, including time spent suspended, when the monotonic clock stands still.
+   * Omitted by clocks that are never suspended.
    */
   upMs?(): number;
   /** Runs `action` once after `delayMs`. */
   after(delayMs: number, action: () => void): void;
-  /** Runs `action` once, when the inputs that are already waiting have been taken. */
+  /** Runs `action` once, after pending input has been processed. */
   soon(action: () => void): void;
 }
 
-/** Real and rehearsed clocks are read by this one function, so that code compiled for either suits both. */
+/** Real and warm-up clocks share this function, so that V8's optimized code works for both. */
 export function readerOf(source: { now(): number }): () => number {
   return () => source.now();
 }
 
-/** The machine's clocks and Node.js' timers, which never keep a process alive by themselves. */
+/** The system clocks and Node.js timers. The timers do not keep the process alive. */
 export const systemClock: Clock = {
   nowMs: readerOf({ now: realTime.nowMs }),
   wallMs: () => realTime.wallMs(),

@@ -3,20 +3,29 @@ import { NO_OPTIONS, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import type { BackupInfo } from './backup/backup-options.ts';
 import { ReplicaBackups } from './backup/running-node.ts';
-import { assemble, type ClusterParts } from './embedding/assembly.ts';
+import {
+  assemble,
+  consensusFor,
+  type MakeConsensus,
+  type ClusterParts,
+} from './embedding/assembly.ts';
 import type { ReadOptions } from './embedding/calls.ts';
 import { lead } from './embedding/lead.ts';
 import type { LeaderTerm } from './embedding/leader-term.ts';
 import { Notifier, type ClusterEvents } from './embedding/notifier.ts';
-import { checkCall, patiently, type CallOptions } from './embedding/patience.ts';
+import { checkCall, withTimeout, type CallOptions } from './embedding/call-timeout.ts';
 import { guardReplicas } from './embedding/replica-guard.ts';
-import { asClusterOptions, reported } from './embedding/server-names.ts';
-import type { NodeOptions, ReportedMembers } from './embedding/server-names.ts';
+import {
+  asClusterOptions,
+  type NodeOptions,
+  reported,
+  type ReportedMembers,
+} from './embedding/server-names.ts';
 import { transferTo } from './embedding/transfer.ts';
 import { lowestVersion } from './embedding/version-gate.ts';
 import { ClusterError } from './errors.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
-import { memberOf } from './membership/founding.ts';
+import { memberOf } from './membership/initial-membership.ts';
 import type { Member } from './membership/members.ts';
 import type { ClusterOptions } from './options.ts';
 import { checkId, checkMember, checkOptions } from './options-check.ts';
@@ -24,7 +33,7 @@ import type { Leadership, NodeStatus } from './service.ts';
 import type { ConsensusMember } from './consensus-options.ts';
 import { MaterialWatch } from './transport/material-watch.ts';
 
-/** What has been asked for through this node and is not answered, reads that were given up included. */
+/** Unanswered requests made through this node, including abandoned reads. */
 export interface PendingWork {
   readonly proposals: number;
   readonly bytes: number;
@@ -32,10 +41,11 @@ export interface PendingWork {
 }
 
 /**
- * One member of a cluster, inside this process.
+ * A cluster member that runs inside this process.
  *
- * A promise that resolves: done. One that rejects with a ClusterError: failed, nothing has happened;
- * unless the error is `indeterminate`: it may have happened, or may still.
+ * A promise that resolves means that the operation succeeded. A rejection with a ClusterError means
+ * that it had no effect, unless the error is `indeterminate`: then it may have taken effect, or may
+ * still do so.
  */
 export class Cluster<
   Command = Uint8Array,
@@ -44,17 +54,20 @@ export class Cluster<
   Answer = unknown,
 > extends EventEmitter<ClusterEvents> {
   readonly #parts: ClusterParts<Command, Result, Query, Answer>;
-  /** Aborts when this node stops; its reason is the error that says why. */
+  /** Aborts when this node stops, with the error as its reason. */
   readonly #stopped = new AbortController();
   readonly #expiry: MaterialWatch | undefined;
   readonly #notifier: Notifier;
   readonly #backups: ReplicaBackups;
 
-  private constructor(options: ClusterOptions<Command, Result, Query, Answer>) {
+  private constructor(
+    options: ClusterOptions<Command, Result, Query, Answer>,
+    makeConsensus: MakeConsensus,
+  ) {
     super();
     this.setMaxListeners(0);
     this.#notifier = new Notifier(this, options);
-    this.#parts = assemble(options, {
+    this.#parts = assemble(options, makeConsensus, {
       onLeadership: (leadership) => this.#onLeadership(leadership),
       onRepair: (repair) => this.#notifier.onRepair(repair),
       onFatal: (error) => this.#onFatal(error),
@@ -66,19 +79,30 @@ export class Cluster<
   }
 
   /**
-   * Starts this node: opens its data, restores the state machine, replays the log, and begins to
-   * connect to the peers. It does not wait for them.
+   * Starts this node: opens its data, restores the state machine, replays the log, and starts
+   * connecting to the peers. Does not wait for the peers.
    *
-   * @throws ClusterError BAD_OPTIONS; LISTEN_FAILED; DATA_DIR_FAILED or a code of the log (`locked`,
-   *   `wrongCluster`, `corruptSegment`, ...) when the data can't be used; STATE_MACHINE_FAILED
+   * @throws ClusterError BAD_OPTIONS; LISTEN_FAILED; DATA_DIR_FAILED or a storage code (`locked`,
+   *   `wrongCluster`, `corruptSegment`, ...) if the data is unusable; STATE_MACHINE_FAILED
    */
   static async start<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     given:
       ClusterOptions<Command, Result, Query, Answer> | NodeOptions<Command, Result, Query, Answer>,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
-    const options = asClusterOptions(given);
+    return Cluster.startWithConsensus(asClusterOptions(given), consensusFor(given));
+  }
+
+  /**
+   * Starts a node on a consensus that the caller provides, such as a group of a ClusterHost.
+   *
+   * @internal
+   */
+  static async startWithConsensus<Command, Result, Query, Answer>(
+    options: ClusterOptions<Command, Result, Query, Answer>,
+    makeConsensus: MakeConsensus,
+  ): Promise<Cluster<Command, Result, Query, Answer>> {
     checkOptions(options);
-    const cluster = new Cluster(options);
+    const cluster = new Cluster(options, makeConsensus);
     try {
       await cluster.#start();
     } catch (error) {
@@ -93,100 +117,103 @@ export class Cluster<
     return this.#parts.consensus.nodeId;
   }
 
-  /** Who leads, as this node sees it. */
+  /** This node's view of the current leader. */
   get leadership(): Leadership {
     return this.#parts.service.leadership;
   }
 
-  /** What the consensus thread said last of itself, the members and the log. */
+  /** The consensus thread's latest report on this node, the members and the log. */
   get status(): NodeStatus {
     return this.#parts.consensus.status;
   }
 
-  /** Every change of leadership that this node has seen since it started, and how long each took. */
+  /** The leader changes that this node has seen since it started, with their durations. */
   get failovers(): FailoverReport {
     return this.#parts.consensus.failovers;
   }
 
-  /** Index of the newest command that the state machine here has executed. */
+  /** Index of the last command that the local state machine has applied. */
   get appliedIndex(): LogIndex {
     return this.#parts.service.appliedIndex;
   }
 
-  /** The lowest `version` of the state machine among the members: commands up to it are accepted. */
+  /** The lowest state machine `version` among the members. Commands up to it are accepted. */
   get lowestVersion(): number {
     return lowestVersion(this.status);
   }
 
-  /** What was asked for through this node and is not answered. */
+  /** Unanswered requests made through this node. */
   get pending(): PendingWork {
     const { pendingProposals: proposals, pendingReads: reads } = this.#parts.service;
     return { proposals, reads, bytes: this.#parts.consensus.pendingBytes };
   }
 
-  /** Why this node has stopped; undefined while it runs. */
+  /** The error that stopped this node; undefined while it runs. */
   get failure(): ClusterError | undefined {
     return this.#parts.service.failure;
   }
 
   /**
-   * Asks the cluster to execute `command`, through this node, whoever leads. It is executed exactly
-   * once; while there is no leader it waits.
+   * Proposes `command` to the cluster. Works on any node: followers forward it to the leader. The
+   * command is executed exactly once. While there is no leader, the call waits.
    *
-   * @returns what the state machine returned on this node
-   * @throws CommandRejected, or what extends it, when the state machine refused it
-   * @throws ClusterError failed: OVERLOADED, PROPOSAL_TOO_LARGE, BAD_COMMAND, VERSION_NOT_SUPPORTED.
-   *   Indeterminate: ABORTED, TIMED_OUT; STOPPED, STATE_MACHINE_FAILED, DIVERGED or
-   *   CONSENSUS_FAILED when this node stops first; OUTCOME_UNKNOWN when it fell so far behind that a
-   *   snapshot had to bring it up
+   * @returns the result of the state machine on this node
+   * @throws CommandRejected, or a subclass, if the state machine rejected the command
+   * @throws ClusterError Failed: OVERLOADED, PROPOSAL_TOO_LARGE, BAD_COMMAND,
+   *   VERSION_NOT_SUPPORTED. Indeterminate: ABORTED, TIMED_OUT; STOPPED, STATE_MACHINE_FAILED,
+   *   DIVERGED or CONSENSUS_FAILED if this node stops first; OUTCOME_UNKNOWN if it fell so far
+   *   behind that it had to catch up from a snapshot
    */
   propose(command: Command, options: CallOptions = NO_OPTIONS): Promise<Result> {
     return this.#propose(command, undefined, options);
   }
 
   /**
-   * Asks the state machine here, which then is as new as `consistency` demands.
+   * Queries the local state machine, once it is as up to date as `consistency` requires.
    *
-   * @returns what `query` returned
-   * @throws what `query` threw
-   * @throws ClusterError NO_QUERY, NO_LEASES, OVERLOADED, ABORTED, TIMED_OUT, or why this node has stopped
+   * @returns the result of the state machine's `query`
+   * @throws any error that `query` throws
+   * @throws ClusterError NO_QUERY, NO_LEASES, OVERLOADED, ABORTED, TIMED_OUT, or the error that
+   *   stopped this node
    */
   read(query: Query, options: ReadOptions = NO_OPTIONS): Promise<Answer> {
-    return patiently(this.#parts.calls.read, options, (waiter) =>
+    return withTimeout(this.#parts.calls.read, options, (waiter) =>
       this.#parts.service.read(query, options.consistency ?? 'linearizable', waiter),
     );
   }
 
   /**
-   * Resolves once the state machine here is as new as `consistency` demands: what is read from it then
-   * is linearizable unless 'stale' was asked for (Raft dissertation, section 6.4).
+   * Resolves once the local state machine is as up to date as `consistency` requires. Reading it
+   * directly is then linearizable, unless `consistency` is 'stale' (Raft dissertation, section
+   * 6.4).
    *
    * @throws ClusterError as `read`
    */
   readBarrier(options: ReadOptions = NO_OPTIONS): Promise<void> {
-    return patiently(this.#parts.calls.read, options, (waiter) =>
+    return withTimeout(this.#parts.calls.read, options, (waiter) =>
       this.#parts.service.barrier(options.consistency ?? 'linearizable', waiter),
     );
   }
 
   /**
-   * Resolves when half of what may be under way through this node is free: at once, as a rule. Whoever
-   * proposes without waiting for results awaits this instead.
+   * Resolves when at most half of this node's limit on pending proposals is in use, usually at
+   * once. Await it for backpressure when proposing without awaiting the results.
    *
-   * @throws ClusterError ABORTED, TIMED_OUT, or why this node has stopped
+   * @throws ClusterError ABORTED, TIMED_OUT, or the error that stopped this node
    */
   untilRoom(options: CallOptions = NO_OPTIONS): Promise<void> {
-    return patiently(this.#parts.calls.room, options, (waiter) =>
+    return withTimeout(this.#parts.calls.room, options, (waiter) =>
       this.#parts.service.awaitRoom(waiter),
     );
   }
 
   /**
-   * Runs `work` each time this node comes to lead, with a signal that aborts when that may be over. One
-   * run begins when the last has ended. What it throws after its signal has aborted is of no interest.
+   * Runs `work` each time this node becomes the leader, with a signal that aborts when leadership
+   * may have been lost. Runs never overlap. Errors that `work` throws after its signal has aborted
+   * are ignored.
    *
-   * @returns resolves when the signal in the options aborts, or this node stops
-   * @throws what `work` throws before
+   * @returns a promise that resolves when `options.signal` aborts or this node stops
+   * @throws any error that `work` throws before its signal aborts
    */
   async lead(
     work: (term: LeaderTerm<Command, Result>) => unknown,
@@ -204,33 +231,34 @@ export class Cluster<
   }
 
   /**
-   * Has this node, which must lead, hand its leadership to `target`. Clients notice nothing but a few ms.
+   * Transfers leadership from this node, which must be the leader, to `target`. Clients see a delay
+   * of a few ms.
    *
-   * @returns resolves when `target` leads
-   * @throws ClusterError NOT_LEADER, with who leads; TRANSFER_FAILED when it is no voter, or another one
-   *   was elected. Indeterminate: TIMED_OUT after 5 s unless said otherwise; ABORTED; STOPPED, or why else
-   *   this node has stopped
+   * @returns a promise that resolves when `target` is the leader
+   * @throws ClusterError NOT_LEADER, naming the leader; TRANSFER_FAILED if `target` is not a voter
+   *   or another node was elected. Indeterminate: TIMED_OUT (after 5 s by default), ABORTED, or the
+   *   error that stopped this node
    */
   async transferLeadership(target: NodeId, options: CallOptions = NO_OPTIONS): Promise<void> {
     checkId(target);
     const asked = this.#parts.calls.transfer(target);
-    return patiently(asked, options, (waiter) => transferTo(target, this.#parts, waiter));
+    return withTimeout(asked, options, (waiter) => transferTo(target, this.#parts, waiter));
   }
 
-  /** The members as the newest entry of the log names them; undefined on a node that has yet to join. */
+  /** The members according to the latest membership entry; undefined until this node has joined. */
   get members(): ReportedMembers | undefined {
     const { current } = this.#parts.members;
     return current && reported(current);
   }
 
   /**
-   * Makes a node a member, or gives a member another address, role, priority or note. A new voter
-   * begins as a learner and votes once it has kept up for two seconds; start it with `start: 'joins'`,
-   * before or after this call.
+   * Adds a member, or changes a member's address, role, priority or note. A new voter starts as a
+   * learner and is promoted once it has kept up for two seconds. Start the new node with `start:
+   * 'joins'`, before or after this call.
    *
-   * @returns the members as decided, which may take a while to come about in full
-   * @throws ClusterError MEMBERS_REFUSED with the reason; indeterminate: ABORTED, TIMED_OUT, or why this
-   *   node has stopped
+   * @returns the committed target membership, which may take a while to be reached
+   * @throws ClusterError MEMBERS_REFUSED, with the reason. Indeterminate: ABORTED, TIMED_OUT, or
+   *   the error that stopped this node
    */
   async addNode(
     node: ConsensusMember,
@@ -245,9 +273,9 @@ export class Cluster<
   }
 
   /**
-   * Takes a node out of the cluster, the leader and this node included. It should be stopped then.
+   * Removes a member, which may be the leader or this node. Stop the removed node afterwards.
    *
-   * @returns the members as decided
+   * @returns the committed target membership
    * @throws ClusterError as `addNode`
    */
   async removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
@@ -257,9 +285,10 @@ export class Cluster<
   }
 
   /**
-   * Uses renewed certificates for new connections to the other nodes; those that stand keep theirs.
+   * Uses renewed certificates for new peer connections. Existing connections are unaffected.
    *
-   * @throws ClusterError BAD_OPTIONS for what can't be used, or has expired: the old ones stay
+   * @throws ClusterError BAD_OPTIONS if the material is unusable or expired; the old certificates
+   *   stay in use
    */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#parts.consensus.renewCertificates(material);
@@ -267,15 +296,15 @@ export class Cluster<
   }
 
   /**
-   * Writes a verified backup with every write that was acknowledged before the call.
+   * Writes a verified backup that contains every write acknowledged before the call.
    *
-   * @throws ClusterError BACKUP_FAILED, ABORTED, TIMED_OUT, or why this node has stopped
+   * @throws ClusterError BACKUP_FAILED, ABORTED, TIMED_OUT, or the error that stopped this node
    */
   backup(file: string, options: CallOptions = NO_OPTIONS): Promise<BackupInfo> {
     return this.#backups.write(file, options);
   }
 
-  /** Leaves the cluster as a process would that is stopped; the data stays. */
+  /** Stops this node. It remains a member and keeps its data. */
   async stop(): Promise<void> {
     const { consensus, service } = this.#parts;
     const stopped = new ClusterError('STOPPED', `node ${this.id} was stopped`);
@@ -302,7 +331,7 @@ export class Cluster<
   }
 
   #propose(command: Command, onlyInTerm: number | undefined, options: CallOptions) {
-    return patiently<Result>(this.#parts.calls.proposal, options, (waiter) =>
+    return withTimeout<Result>(this.#parts.calls.proposal, options, (waiter) =>
       this.#parts.service.propose(command, onlyInTerm, waiter),
     );
   }
@@ -326,7 +355,7 @@ export class Cluster<
     this.#notifier.onLeadership(leadership);
   }
 
-  /** Nothing that is applied, answered or kept may come from a state machine that failed. */
+  /** Stops everything: no result or snapshot may come from a failed state machine. */
   #onFatal(error: ClusterError): void {
     void this.#parts.consensus.stop();
     this.#end(error);

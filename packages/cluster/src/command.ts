@@ -1,20 +1,19 @@
 /*
- * What the data of a log entry of kind `command` holds:
+ * Layout of the data of a log entry of kind `command`:
  *
- *   origin u32 | incarnation u32 | sequence f64 | timeMs f64 | payload
+ *     origin u32 | incarnation u32 | sequence f64 | timeMs f64 | payload
  *
- * The origin is the node through which the command was proposed, the incarnation a random number
- * that it chose when it started, the sequence its own count from 1. Together they name a command
- * for ever, which is what makes resending exactly-once. The leader stamps the time when it orders
- * the command. All numbers are big-endian.
+ * The origin is the node that proposed the command. The incarnation is a random number that the
+ * origin chose at startup, and the sequence is its own counter, starting at 1. Together they
+ * identify a command uniquely, which makes resending exactly-once. The leader stamps the time when
+ * it orders the command. All numbers are big-endian.
  *
- * Commands travel in batches, from the service thread to the consensus thread and on to the leader:
+ * Commands travel in batches, from the service to the consensus and on to the leader:
  *
- *   { length u32 | command }*
+ *     { length u32 | command }*
  *
- * The place for the time is in it from the start, so that the leader stamps in place and every
- * entry's data is a view into the batch: a command is copied once into the batch, once into the
- * log.
+ * The batch reserves room for the time, so the leader stamps it in place and each entry's data is a
+ * view into the batch. A command is copied once into the batch and once into the log.
  */
 import type { NodeId } from '@bellwether/raft';
 
@@ -47,8 +46,8 @@ export function readFloat64(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * The same number in the form that V8 keeps unboxed, where it fits. A term or an index that came
- * as a float would cost an allocation in every object that it is put into.
+ * Converts to V8's small-integer form if the value fits. A term or index read as a float would
+ * otherwise cost an allocation in every object that stores it.
  */
 export const unboxed = (value: number): number => ((value | 0) === value ? value | 0 : value);
 
@@ -58,7 +57,7 @@ export function writeFloat64(bytes: Uint8Array, at: number, value: number): void
   writeUint32(bytes, at + 4, scratch.getInt32(4));
 }
 
-/** The fields of the header of a command that begins at `at`, read in place. */
+/** Header fields of the command that starts at `at`, read in place. */
 export const commandOrigin = (data: Uint8Array, at = 0): NodeId => readUint32(data, at);
 export const commandIncarnation = (data: Uint8Array, at = 0): number =>
   readUint32(data, at + INCARNATION_AT);
@@ -66,12 +65,12 @@ export const commandSequence = (data: Uint8Array, at = 0): number =>
   unboxed(readFloat64(data, at + SEQUENCE_AT));
 export const commandTimeMs = (data: Uint8Array, at = 0): number => readFloat64(data, at + TIME_AT);
 
-/** Stamps the leader's time, before the entry is made. */
+/** Stamps the leader's time on a command before it is appended. */
 export function stampTime(data: Uint8Array, timeMs: number): void {
   writeFloat64(data, TIME_AT, timeMs);
 }
 
-/** Writes one batch item: length and header; the payload belongs right behind it. */
+/** Writes the length and header of a batch item. Returns the offset for its payload. */
 export function writeItemHeader(
   bytes: Uint8Array,
   at: number,
@@ -87,8 +86,8 @@ export function writeItemHeader(
 }
 
 /**
- * The commands of a batch, as views into it. Stops at the first item that does not fit its batch
- * and says so by returning false: a batch from a peer may be malformed.
+ * Visits the commands of a batch as views into it. Stops and returns false at the first item that
+ * overruns the batch: a peer's batch may be malformed.
  */
 export function forEachCommand(batch: Uint8Array, onCommand: (data: Uint8Array) => void): boolean {
   let at = 0;

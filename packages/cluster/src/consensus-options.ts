@@ -8,76 +8,76 @@ import type { PeerTls } from './transport/peer-tls.ts';
 import type { ListenAddress } from './transport/transport.ts';
 import type { PeerAddress } from './transport/transport.ts';
 
-/** Everything that the consensus is started with; plain data. */
+/** Startup options of the consensus. Plain data, so that it can be sent to another process. */
 export interface ConsensusOptions {
   readonly id: NodeId;
   readonly clusterId: string;
   /**
-   * The members, this node among them, with which the cluster is founded. Once the log says who they
-   * are, these are only addresses to try.
+   * The initial members, including this node. Once the log has a membership, these are only
+   * addresses to try.
    */
   readonly members: readonly ConsensusMember[];
-  /** 'joins': the cluster exists; this node begins with nothing and waits until it is made a member. */
+  /** 'joins': this node starts empty and waits to be added to an existing cluster. */
   readonly start: 'founds' | 'joins';
   /** 'starts': a node without data votes at once, at the risk of losing acknowledged writes. */
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
-  /** The founders that must be heard before an empty one is elected; 'majority' when absent. */
+  /** The initial members needed to elect a node with an empty log. Default: 'majority'. */
   readonly firstElection?: 'majority' | 'all' | undefined;
-  /** Where to listen for the peers; undefined when this is the only member. */
+  /** The listen address for peers; undefined if this node is the only member. */
   readonly listenOn: ListenAddress | undefined;
-  /** How it speaks with its peers; in clear when absent. */
+  /** TLS for peer connections. Default: plaintext. */
   readonly tls?: PeerTls | undefined;
-  /** Lets `bellwether/testing` separate nodes. */
+  /** Lets `bellwether/testing` partition nodes. */
   readonly partitionTable?: PartitionTable | undefined;
   readonly dataDirectory: string;
-  /** For the log alone, perhaps on a disk of its own; in `dataDirectory` when absent. */
+  /** A separate directory for the log, for example on its own disk. Default: `dataDirectory`. */
   readonly logDirectory?: string | undefined;
   readonly incarnation: number;
   readonly timing: ConsensusTiming & DetectionTiming;
-  /** Whether the cluster has leases; false when absent. */
+  /** Enables lease reads. Default: false. */
   readonly leaseReads?: boolean | undefined;
   readonly retention?: LogRetention | undefined;
-  /** Keeps retired snapshots and segments for point-in-time recovery; none when absent. */
+  /** Keeps old snapshots and segments for point-in-time recovery. Default: none are kept. */
   readonly history?: HistoryBounds | undefined;
-  /** Also takes snapshots before `retention` asks for them: see QuietSnapshots. */
+  /** Also takes snapshots while idle, before `retention` requires them: see QuietSnapshots. */
   readonly snapshotsWhenQuiet?: boolean;
-  /** After this long a dead voter is removed, if all others live and they are three at least; never when absent. */
+  /** Removes a voter that is down this long, if at least three others exist and all are up. */
   readonly removeDeadAfterMs?: number | undefined;
-  /** After so long a dead voter changes roles with a learner of its zone; never when absent. */
+  /** Swaps the roles of a voter that is down this long and a learner in its zone. */
   readonly replaceDeadAfterMs?: number | undefined;
-  /** False: the node stops, or refuses to start, instead of repairing itself. True when absent. */
+  /** If false, the node stops or refuses to start instead of repairing itself. Default: true. */
   readonly selfRepair?: boolean | undefined;
-  /** DEFAULT_SCRUB for what is absent. */
+  /** Defaults to DEFAULT_SCRUB, field by field. */
   readonly scrub?: Given<ScrubPace> | undefined;
-  /** This node's; that of its entry in `members` when absent. */
+  /** This node's zone. Default: the zone of its entry in `members`. */
   readonly zone?: string | undefined;
   /** The version that this node's state machine declares. */
   readonly stateMachineVersion?: number | undefined;
 }
 
-/** A member as settings name it, and where it listens for its peers. */
+/** A configured member and its peer address. */
 export interface ConsensusMember extends PeerAddress {
-  /** 'voter' when absent. A learner receives the log and never votes. */
+  /** Default: 'voter'. A learner receives the log but never votes. */
   readonly role?: 'voter' | 'learner';
-  /** Election priority, 1 when absent; 0 never leads of its own accord. */
+  /** Election priority. Default: 1. A node with priority 0 never seeks leadership. */
   readonly priority?: number;
-  /** What its service wants the others to know; nothing when absent. */
+  /** Free text that the member's service shares with the other nodes. */
   readonly note?: string;
-  /** Its zone, until it runs: from then on its own settings count. */
+  /** The member's zone. Once the member runs, its own settings take precedence. */
   readonly zone?: string | undefined;
 }
 
-/** How fast a node beats, and how soon it loses its patience; the same on all nodes. */
+/** Heartbeat and election timing. Must be the same on all nodes. */
 export interface ConsensusTiming {
   /** Length of one tick in ms. */
   readonly tickMs: number;
   readonly heartbeatTicks: number;
-  /** An election time-out is drawn from [electionTicksMin, electionTicksMin + electionTicksSpread). */
+  /** The election timeout is drawn from [min, min + spread). */
   readonly electionTicksMin: number;
   readonly electionTicksSpread: number;
   /**
-   * A silent leader is suspected after a time within these bounds, which depends on how regularly it was
-   * heard before. In ms.
+   * Bounds in ms of the silence after which a leader is suspected. The actual timeout adapts to how
+   * regularly the leader's messages have been arriving.
    */
   readonly silenceMsMin: number;
   readonly silenceMsMax: number;

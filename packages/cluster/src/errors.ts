@@ -1,36 +1,37 @@
 import type { StorageErrorCode } from '@bellwether/storage';
 
 /**
- * What can go wrong while a cluster runs, as opposed to a programmer's error, which asserts.
+ * Codes of operational errors. Programming errors fail assertions instead.
  *
- * - BAD_OPTIONS: there are no such options, or what they say can't be; the message names every mistake.
- * - LISTEN_FAILED: the address for the peers can't be had.
- * - DATA_DIR_FAILED: the data directory can't be made, read or written; `cause` is the system's error.
- * - PEER_PROTOCOL: a peer says what it should not.
+ * - BAD_OPTIONS: an option is unknown or invalid; the message lists every problem.
+ * - LISTEN_FAILED: the peer address cannot be bound.
+ * - DATA_DIR_FAILED: the data directory cannot be created, read or written; `cause` is the system
+ *   error.
+ * - PEER_PROTOCOL: a peer violated the protocol.
  * - STOPPED: this node was stopped.
- * - OUTCOME_UNKNOWN: this node was brought up by a snapshot that may contain the command.
- * - PROPOSAL_TOO_LARGE: one command is larger than a proposal may be.
- * - OVERLOADED: too much is under way through this node; wait for `untilRoom`, and try again.
- * - ABORTED, TIMED_OUT: the caller would wait no longer.
- * - BAD_COMMAND: the codec can't encode it.
- * - COMMAND_REJECTED: the state machine refused the command, the same way on every node.
+ * - OUTCOME_UNKNOWN: this node caught up from a snapshot that may contain the command.
+ * - PROPOSAL_TOO_LARGE: the command exceeds the size limit.
+ * - OVERLOADED: too many requests are pending on this node; await `untilRoom` and retry.
+ * - ABORTED, TIMED_OUT: the caller's signal aborted, or its timeout expired.
+ * - BAD_COMMAND: the codec cannot encode the command.
+ * - COMMAND_REJECTED: the state machine rejected the command, identically on every node.
  * - VERSION_NOT_SUPPORTED: the command needs a newer state machine than some member has.
- * - LEADERSHIP_LOST: the term in which something was to happen is over.
- * - NO_QUERY: the state machine answers no queries.
- * - NO_LEASES: a lease read in a cluster without leases.
- * - NO_GROUP: there is no group of that name, or it does not live on this node.
- * - NOT_LEADER: only the leader can do that; the message says who leads.
- * - TRANSFER_FAILED: leadership was not handed over to the node that was named.
- * - MEMBERS_REFUSED: the members can't be changed in that way; the message says why.
- * - STATE_MACHINE_FAILED: the state machine of this node threw; the node has stopped.
- * - DIVERGED: the state machine of this node did something else than those of a majority, again and
- *   again or without `selfRepair`; it has stopped.
- * - CONSENSUS_FAILED: log or disk of this node failed; the node has stopped, `cause` says more.
- * - BAD_BACKUP: the file is not a backup, is damaged, or is a backup of something else.
- * - BACKUP_FAILED: a backup could not be taken, written or read; an earlier file is unchanged.
- * - RECOVERY_REFUSED: the directories hold no usable data, or data of several histories.
- * - `locked`, `wrongCluster`, `wrongNode`, `corruptSegment` and the other codes of the log: what is in the
- *   data directory can't be used by this node; the message says what to do, `cause` names file and offset.
+ * - LEADERSHIP_LOST: the term that the operation was tied to has ended.
+ * - NO_QUERY: the state machine has no `query` method.
+ * - NO_LEASES: a lease read was requested, but leases are disabled.
+ * - NO_GROUP: the group does not exist, or has no replica on this node.
+ * - NOT_LEADER: the operation requires the leader; the message names it.
+ * - TRANSFER_FAILED: leadership was not transferred to the target.
+ * - MEMBERS_REFUSED: the membership change is not allowed; the message gives the reason.
+ * - STATE_MACHINE_FAILED: the local state machine threw; the node has stopped.
+ * - DIVERGED: the local state machine differed from the majority, repeatedly or with `selfRepair`
+ *   off; the node has stopped.
+ * - CONSENSUS_FAILED: the local log or disk failed; the node has stopped. See `cause`.
+ * - BAD_BACKUP: the file is not a backup, is damaged, or is the wrong kind of backup.
+ * - BACKUP_FAILED: a backup could not be taken, written or read; an existing file is unchanged.
+ * - RECOVERY_REFUSED: the directories hold no usable data, or data from several histories.
+ * - `locked`, `wrongCluster`, `wrongNode`, `corruptSegment` and the other storage codes: this node
+ *   cannot use the data directory. The message gives the remedy, and `cause` the file and offset.
  */
 export type ClusterErrorCode =
   | 'BAD_OPTIONS'
@@ -61,7 +62,7 @@ export type ClusterErrorCode =
   | 'RECOVERY_REFUSED'
   | StorageErrorCode;
 
-/** Errors that the client has too, by the client's code. */
+/** Maps the client's error codes to their equivalents here. */
 const BY_CLIENT_CODE = {
   aborted: 'ABORTED',
   badArguments: 'BAD_OPTIONS',
@@ -71,7 +72,7 @@ const BY_CLIENT_CODE = {
   tooMany: 'OVERLOADED',
 } as const satisfies Record<string, ClusterErrorCode>;
 
-/** The codes that `isClusterError` and `isClientError` both take, with the same meaning. */
+/** Codes that both `isClusterError` and `isClientError` accept, with the same meaning. */
 export type CommonErrorCode = keyof typeof BY_CLIENT_CODE;
 
 const OWN_CODES: ReadonlyMap<string, ClusterErrorCode> = new Map(Object.entries(BY_CLIENT_CODE));
@@ -86,38 +87,40 @@ const RETRYABLE: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
 
 /** The log entry at which a state machine threw. */
 export interface FailedEntry {
-  /** The same on every node; the option `skipEntries` takes it. */
+  /** Identical on every node. Pass it to the `skipEntries` option to skip the entry. */
   readonly id: string;
   readonly index: number;
   readonly term: number;
   /** The node that proposed it. */
   readonly origin: number;
-  /** As the codec encoded it. */
+  /** The encoded command. */
   readonly command: Uint8Array;
 }
 
-/** What else there is to say about an error. */
+/** Optional details of a ClusterError. */
 export interface ClusterErrorDetails {
-  /** Whether what was asked for may have happened, or may still happen; no when absent. */
+  /** True if the operation may have taken effect, or may still do so. Default: false. */
   readonly indeterminate?: boolean;
   readonly cause?: unknown;
   readonly entry?: FailedEntry | undefined;
 }
 
-/** By it every copy of this package knows its errors: a program may have one and bring another. */
+/**
+ * Brands errors, so that they are recognized even if a program loads two copies of this package.
+ */
 const MARK = Symbol.for('bellwether.ClusterError');
 
 /**
- * An operating error of the runtime: the one class with which promises of a cluster reject, but for what
- * a query of the state machine throws. Resolved: done. Rejected: failed, unless `indeterminate`.
+ * An operational error. A cluster's promises reject only with this class, except for errors that
+ * the state machine's `query` throws. The operation had no effect, unless `indeterminate` is set.
  */
 export class ClusterError extends Error {
   readonly code: ClusterErrorCode;
-  /** Whether what was asked for may have happened, or may still happen. */
+  /** True if the operation may have taken effect, or may still do so. */
   readonly indeterminate: boolean;
-  /** Whether the same may succeed later, here. What is indeterminate may then happen twice. */
+  /** True if a retry on this node may succeed. An indeterminate operation may then run twice. */
   readonly retryable: boolean;
-  /** With STATE_MACHINE_FAILED, when a command was the cause. Not enumerable: it holds user data. */
+  /** The command that caused STATE_MACHINE_FAILED. Not enumerable, because it holds user data. */
   declare readonly entry?: FailedEntry;
 
   constructor(code: ClusterErrorCode, message: string, details: ClusterErrorDetails = {}) {
@@ -133,8 +136,9 @@ export class ClusterError extends Error {
 }
 
 /**
- * Thrown by a state machine that refuses a command: whoever proposed it gets this very error (code
- * COMMAND_REJECTED), and all nodes go on. Throw it before anything is changed. Extend it to say more.
+ * Thrown by a state machine to reject a command. The proposer receives this same error (code
+ * COMMAND_REJECTED), and all nodes continue. Throw it before changing any state. Subclass it to add
+ * details.
  */
 export class CommandRejected extends ClusterError {
   constructor(message: string, options?: { readonly cause?: unknown }) {
@@ -144,10 +148,10 @@ export class CommandRejected extends ClusterError {
 }
 
 /**
- * Narrows what was caught. It holds for errors of another copy of this package too, where `instanceof`
- * does not.
+ * Type guard for caught errors. Unlike `instanceof`, it also recognizes errors from another copy of
+ * this package.
  *
- * @param codes any of which it has to be; none: any ClusterError
+ * @param codes the codes to match; if empty, any ClusterError matches
  */
 export function isClusterError(
   error: unknown,

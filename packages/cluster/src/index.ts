@@ -1,4 +1,4 @@
-/** What programs use that are a cluster; the package `bellwether` offers the same. */
+/** The public API for embedding a cluster in a program. The `bellwether` package re-exports it. */
 export {
   backupStoppedNodes,
   Cluster,

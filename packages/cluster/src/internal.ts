@@ -1,6 +1,6 @@
 /**
- * What the other packages of Bellwether need of this one: the seam between the consensus and its service. It may
- * change in every release.
+ * Exports for Bellwether's other packages, mainly the interface between the consensus and its
+ * service. They may change in any release.
  *
  * @internal
  */
@@ -18,7 +18,7 @@ export {
   valueSnapshot,
 } from './embedding/codecs.ts';
 export type { LeaderTerm } from './embedding/leader-term.ts';
-export type { CallOptions } from './embedding/patience.ts';
+export type { CallOptions } from './embedding/call-timeout.ts';
 export type { NodeOptions, ReportedMembers } from './embedding/server-names.ts';
 export type { Divergence } from './embedding/replica-comparison.ts';
 export type { ClusterOptions, EmbeddingLimits } from './options.ts';
@@ -51,7 +51,7 @@ export type { FailoverReport } from './failover/failover-history.ts';
 export { ClusterHost } from './groups/cluster-host.ts';
 export type { GroupInfo, GroupOptions, HostEvents, HostOptions } from './groups/host-options.ts';
 export { GROUP_LIMITS } from './groups/limits.ts';
-export type { Placement } from './groups/orders.ts';
+export type { Placement } from './groups/control-messages.ts';
 export { Catalogue, livesOn } from './groups/service/catalogue.ts';
 export type { CatalogueCommand, GroupPlan, GroupRecord } from './groups/service/catalogue.ts';
 export { GroupChannels } from './groups/service/group-channels.ts';

@@ -1,28 +1,27 @@
 /*
- * Proof of leadership that the consensus thread renews and the program's thread reads, in shared
- * memory. A program that has blocked its event loop therefore sees the current value at once.
+ * Proof of leadership in shared memory, renewed by the consensus thread and read by the program's
+ * thread. A program that has blocked its event loop therefore sees the current value at once.
  *
- *   slot 0: the fencing token      slot 1: the deadline in µs; or below 1, why the hold has ended
+ * - slot 0: the fencing token
+ * - slot 1: the deadline in µs, or, if below 1, the reason why the hold ended
  *
- * Both threads replace a deadline by compare-and-swap. Once the reader has seen a hold expire, the
- * writer cannot extend it, and begins a new one with a higher token.
+ * Both threads replace the deadline by compare-and-swap. Once the reader has seen a hold expire,
+ * the writer cannot extend it and must begin a new one with a higher token.
  */
 
 const TOKEN = 0;
 const DEADLINE = 1;
 
-/** The index of a reason, negated, takes the place of the deadline. */
+/** When a hold ends, the negated index of the reason replaces the deadline. */
 const ENDS = ['expired', 'deposed', 'disconnected'] as const;
 
-/** Why a hold has ended. */
 export type HoldEnd = (typeof ENDS)[number];
 
-/** What the reader finds. */
 export type HoldState =
   | { readonly fencingToken: number; readonly leftMs: number; readonly end?: undefined }
   | { readonly end: HoldEnd };
 
-/** Monotonic, with the same origin on every thread of the process. Fake timers leave it alone. */
+/** Monotonic, with the same origin on every thread of the process. Unaffected by fake timers. */
 export const processNowMs = (): number => process.uptime() * 1000;
 
 export class SharedHold {
@@ -36,7 +35,7 @@ export class SharedHold {
     this.#nowMs = nowMs;
   }
 
-  /** For the reader. */
+  /** Called by the reader. */
   read(): HoldState {
     for (;;) {
       const deadline = Atomics.load(this.#slots, DEADLINE);
@@ -48,13 +47,13 @@ export class SharedHold {
     }
   }
 
-  /** For the writer, after the previous hold has ended. */
+  /** Called by the writer, after the previous hold has ended. */
   begin(fencingToken: number, deadlineMs: number): void {
     Atomics.store(this.#slots, TOKEN, BigInt(fencingToken));
     Atomics.store(this.#slots, DEADLINE, inMicroseconds(deadlineMs));
   }
 
-  /** For the writer. Returns false when the hold has ended. */
+  /** Called by the writer. Returns false if the hold has ended. */
   extend(deadlineMs: number): boolean {
     const before = Atomics.load(this.#slots, DEADLINE);
     if (before <= 0n) return false;
@@ -62,7 +61,7 @@ export class SharedHold {
     return Atomics.compareExchange(this.#slots, DEADLINE, before, deadline) === before;
   }
 
-  /** For the writer. */
+  /** Called by the writer. */
   end(reason: HoldEnd): void {
     Atomics.store(this.#slots, DEADLINE, BigInt(-ENDS.indexOf(reason)));
   }
@@ -70,7 +69,7 @@ export class SharedHold {
 
 const inMicroseconds = (ms: number): bigint => BigInt(Math.floor(ms * 1000));
 
-/** Room in a fencing token for the holds of one term. */
+/** The range of fencing tokens reserved for each term. */
 const HOLDS_PER_TERM = 2 ** 20;
 
 export const fencingTokenOf = (term: number, hold: number): number => term * HOLDS_PER_TERM + hold;

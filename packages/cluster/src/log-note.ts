@@ -1,6 +1,5 @@
 import type { NodeId } from '@bellwether/raft';
 
-/** What a line for the log is about. */
 export type LogNoteEvent =
   | 'aloneWithoutPort'
   | 'damageFound'
@@ -36,18 +35,18 @@ export type LogNoteEvent =
   | 'waitingForName'
   | 'zoneRecorded';
 
-/** The same in a form that a program can use, so that a server can write its own line. */
+/** The structured form of a log message, from which a server writes its own line. */
 export interface LogNote {
   readonly event: LogNoteEvent;
   readonly peer?: NodeId;
   /** `host:port` */
   readonly address?: string;
   readonly reason?: string;
-  /** How long it took. */
+  /** Duration. */
   readonly ms?: number;
   /** Size of the log. */
   readonly bytes?: number;
 }
 
-/** Takes a line for the log. */
+/** Receives a log message. */
 export type OnEvent = (text: string, note: LogNote) => void;

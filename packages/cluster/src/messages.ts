@@ -7,32 +7,31 @@ import type { Leadership, NodeStatus, Outage, Recovered, TransferOutcome } from 
 import { isError, traitsOf, type ErrorTraits } from './traits.ts';
 
 /*
- * What the service and the consensus say to each other, whatever lies between them: a process
- * boundary, a thread's, or the simulator's queue of events. Messages arrive in the order in which
- * they were posted.
+ * Messages between the service and the consensus. They cross a process boundary, a thread boundary
+ * or the simulator's event queue, and arrive in the order in which they were posted.
  */
 
-/** Asks the consensus to renew a SharedHold whenever this node leads. */
+/** Asks the consensus to renew a SharedHold while this node is the leader. */
 export interface HoldRequest {
   readonly memory: SharedArrayBuffer;
-  /** How long a confirmation is valid, from the moment at which it was requested. */
+  /** Validity of a confirmation, counted from when it was requested. */
   readonly holdMs: number;
-  /** Between a confirmation and the next request. */
+  /** Time between a confirmation and the next request. */
   readonly intervalMs: number;
 }
 
-/** What the service asks of a consensus that runs. */
+/** Requests from the service to a running consensus. */
 export type ServiceRequest =
-  /** Commands of this node, as a batch (see command.ts). */
+  /** A batch of this node's commands (see command.ts). */
   | { readonly type: 'commands'; readonly batch: Uint8Array }
   | {
       /** Everything up to `index` is applied. */
       readonly type: 'applied';
       readonly index: LogIndex;
-      /** What had been delivered in them is applied: they come back. */
+      /** The buffers of the applied batches, returned for reuse. */
       readonly buffers: readonly ArrayBuffer[];
     }
-  /** To `askForAnswer`. */
+  /** Reply to `askForAnswer`. */
   | { readonly type: 'answer' }
   | { readonly type: 'readIndex'; readonly requestId: RequestId; readonly basis: ReadBasis }
   | {
@@ -43,7 +42,7 @@ export type ServiceRequest =
   | {
       readonly type: 'transferLeadership';
       readonly requestId: RequestId;
-      /** Undefined: the best of the others. */
+      /** If undefined, the best follower is chosen. */
       readonly target: NodeId | undefined;
       readonly whenUnfit: 'answer' | 'wait';
     }
@@ -52,25 +51,25 @@ export type ServiceRequest =
       readonly requestId: RequestId;
       readonly change: MembersChange;
     }
-  /** To `beginSnapshot`: the state is kept as it is at `index`. */
+  /** Reply to `beginSnapshot`: the snapshot captures the state at `index`. */
   | { readonly type: 'snapshotBegan'; readonly index: LogIndex }
-  /** To `nextSnapshotChunk`; undefined at the end. */
+  /** Reply to `nextSnapshotChunk`; undefined after the last chunk. */
   | { readonly type: 'snapshotChunk'; readonly chunk: Uint8Array | undefined }
-  /** To `beginSnapshot` or `nextSnapshotChunk`. */
+  /** Reply to `beginSnapshot` or `nextSnapshotChunk`. */
   | { readonly type: 'snapshotFailed'; readonly reason: string }
   | {
       readonly type: 'renewHold';
       /** Undefined ends the renewal. */
       readonly request: HoldRequest | undefined;
-      /** Shared memory cannot travel in a bundle, so a named group sends this message by itself. */
+      /** A bundle cannot carry shared memory, so a named group sends this message separately. */
       readonly group?: number;
     }
   /** See `Consensus.rebuild`. */
   | { readonly type: 'rebuild'; readonly reason: string; readonly donors: readonly NodeId[] }
-  /** To `restoreChunk`. */
+  /** Reply to `restoreChunk`. */
   | { readonly type: 'chunkRestored' };
 
-/** From the named groups of one side to those of the other (see groups/bundle.ts). */
+/** A bundle of messages of named groups, in either direction (see groups/bundle.ts). */
 export interface ForGroups {
   readonly type: 'groups';
   readonly bytes: Uint8Array;
@@ -80,9 +79,9 @@ export interface ForGroups {
 export type ToConsensus =
   | ForGroups
   | ServiceRequest
-  /** For new connections to the peers. */
+  /** Applies to new peer connections. */
   | { readonly type: 'renewCertificates'; readonly material: Given<KeyMaterial> }
-  /** The service reads the snapshot at `index` by itself: see EarlyRestore. */
+  /** The service reads the snapshot at `index` directly: see EarlyRestore. */
   | {
       readonly type: 'earlyRestore';
       readonly index: LogIndex;
@@ -97,7 +96,7 @@ export type ToService =
   | { readonly type: 'started'; readonly recovered: Recovered }
   /** The SharedHold has begun or ended. */
   | { readonly type: 'holdChanged' }
-  /** Committed entries, without a gap, packed. */
+  /** Consecutive committed entries, packed. */
   | { readonly type: 'committed'; readonly firstIndex: LogIndex; readonly bytes: Uint8Array }
   | { readonly type: 'leadership'; readonly leadership: Leadership }
   | { readonly type: 'readIndex'; readonly requestId: RequestId; readonly index: LogIndex }
@@ -115,15 +114,13 @@ export type ToService =
   | { readonly type: 'message'; readonly from: NodeId; readonly bytes: Uint8Array }
   | { readonly type: 'beginSnapshot' }
   | { readonly type: 'nextSnapshotChunk' }
-  /**
-   * Own commands up to `sequence` may or may not be part of the snapshot that is being restored.
-   */
+  /** This node's commands up to `sequence` may or may not be in the snapshot being restored. */
   | { readonly type: 'outcomesUnknown'; readonly sequence: number }
   | { readonly type: 'outage'; readonly outage: Outage | undefined }
   | { readonly type: 'restoreBegin' }
   | { readonly type: 'restoreChunk'; readonly chunk: Uint8Array }
   | { readonly type: 'restoreEnd'; readonly appliedIndex: LogIndex }
-  /** To be answered once everything before it is done. */
+  /** A responsiveness probe, answered once all earlier messages have been processed. */
   | { readonly type: 'askForAnswer' }
   | { readonly type: 'status'; readonly status: NodeStatus }
   | { readonly type: 'failover'; readonly failover: Failover }
@@ -131,7 +128,7 @@ export type ToService =
   | { readonly type: 'fatal'; readonly error: Error; readonly traits: ErrorTraits }
   | { readonly type: 'stopped' };
 
-/** The node can't go on. */
+/** Builds the message that reports a fatal error. */
 export function fatalMessage(cause: unknown): ToService {
   const error = isError(cause) ? cause : new Error(String(cause));
   return { type: 'fatal', error, traits: traitsOf(error) };

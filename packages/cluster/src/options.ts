@@ -12,52 +12,54 @@ import type { StateMachine } from './state-machine.ts';
 import type { ConsensusMember, ConsensusTiming } from './consensus-options.ts';
 import type { PeerTls } from './transport/peer-tls.ts';
 
-/** How a node of an embedded cluster is started. */
+/** Options for starting a node of an embedded cluster. */
 export interface ClusterOptions<
   Command = Uint8Array,
   Result = unknown,
   Query = never,
   Answer = unknown,
 > {
-  /** This node; one of `peers`. */
+  /** This node's id. Must be in `peers`. */
   readonly id: NodeId;
   /**
-   * The members with which the cluster is founded, this node among them, and the addresses at which
-   * they listen for each other. Later the members are those that the log names (see `addNode`).
+   * The initial members and their peer addresses, including this node. After bootstrap, the
+   * membership stored in the log takes precedence (see `addNode`).
    */
   readonly peers: readonly ConsensusMember[];
   /**
-   * 'joins' on a node that is new in a cluster that runs: it begins with nothing, and waits until
-   * `addNode` was called for it elsewhere. 'founds' when absent.
+   * 'founds' (the default) bootstraps a new cluster. Use 'joins' to enter a running one: the node
+   * starts empty and waits until `addNode` is called for it on another node.
    */
   readonly start?: 'founds' | 'joins';
-  /** Where this node keeps its log and snapshots; created when missing. */
+  /** Directory for this node's log and snapshots. Created if missing. */
   readonly dataDir: string;
-  /** For the log alone, so that it can have a disk of its own; it is in `dataDir` when absent. */
+  /** A separate directory for the log, for example on its own disk. Default: `dataDir`. */
   readonly dataLogDir?: string;
-  /** New, without any state: what there was comes from the snapshot and the log. */
+  /** A fresh, empty instance. Its state is rebuilt from the snapshot and the log. */
   readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
-  /** Guards against joining the wrong cluster; the same on all nodes. 'bellwether' when absent. */
+  /** Guards against joining the wrong cluster. The same on all nodes. Default: 'bellwether'. */
   readonly clusterId?: string;
-  /** TLS between the nodes; they speak in clear when absent. */
+  /** TLS between the nodes. Default: plaintext. */
   readonly tls?: PeerTls | undefined;
-  /** How soon a silent leader is suspected; the same on all nodes. DEFAULT_TIMING for what is absent. */
+  /** Heartbeat and failure detection timing. The same on all nodes. Default: DEFAULT_TIMING. */
   readonly timing?: Partial<ConsensusTiming>;
   /**
-   * Allows reads with consistency 'lease'; the same on all nodes. It costs failover time: nobody is elected
-   * before the lease that the old leader may hold has run out (`electionTicksMin`, a second unless set).
+   * Allows reads with consistency 'lease'. Must be the same on all nodes. Slows failover: no new
+   * leader is elected until the old leader's lease has expired (`electionTicksMin`, one second by
+   * default).
    */
   readonly leaseReads?: boolean;
   /**
-   * Catches state machines that are not deterministic: nodes compare what commands return (results), and
-   * the whole state every 64 entries besides (state: for tests, and for small states). A node that a
-   * majority contradicts rebuilds its state, and stops with DIVERGED if that keeps happening or
-   * `selfRepair` is false. Absent: results, unless NODE_ENV is production.
+   * Detects non-deterministic state machines. With 'results', nodes compare command results. With
+   * 'state', they also compare the whole state every 64 entries, which suits tests and small
+   * states. A node that differs from the majority rebuilds its state; it stops with DIVERGED if
+   * that keeps happening or `selfRepair` is false. Default: 'results', or 'off' if NODE_ENV is
+   * production.
    */
   readonly compareReplicas?: 'off' | 'results' | 'state';
   /**
-   * Tries `snapshot` and `restore` at the start, and a few times among the first commands of a new
-   * log, so that a broken pair fails at once. True when absent, unless NODE_ENV is production.
+   * Tests `snapshot` and `restore` at startup and a few times during the first commands of a new
+   * log, so that a bug in them shows early. Default: true, unless NODE_ENV is production.
    */
   readonly checkSnapshots?: boolean | undefined;
   /**
@@ -65,73 +67,74 @@ export interface ClusterOptions<
    */
   readonly requestTimeoutMs?: number | undefined;
   /**
-   * How long the program may block its event loop and stay the leader; 5,000 when absent. After that,
-   * leadership moves to a node that responds.
+   * The longest time that the program may block its event loop and remain the leader. After that,
+   * leadership moves to a responsive node. Default: 5,000.
    */
   readonly eventLoopBlockMsMax?: number | undefined;
   /**
-   * Log entries that are not applied, by the ids that STATE_MACHINE_FAILED names. For an entry that
-   * stops every node; the same on all nodes.
+   * Log entries to skip, by the ids that STATE_MACHINE_FAILED reports. Use it for an entry that
+   * crashes every node. Must be the same on all nodes.
    */
   readonly skipEntries?: readonly string[] | undefined;
   /**
-   * What may be under way at once through this node; more is refused with OVERLOADED. DEFAULT_LIMITS for
-   * what is absent.
+   * Limits on this node's pending requests. Further requests fail with OVERLOADED. Default:
+   * DEFAULT_LIMITS.
    */
   readonly limits?: Partial<EmbeddingLimits>;
   /**
-   * A voter that has not been there for this long is removed by itself, if all others are and they are
-   * three at least; never when absent. The same on all nodes.
+   * Automatically removes a voter that has been down for this long, provided that at least three
+   * others exist and all are up. Must be the same on all nodes. Default: never.
    */
   readonly removeDeadAfterMs?: number;
   /**
-   * A voter that has not been there for so long changes roles with a standby: a learner of its zone that
-   * keeps up, and whose priority is not 0. Never when absent. The same on all nodes.
+   * Swaps the roles of a voter that has been down for this long and a standby: an up-to-date
+   * learner in the same zone whose priority is not 0. Must be the same on all nodes. Default:
+   * never.
    */
   readonly replaceDeadAfterMs?: number;
   /**
-   * What this node fails together with: a rack, an availability zone. All nodes find it in `members`.
-   * That of its entry in `peers` when absent.
+   * This node's failure domain, such as a rack or an availability zone. Visible to all nodes in
+   * `members`. Default: the zone of its entry in `peers`.
    */
   readonly zone?: string | undefined;
   /**
-   * When nodes with empty directories bootstrap a new cluster: once a majority of the voters in
-   * `peers` is there and has no data, or only once all are. With 'all', two nodes that have lost
-   * their disks cannot begin a second history while the third is down. 'majority' when absent.
+   * The voters in `peers` that must be up and empty before a new cluster is bootstrapped. With
+   * 'all', two nodes that have lost their disks cannot start a second history while the third is
+   * down. Default: 'majority'.
    */
   readonly firstElection?: 'majority' | 'all' | undefined;
   /**
-   * Whether the node repairs a damaged data directory or a diverged state by itself, and waits for
-   * space on a full disk. With false it stops, or refuses to start. True when absent.
+   * If true (the default), the node repairs a damaged data directory or a diverged state
+   * automatically, and waits for space on a full disk. If false, it stops or refuses to start.
    */
   readonly selfRepair?: boolean | undefined;
-  /** The pace of the background check of this node's files: every 5 minutes, at 1 MiB/s. */
+  /** Pace of the background check of this node's files. Default: every 5 minutes, at 1 MiB/s. */
   readonly scrub?: Given<ScrubPace> | undefined;
-  /** When snapshots are taken and what of the log is kept; DEFAULT_RETENTION for what is absent. */
+  /** Snapshot frequency and log retention. Default: DEFAULT_RETENTION. */
   readonly retention?: Partial<LogRetention>;
   /**
-   * Called when another node leads and serves, at once when this one leads, serves, or leads no longer, and when two
-   * ticks after the loss of a leader there is none.
+   * Called when this node becomes the leader, starts serving or steps down; when another leader
+   * starts serving; and when there is still no leader two ticks after one was lost.
    */
   readonly onLeadership?: (leadership: Leadership) => void;
-  /** Replicas were found to differ; a process warning when absent. */
+  /** Called when replicas differ. Default: emits a process warning. */
   readonly onDivergence?: (divergence: Divergence) => void;
-  /** A line for the log. */
+  /** Receives log messages. */
   readonly onEvent?: ((text: string) => void) | undefined;
   /**
-   * The node can't go on: it has stopped, its promises are rejected, and the process should end. Absent,
-   * and without a listener for `error`: an uncaught exception.
+   * Called when a fatal error has stopped the node and rejected its promises. The process should
+   * exit. Without this callback or an `error` listener, the error is an uncaught exception.
    */
   readonly onFatal?: (error: ClusterError) => void;
 }
 
-/** What may be under way at once through one node. */
+/** Limits on the pending requests of one node. */
 export interface EmbeddingLimits {
-  /** Commands; 65,536 when absent. */
+  /** Pending commands. Default: 65,536. */
   readonly proposalsMax: number;
-  /** Their bytes; 64 MiB when absent. */
+  /** Total size of pending commands. Default: 64 MiB. */
   readonly proposalBytesMax: number;
-  /** Reads; 65,536 when absent. */
+  /** Pending reads. Default: 65,536. */
   readonly readsMax: number;
 }
 
@@ -141,7 +144,7 @@ export const DEFAULT_LIMITS: EmbeddingLimits = {
   readsMax: EMBEDDING_LIMITS.readsMax,
 };
 
-/** Fills in what is not given; the bounds of silence follow from the time between two beats. */
+/** Fills in defaults. The silence bounds are derived from the heartbeat interval. */
 export function completeTiming(given: Given<ConsensusTiming> = {}): ConsensusTiming {
   const clock = {
     tickMs: given.tickMs ?? LIMITS.tickMs,

@@ -18,50 +18,47 @@ import type { PeerVitals, Vitals } from './detection/vitals.ts';
 import type { RepairCounts } from './repair/repair-log.ts';
 import type { ConsensusWork } from './work/consensus-work.ts';
 
-/** Who leads, as this node sees it. */
+/** A node's view of the current leader. */
 export interface Leadership {
   readonly role: Role;
   readonly term: Term;
   /** NO_NODE while no leader is known. */
   readonly leaderId: NodeId;
   /**
-   * The leader's first entry of this term is applied here: every write of earlier terms that will
-   * ever be in the log has been seen.
+   * True once the leader's first entry of this term is applied here. All writes of earlier terms
+   * that will ever commit have then been applied.
    */
   readonly isServing: boolean;
 }
 
 /**
- * A cursor over committed entries, so that a batch costs no object per entry. The fields describe
- * the entry that the last `next()` moved to. Entries of kind noop and membership are in it too
- * (every index is); the payload of a membership is the entry's data, see `membersInEntry`.
+ * A cursor over committed entries, which avoids allocating an object per entry. The fields describe
+ * the entry that the last `next()` moved to. Every index is included, also noop and membership
+ * entries. The payload of a membership entry is its data: see `membersInEntry`.
  */
 export interface CommittedBatch {
-  /** Moves to the next entry; false when there is none. */
+  /** Moves to the next entry. Returns false at the end. */
   next(): boolean;
   readonly index: LogIndex;
   readonly term: Term;
   readonly kind: EntryKind;
-  /** Proposed through this node since it started: whoever waits for `sequence` waits here. */
+  /** True if this node proposed the entry since it started, so a caller may be waiting here. */
   readonly isOwn: boolean;
-  /** Node through which it was proposed. */
+  /** The node that proposed the entry. */
   readonly origin: NodeId;
-  /**
-   * What `propose` returned there. Own entries appear in the order of their sequences, each once.
-   */
+  /** The result of `propose` on the origin. Own entries appear once each, in sequence order. */
   readonly sequence: number;
   /**
-   * What time it was when the leader ordered the entry, ms since 1970; never decreases along the
-   * log.
+   * Time at which the leader ordered the entry, in ms since 1970. Never decreases along the log.
    */
   readonly timeMs: number;
-  /** A view into the batch, which is used again after the call: copy what is to be kept. */
+  /** A view into the batch, whose buffer is reused after the call. Copy it to keep it. */
   readonly payload: Uint8Array;
 }
 
-/** What a node found in its log when it started. */
+/** The state of the log at startup. */
 export interface Recovered {
-  /** The node applies the entries up to here without help from another node. */
+  /** The node can apply entries up to this index without contacting another node. */
   readonly replayIndex: LogIndex;
   /** The last entry. The commit index is written lazily, so the previous run may have applied it. */
   readonly lastIndex: LogIndex;
@@ -69,80 +66,76 @@ export interface Recovered {
 }
 
 /**
- * Why a node that runs cannot serve.
+ * The reason why a running node cannot serve.
  *
- * - rebuild: its state is lost or wrong, and must not be read until a restore has ended.
- * - diskFull: its state is valid, and does not advance.
+ * - rebuild: its state is lost or wrong, and must not be read until a restore completes.
+ * - diskFull: its state is valid, but does not advance.
  */
 export type Outage = 'rebuild' | 'diskFull';
 
-/** Thrown by a snapshot of a service that can go on without it. The consensus retries later. */
+/** A non-fatal failure of a service's snapshot. The consensus retries later. */
 export class SnapshotFailure extends Error {}
 
 /**
- * The replicated state machine and what surrounds it, called on the service thread. Calls never
- * overlap; each runs to completion.
+ * The replicated state machine and its clients, called on the service thread. Calls never overlap;
+ * each runs to completion.
  */
 export interface Service {
   /** Called once, before `start` resolves; a restore or the first entries may come earlier. */
   onStarted?(recovered: Recovered): void;
   /** The consensus has sent a new `status`. */
   onStatus?(): void;
-  /** The SharedHold that was given to `renewHold` has begun or ended. */
+  /** The SharedHold passed to `renewHold` has begun or ended. */
   onHoldChanged?(): void;
-  /** Committed entries, in log order, without a gap, each index once. */
+  /** Delivers committed entries in log order, without gaps or duplicates. */
   onCommitted(batch: CommittedBatch): void;
-  /** Called once for a change that is quick (see `LeadershipWatch.tell`). */
+  /** A fast leader change is reported in a single call (see `LeadershipWatch`). */
   onLeadership(leadership: Leadership): void;
-  /** A change of leadership has come to its end, as this node saw it; told a moment later. */
+  /** Called shortly after a leader change has completed, with this node's view of it. */
   onFailover?(failover: Failover): void;
-  /** The answer to `readIndex`: it may be served as soon as `index` is applied. */
+  /** Answers `readIndex`. The read may be served once `index` is applied. */
   onReadIndex(requestId: RequestId, index: LogIndex): void;
-  /** The answer to `changeMembers`. */
+  /** Answers `changeMembers`. */
   onMembersOutcome(requestId: RequestId, outcome: MembersOutcome): void;
-  /** The answer to `transferLeadership`, behind the change of leadership that it is about. */
+  /** Answers `transferLeadership`, after the `onLeadership` call for the resulting change. */
   onTransferOutcome?(requestId: RequestId, outcome: TransferOutcome): void;
-  /** From the service of another node (or of this one); best effort, in order while connected. */
+  /** A message from the service of any node. Best effort; in order while connected. */
   onMessage(from: NodeId, bytes: Uint8Array): void;
   /**
-   * Begins a snapshot of the state exactly as it is now. Each `next()` yields a chunk of at most
-   * SNAPSHOT_CHUNK_BYTES_MAX; entries are applied between the calls and must not show in it. A
-   * chunk is not read any more when the next one is asked for.
+   * Begins a snapshot of the current state. Each `next()` yields a chunk of at most
+   * SNAPSHOT_CHUNK_BYTES_MAX. Entries are applied between the calls and must not appear in the
+   * snapshot. A chunk's buffer may be reused once the next chunk is requested.
    *
    * @throws SnapshotFailure here or from `next()`
    */
   beginSnapshot(): Iterator<Uint8Array>;
   /**
-   * Proposals through this node up to `sequence` that have not come back may have been executed:
-   * the state was replaced by a peer's snapshot, which may contain them. They may still come back.
+   * This node's pending proposals up to `sequence` may have been executed: a peer's snapshot, which
+   * may contain them, has replaced the state. They may also still be delivered.
    */
   onOutcomesUnknown(sequence: number): void;
-  /**
-   * The state is thrown away; chunks of another node's or an earlier snapshot follow, as they were
-   * yielded.
-   */
+  /** Discards the state. The chunks of a local or a peer's snapshot follow, exactly as yielded. */
   onRestoreBegin(): void;
-  /** Behind a ProcessChannel the chunk is overwritten when this returns. */
+  /** With a ProcessChannel, the chunk's buffer is reused after this returns. */
   onRestoreChunk(chunk: Uint8Array): void;
-  /** The state is that of `appliedIndex`; entries follow. 0, after no chunk: the empty state. */
+  /** The state is now that at `appliedIndex`. Index 0, without chunks, means the empty state. */
   onRestoreEnd(appliedIndex: LogIndex): void;
-  /** An outage has begun; undefined when it has ended. */
+  /** An outage has begun, or, if undefined, ended. */
   onOutage?(outage: Outage | undefined): void;
-  /** The node can't go on (a failed flush, a corrupt log): say so and end the process. */
+  /** The node cannot continue (failed flush, corrupt log). Report the error and exit. */
   onFatal(error: Error): void;
 }
 
 /**
- * What came of the wish that another node lead.
+ * The outcome of a leadership transfer.
  *
- * - transferred: another node leads and serves, the one that was wanted unless that one failed
+ * - transferred: another node is the leader and serves; it is the target, unless the target failed
  *   meanwhile.
- * - leadsAlready: the one that was wanted.
- * - notLeading: another node would have to be asked.
- * - unknownNode, noVoter: the one that was wanted can't lead.
- * - notFit, nobodyFit: the one that was wanted, or anybody, can't take over now: it is not heard,
- *   or not well.
- * - tookTooLong: it may still happen.
+ * - leadsAlready: the target already is the leader.
+ * - notLeading: this node is not the leader.
+ * - unknownNode, noVoter: the target cannot be the leader.
+ * - notFit, nobodyFit: the target, or every follower, is unreachable or unhealthy.
+ * - tookTooLong: timed out; the transfer may still happen.
  */
 export type TransferOutcome =
   | 'transferred'
@@ -154,109 +147,107 @@ export type TransferOutcome =
   | 'nobodyFit'
   | 'tookTooLong';
 
-/** What the service thread asks of the consensus thread. */
+/** The consensus, as the service sees it. */
 export interface Consensus {
   readonly nodeId: NodeId;
   /**
-   * Asks the cluster to order `payload` (copied). It comes back in `onCommitted` with `isOwn` and
-   * the returned sequence, exactly once, unless this node stops first or `onOutcomesUnknown` names
-   * it: while there is no leader it is held, and it is resent to the next one if it was lost with
-   * the old one.
+   * Proposes a copy of `payload` and returns its sequence. The command is delivered to
+   * `onCommitted` exactly once, with `isOwn` and that sequence, unless this node stops first or
+   * `onOutcomesUnknown` covers it. It is held while there is no leader, and resent to the next
+   * leader if the old one lost it.
    */
   propose(payload: Uint8Array): number;
-  /**
-   * Bytes proposed through this node and not yet applied here; stop reading clients above a limit.
-   */
+  /** Bytes proposed through this node but not yet applied here. Use it for backpressure. */
   readonly pendingBytes: number;
-  /** Asks for a linearizable read index; held while there is no leader. 'lease' when absent. */
+  /** Requests a linearizable read index; waits while there is no leader. Default basis: 'lease'. */
   readIndex(basis?: ReadBasis): RequestId;
-  /** Best effort: to the service of the current leader, dropped when there is none. */
+  /** Sends to the leader's service, best effort. Dropped if there is no leader. */
   sendToLeader(bytes: Uint8Array): void;
-  /** Best effort: to the services of all other members. */
+  /** Sends to the services of all other members, best effort. */
   sendToPeers(bytes: Uint8Array): void;
-  /** Best effort: to the service of one node, which may be this one. */
+  /** Sends to the service of one node, which may be this one, best effort. */
   sendTo(node: NodeId, bytes: Uint8Array): void;
   /**
-   * Has another node lead, if this one does. Answered by `onTransferOutcome`, soon or when it took
-   * too long.
+   * Transfers leadership, if this node is the leader. Answered by `onTransferOutcome`, at the
+   * latest after a timeout.
    *
-   * @param target the best of the others when undefined
-   * @param whenUnfit whether the answer comes at once or somebody is waited for, when nobody can
-   *   take over now; 'answer' when absent
+   * @param target defaults to the best follower
+   * @param whenUnfit if no node can take over now: 'answer' at once (the default), or 'wait' for
+   *   one
    */
   transferLeadership(target?: NodeId, whenUnfit?: 'answer' | 'wait'): RequestId;
   /**
-   * Asks for other members, whoever leads; held while there is no leader. Answered by
-   * `onMembersOutcome`, once it is decided for good; joining and leaving then go on by themselves.
+   * Requests a membership change, on any node; waits while there is no leader. Answered by
+   * `onMembersOutcome` once the decision is final. Nodes then join and leave automatically.
    */
   changeMembers(change: MembersChange): RequestId;
   /**
-   * A majority has another state: has this node's replaced by that of one of `donors`. A restore
-   * follows.
+   * Replaces this node's state, which differs from the majority's, with that of one of `donors`. A
+   * restore follows.
    *
-   * @returns false if the node has to stop instead: self-repair is off, or it keeps diverging
+   * @returns false if the node must stop instead: self-repair is off, or it keeps diverging
    */
   rebuild?(reason: string, donors: readonly NodeId[]): boolean;
-  /** The newest report of the consensus thread, at most `STATUS_INTERVAL_MS` old. */
+  /** The latest report of the consensus, at most `LIMITS.statusIntervalMs` old. */
   readonly status: NodeStatus;
-  /** Every change of leadership that this node has seen since it started. */
+  /** The leader changes that this node has seen since it started. */
   readonly failovers: FailoverReport;
-  /** Stops both threads' work, flushes, and closes the data directory. */
+  /** Stops the consensus, flushes the log and closes the data directory. */
   stop(): Promise<void>;
 }
 
-/** What a node knows of a peer. */
+/** A node's view of a peer. */
 export interface PeerStatus {
   readonly nodeId: NodeId;
   readonly address: string;
   readonly connected: boolean;
-  /** What it said of itself lately; undefined when it has said nothing. */
+  /** The peer's latest health report, if it has sent one. */
   readonly vitals: PeerVitals | undefined;
-  /** Since it was heard last, also over a connection that is gone; undefined when it never was. */
+  /** Time since the peer's last message on any connection; undefined if there never was one. */
   readonly silentMs?: number | undefined;
 }
 
-/** A report of a node on itself, for its users, its metrics and its operators. */
+/** A node's report on itself, for programs, metrics and operators. */
 export interface NodeStatus {
-  /** Undefined while this node knows of no members: it has yet to join. */
+  /** Undefined until this node has joined. */
   readonly members: Members | undefined;
-  /** Whether this node takes part, as far as it knows. */
+  /** True if this node is a member, as far as it knows. */
   readonly isMember: boolean;
   readonly raft: RaftStatus;
   readonly leadership: Leadership;
   readonly peers: readonly PeerStatus[];
-  /** The connected peers with whom this node speaks in clear; undefined when it has no TLS. */
+  /** The peers connected in plaintext; undefined if this node has no TLS. */
   readonly peersInClear?: readonly NodeId[] | undefined;
-  /** Undefined for a named group, which belongs to the history of its node. */
+  /** Undefined for a named group, which shares its node's history. */
   readonly history?: HistoryStatus | undefined;
   /** Undefined unless the node is repairing itself. */
   readonly repair?: RepairStatus | undefined;
-  /** The repairs that it has begun since it started. */
+  /** Repairs started since the node started. */
   readonly repairs?: RepairCounts;
-  /** Of the files of all its groups; absent from the status of a named group. */
+  /** Covers the files of all groups. Absent from the status of a named group. */
   readonly scrub?: ScrubProgress | undefined;
   readonly logBytes: number;
   readonly flushes: number;
   readonly flushMsMean: number;
   readonly flushMsMax: number;
   readonly elections: number;
-  /** How this node itself is. */
+  /** This node's own health. */
   readonly vitals: Vitals;
-  /** What time it is in the cluster, ms since 1970; undefined when the node does not know. */
+  /** Cluster time in ms since 1970; undefined if the node does not know it. */
   readonly timeMs?: number | undefined;
   /**
-   * How long the leader has been silent, and how long it may be before it is suspected, in ms;
-   * undefined without a leader, and on it.
+   * The leader's current silence, and the silence after which it is suspected, in ms. Undefined on
+   * the leader and while there is none.
    */
   readonly leaderSilence: { readonly silenceMs: number; readonly boundMs: number } | undefined;
-  /** What its consensus has done since it started. */
+  /** Counters of the consensus since it started. */
   readonly work?: ConsensusWork;
   readonly loop?: ConsensusLoop;
 }
 
-/** The consensus has an event loop and a heap of its own. */
+/** Statistics of the consensus's own event loop and heap. */
 export interface ConsensusLoop {
-  /** How late it gets to what is due. */
+  /** Event loop delay. */
   readonly delayMs: Measured;
   readonly heapBytes: number;
   readonly heapBytesMax: number;

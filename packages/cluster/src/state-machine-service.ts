@@ -1,32 +1,40 @@
-import type { LogIndex, NodeId, RequestId, Term } from '@bellwether/raft';
-import { NO_NODE } from '@bellwether/raft';
-import { Asked } from './embedding/asked.ts';
+import { type LogIndex, NO_NODE, type NodeId, type RequestId, type Term } from '@bellwether/raft';
+import { type Forget, forgotten, PendingRequests, type Waiter } from './embedding/waiter.ts';
 import { frameCommand } from './embedding/command-frame.ts';
 import { Machine } from './embedding/machine.ts';
 import { Proposals, unknownOutcome } from './embedding/proposals.ts';
 import { Reads } from './embedding/reads.ts';
-import { RebuildWait } from './embedding/rebuild-wait.ts';
 import { Replica, type ReplicaOptions } from './embedding/replica.ts';
 import { RestartBarrier } from './embedding/restart-barrier.ts';
 import { VersionGate } from './embedding/version-gate.ts';
-import { forgotten, type Forget, type Waiter } from './embedding/waiter.ts';
 import { ClusterError } from './errors.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
 import type { EmbeddingLimits } from './options.ts';
-import type { CommittedBatch, Consensus, Leadership, Service, TransferOutcome } from './service.ts';
-import type { NodeStatus, Outage, Recovered } from './service.ts';
+import type {
+  CommittedBatch,
+  Consensus,
+  Leadership,
+  NodeStatus,
+  Outage,
+  Recovered,
+  Service,
+  TransferOutcome,
+} from './service.ts';
 import type { StateMachine } from './state-machine.ts';
 import { isError } from './traits.ts';
+import type { RepairStatus } from './history/history-status.ts';
+import { LIMITS } from './limits.ts';
+import { REPAIR_LIMITS } from './repair/limits.ts';
 
 /**
- * How new what is read is.
+ * The freshness guarantee of a read.
  *
- * - linearizable: as new as anything that was acknowledged to anybody before the call. A majority is
- *   asked, once for all reads that are waiting.
- * - lease: the same, as long as clocks run at nearly the same speed; nobody is asked but the leader. Only
- *   where the cluster has `leaseReads`.
- * - stale: what this node has applied, also in its previous run. It asks no other node, but waits
- *   for a leader after a crash that leaves the last entries of the log in doubt.
+ * - linearizable: sees every write acknowledged before the call, on any node. Costs one quorum
+ *   round, shared by all waiting reads.
+ * - lease: the same, provided that clocks run at nearly the same rate. Contacts only the leader.
+ *   Requires the `leaseReads` option.
+ * - stale: sees what this node has applied, including in its previous run. Contacts no other node,
+ *   but waits for a leader if a crash left the last log entries in doubt.
  */
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
 
@@ -36,7 +44,7 @@ export interface StateMachineServiceOptions<
   Query,
   Answer,
 > extends ReplicaOptions<Query> {
-  /** The consensus of this node; it is started with the service. */
+  /** This node's consensus, which is started with the service. */
   readonly consensus: Consensus;
   readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
   readonly limits: EmbeddingLimits;
@@ -44,13 +52,13 @@ export interface StateMachineServiceOptions<
   readonly onHoldChanged?: () => void;
   readonly onRepair?: (repair: NodeStatus['repair']) => void;
   readonly onLeadership: (leadership: Leadership) => void;
-  /** The node can't go on. The consensus has to be stopped before anything else happens. */
+  /** The node cannot continue. The callback must stop the consensus first. */
   readonly onFatal: (error: ClusterError) => void;
 }
 
-/** Runs a user's state machine as the service of a node, and tells those who wait what became of it. */
+/** Runs a user's state machine as a node's service, and settles the pending calls. */
 export class StateMachineService<Command, Result, Query, Answer> implements Service {
-  /** Gets the messages of peers on a node that does not compare replicas. */
+  /** Receives peer messages if this node does not compare replicas. */
   onOtherMessage: (from: NodeId, bytes: Uint8Array) => unknown = () => undefined;
   readonly #options: StateMachineServiceOptions<Command, Result, Query, Answer>;
   readonly #machine: Machine<Command, Result, Query, Answer>;
@@ -60,8 +68,8 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   readonly #reads: Reads;
   readonly #restart = new RestartBarrier();
   readonly #rebuild = new RebuildWait();
-  readonly #changes = new Asked<MembersOutcome>();
-  readonly #transfers = new Asked<TransferOutcome>();
+  readonly #changes = new PendingRequests<MembersOutcome>();
+  readonly #transfers = new PendingRequests<TransferOutcome>();
   readonly #consensus: Consensus;
   #leadership: Leadership = { role: 'follower', term: 0, leaderId: NO_NODE, isServing: false };
   #appliedIndex: LogIndex = 0;
@@ -87,12 +95,11 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return this.#leadership;
   }
 
-  /** Everything up to here is in the state. */
   get appliedIndex(): LogIndex {
     return this.#appliedIndex;
   }
 
-  /** Why the node does not go on. */
+  /** The error that stopped the node. */
   get failure(): ClusterError | undefined {
     return this.#failure;
   }
@@ -105,9 +112,9 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return this.#reads.count;
   }
 
-  // --- what the program asks for ---
+  // --- Calls from the program ---
 
-  /** Resolves when the state has all that the local log is known to have committed. */
+  /** Resolves when all entries known locally to be committed have been applied. */
   awaitReplay(waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
     this.#rebuild.onLong = () => waiter.resolve();
@@ -115,8 +122,8 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   /**
-   * @param onlyInTerm refuses it (LEADERSHIP_LOST) unless it is ordered in this term; undefined: any
-   * @param waiter gets what the state machine returns on this node
+   * @param onlyInTerm if set, the command fails with LEADERSHIP_LOST in any other term
+   * @param waiter receives the state machine's result on this node
    */
   propose(command: Command, onlyInTerm: Term | undefined, waiter: Waiter<Result>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
@@ -126,13 +133,13 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
       version = this.#machine.requiredVersion(command);
       bytes = frameCommand(this.#machine.encode(command), onlyInTerm, version);
     } catch (cause) {
-      const message = `the command can't be encoded: ${String(cause)}`;
+      const message = `cannot encode the command: ${String(cause)}`;
       return rejected(waiter, new ClusterError('BAD_COMMAND', message, { cause }));
     }
     return this.#versions.propose(bytes, version, waiter);
   }
 
-  /** Asks the state machine, as soon as what it knows is as new as wanted. */
+  /** Queries the state machine once it is as up to date as `consistency` requires. */
   read(query: Query, consistency: ReadConsistency, waiter: Waiter<Answer>): Forget {
     if (!this.#machine.answersQueries) {
       return rejected(waiter, new ClusterError('NO_QUERY', 'the state machine has no query()'));
@@ -143,7 +150,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     });
   }
 
-  /** Resolves, within the turn of the event loop, when the state is as new as wanted. */
+  /** Resolves the waiter synchronously once the state is as up to date as required. */
   barrier(consistency: ReadConsistency, waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
     if (consistency === 'stale') return this.#awaitStale(waiter);
@@ -158,7 +165,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return () => forget();
   }
 
-  /** Resolves as soon as much can be proposed without being OVERLOADED. */
+  /** Resolves once there is room for many proposals. */
   awaitRoom(waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
     return this.#proposals.addForRoom(waiter);
@@ -169,13 +176,13 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return this.#changes.add(this.#consensus.changeMembers(change), waiter);
   }
 
-  /** Has `target` lead, when it can, if this node leads. */
+  /** Transfers leadership to `target` as soon as possible, if this node is the leader. */
   transferLeadership(target: NodeId, waiter: Waiter<TransferOutcome>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
     return this.#transfers.add(this.#consensus.transferLeadership(target, 'wait'), waiter);
   }
 
-  /** Nothing is done any more. What was proposed may have happened; nothing else has. */
+  /** Rejects all pending calls. Those already passed to the consensus are indeterminate. */
   end(failure: ClusterError): void {
     if (this.#failure !== undefined) return;
     this.#failure = failure;
@@ -189,7 +196,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     this.#transfers.rejectAll(unknown);
   }
 
-  // --- what the consensus thread says ---
+  // --- Events from the consensus ---
 
   onStarted(recovered: Recovered): void {
     this.#replayIndex = recovered.replayIndex;
@@ -215,7 +222,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
   onCommitted(batch: CommittedBatch): void {
     while (batch.next()) {
-      // What is left of a batch has to be taken by a state machine that has failed, too.
+      // The rest of the batch must be consumed even after the state machine has failed.
       if (this.#failure !== undefined) continue;
       if (batch.kind === 'command') this.#apply(batch);
       if (this.#hasFailed) continue;
@@ -276,16 +283,16 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   onFatal(error: Error): void {
-    const message = `node ${this.#consensus.nodeId} can't go on: ${error.message}`;
+    const message = `node ${this.#consensus.nodeId} cannot continue: ${error.message}`;
     this.#fail(new ClusterError('CONSENSUS_FAILED', message, { cause: error }));
   }
 
-  /** A majority's state machines did something else. */
+  /** This node's state machine differs from the majority's. */
   onOutvoted(error: ClusterError): void {
     this.#fail(error);
   }
 
-  // --- within ---
+  // --- Internals ---
 
   get #hasFailed(): boolean {
     return this.#failure !== undefined;
@@ -341,9 +348,29 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 }
 
 const NO_LEASES =
-  'this cluster has no leases: start all of its nodes with leaseReads, or read linearizable';
+  'lease reads are disabled: start all nodes with leaseReads, or use a linearizable read';
 
 function rejected<T>(waiter: Waiter<T>, error: Error): Forget {
   waiter.reject(error);
   return forgotten;
+}
+
+/**
+ * Tracks the rebuild of a lost or wrong state. Startup waits for the rebuild, but not for peers
+ * that are down: the program may be about to start them.
+ */
+class RebuildWait {
+  /** True while the state must not be read. */
+  isActive = false;
+  /** Called to let startup proceed when no peer provides a snapshot in time. */
+  onLong: (() => void) | undefined;
+  #waitedMs = 0;
+
+  onStatus(repair: RepairStatus | undefined): void {
+    const isWaiting = this.isActive && repair?.phase !== 'copying';
+    this.#waitedMs = isWaiting ? this.#waitedMs + LIMITS.statusIntervalMs : 0;
+    if (this.#waitedMs < REPAIR_LIMITS.donorMs) return;
+    this.onLong?.();
+    this.onLong = undefined;
+  }
 }

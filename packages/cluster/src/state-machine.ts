@@ -1,44 +1,42 @@
 import type { LogIndex, NodeId, Term } from '@bellwether/raft';
 
-/** What is known of a command besides itself; the same on every node. */
+/** Metadata of a command. Identical on every node. */
 export interface CommandContext {
   readonly index: LogIndex;
   /** The term of the leader that ordered the command; never decreases along the log. */
   readonly term: Term;
-  /** Through which node it was proposed. */
+  /** The node that proposed the command. */
   readonly origin: NodeId;
   /**
-   * What time it was when the leader ordered the command, ms since 1970; never decreases along the
-   * log.
+   * Time at which the leader ordered the command, in ms since 1970. Never decreases along the log.
    */
   readonly timeMs: number;
 }
 
-/**
- * How commands are written to the log: the same on all nodes, and for as long as the log is kept.
- */
+/** Encodes commands for the log. All nodes must be able to decode every command that it keeps. */
 export interface Codec<T> {
-  /** What it throws reaches whoever proposed (code BAD_COMMAND), and nothing is written. */
+  /** If this throws, `propose` rejects with BAD_COMMAND and nothing is written. */
   encode(value: T): Uint8Array;
-  /** @param bytes a copy of its own: parts of it may be kept */
+  /** @param bytes a private copy, so the result may keep references into it */
   decode(bytes: Uint8Array): T;
 }
 
-/** Takes a snapshot's chunks, as `StateMachine.snapshot` yielded them. */
+/** Receives a snapshot's chunks, exactly as `StateMachine.snapshot` yielded them. */
 export interface RestoreSink {
   write(chunk: Uint8Array): void;
-  /** All chunks have come. */
+  /** Called after the last chunk. */
   end(): void;
 }
 
 /**
- * The replicated state of a program. It must be deterministic: the same commands in the same order
- * give the same state and results, on every node and in every run; time comes from the context, and
- * nothing random or local may enter.
+ * A program's replicated state. It must be deterministic: the same commands in the same order must
+ * give the same state and results, on every node and in every run. Take the time from the context,
+ * and use no randomness or local state.
  *
- * All methods but `query` are synchronous. An exception from `apply` (other than CommandRejected) or
- * from `restore` stops the node with STATE_MACHINE_FAILED, because a half-changed state can't be
- * trusted. One from `snapshot` is reported, and the snapshot is retried later.
+ * All methods except `query` must be synchronous. An exception from `apply` (other than
+ * CommandRejected) or from `restore` stops the node with STATE_MACHINE_FAILED, because a
+ * half-changed state cannot be trusted. An exception from `snapshot` is reported, and the snapshot
+ * is retried later.
  */
 export interface StateMachine<
   Command = Uint8Array,
@@ -46,36 +44,38 @@ export interface StateMachine<
   Query = never,
   Answer = unknown,
 > {
-  /** A whole number from 1, raised with each new kind of command. Read only with `requiredVersion`. */
+  /**
+   * A positive integer; raise it for each new kind of command. Used only with `requiredVersion`.
+   */
   readonly version?: number;
-  /** Absent: commands are bytes. */
+  /** Without a codec, commands are Uint8Arrays. */
   readonly codec?: Codec<Command>;
   /**
-   * The lowest `version` that can execute this command; 1 when absent. `propose` rejects the command
-   * with VERSION_NOT_SUPPORTED while any member has a lower one.
+   * Returns the lowest `version` that can execute this command (default: 1). `propose` rejects the
+   * command with VERSION_NOT_SUPPORTED while any member has a lower one.
    */
   requiredVersion?(command: Command): number;
   /**
-   * Executes one command, at once. The result reaches whoever proposed it, on that node, as it is:
-   * don't return what is changed later.
+   * Executes one command synchronously. The result is passed to the proposer without copying, so do
+   * not return an object that later commands modify.
    *
-   * @param command without a codec the bytes that were proposed, as a copy of its own
-   * @throws CommandRejected to refuse it, before anything is changed
+   * @param command the decoded command or, without a codec, a private copy of the proposed bytes
+   * @throws CommandRejected to reject the command, before changing any state
    */
   apply(command: Command, context: CommandContext): Result;
-  /** Answers from the state as it is; changes nothing. What it throws reaches whoever asked. */
+  /** Answers a query without changing the state. An exception is passed to the caller of `read`. */
   query?(query: Query): Answer;
   /**
-   * The state exactly as it is at the call, as chunks of any size: the first is pulled at once, the
-   * others one at a time. Commands are applied in between and must not show, so a generator copies
-   * what it needs before its first `yield`.
+   * Returns the state at the time of the call, as chunks of any size. The first chunk is pulled at
+   * once, the others one at a time. Commands are applied in between and must not appear in the
+   * snapshot, so a generator must copy what it needs before its first `yield`.
    */
   snapshot(): Iterable<Uint8Array>;
-  /** Forgets the state; it is replaced by what the sink is given. */
+  /** Discards the state, and returns a sink that rebuilds it from a snapshot. */
   restore(): RestoreSink;
   /**
-   * A text that is equal where states are, for `compareReplicas: 'state'`. Absent: the bytes of a
-   * snapshot are compared, which must then be the same wherever the state is.
+   * Returns a string that is equal for equal states, for `compareReplicas: 'state'`. Without it,
+   * snapshot bytes are compared, so equal states must then give identical snapshots.
    */
   digest?(): string;
 }

@@ -1,8 +1,8 @@
-/** What the simulator puts in the place of threads and sockets, and what tests break on purpose. */
+/** Internals that the simulator needs to replace threads and sockets, or that tests break. */
 export { CommandAdmission } from './forwarding/command-admission.ts';
-export { foundingMembership } from './membership/founding.ts';
+export { foundingMembership } from './membership/initial-membership.ts';
 export { committedMessage } from './channel/committed-batch.ts';
-export { TravellingBuffers } from './channel/travelling-buffers.ts';
+export { TravellingBuffers } from './channel/buffer-pool.ts';
 export type { ToConsensus, ToService } from './messages.ts';
 export type { ChannelHandlers, ConsensusChannel } from './channel/consensus-channel.ts';
 export { ByteWriter } from './wire/bytes.ts';

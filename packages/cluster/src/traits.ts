@@ -1,7 +1,7 @@
 import { StorageError, type StorageErrorCode } from '@bellwether/storage';
 import { ClusterError, type ClusterErrorCode } from './errors.ts';
 
-/** What an error loses on its way between threads and processes: its class, and its own fields. */
+/** The class and own fields of an error, which are lost between threads and processes. */
 export interface ErrorTraits {
   readonly kind: 'cluster' | 'storage' | 'other';
   readonly code: string | undefined;
@@ -11,10 +11,10 @@ export interface ErrorTraits {
   readonly cause: ErrorTraits | undefined;
 }
 
-/** Enough for every chain of causes there is; one that leads back to its beginning ends too. */
+/** Covers every real chain of causes, and ends a circular one. */
 const CAUSES_MAX = 5;
 
-/** Also holds for an error of another realm: under Jest, those of Node.js's modules and of workers. */
+/** Also recognizes errors from another realm, such as Node.js's own errors under Jest. */
 export function isError(value: unknown): value is Error {
   return value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
 }
@@ -33,7 +33,7 @@ export function traitsOf(error: Error, causesMax: number = CAUSES_MAX): ErrorTra
   };
 }
 
-/** The error as it was before it lost them. */
+/** Restores the class and fields of an error. */
 export function withTraits(error: Error, traits: ErrorTraits): Error {
   const { code, syscall, file = '', offset = 0 } = traits;
   const cause = causeOf(error, traits.cause);
@@ -53,7 +53,7 @@ function causeOf({ cause }: Error, traits: ErrorTraits | undefined): unknown {
   return traits !== undefined && isError(cause) ? withTraits(cause, traits) : cause;
 }
 
-/** What keeps a node from starting, by a code of its own where it has one. */
+/** Converts a startup failure to a ClusterError, keeping its code if it has one. */
 export function startError(error: Error): ClusterError {
   if (error instanceof ClusterError) return error;
   const code = error instanceof StorageError ? error.code : 'CONSENSUS_FAILED';

@@ -33,7 +33,7 @@ function fixture(earlier: readonly Entry[], firstIndex = 1) {
     term: TERM,
     termStartIndex: firstIndex + earlier.length,
     commitIndex: 0,
-    state: { foundingIndex: -1 },
+    state: { bootstrapIndex: -1 },
     propose: (data: Uint8Array) => (proposed.push(data), { outcome: 'accepted' }),
   };
   const log = {
@@ -82,7 +82,7 @@ describe('what a new leader is sent', () => {
 
   it('after a dropped batch, waits for the no-op that follows the first member list', () => {
     const { queue, add, take, core } = fixture([]);
-    Object.assign(core, { state: { foundingIndex: 0 }, commitIndex: 2 });
+    Object.assign(core, { state: { bootstrapIndex: 0 }, commitIndex: 2 });
     queue.onElected(TERM, 0);
     queue.onDropped({ term: TERM, seenIndex: 0, batch: batchOf(2, 7, 1) });
     add(TERM, 1, batchOf(2, 7, 2));
@@ -222,7 +222,7 @@ describe('what a candidate is sent along with votes', () => {
 
   it('is not kept beyond a bound, nor what comes behind that: it is taken in its order', () => {
     const { add, elect, take } = campaign([]);
-    const large = Buffer.concat([batchOf(2, 7, 2), Buffer.alloc(LIMITS.besideVotesBytesMax)]);
+    const large = Buffer.concat([batchOf(2, 7, 2), Buffer.alloc(LIMITS.piggybackedBytesMax)]);
     add(TERM, 0, batchOf(2, 7, 1));
     add(TERM, 0, large);
     add(TERM, 0, batchOf(2, 7, 3));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type DeadVoterRules, DeadVoterWatch } from '../src/membership/dead-voter-watch.ts';
-import { memberOf } from '../src/membership/founding.ts';
+import { memberOf } from '../src/membership/initial-membership.ts';
 import type { Member } from '../src/membership/members.ts';
 
 const member = (id: number, more: Partial<Member>): Member =>

@@ -110,9 +110,9 @@ describe('the timeline of failovers', () => {
       (fixture: Fixture) => fixture.timeline.onMessage(voteRequest(false)),
     ],
     ['the next term', (fixture: Fixture) => fixture.see({ term: 6 })],
-  ])('counts a silence that a peer has noticed first, and tells by %s', (_how, tell) => {
+  ])('counts a silence that a peer has noticed first, and tells by %s', (_how, notify) => {
     const fixture = Fixture.following();
-    tell(fixture.at(210));
+    notify(fixture.at(210));
     fixture.at(212).see({ term: 6, leaderId: 2, isServing: true });
     expect(fixture.failovers).toMatchObject([{ cause: 'silence', totalMs: 202 }]);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { areForeign, decodeClaim, encodeClaim, type Claim } from '../src/history/claims.ts';
-import { decodeHistoryWord, encodeHistoryWord } from '../src/history/history-message.ts';
+import { decodeHistoryPayload, encodeHistoryPayload } from '../src/history/history-message.ts';
 import type { Report } from '../src/history/history-message.ts';
 import { boundsOf, lostQuorum } from '../src/history/promise-bounds.ts';
 
@@ -90,9 +90,9 @@ describe('node 1, whose disk is empty,', () => {
   });
 
   it('ignores a malformed report', () => {
-    expect(decodeHistoryWord(encodeHistoryWord(EMPTY))).toEqual(EMPTY);
+    expect(decodeHistoryPayload(encodeHistoryPayload(EMPTY))).toEqual(EMPTY);
     for (const change of [{ term: -1 }, { term: 2 ** 53 - 1 }, { voters: [0.5] }]) {
-      expect(decodeHistoryWord(encodeHistoryWord(report(change)))).toBeUndefined();
+      expect(decodeHistoryPayload(encodeHistoryPayload(report(change)))).toBeUndefined();
     }
   });
 });

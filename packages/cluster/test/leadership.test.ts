@@ -24,8 +24,8 @@ function fixture(
     const { isServing: serves = isServing, ...rest } = now;
     Object.assign(core, rest);
     isServing = serves;
-    watch.look();
-    watch.tell();
+    watch.poll();
+    watch.notify();
   };
   work();
   seen.length = 0;

@@ -94,7 +94,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
       [1, 'voter'],
       [2, 'voter'],
     ]);
-    await seen('the membership goes on to voters 1, 2, learners none');
+    await seen('the membership advances to voters 1, 2, learners none');
     const three = await joining(3);
     await two.cluster.addNode({ ...addressOf(all, 3), role: 'learner' });
     await Promise.all([propose(one), propose(two), propose(three)]);
@@ -131,7 +131,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     const { raft } = one?.cluster.status ?? {};
     expect(raft?.membership.voters).toEqual([1, 2, 3]);
     const four = await joining(4);
-    await seen('the membership goes on to voters 1, 2, 4, learners none');
+    await seen('the membership advances to voters 1, 2, 4, learners none');
     await seen('the members are as decided');
     // Now two of the three are enough again, whoever they are.
     await two?.cluster.stop();
@@ -158,7 +158,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
       const fourth = await joining(newcomer);
       const { version, versionText } = await one.cluster.addNode(addressOf(all, newcomer));
       expect(versionText).toBe(version.toString(16));
-      await seen(`the members are as decided in version ${versionText}`);
+      await seen(`the membership has reached version ${versionText}`);
       const leads = (): boolean => fourth.cluster.leadership.role === 'leader';
       while (!leads()) {
         for (const { cluster } of [one, two]) {
@@ -183,7 +183,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     const nodes = await Promise.all(all.slice(1).map(({ id }) => start(id, options)));
     await Promise.all(nodes.map(propose));
     const [second, ...rest] = nodes;
-    await seen('node 1 is removed: it has been dead for too long');
+    await seen('node 1 is removed: it has been down for too long');
     await seen('the members are as decided');
     await second?.cluster.stop();
     await Promise.all(rest.map(propose));

@@ -2,7 +2,7 @@ import type { Membership } from '@bellwether/raft';
 import { expect, it } from 'vitest';
 import type { LocalNode } from '../src/driver/local-node.ts';
 import { MembershipView } from '../src/driver/membership-view.ts';
-import { memberOf } from '../src/membership/founding.ts';
+import { memberOf } from '../src/membership/initial-membership.ts';
 import { encodeMembers } from '../src/membership/members-codec.ts';
 
 function membershipOf(version: number, voters: number[], votersOutgoing: number[]): Membership {
@@ -15,11 +15,11 @@ it('is no member once it is dismissed, though its log ends with the joint entry'
   const core = { membership: membershipOf(7, [1], [1, 2, 3]) };
   const node = { id: 3, core, transport: { setPeers: () => undefined } } as unknown as LocalNode;
   const view = new MembershipView(node, [], new Map(), () => undefined);
-  view.look();
+  view.poll();
   expect(view.isMember).toBe(true);
   view.onDismissed(7);
   expect(view.isMember).toBe(false);
   core.membership = membershipOf(9, [1, 3], []);
-  view.look();
+  view.poll();
   expect(view.isMember).toBe(true);
 });

@@ -144,7 +144,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(received).toEqual(Array.from({ length: 40 }, () => 200_000));
   });
 
-  const stranger = (): KeyMaterial => {
+  const nonMember = (): KeyMaterial => {
     const other = new CertificateAuthority('another CA');
     return { ...other.issue([HOST]), ca: [other.certificate, authority!.certificate], crl: [] };
   };
@@ -159,7 +159,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     ],
     [
       'comes from another CA',
-      stranger,
+      nonMember,
       'is not signed by a CA that this node trusts: add its CA here',
     ],
     [
@@ -310,7 +310,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     await told(
       '1: refused a caller at 127.0.0.1: the caller speaks TLS, and this node takes calls in clear only',
     );
-    await told('2: node 1: it answers in clear: let it accept both before it is called by TLS');
+    await told('2: node 1: it answers in plaintext: make it accept both TLS and plaintext first');
   });
 
   it('says what a node of an older build does that is called by TLS', async () => {
@@ -320,7 +320,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     await new Promise<void>((resolve) => older.listen(ports[0], HOST, resolve));
     await start(2, { material: material() });
     await told(
-      '2: node 1: it hung up when TLS began. If it knows no TLS, let it accept both before',
+      '2: node 1: it closed the connection during the TLS handshake. If it has no TLS, let it accept both before',
     );
   });
 
@@ -351,7 +351,7 @@ describe.skipIf(reason !== undefined)(title, () => {
       } as const;
       const { told } = await call(old);
       await told(
-        'refused a caller at 127.0.0.1: no version of TLS in common: this node speaks 1.2 and 1.3',
+        'refused a caller at 127.0.0.1: no TLS version in common: this node supports 1.2 and 1.3',
       );
     });
 
@@ -406,7 +406,10 @@ describe.skipIf(reason !== undefined)(title, () => {
       socket.on('close', () => (alive -= 1));
       socket.write(Uint8Array.of(0x16, 3, 1));
     }
-    await vi.waitFor(() => expect(alive).toBeLessThanOrEqual(LIMITS.strangersMax), 15_000);
+    await vi.waitFor(
+      () => expect(alive).toBeLessThanOrEqual(LIMITS.unidentifiedConnectionsMax),
+      15_000,
+    );
     const two = await start(2, { material: material() });
     await talk(signal, one, two);
     await vi.waitFor(() => expect(alive).toBe(0), 15_000);

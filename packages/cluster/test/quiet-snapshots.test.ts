@@ -15,16 +15,16 @@ it.each<[string, number, number[], number[], number?]>([
   let second = 0;
   const begin = (): void => {
     taken.push(second);
-    taker.bytesBehind = 0;
+    taker.bytesSinceSnapshot = 0;
   };
-  const taker = { bytesBehind: 0, isUnderWay: false, begin };
+  const taker = { bytesSinceSnapshot: 0, isUnderWay: false, begin };
   const snapshots = new QuietSnapshots(taker, {
     snapshot: () => ({ index: 1 }),
     openSnapshot: () => ({ bytes: snapshotMib * MIB, close: () => undefined }),
   });
   for (const mib of mibEachSecond) {
-    taker.bytesBehind += mib * MIB;
-    snapshots.look(second < awaySeconds ? 1 : 0);
+    taker.bytesSinceSnapshot += mib * MIB;
+    snapshots.poll(second < awaySeconds ? 1 : 0);
     second += 1;
   }
   expect(taken).toEqual(expected);

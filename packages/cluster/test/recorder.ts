@@ -36,8 +36,8 @@ export class Recorder implements TransportHandler {
     this.#signal.changed();
   }
 
-  mayBeMember(stranger: NodeId): boolean {
-    return this.guests.includes(stranger);
+  mayBeMember(nonMember: NodeId): boolean {
+    return this.guests.includes(nonMember);
   }
 
   onSnapshot(): SnapshotSink | undefined {

@@ -1,6 +1,6 @@
 import { MemoryLog, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { decodeHistoryWord, type Report } from '../src/history/history-message.ts';
+import { decodeHistoryPayload, type Report } from '../src/history/history-message.ts';
 import { Rejoin } from '../src/history/rejoin.ts';
 import { LIMITS } from '../src/limits.ts';
 import type { Transport } from '../src/transport/transport.ts';
@@ -41,7 +41,7 @@ function rejoinAmongFollowers() {
   );
   for (const peer of [2, 3]) rejoin.onConnected(peer);
   for (let message = sent.shift(); message !== undefined; message = sent.shift()) {
-    const word = decodeHistoryWord(message.bytes);
+    const word = decodeHistoryPayload(message.bytes);
     if (word?.kind === 'inquiry') rejoin.onReport(message.to, { ...FOLLOWER, round: word.round });
   }
   const tick = (count: number): void => {

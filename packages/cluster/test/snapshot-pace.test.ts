@@ -6,8 +6,8 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 it.each<[string, (pace: SnapshotPace) => unknown]>([
-  ['its time is over', () => vi.advanceTimersByTime(2 * LIMITS.snapshotRestMs)],
-  ['much is committed', (pace) => pace.onCommitted(LIMITS.snapshotRestBytesMax)],
+  ['its time is over', () => vi.advanceTimersByTime(2 * LIMITS.snapshotPauseMs)],
+  ['much is committed', (pace) => pace.onCommitted(LIMITS.snapshotPauseBytesMax)],
   ['another snapshot begins', (pace) => pace.onBegin()],
 ])('a rest between chunks ends once when %s', (_, end) => {
   const pace = new SnapshotPace();

@@ -292,7 +292,7 @@ describe('the transport between two nodes', () => {
     await twin.listen();
     const why =
       `two nodes have the id 2: the one at 127.0.0.1:${port} is connected, the one at ` +
-      `127.0.0.2:${port} is not let in. Give each node an id of its own (nodeId, or the file myid)`;
+      `127.0.0.2:${port} is refused. Give each node its own id (nodeId, or the file myid)`;
     await signal.until(() => heardByTwin.includes(`node 1: refused: ${why}`));
     const before = one.recorder.messages.length;
     await signal.until(() => one.recorder.messages.length > before + 20);
@@ -347,8 +347,8 @@ describe('the transport between two nodes', () => {
       const { start, signal, ports } = await fixture();
       const [port = 0] = ports;
       await start(1);
-      const stranger = createServer((socket) => socket.destroy()).listen(port, '127.0.0.2');
-      onTestFinished(() => void stranger.close());
+      const nonMember = createServer((socket) => socket.destroy()).listen(port, '127.0.0.2');
+      onTestFinished(() => void nonMember.close());
       const lookup = () => Promise.resolve(['127.0.0.2', '127.0.0.1']);
       const options = {
         id: 2,
@@ -530,7 +530,10 @@ describe('strangers at the port', () => {
     const { start, signal, ports } = await fixture();
     const one = await start(1);
     const { alive } = crowd(ports[0]!, 1000);
-    await vi.waitFor(() => expect(alive()).toBeLessThanOrEqual(LIMITS.strangersMax), 15_000);
+    await vi.waitFor(
+      () => expect(alive()).toBeLessThanOrEqual(LIMITS.unidentifiedConnectionsMax),
+      15_000,
+    );
     const two = await start(2);
     await signal.until(() => one.transport.isConnected(2) && two.transport.isConnected(1));
     await vi.waitFor(() => expect(alive()).toBe(0), 15_000);

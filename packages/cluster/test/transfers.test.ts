@@ -2,7 +2,7 @@ import { NO_NODE, type NodeId, type ProgressStatus, type RaftNode } from '@bellw
 import { describe, expect, it } from 'vitest';
 import type { PeerVitals } from '../src/detection/vitals.ts';
 import { Succession } from '../src/driver/succession.ts';
-import { Transfers, type TransferWish } from '../src/driver/transfers.ts';
+import { Transfers, type TransferAttempt } from '../src/driver/transfers.ts';
 import { LIMITS } from '../src/limits.ts';
 import type { TransferOutcome } from '../src/service.ts';
 import { vitals } from './detection/vitals.ts';
@@ -53,7 +53,7 @@ class Fixture {
     this.transferTarget = successor;
   }
 
-  want(target?: NodeId, whenUnfit: TransferWish['whenUnfit'] = 'answer'): void {
+  want(target?: NodeId, whenUnfit: TransferAttempt['whenUnfit'] = 'answer'): void {
     this.transfers.add({ target, whenUnfit, onOutcome: (outcome) => this.outcomes.push(outcome) });
   }
 

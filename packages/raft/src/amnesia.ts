@@ -1,10 +1,10 @@
 /*
- * A node whose disk is empty may have voted and acknowledged entries in an earlier life. Until the
- * runtime has found out from the peers what it may have promised, it takes no message. From then on
- * it follows a leader, but campaigns for nothing and votes only for a log that reaches the floor,
- * until its own does. docs/internals/identity.md has the argument.
+ * A node with an empty disk may have voted and acknowledged entries before. It handles no messages
+ * until the runtime has learned from the peers what it may have promised. Then it follows a leader,
+ * but until its own log reaches the floor it does not campaign, and votes only for a log that
+ * reaches the floor. docs/internals/identity.md has the argument.
  *
- * All that time its hard state says term 0, so that a restart begins again.
+ * Throughout, its hard state has term 0, so that a restart begins the process again.
  */
 import { truncate } from './append.ts';
 import { assert } from './assert.ts';
@@ -20,30 +20,30 @@ interface Node {
 
 /** An upper bound of what a node may have promised before it lost its disk. */
 export interface Promises {
-  /** No vote in a later term can still elect a leader. */
+  /** No vote of this node in a later term can still elect a leader. */
   readonly term: Term;
   /** A log that is at least as complete has every committed entry that the node acknowledged. */
   readonly floor: EntryId;
 }
 
-/** The node takes no part until `assumePromises`. */
+/** Suspends the node's participation until `assumePromises`. */
 export function forgetPromises({ state }: Node): void {
   assert(!state.isLeader, 'a leader knows what it has promised');
   becomeFollower(state, state.term, NO_NODE);
   state.amnesia = { floor: undefined };
 }
 
-/** The node goes on as if it had made these promises. */
+/** Lets the node continue as if it had made these promises. */
 export function assumePromises({ state }: Node, { term, floor }: Promises): void {
   if (term > state.term) becomeFollower(state, term, NO_NODE);
   const isOpen = term === state.term && isElectionTerm(term) && state.vote === NO_NODE;
-  // A vote for itself is one that no peer can ask for again.
+  // Voting for itself keeps it from granting another vote in this term.
   if (isOpen) state.vote = state.id;
   if (state.config.leaseReads && floor.index > 0) state.leaderSilenceTicks = 0;
   state.amnesia = state.log.reaches(floor) ? undefined : { floor };
 }
 
-/** Whether a candidate with that log may lack an entry that this node has acknowledged and lost. */
+/** True if a candidate with that log may lack an entry that this node acknowledged and lost. */
 export function isBelowFloor({ amnesia }: RaftState, last: EntryId): boolean {
   if (amnesia === undefined) return false;
   const { floor } = amnesia;
@@ -58,8 +58,8 @@ export function endAmnesiaIfDue(state: RaftState): void {
 }
 
 /**
- * Drops the entries that are not committed, as a conflict at the first of them would. For a log that
- * the runtime knows to differ from the leader's, although indexes and terms may be the same.
+ * Drops the uncommitted entries, as a conflict at the first of them would. For a log that the
+ * runtime knows to differ from the leader's, although indexes and terms may match.
  */
 export function dropUncommitted({ state }: Node): void {
   const { log } = state;

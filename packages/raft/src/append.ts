@@ -3,7 +3,7 @@ import type { RaftState } from './raft-state.ts';
 import type { Entry, EntryKind, Membership } from './types.ts';
 import { assert } from './assert.ts';
 
-/** The leader appends an entry of its own; it leaves with the next Ready. */
+/** Appends a new entry on the leader. It is sent with the next Ready. */
 export function appendOwn(state: RaftState, kind: EntryKind, data: Uint8Array): Entry {
   const { log } = state;
   assert(state.isLeader, 'only a leader appends on its own');
@@ -15,7 +15,7 @@ export function appendOwn(state: RaftState, kind: EntryKind, data: Uint8Array): 
   return entry;
 }
 
-/** A follower appends what the leader sent. Entries that were checked: consecutive, readable. */
+/** Appends the leader's entries on a follower. They must have been validated. */
 export function appendReceived(state: RaftState, entries: readonly Entry[], from: number): void {
   for (let i = from; i < entries.length; i += 1) {
     const entry = entries[i] as Entry;
@@ -24,15 +24,13 @@ export function appendReceived(state: RaftState, entries: readonly Entry[], from
   }
 }
 
-/**
- * A follower drops the entries from `from` on: they differ from the leader's (Raft section 5.3).
- */
+/** Drops the entries from `from` on, which conflict with the leader's (Raft section 5.3). */
 export function truncate(state: RaftState, from: number): void {
   state.log.truncateSuffix(from);
   state.memberships.truncateSuffix(from);
 }
 
-/** The membership counts from the moment it is in the log (Raft section 6). */
+/** A membership takes effect as soon as it is in the log (Raft section 6). */
 function followMembership(state: RaftState, entry: Entry): void {
   const membership = readMembership(entry);
   assert(membership !== undefined, 'memberships are checked before they are appended');
@@ -41,7 +39,7 @@ function followMembership(state: RaftState, entry: Entry): void {
   if (state.isLeader) state.tracker.follow(membership, entry.index, state.ticks);
 }
 
-/** The membership in `entry`; undefined when its data is malformed. */
+/** The membership in `entry`; undefined if its data is malformed. */
 export function readMembership(entry: Entry): Membership | undefined {
   const decoding = decodeMembership(entry.data);
   return decoding.outcome === 'decoded' ? decoding.membership : undefined;

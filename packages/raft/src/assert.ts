@@ -1,6 +1,4 @@
-/**
- * The program itself is wrong, or its own disk is: nothing sensible can follow. Never peer input.
- */
+/** A bug, or corruption of the local disk. Never caused by a peer's input. */
 export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure';
 }

@@ -4,9 +4,9 @@ import { answerCommitted, startRoundIfAwaited } from './read-index.ts';
 import { isNoticeDue } from './replication.ts';
 
 /**
- * The leader commits what a quorum holds durably, if it is an entry of its own term: an older one
- * that is on a majority can still be replaced (Raft section 5.4.2, figure 8). Older entries are
- * committed along with it.
+ * Commits the highest index that a quorum holds durably, if it is of the leader's own term. An
+ * older entry can be replaced even if a majority has it (Raft section 5.4.2, figure 8), so it is
+ * committed only indirectly.
  */
 export function advanceCommit(state: RaftState): void {
   const index = state.tracker.quorumMatch();
@@ -17,7 +17,7 @@ export function advanceCommit(state: RaftState): void {
   onMembershipCommitted(state);
 }
 
-/** This node's own disk counts like any other. */
+/** The leader's own disk counts like any other. */
 export function onOwnLogPersisted(state: RaftState): void {
   const { self } = state.tracker;
   if (self?.accept(state.log.persistedIndex) === true) advanceCommit(state);

@@ -8,12 +8,12 @@ import { electionTermAfter } from './terms.ts';
 import type { EntryId, NodeId } from './types.ts';
 import { NO_NODE } from './types.ts';
 
-/** Whether the leader asked for this election (dissertation 3.10) or this node won a pre-vote. */
+/** The leader requested this election (dissertation 3.10), or this node won a pre-vote. */
 export type CampaignReason = 'preVoteWon' | 'transfer';
 
 /**
- * Asks the voters whether they would elect this node. Its own answer needs no disk: it binds
- * nobody.
+ * Asks the voters whether they would elect this node. Its own answer is not binding, so needs no
+ * flush.
  */
 function startPreVote(state: RaftState): void {
   becomePreCandidate(state);
@@ -34,9 +34,9 @@ function startPreVote(state: RaftState): void {
 }
 
 /**
- * Campaigns in the next term. The requests leave at once: they promise nothing, and the others'
- * disks work beside this one's. What counts is that this node leads only once its term and its vote
- * for itself are durable, see `recordVote`.
+ * Campaigns in the next election term. The requests are sent at once: they promise nothing, and the
+ * peers' disks can then work in parallel. This node leads only once its term and its own vote are
+ * durable: see `recordVote`.
  */
 export function startElection(state: RaftState, reason: CampaignReason): void {
   becomeCandidate(state);
@@ -58,7 +58,7 @@ export function startElection(state: RaftState, reason: CampaignReason): void {
 
 export type Ballot = 'granted' | 'refused';
 
-/** An answer to this pre-candidate. A refused quorum sends it back to wait for another time-out. */
+/** Records a pre-vote. If a quorum refuses, the node waits for another timeout as a follower. */
 export function recordPreVote(state: RaftState, voter: NodeId, ballot: Ballot): void {
   // A voter that refused because it still heard the leader may have lost it since.
   if (ballot === 'granted') state.votes.delete(voter);
@@ -68,9 +68,9 @@ export function recordPreVote(state: RaftState, voter: NodeId, ballot: Ballot): 
 }
 
 /**
- * A durable answer to this candidate, its own included. Without its own the votes of the others are
- * not enough: after a crash this node could campaign in the same term again, be elected by the same
- * votes, and put other entries where the first time it had put some.
+ * Records a durable vote. The node's own vote is required. Without it, the node could campaign in
+ * the same term after a crash, win with the same votes, and write different entries at the same
+ * indexes.
  */
 export function recordVote(state: RaftState, voter: NodeId, ballot: Ballot): void {
   const result = record(state, voter, ballot);
@@ -78,16 +78,16 @@ export function recordVote(state: RaftState, voter: NodeId, ballot: Ballot): voi
   if (result === 'lost') becomeFollower(state, state.term, NO_NODE);
 }
 
-/** The election time-out ran out, or the failure detector spoke. */
+/** The election timeout has expired, or the failure detector has fired. */
 export function onLeaderMissed(state: RaftState): void {
   if (state.isPromotable && !state.isHeldBack) startPreVote(state);
   else becomeFollower(state, state.term, NO_NODE);
 }
 
 /**
- * One of two pre-candidates goes first, so that they don't split the vote: the one with the more
- * complete log, then the higher priority, then the higher id. The other's log is at least as
- * complete as this.
+ * Breaks the tie between two pre-candidates, to avoid a split vote: the more complete log goes
+ * first, then the higher priority, then the higher id. The other's log must be at least as complete
+ * as this node's.
  */
 export function yieldsTo(state: RaftState, other: RequestPreVote): boolean {
   const own = lastEntryId(state);

@@ -1,7 +1,7 @@
 /*
- * Of up to three voters, the leader and any follower are a majority. So a follower that hears how
- * far the leader has flushed knows what is committed when its own flush ends, a round trip before
- * the leader could tell it. docs/internals/consensus.md has the argument.
+ * With up to three voters, the leader and any follower are a majority. So a follower that knows how
+ * far the leader has flushed can commit when its own flush ends, a round trip before the leader
+ * could notify it. docs/internals/consensus.md has the argument.
  */
 import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
@@ -9,7 +9,9 @@ import type { LogIndex } from './types.ts';
 
 const VOTERS_MAX = 3;
 
-/** How far `peer` may commit what is durable there; 0 where it has to wait for the leader's count. */
+/**
+ * The index up to which `peer` may commit its durable entries; 0 if it must wait for the leader.
+ */
 export function flushedFor(state: RaftState, peer: Progress): LogIndex {
   // A lease read would have to wait for the followers.
   if (!peer.commitsItself || state.config.leaseReads) return 0;
@@ -18,12 +20,14 @@ export function flushedFor(state: RaftState, peer: Progress): LogIndex {
   const { log, memberships } = state;
   const { voters, votersOutgoing } = memberships.current;
   if (memberships.currentIndex > log.commitIndex || votersOutgoing.length > 0) return 0;
-  // As isQuorumOfTwo, without the map that it would make for every write.
+  // Like isQuorumOfTwo, without allocating a map for every write.
   if (voters.length > VOTERS_MAX) return 0;
   return voters.includes(state.id) && voters.includes(peer.nodeId) ? log.persistedIndex : 0;
 }
 
-/** A follower commits what it has of its leader's log, as far as that is on both disks. */
+/**
+ * Commits the entries of the leader's log that are on both the leader's and this follower's disk.
+ */
 export function commitFlushed({ log, leaderFlushedIndex, matchedIndex }: RaftState): void {
   log.commitTo(Math.min(leaderFlushedIndex, matchedIndex, log.persistedIndex));
 }

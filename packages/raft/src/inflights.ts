@@ -2,8 +2,8 @@ import { assert } from './assert.ts';
 import type { LogIndex } from './types.ts';
 
 /**
- * AppendEntries that were sent to one follower and not yet acknowledged: a ring of (last index,
- * bytes), bounded by messages and by bytes. Invariant: indexes ascend from head to tail.
+ * The unacknowledged AppendEntries to one follower: a ring of (last index, bytes), bounded in
+ * messages and bytes. Invariant: indexes ascend from head to tail.
  */
 export class Inflights {
   readonly #bytesMax: number;
@@ -27,12 +27,14 @@ export class Inflights {
     return this.#bytes;
   }
 
-  /** No further message may be sent. The one that crosses the limit of bytes was still allowed. */
+  /**
+   * True if no further message may be sent. The one that crosses the byte limit is still allowed.
+   */
   get isFull(): boolean {
     return this.#count === this.#indexes.length || this.#bytes >= this.#bytesMax;
   }
 
-  /** A message whose last entry is `lastIndex`, with `bytes` of entry data, is on its way. */
+  /** Records a sent message that ends at `lastIndex` and has `bytes` of entry data. */
   add(lastIndex: LogIndex, bytes: number): void {
     assert(this.#count < this.#indexes.length, 'a full window takes no more messages');
     const tail = (this.#head + this.#count) % this.#indexes.length;

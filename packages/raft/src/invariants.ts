@@ -8,7 +8,7 @@ import { isElectionTerm } from './terms.ts';
 import type { LogIndex, NodeId, Role, Term } from './types.ts';
 import { NO_NODE } from './types.ts';
 
-/** What the next check compares with. */
+/** The state that the next check compares with. */
 export interface InvariantSnapshot {
   readonly term: Term;
   readonly vote: NodeId;
@@ -21,10 +21,10 @@ export interface InvariantSnapshot {
 }
 
 /**
- * Checks everything that must hold of one node at any moment, and, given what the last check of the
- * same process returned, of its steps. Cheap: independent of the log's length.
+ * Checks the invariants of one node and, given the previous result in the same process, of its
+ * transitions. The cost is independent of the log's length.
  *
- * @throws AssertionFailure naming the invariant that does not hold.
+ * @throws AssertionFailure naming the violated invariant
  */
 export function checkNodeInvariants(
   node: RaftNode,
@@ -57,19 +57,23 @@ function checkLog(state: RaftState): void {
   assert(log.firstIndex <= log.deliveredIndex + 1, 'nothing undelivered was dropped');
   assert(memberships.currentIndex <= log.lastIndex, 'the membership comes from the log');
   assert(log.lastTerm <= state.term, 'no entry is of a later term than the node');
-  assert(state.hardStateSaid.commit <= log.commitIndex, 'the hard state says no more than is so');
-  assert(state.hardStateSaid.term <= state.term, 'the hard state is not ahead of the node');
+  assert(
+    state.lastHardState.commit <= log.commitIndex,
+    'the stored commit is not ahead of the log',
+  );
+  assert(state.lastHardState.term <= state.term, 'the hard state is not ahead of the node');
 }
 
 function checkRole(state: RaftState): void {
   const { role, vote, id, leaderId } = state;
-  assert((role === 'leader') === (leaderId === id), 'who leads follows itself, nobody else does');
+  assert((role === 'leader') === (leaderId === id), 'only a leader names itself as the leader');
   const isElected = role === 'leader' && isElectionTerm(state.term);
   if (role === 'candidate' || isElected) assert(vote === id, 'votes for itself');
-  if (!isElectionTerm(state.term)) assert(vote === NO_NODE, 'no votes where nobody is elected');
+  if (!isElectionTerm(state.term))
+    assert(vote === NO_NODE, 'no votes in a term without an election');
   if (role === 'candidate' || role === 'preCandidate') {
-    assert(leaderId === NO_NODE, 'who campaigns follows nobody');
-    assert(state.isPromotable, 'only who may lead campaigns');
+    assert(leaderId === NO_NODE, 'a campaigning node has no leader');
+    assert(state.isPromotable, 'only a promotable node campaigns');
   } else {
     assert(state.votes.size === 0, 'votes are counted by campaigners only');
   }
@@ -84,7 +88,7 @@ function checkLeader(state: RaftState): void {
   const opening = { index: state.termStartIndex, term: state.term };
   const isDropped = opening.index < log.firstIndex - 1;
   assert(isDropped || log.has(opening), 'the term is opened by its leader');
-  assert(state.leaderFlushedIndex <= log.persistedIndex, 'what is called flushed is durable');
+  assert(state.leaderFlushedIndex <= log.persistedIndex, 'the announced flushed index is durable');
   assert(state.uncommittedBytes >= 0, 'uncommitted bytes are counted once');
   for (const peer of tracker.peers) checkProgress(state, peer);
   const self = tracker.self;
@@ -105,9 +109,9 @@ function checkProgress(state: RaftState, peer: Progress): void {
 }
 
 /**
- * What a leader commits by counting is durable on a majority of its voters. Checked unless the
- * membership has changed in this term: then the majority that counted was another. A voter that
- * has lost its disk since counts with what it had.
+ * An index that a leader commits by counting is durable on a majority of its voters. Skipped if the
+ * membership has changed in this term, because a different majority counted then. A voter that has
+ * since lost its disk counts with what it had.
  */
 function checkCommitQuorum(state: RaftState): void {
   const { membership, tracker, log } = state;

@@ -4,16 +4,15 @@ import type { RaftState } from './raft-state.ts';
 import { becomeFollower } from './roles.ts';
 import { NO_NODE } from './types.ts';
 
-/* What the runtime tells a node of its leader. The core itself knows only an election time-out. */
+/* The runtime's inputs about the leader's health. The core itself has only an election timeout. */
 
 interface Node {
   readonly state: RaftState;
 }
 
 /**
- * The runtime doubts that the leader lives: vouch for it no longer. This node answers pre-votes as
- * if it had no leader, and follows it again as soon as it hears it. No-op unless it follows
- * somebody.
+ * Forgets a leader that the runtime doubts. The node then answers pre-votes as if it had no leader,
+ * and follows it again as soon as it hears from it. No-op unless it is a follower.
  */
 export function forgetLeader({ state }: Node): void {
   if (state.role !== 'follower') return;
@@ -22,11 +21,10 @@ export function forgetLeader({ state }: Node): void {
 }
 
 /**
- * The runtime has reason to think that the leader is gone: forget it, and ask the others at once.
- * Those who still hear it refuse, so that no term moves. Starts without delay on every node that
- * may lead, whatever its priority: the runtime spreads the calls. With leaseReads it waits until
- * the lease that was promised has run out. A node that is campaigning already begins anew, as after
- * a time-out: what it sent may be lost. No-op on a leader.
+ * Forgets the leader and starts a pre-vote at once. Peers that still hear the leader refuse, so no
+ * term changes. Priority adds no delay here, because the runtime staggers the calls. With
+ * leaseReads, the node waits until the promised lease has expired. A campaign in progress restarts,
+ * because its messages may be lost. No-op on a leader.
  */
 export function campaign({ state }: Node): void {
   if (state.isLeader) return;
@@ -36,14 +34,15 @@ export function campaign({ state }: Node): void {
 }
 
 /**
- * The runtime sees that votes are still being flushed: the election timeout starts again, since a
- * new campaign would discard them.
+ * Restarts the election timeout while votes are being flushed: a new campaign would discard them.
  */
 export function extendElection({ state }: Node): void {
   state.electionElapsed = 0;
 }
 
-/** The runtime knows that there is no leader yet: the shortest election timeout ends in `ticks`. */
+/**
+ * Makes the shortest election timeout end in `ticks`, if the runtime knows that there is no leader.
+ */
 export function hastenElection({ state }: Node, ticks: number): void {
   state.electionElapsed = Math.max(state.electionElapsed, state.config.electionTicksMin - ticks);
 }

@@ -5,7 +5,7 @@ import type { RaftState } from './raft-state.ts';
 import type { MembershipChange, MembershipRefusal, ProposeResult } from './types.ts';
 import { NO_NODE } from './types.ts';
 
-/** Begins a change by way of a joint configuration, if nothing stands against it. */
+/** Starts a change through a joint configuration, unless it must be refused. */
 export function proposeChange(state: RaftState, change: MembershipChange): ProposeResult {
   if (!state.isLeader) return { outcome: 'notLeader', leaderId: state.leaderId };
   const reason = refusal(state, change);
@@ -16,8 +16,8 @@ export function proposeChange(state: RaftState, change: MembershipChange): Propo
 }
 
 /**
- * The newest membership is committed. A joint one is left at once; a leader that is no longer a voter
- * has managed the change to its end and goes (Raft section 6).
+ * Acts once the newest membership is committed. A joint configuration is left at once. A leader
+ * that is no longer a voter has completed the change, and resigns (Raft section 6).
  */
 export function onMembershipCommitted(state: RaftState): void {
   if (!isMembershipCommitted(state)) return;
@@ -30,7 +30,7 @@ export function onMembershipCommitted(state: RaftState): void {
 }
 
 function refusal(state: RaftState, change: MembershipChange): MembershipRefusal | undefined {
-  // A leader that is about to resign starts no change: another will, in a moment.
+  // A leader that is about to resign starts no change; its successor will.
   if (state.transferTarget !== NO_NODE || state.resignationDue) return 'leadershipTransferring';
   if (!state.hasCommittedInTerm) return 'noCommittedEntryOfTerm';
   if (!isMembershipCommitted(state) || isJoint(state.membership)) return 'changePending';

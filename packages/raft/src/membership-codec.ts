@@ -6,14 +6,14 @@ import type { Membership, NodeId } from './types.ts';
 /*
  * The data of a membership entry:
  *
- *   version  1 byte: 2 when there is a context, 1 when there is none
- *   voters, votersOutgoing, learners, each:
- *     count  varint
- *     ids    count varints, strictly ascending, each from 1 to 2^32 - 1
- *   context  all the rest, 1 to MEMBERSHIP_CONTEXT_BYTES_MAX bytes; version 2 only
+ *     version  1 byte: 2 if there is a context, else 1
+ *     voters, votersOutgoing, learners, each:
+ *       count  varint
+ *       ids    count varints, strictly ascending, each from 1 to 2^32 - 1
+ *     context  the rest, 1 to MEMBERSHIP_CONTEXT_BYTES_MAX bytes; version 2 only
  *
- * A varint is little-endian base 128: seven bits a byte, the high bit set on all but the last.
- * There is at least one voter, none is also a learner.
+ * A varint is little-endian base 128: seven bits per byte, with the high bit set on all but the
+ * last. There is at least one voter, and no voter is also a learner.
  */
 
 const VERSION = 1;
@@ -36,7 +36,7 @@ export type MembershipDecoding =
   | { readonly outcome: 'decoded'; readonly membership: Membership }
   | { readonly outcome: 'malformed'; readonly reason: MembershipMalformation };
 
-/** The data of a membership entry; the format stands at the top of this file. */
+/** Encodes a membership in the format at the top of this file. */
 export function encodeMembership(membership: Membership): Uint8Array {
   const { voters, votersOutgoing, learners, context } = canonicalMembership(membership);
   assert(voters.length > 0, 'a membership has voters');
@@ -52,7 +52,7 @@ export function encodeMembership(membership: Membership): Uint8Array {
   return data;
 }
 
-/** The reverse of `encodeMembership`; bytes that it never writes are `malformed`, never an exception. */
+/** The inverse of `encodeMembership`. Any other bytes are `malformed`; it never throws. */
 export function decodeMembership(data: Uint8Array): MembershipDecoding {
   if (data.length === 0) return malformed('truncated');
   const hasContext = data[0] === VERSION_WITH_CONTEXT;
@@ -123,7 +123,7 @@ class VarintReader {
     this.offset = offset;
   }
 
-  /** Only the shortest form of a number is read, so that equal memberships have equal bytes. */
+  /** Accepts only the shortest form of a number, so that equal memberships have equal bytes. */
   next(): number | 'truncated' | 'varint' {
     let value = 0;
     let scale = 1;

@@ -2,22 +2,22 @@ import { assert } from './assert.ts';
 import { MEMBERSHIP_CONTEXT_BYTES_MAX, MEMBERS_MAX, isNodeId } from './limits.ts';
 import type { LogIndex, Membership, MembershipChange, NodeId } from './types.ts';
 
-/** Whether the configuration is joint: two majorities decide (Raft section 6). */
+/** True for a joint configuration, in which two majorities decide (Raft section 6). */
 export function isJoint(membership: Membership): boolean {
   return membership.votersOutgoing.length > 0;
 }
 
-/** Whether `id` counts in elections and commits, in either half of a joint configuration. */
+/** True if `id` counts in elections and commits, in either half of a joint configuration. */
 function isVoter(membership: Membership, id: NodeId): boolean {
   return membership.voters.includes(id) || membership.votersOutgoing.includes(id);
 }
 
-/** Receives the log and counts nowhere. A voter on its way to learner still counts while joint. */
+/** True if `id` only receives the log. A voter that is being demoted still counts while joint. */
 export function isLearner(membership: Membership, id: NodeId): boolean {
   return membership.learners.includes(id) && !isVoter(membership, id);
 }
 
-/** Everybody who votes, once each. */
+/** The voters of both halves, without duplicates. */
 export function allVoters(membership: Membership): readonly NodeId[] {
   if (!isJoint(membership)) return membership.voters;
   return canonicalIds([...membership.voters, ...membership.votersOutgoing]);
@@ -39,7 +39,7 @@ export function leaveJoint(joint: Membership): Membership {
   return { voters, votersOutgoing: [], learners, ...contextOf(joint) };
 }
 
-/** Ids ascending, each once; asserts that they are node ids within the limits. */
+/** Sorts and deduplicates the ids, and asserts the limits. */
 export function canonicalMembership(membership: Membership): Membership {
   const voters = canonicalIds(membership.voters);
   const votersOutgoing = canonicalIds(membership.votersOutgoing);
@@ -50,7 +50,7 @@ export function canonicalMembership(membership: Membership): Membership {
   return { voters, votersOutgoing, learners, ...contextOf(membership) };
 }
 
-/** Whether there is no context or one of a size that is taken. */
+/** True if the context is absent or has a valid size. */
 export function isContextSize(context: Uint8Array | undefined): boolean {
   if (context === undefined) return true;
   return context.length > 0 && context.length <= MEMBERSHIP_CONTEXT_BYTES_MAX;
@@ -61,8 +61,8 @@ function contextOf({ context }: { readonly context?: Uint8Array }): { context?: 
 }
 
 /**
- * Whether a peer's membership can be one: ids ascending, at least one voter, no voter also a learner,
- * not too many, a context of a possible size. That is also what its codec insists on.
+ * Validates a peer's membership by the same rules as the codec: ascending ids, at least one voter,
+ * no voter that is also a learner, and the size limits.
  */
 export function isWellFormed(membership: Membership): boolean {
   const { voters, votersOutgoing, learners } = membership;
@@ -88,8 +88,8 @@ interface MembershipAt {
 }
 
 /**
- * The memberships along the log. The newest one is in force from the moment it is appended, committed
- * or not (Raft section 6), and is rolled back with its entry. Invariant: never empty; indexes ascend;
+ * The memberships along the log. The newest takes effect as soon as it is appended, committed or
+ * not (Raft section 6), and is rolled back with its entry. Invariant: never empty; indexes ascend;
  * the first is the membership at the start of the log.
  */
 export class MembershipHistory {
@@ -103,19 +103,21 @@ export class MembershipHistory {
     return this.#newest.membership;
   }
 
-  /** Index of the entry that made the current membership; the snapshot's or 0 if none did. */
+  /** Index of the entry with the current membership; otherwise the snapshot's index, or 0. */
   get currentIndex(): LogIndex {
     return this.#newest.index;
   }
 
-  /** The membership in force after the entry at `index`, which the log still reaches back to. */
+  /**
+   * The membership in effect after the entry at `index`, which must still be covered by the log.
+   */
   at(index: LogIndex): Membership {
     const found = this.#history.findLast((item) => item.index <= index);
     assert(found !== undefined, 'the history reaches back to where the log begins');
     return found.membership;
   }
 
-  /** Whether `id` is a voter in the membership at `index` or in any that follows it in the log. */
+  /** True if `id` is a voter in the membership at `index` or in any later one. */
   isVoterSince(index: LogIndex, id: NodeId): boolean {
     const from = this.#history.findLastIndex((item) => item.index <= index);
     return this.#history.some((item, at) => at >= from && isVoter(item.membership, id));
@@ -126,14 +128,14 @@ export class MembershipHistory {
     this.#history.push({ index, membership });
   }
 
-  /** Forgets what entries from `from` on had made. Returns whether anything was forgotten. */
+  /** Drops the memberships of the entries from `from` on. Returns true if there were any. */
   truncateSuffix(from: LogIndex): boolean {
     const before = this.#history.length;
     while (this.#history.length > 1 && this.currentIndex >= from) this.#history.pop();
     return this.#history.length < before;
   }
 
-  /** Forgets what no snapshot from `index` on can need. */
+  /** Drops the memberships that no snapshot from `index` on can need. */
   truncatePrefix(index: LogIndex): void {
     const base = this.#history.findLastIndex((item) => item.index <= index);
     if (base > 0) this.#history = this.#history.slice(base);

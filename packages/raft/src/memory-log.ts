@@ -10,12 +10,11 @@ const NO_SNAPSHOT: SnapshotMetadata = {
 };
 
 /**
- * The log in memory: for tests, for the simulator, and as the plainest statement of what a log
- * does.
+ * An in-memory log for tests and the simulator, and the simplest reference for a log's behaviour.
  */
 export class MemoryLog implements LogReader {
   #entries: Entry[] = [];
-  /** Where the log begins: the entry before the first. Its term is kept. */
+  /** The entry before the first one, whose term is kept. */
   #base: { readonly index: LogIndex; readonly term: Term } = { index: 0, term: 0 };
   #snapshot: SnapshotMetadata = NO_SNAPSHOT;
   #hardState: HardState = { term: 0, vote: 0, commit: 0 };
@@ -52,7 +51,7 @@ export class MemoryLog implements LogReader {
     this.#hardState = hardState;
   }
 
-  /** Appends consecutive entries; from the first one's index on, what was there is replaced. */
+  /** Appends consecutive entries, replacing any from the first one's index on. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -62,7 +61,7 @@ export class MemoryLog implements LogReader {
     for (const entry of entries) this.#entries.push(entry);
   }
 
-  /** A snapshot of this node's own is durable; the log is kept. */
+  /** Records a durable local snapshot. The log is kept. */
   saveSnapshot(snapshot: SnapshotMetadata): void {
     assert(snapshot.index >= this.#snapshot.index, 'snapshots only lead forward');
     assert(this.term(snapshot.index) === snapshot.term, 'the snapshot is of this log');
@@ -78,14 +77,14 @@ export class MemoryLog implements LogReader {
     this.#base = base;
   }
 
-  /** The log restarts behind another node's snapshot. */
+  /** Restarts the log after a peer's snapshot. */
   restore(snapshot: SnapshotMetadata): void {
     this.#entries = [];
     this.#base = { index: snapshot.index, term: snapshot.term };
     this.#snapshot = snapshot;
   }
 
-  /** Does what a Ready asks of the log, in its order. */
+  /** Applies the log changes of a Ready, in order. */
   write(ready: Ready): void {
     if (ready.snapshot !== undefined) this.restore(ready.snapshot);
     this.append(ready.entries);

@@ -12,13 +12,12 @@ interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
   /**
-   * The sender's term; in RequestPreVote and a granted response to it, the term it would campaign
-   * in.
+   * The sender's term. In RequestPreVote and a granted response: the term of the would-be election.
    */
   readonly term: Term;
 }
 
-/** "Would you vote for me?" Nobody's term moves (dissertation 9.6). */
+/** "Would you vote for me?" Changes no term (dissertation 9.6). */
 export interface RequestPreVote extends Envelope {
   readonly type: 'RequestPreVote';
   readonly lastIndex: LogIndex;
@@ -34,7 +33,7 @@ export interface RequestVote extends Envelope {
   readonly type: 'RequestVote';
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The leader itself asked for this election, so its lease does not stand against it (4.2.3). */
+  /** The leader itself requested this election, so its lease does not prevent it (4.2.3). */
   readonly isTransfer: boolean;
 }
 
@@ -47,7 +46,7 @@ export interface AppendEntries extends Envelope {
   readonly type: 'AppendEntries';
   readonly prevIndex: LogIndex;
   readonly prevTerm: Term;
-  /** Consecutive from prevIndex + 1; empty as a probe. */
+  /** Consecutive from prevIndex + 1; may be empty for a probe. */
   readonly entries: readonly Entry[];
   readonly commit: LogIndex;
 }
@@ -56,18 +55,17 @@ export interface AppendEntriesResponse extends Envelope {
   readonly type: 'AppendEntriesResponse';
   readonly accepted: boolean;
   /**
-   * Accepted: everything up to here is durable and matches. Refused: the prevIndex that did not
-   * match, or 0, which always matches: the log ends at the hint, before what was acknowledged; the
-   * disk was lost.
+   * If accepted: everything up to here is durable and matches. If refused: the prevIndex that did
+   * not match. 0 always matches, so it signals a lost disk: the log ends at the hint, before what
+   * was acknowledged.
    */
   readonly index: LogIndex;
   /**
-   * Refused: the largest index at which the logs may still agree, and its term in the follower's
-   * log.
+   * If refused: the largest index at which the logs may still match, and the follower's term there.
    */
   readonly hintIndex: LogIndex;
   readonly hintTerm: Term;
-  /** Accepted: the sender goes by `flushed` in a CommitNotice. */
+  /** If accepted: the sender acts on `flushed` in a CommitNotice. */
   readonly commitsItself?: boolean;
 }
 
@@ -75,7 +73,9 @@ export interface Heartbeat extends Envelope {
   readonly type: 'Heartbeat';
   /** min(match of the receiver, commitIndex): never more than the receiver is known to hold. */
   readonly commit: LogIndex;
-  /** Leader's serial number of this round; its answer confirms reads and the lease up to it. */
+  /**
+   * The leader's serial number of this round. The response confirms reads and the lease up to it.
+   */
   readonly round: number;
 }
 
@@ -85,19 +85,18 @@ export interface HeartbeatResponse extends Envelope {
 }
 
 /**
- * Only `commit` or `flushed` is news. It needs no answer: a Heartbeat makes up for its loss. A
- * follower goes by it as far as it has this leader's log.
+ * Announces a new `commit` or `flushed` index. It needs no response, because a Heartbeat makes up
+ * for its loss. A follower applies it only as far as its log is known to match this leader's.
  */
 export interface CommitNotice extends Envelope {
   readonly type: 'CommitNotice';
   readonly commit: LogIndex;
-  /** Durable at the leader, and committed once it is durable at the receiver; 0 when absent. */
+  /** Durable on the leader, and committed once it is durable on the receiver. Default: 0. */
   readonly flushed?: LogIndex;
 }
 
 /**
- * Sent by the leader's core to say "stream it", and stepped at the receiver once it is durable
- * there.
+ * Emitted by the leader's core to start a stream, and stepped on the receiver once it is durable.
  */
 export interface InstallSnapshot extends Envelope {
   readonly type: 'InstallSnapshot';
@@ -105,16 +104,15 @@ export interface InstallSnapshot extends Envelope {
 }
 
 /**
- * A leader leaves. `term` is the one that it appoints `successor` to lead, or its own when votes
- * have to decide: then `successor` is to campaign at once (dissertation 3.10). Sent once to
- * everybody; the others learn whom they will hear next. It may only be delivered to the process
- * that was running when it was sent: after a restart the successor does not know what it has done
- * in that term.
+ * A leader steps down. `term` is the term that it appoints `successor` to lead, or its own if an
+ * election is needed: then `successor` campaigns at once (dissertation 3.10). Sent once to all
+ * members, so the others learn who leads next. It may be delivered only to the process that was
+ * running when it was sent: after a restart, the successor does not know what it did in that term.
  */
 export interface HandOver extends Envelope {
   readonly type: 'HandOver';
   readonly successor: NodeId;
-  /** The end of the leader's log: without all of it the successor does nothing. */
+  /** The end of the leader's log. The successor does nothing unless it has all of it. */
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
 }

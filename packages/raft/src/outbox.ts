@@ -4,9 +4,9 @@ import type { NodeId, RaftConfig, ReadState, Term } from './types.ts';
 const NONE: readonly never[] = [];
 
 /**
- * What waits for the next Ready. A message that promises something durable (an accepted entry, a
- * vote) goes `afterPersist`; all others go at once. That a term shows in a message before it is
- * durable here is harmless: only votes and acknowledgements are promises, and those wait.
+ * Collects the output of the next Ready. A message that promises durability (an acknowledgement, a
+ * vote) goes `afterPersist`; all others go at once. A message may reveal a term before it is
+ * durable here: only votes and acknowledgements are promises, and those wait.
  */
 export class Outbox {
   #messages: Message[] = [];
@@ -26,19 +26,19 @@ export class Outbox {
     );
   }
 
-  /** Leaves with the next Ready. */
+  /** Sent with the next Ready. */
   send(message: Message): void {
     this.#messages.push(message);
   }
 
-  /** Leaves when everything up to the next Ready is durable. */
+  /** Sent once everything up to the next Ready is durable. */
   sendAfterPersist(message: Message): void {
     this.#afterPersist.push(message);
   }
 
   /**
-   * Acknowledges the log up to `index`, after it is durable. Within one Ready the newest
-   * acknowledgement to the same leader says everything.
+   * Acknowledges the log up to `index` once it is durable. Within one Ready, the newest
+   * acknowledgement to a leader supersedes the previous one.
    */
   acknowledge(from: NodeId, to: NodeId, term: Term, index: number): void {
     const previous = this.#afterPersist.at(-1);

@@ -3,19 +3,19 @@ import type { LogIndex, ReadyNumber, Term } from './types.ts';
 
 interface Batch {
   readonly number: ReadyNumber;
-  /** Entries up to here are durable with this batch, as far as they still stand; 0: it has none. */
+  /** The last entry that this batch makes durable and that has not been replaced; 0 if none. */
   lastIndex: LogIndex;
-  /** The term in which this node voted for itself with this batch; 0: it did not. */
+  /** The term in which this batch records the node's vote for itself, or 0. */
   readonly ownVoteTerm: Term;
 }
 
 /**
- * What is durable of the log, while several batches are on their way to the disk at once.
+ * Tracks the durable part of the log while several batches are being written.
  *
- * An index alone does not name an entry: a batch may write index 5, a later one replace it, and a
- * third bring the first one's entry back. Whoever took the first batch's end for "5 is durable"
- * would promise an entry that the second batch is about to remove. So truncation lowers what every
- * batch on its way stands for; only the last batch to have written an index vouches for it.
+ * An index alone does not identify an entry: one batch may write index 5, a second replace it, and
+ * a third restore the first one's entry. Treating the end of the first batch as "5 is durable"
+ * would acknowledge an entry that the second is about to remove. So a truncation lowers the last
+ * index of every batch in flight, and only the last batch that wrote an index makes it durable.
  */
 export class Persistence {
   /** Everything up to here is durable. persistedIndex <= lastIndex. */
@@ -28,7 +28,7 @@ export class Persistence {
     this.persistedIndex = persistedIndex;
   }
 
-  /** The batch `number` was handed out, with entries up to `lastIndex` (0: none). */
+  /** Records that batch `number` was handed out, with entries up to `lastIndex` (0 for none). */
   record(number: ReadyNumber, lastIndex: LogIndex, ownVoteTerm: Term): void {
     assert(number === this.#recorded + 1, 'batches are numbered without a gap');
     this.#recorded = number;
@@ -42,7 +42,7 @@ export class Persistence {
   }
 
   /**
-   * The log restarts behind a durable snapshot; batches on their way stand for nothing any more.
+   * The log restarts after a durable snapshot, so the entries of batches in flight no longer count.
    */
   restart(snapshotIndex: LogIndex): void {
     this.persistedIndex = snapshotIndex;
@@ -50,8 +50,8 @@ export class Persistence {
   }
 
   /**
-   * Everything up to batch `number` is durable. Returns the newest term in which this node's vote
-   * for itself became durable thereby, or 0.
+   * Everything up to batch `number` is durable. Returns the newest term in which this made the
+   * node's vote for itself durable, or 0.
    */
   complete(number: ReadyNumber): Term {
     assert(number <= this.#recorded, 'only a batch that was handed out is persisted');
@@ -65,7 +65,7 @@ export class Persistence {
       ownVoteTerm = Math.max(ownVoteTerm, batch.ownVoteTerm);
       done += 1;
     }
-    // splice() makes an array, and mostly one batch is done, or none.
+    // splice() allocates an array, and usually at most one batch is done.
     if (done === 1) this.#batches.shift();
     else if (done > 1) this.#batches.splice(0, done);
     return ownVoteTerm;

@@ -5,7 +5,9 @@ import type { LogIndex, Membership, NodeId, RaftConfig } from './types.ts';
 
 type CountedField = 'match' | 'ackedRound' | 'heardTick';
 
-/** The leader's Progress of every member, itself included while it is one. Empty on other roles. */
+/**
+ * The leader's Progress of every member, including itself while it is one. Empty in other roles.
+ */
 export class ProgressTracker {
   readonly #config: RaftConfig;
   readonly #byId = new Map<NodeId, Progress>();
@@ -20,7 +22,7 @@ export class ProgressTracker {
     this.#config = config;
   }
 
-  /** All members but this node, voters and learners. */
+  /** All voters and learners except this node. */
   get peers(): readonly Progress[] {
     return this.#peers;
   }
@@ -29,7 +31,7 @@ export class ProgressTracker {
     return this.#byId.get(id);
   }
 
-  /** This node's own progress; undefined when it is no member. */
+  /** This node's own progress; undefined if it is not a member. */
   get self(): Progress | undefined {
     return this.#byId.get(this.#config.id);
   }
@@ -42,8 +44,8 @@ export class ProgressTracker {
   }
 
   /**
-   * Follows `membership`: newcomers start as probes at `next`, and are taken as heard at `tick` so
-   * that they have a full time-out to answer; those who left are forgotten.
+   * Updates the tracked members. New ones start in probe at `next`, and count as heard at `tick` so
+   * that they have a full timeout to answer. Removed ones are dropped.
    */
   follow(membership: Membership, next: LogIndex, tick: number): void {
     const ids = new Set([
@@ -88,7 +90,7 @@ export class ProgressTracker {
 }
 
 function collect(from: readonly Progress[], field: CountedField, into: number[]): void {
-  // Setting a length is a call into V8's runtime, also where it stays the same.
+  // Setting the length calls into V8's runtime, even if it does not change.
   if (into.length !== from.length) into.length = from.length;
   for (let i = 0; i < from.length; i += 1) into[i] = (from[i] as Progress)[field];
 }

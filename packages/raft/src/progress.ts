@@ -5,40 +5,40 @@ import type { LogIndex, NodeId, ProgressState } from './types.ts';
 /**
  * The leader's view of one member.
  *
- * - probe: where its log agrees is not known; one AppendEntries at a time, until it is accepted.
- * - replicate: it agrees, or is assumed to; entries are sent ahead of acknowledgements, within the
- *   inflight window.
- * - snapshot: it needs entries that the log no longer has; nothing is sent until it has the
+ * - probe: the point at which its log matches is unknown. One AppendEntries is sent at a time,
+ *   until one is accepted.
+ * - replicate: its log matches, or is assumed to. Entries are pipelined within the inflight window.
+ * - snapshot: it needs entries that the log no longer has. Nothing is sent until it has the
  *   snapshot.
  */
 export class Progress {
   readonly nodeId: NodeId;
   readonly inflights: Inflights;
   /**
-   * Everything up to here is durable there. Grows, except when the member says that it has lost it
-   * (see `lose`). match < next.
+   * Everything up to here is durable on the member. Decreases only if it reports a lost disk (see
+   * `lose`). match < next.
    */
   match: LogIndex = 0;
-  /** The highest `match` that the member has lost again. Counts for nothing; for invariants. */
+  /** The highest `match` that the member has since lost. Used only by the invariants. */
   lostMatch: LogIndex = 0;
   /** First entry of the next AppendEntries. */
   next: LogIndex;
   state: ProgressState = 'probe';
-  /** In probe: the message is on its way; wait for its answer or for a heartbeat's. */
+  /** In probe: a probe is in flight. Wait for its response or for a heartbeat's. */
   probeSent = false;
   /**
-   * In replicate: it is only assumed to agree up to `#assumed`, because it voted for this leader
-   * and those who do have the whole log as a rule. It has not answered yet.
+   * In replicate: the member has not responded yet. Its log is assumed to match up to `#assumed`,
+   * because a node that voted for this leader usually has the whole log.
    */
   isUncertain = false;
   #assumed: LogIndex = 0;
-  /** In snapshot: the index of the snapshot that is on its way; otherwise 0. */
+  /** In snapshot: the index of the snapshot in flight; otherwise 0. */
   snapshotIndex: LogIndex = 0;
-  /** In replicate: an AppendEntries is due even if it has nothing new to say. */
+  /** In replicate: an AppendEntries is due even without new entries. */
   mustSend = false;
-  /** How far it was told that it may commit. */
+  /** The highest index that the member was allowed to commit. */
   commitSent: LogIndex = 0;
-  /** As its newest acknowledgement said. */
+  /** The flag from its newest acknowledgement. */
   commitsItself = false;
   /** Leader's tick at which the member was last heard. */
   heardTick: number;
@@ -52,10 +52,7 @@ export class Progress {
     this.inflights = inflights;
   }
 
-  /**
-   * It has voted for this leader, whose entries are sent from `next` on, without waiting for the
-   * first answer.
-   */
+  /** Starts replicating from `next` without a probe, because the member voted for this leader. */
   assume(): void {
     assert(this.state === 'probe' && !this.probeSent, 'nothing was asked yet');
     this.state = 'replicate';
@@ -63,7 +60,7 @@ export class Progress {
     this.#assumed = this.next - 1;
   }
 
-  /** What was sent may be lost: it is asked for what it has. */
+  /** Returns to probing, because messages may have been lost. */
   probeAgain(): void {
     this.becomeProbe((this.isUncertain ? this.#assumed : this.match) + 1);
   }
@@ -83,13 +80,13 @@ export class Progress {
   }
 
   becomeSnapshot(snapshotIndex: LogIndex): void {
-    assert(snapshotIndex >= this.next, 'a snapshot is sent only to whom it brings something');
+    assert(snapshotIndex >= this.next, 'a snapshot is sent only to a member that needs it');
     this.state = 'snapshot';
     this.#restart();
     this.snapshotIndex = snapshotIndex;
   }
 
-  /** The member acknowledged `index`. Returns whether that was news. */
+  /** The member acknowledged `index`. Returns true if `match` advanced. */
   accept(index: LogIndex): boolean {
     this.next = Math.max(this.next, index + 1);
     this.isUncertain = false;
@@ -98,16 +95,16 @@ export class Progress {
     return true;
   }
 
-  /** In probe, the member refused prevIndex `next - 1`; the logs may agree up to `hint`. */
+  /** In probe: the member refused prevIndex `next - 1`, and the logs may match up to `hint`. */
   refuse(hint: LogIndex): void {
     assert(this.state === 'probe', 'only a probe is refused');
     this.becomeProbe(Math.min(this.next - 1, hint + 1));
   }
 
   /**
-   * The member has lost what it had acknowledged, and has nothing in common with the leader beyond
-   * `hint`. Only here `match` goes back. That takes nothing back that was committed, and it is the
-   * safe side: what is no longer there must not count for the next commit.
+   * The member has lost acknowledged entries, and matches the leader at most up to `hint`. This is
+   * the only place where `match` decreases. No commit is revoked, and it is the safe choice: lost
+   * entries must not count towards the next commit.
    */
   lose(hint: LogIndex): void {
     this.lostMatch = Math.max(this.lostMatch, this.match);

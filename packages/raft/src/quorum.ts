@@ -3,8 +3,8 @@ import type { Membership, NodeId } from './types.ts';
 export type VoteResult = 'won' | 'lost' | 'pending';
 
 /**
- * The largest value that a majority of `values` has reached: the middle one, counted from the top.
- * Sorts `values` in place. An empty set has no say: Infinity, the neutral element of `Math.min`.
+ * The largest value that a majority of `values` has reached. Sorts `values` in place. An empty set
+ * gives Infinity, the neutral element of `Math.min`.
  */
 export function majorityValue(values: number[]): number {
   if (values.length === 0) return Number.POSITIVE_INFINITY;
@@ -12,12 +12,14 @@ export function majorityValue(values: number[]): number {
   return values[values.length >> 1] as number;
 }
 
-/** What both majorities of a (possibly joint) configuration have reached (Raft section 6). */
+/**
+ * The value that both majorities of a possibly joint configuration have reached (Raft section 6).
+ */
 export function jointValue(voters: number[], votersOutgoing: number[]): number {
   return Math.min(majorityValue(voters), majorityValue(votersOutgoing));
 }
 
-/** Outcome of an election among `voters`, of whom `votes` holds those who answered. */
+/** The outcome of an election among `voters`, given the `votes` received so far. */
 export function majorityVote(
   voters: readonly NodeId[],
   votes: ReadonlyMap<NodeId, boolean>,
@@ -47,13 +49,16 @@ export function voteResult(
   return incoming === 'won' && outgoing === 'won' ? 'won' : 'pending';
 }
 
-/** Whether these two nodes alone are a majority of both configurations. */
+/** True if these two nodes alone are a majority of both configurations. */
 export function isQuorumOfTwo(membership: Membership, one: NodeId, other: NodeId): boolean {
   const votes = new Map<NodeId, boolean>().set(one, true).set(other, true);
   return voteResult(membership, votes) === 'won';
 }
 
-/** Insertion sort: a handful of numbers, on every acknowledgement, without a comparator's calls. */
+/**
+ * Insertion sort: it runs on a few numbers for every acknowledgement, and needs no comparator
+ * calls.
+ */
 function sortDescending(values: number[]): void {
   for (let i = 1; i < values.length; i += 1) {
     const value = values[i] as number;

@@ -13,11 +13,11 @@ import type {
 const NO_ENTRIES: readonly Entry[] = [];
 
 /**
- * The log as the rest of the core sees it: what the runtime has, and behind it what was appended
- * since the last Ready.
+ * The core's view of the log: the runtime's entries, followed by those appended since the last
+ * Ready.
  *
- * Invariants: appliedIndex <= deliveredIndex <= min(commitIndex, persistedIndex);
- * commitIndex <= lastIndex; persistedIndex <= lastIndex.
+ * Invariants: appliedIndex <= deliveredIndex <= min(commitIndex, persistedIndex); commitIndex <=
+ * lastIndex; persistedIndex <= lastIndex.
  */
 export class RaftLog {
   readonly #reader: LogReader;
@@ -26,7 +26,7 @@ export class RaftLog {
   #pending: Entry[] = [];
   #pendingFirst: LogIndex;
   #pendingBytes = 0;
-  /** The log restarts behind it; not handed out yet. */
+  /** A snapshot after which the log restarts; not handed out yet. */
   #snapshot: SnapshotMetadata | undefined;
   #commitIndex: LogIndex;
   #deliveredIndex: LogIndex;
@@ -76,17 +76,17 @@ export class RaftLog {
     return this.#appliedIndex;
   }
 
-  /** How far entries may be handed out: decided, and durable here. */
+  /** The last index that may be handed out: committed, and durable here. */
   get deliverableIndex(): LogIndex {
     return Math.min(this.#commitIndex, this.#persistence.persistedIndex);
   }
 
-  /** Whether a Ready would carry entries or a snapshot to be persisted. */
+  /** True if a Ready would carry entries or a snapshot to persist. */
   get hasPending(): boolean {
     return this.#pending.length > 0 || this.#snapshot !== undefined;
   }
 
-  /** The newest durable snapshot, for followers who are behind the log's first entry. */
+  /** The newest durable snapshot, for followers that need compacted entries. */
   snapshot(): SnapshotMetadata {
     return this.#snapshot ?? this.#reader.snapshot();
   }
@@ -105,28 +105,28 @@ export class RaftLog {
     return this.#reader.term(index);
   }
 
-  /** Whether the log holds exactly this entry, or begins right behind it. */
+  /** True if the log holds exactly this entry, or begins directly after it. */
   has(id: EntryId): boolean {
     if (id.index < this.firstIndex - 1 || id.index > this.lastIndex) return false;
     return this.term(id.index) === id.term;
   }
 
-  /** Whether a log that ends with `id` is at least as complete as this one (Raft section 5.4.1). */
+  /** True if a log that ends with `id` is at least as complete as this one (Raft section 5.4.1). */
   isUpToDate(id: EntryId): boolean {
     const lastTerm = this.lastTerm;
     return id.term > lastTerm || (id.term === lastTerm && id.index >= this.lastIndex);
   }
 
-  /** Whether this log is at least as complete as one that ends with `id`. */
+  /** True if this log is at least as complete as one that ends with `id`. */
   reaches(id: EntryId): boolean {
     const lastTerm = this.lastTerm;
     return lastTerm > id.term || (lastTerm === id.term && this.lastIndex >= id.index);
   }
 
   /**
-   * The largest index <= `index` whose term is at most `term`: everything above surely differs from
-   * a log with that term at `index` (Raft section 5.3, the faster way back). firstIndex - 2 if
-   * there is none: the answer lies in what the log has dropped.
+   * The largest index <= `index` whose term is at most `term`. Everything above it conflicts with a
+   * log that has `term` at `index` (Raft section 5.3, fast backtracking). Returns firstIndex - 2 if
+   * the answer lies in the compacted part.
    */
   lastIndexWithTermAtMost(index: LogIndex, term: Term): LogIndex {
     const lowest = this.firstIndex - 1;
@@ -135,7 +135,9 @@ export class RaftLog {
     return at;
   }
 
-  /** Entries from `from` on, as many as one message takes; at least one. from <= lastIndex. */
+  /**
+   * Entries from `from` on, as many as fit into one message but at least one. from <= lastIndex.
+   */
   slice(from: LogIndex, bytesMax: number): readonly Entry[] {
     assert(from <= this.lastIndex, 'there is something to slice');
     if (from < this.#pendingFirst) {
@@ -152,7 +154,7 @@ export class RaftLog {
     this.#pendingBytes += entry.data.length;
   }
 
-  /** Removes the entries from `from` on, so that others take their place. */
+  /** Removes the entries from `from` on, so that others can replace them. */
   truncateSuffix(from: LogIndex): void {
     assert(from > this.#commitIndex, 'committed entries are never removed');
     assert(from <= this.lastIndex, 'there is something to remove');
@@ -163,7 +165,7 @@ export class RaftLog {
     this.#pendingBytes = bytesOf(this.#pending);
   }
 
-  /** Everything is replaced by `snapshot`, which is durable and whose state is taken as applied. */
+  /** Replaces the whole log with `snapshot`, which is durable and counts as applied. */
   restart(snapshot: SnapshotMetadata): void {
     assert(snapshot.index > this.#commitIndex, 'a snapshot only ever leads forward');
     this.#snapshot = snapshot;
@@ -176,7 +178,7 @@ export class RaftLog {
     this.#appliedIndex = snapshot.index;
   }
 
-  /** Entries up to `index` are decided. Returns whether that was news. */
+  /** Commits the entries up to `index`. Returns true if the commit index advanced. */
   commitTo(index: LogIndex): boolean {
     if (index <= this.#commitIndex) return false;
     assert(index <= this.lastIndex, 'only entries that are there are committed');
@@ -186,7 +188,7 @@ export class RaftLog {
 
   onApplied(index: LogIndex): void {
     assert(index <= this.#deliveredIndex, 'only entries that were handed out are applied');
-    // Behind a snapshot that arrived meanwhile, applying what came before is no news.
+    // A snapshot that arrived meanwhile may already be ahead of `index`.
     this.#appliedIndex = Math.max(this.#appliedIndex, index);
   }
 
@@ -200,19 +202,22 @@ export class RaftLog {
     const to = this.deliverableIndex;
     if (to <= this.#deliveredIndex) return NO_ENTRIES;
     const entries = this.#reader.entries(this.#deliveredIndex + 1, to, bytesMax);
-    assert(entries[0]?.index === this.#deliveredIndex + 1, 'the log has what it said it had');
+    assert(
+      entries[0]?.index === this.#deliveredIndex + 1,
+      'the log returns the entries that it claims to have',
+    );
     this.#deliveredIndex += entries.length;
     assert(this.#deliveredIndex <= to, 'the log gives no more than was asked for');
     return entries;
   }
 
-  /** Counts all as handed out that could be, without reading it. */
+  /** Marks all deliverable entries as handed out, without reading them. */
   skipCommitted(): LogIndex {
     this.#deliveredIndex = Math.max(this.#deliveredIndex, this.deliverableIndex);
     return this.#deliveredIndex;
   }
 
-  /** Hands out what was appended since the last time, as batch `number`. */
+  /** Hands out the entries appended since the last call, as batch `number`. */
   takePending(number: ReadyNumber, ownVoteTerm: Term): readonly Entry[] {
     assert(
       this.#snapshot !== undefined || this.#reader.lastIndex() >= this.#pendingFirst - 1,
@@ -227,7 +232,7 @@ export class RaftLog {
     return entries;
   }
 
-  /** Hands out the snapshot behind which the log restarts, if one came. */
+  /** Hands out the snapshot after which the log restarts, if one arrived. */
   takeSnapshot(): SnapshotMetadata | undefined {
     const snapshot = this.#snapshot;
     this.#snapshot = undefined;

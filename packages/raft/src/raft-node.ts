@@ -3,7 +3,6 @@ import { assert } from './assert.ts';
 import { onOwnLogPersisted } from './commit.ts';
 import { comesBefore, recordVote } from './election.ts';
 import { commitFlushed } from './follower-commit.ts';
-import { campaign, forgetLeader } from './leader-loss.ts';
 import { checkConfig } from './limits.ts';
 import { proposeChange } from './membership-change.ts';
 import type { Message } from './messages.ts';
@@ -36,21 +35,21 @@ import type {
 import { NO_NODE } from './types.ts';
 
 /**
- * One member of a Raft cluster: takes events, decides, and hands out the work that follows from it.
- * It does no I/O and knows no clock. After any call, `hasReady()` says whether there is work;
- * `ready()` takes it. Several batches of work may be under way at once.
+ * One member of a Raft cluster: a pure state machine that takes events and returns work. It does no
+ * I/O and has no clock. After any call, `hasReady()` reports whether there is work, and `ready()`
+ * takes it. Several batches of work may be in progress at once.
  *
  * Sources: "In Search of an Understandable Consensus Algorithm" (section numbers), and Ongaro's
- * dissertation (where it says so).
+ * dissertation (where named).
  */
 export class RaftNode {
-  /** Everything inside. For this package's invariants and tests; the runtime leaves it alone. */
+  /** The internal state, for invariants, tests and the runtime's repairs. */
   readonly state: RaftState;
 
   /**
-   * Starts as a follower of nobody, from what `log` says was durable.
+   * Starts as a follower without a leader, from the durable state in `log`.
    *
-   * @throws AssertionFailure if `config` contradicts itself, or the log does.
+   * @throws AssertionFailure if `config` or the log is inconsistent
    */
   constructor(config: RaftConfig, log: LogReader, random: Random) {
     checkConfig(config);
@@ -66,7 +65,7 @@ export class RaftNode {
     return this.state.term;
   }
 
-  /** For whom this node voted in its term, or NO_NODE. */
+  /** The node that this one voted for in its term, or NO_NODE. */
   get vote(): NodeId {
     return this.state.vote;
   }
@@ -81,19 +80,19 @@ export class RaftNode {
     return this.state.awaitedLeaderId;
   }
 
-  /** To whom this leader hands over, or NO_NODE. */
+  /** The target of this leader's transfer, or NO_NODE. */
   get transferTarget(): NodeId {
     return this.state.transferTarget;
   }
 
   /**
-   * Whether a log that ends with `id` is at least as complete as this node's (Raft section 5.4.1).
+   * True if a log that ends with `id` is at least as complete as this node's (Raft section 5.4.1).
    */
   isUpToDate(id: EntryId): boolean {
     return this.state.log.isUpToDate(id);
   }
 
-  /** How many of `nodes` go first when all of them want to lead and their logs are the same. */
+  /** The number of `nodes` that rank before this one, given equal logs. */
   rankAmong(nodes: readonly NodeId[]): number {
     return nodes.filter((node) => comesBefore(this.state, node, this.state.id)).length;
   }
@@ -106,7 +105,7 @@ export class RaftNode {
     return this.state.log.appliedIndex;
   }
 
-  /** Includes entries that the next Ready will bring to the log. */
+  /** Includes the entries of the next Ready. */
   get lastIndex(): LogIndex {
     return this.state.log.lastIndex;
   }
@@ -116,10 +115,7 @@ export class RaftNode {
     return this.state.termStartIndex;
   }
 
-  /**
-   * Entries up to here have been sent to every follower that keeps up, as far as this node leads
-   * any.
-   */
+  /** Entries up to here have been sent to every follower in state replicate. */
   get sentIndex(): LogIndex {
     let sent = this.state.log.lastIndex;
     for (const peer of this.state.tracker.peers) {
@@ -128,41 +124,43 @@ export class RaftNode {
     return sent;
   }
 
-  /** It could answer a read now without asking anybody: no other node may, at the same time. */
+  /**
+   * True if this node could answer a read without a quorum round. At most one node can at a time.
+   */
   get holdsLease(): boolean {
     const { state } = this;
     return state.role === 'leader' && state.hasCommittedInTerm && isLeaseValid(state);
   }
 
-  /** The membership in force: the newest in the log, committed or not. */
+  /** The effective membership: the newest in the log, committed or not. */
   get membership(): Membership {
     return this.state.membership;
   }
 
-  /** Index of the entry that brought `membership`; 0 or the snapshot's when none in the log did. */
+  /** Index of the entry with `membership`; otherwise the snapshot's index, or 0. */
   get membershipIndex(): LogIndex {
     return this.state.memberships.currentIndex;
   }
 
   /**
-   * The membership after the entry at `index`: what a snapshot taken there must carry. `index` is
-   * not before the log's newest snapshot.
+   * The membership after the entry at `index`, which a snapshot taken there must carry. `index`
+   * must not be before the newest snapshot.
    */
   membershipAt(index: LogIndex): Membership {
     return this.state.memberships.at(index);
   }
 
-  /** One unit of logical time passed. */
+  /** Advances logical time by one tick. */
   tick(): void {
     tick(this.state);
   }
 
-  /** A peer's message arrived. Never throws on account of what it says. */
+  /** Handles a peer's message. Never throws because of its content. */
   step(message: Message): void {
     step(this.state, message);
   }
 
-  /** Asks the cluster to order `data`, which is not copied and must not change any more. */
+  /** Proposes `data`, which is not copied and must not change afterwards. */
   propose(data: Uint8Array): ProposeResult {
     const { state } = this;
     if (!state.isLeader) return { outcome: 'notLeader', leaderId: state.leaderId };
@@ -175,9 +173,9 @@ export class RaftNode {
   }
 
   /**
-   * Asks for an index such that a read of the state machine, once that index is applied, is
-   * linearizable. The answer comes in `readStates`, or never: the request is dropped when there is
-   * no leader or it changes, and the caller asks again.
+   * Requests an index after whose application a read is linearizable. The answer comes in
+   * `readStates`. The request is dropped if there is no leader or the leader changes, so the caller
+   * must retry.
    */
   readIndex(requestId: RequestId, basis: ReadBasis = 'lease'): void {
     const { state } = this;
@@ -190,75 +188,60 @@ export class RaftNode {
   }
 
   /**
-   * Brings the cluster to another membership, by way of a joint configuration that is left as soon
-   * as it is committed. `accepted` names the joint entry. A removed leader leads until the end of
-   * it.
+   * Changes the membership through a joint configuration, which is left as soon as it is committed.
+   * `accepted` names the joint entry. A removed leader leads until the change is complete.
    */
   changeMembership(change: MembershipChange): ProposeResult {
     return proposeChange(this.state, change);
   }
 
   /**
-   * Hands leadership to `target` once the whole log is on its way to it: then this node leads no
-   * more, whether the target takes it or not. Ignored unless this node leads and `target` is a
+   * Transfers leadership to `target` once the whole log has been sent to it. This node then steps
+   * down, whether or not the target takes over. Ignored unless this node leads and `target` is a
    * voter that may lead.
    */
   transferLeadership(target: NodeId): void {
     startTransfer(this.state, target);
   }
 
-  /** @deprecated Use `forgetLeader(node)`. */
-  doubtLeader(): void {
-    forgetLeader(this);
-  }
-
-  /** @deprecated Use `campaign(node)`. */
-  suspectLeader(): void {
-    campaign(this);
-  }
-
   /**
-   * This node is not fit to lead: until `standAgain()` it neither campaigns nor takes over from a
-   * leader that hands over to it. It votes as before, and if it leads, it goes on.
+   * Marks this node as unfit to lead. Until `standAgain()` it neither campaigns nor accepts a
+   * handover. It still votes, and if it is the leader it remains so.
    */
   holdBack(): void {
     this.state.isHeldBack = true;
   }
 
-  /** Ends what `holdBack()` began. */
+  /** Reverses `holdBack()`. */
   standAgain(): void {
     this.state.isHeldBack = false;
   }
 
-  /**
-   * What was sent to `peer` may be lost: go on from what it has acknowledged, one message at a
-   * time.
-   */
+  /** Messages to `peer` may have been lost: probe from its last acknowledgement. */
   reportUnreachable(peer: NodeId): void {
     const progress = this.state.tracker.get(peer);
     if (progress?.state !== 'replicate' || peer === this.state.id) return;
     progress.probeAgain();
   }
 
-  /** The streaming of a snapshot to `peer` has come to its end, one way or the other. */
+  /** Reports the end of a snapshot stream to `peer`. */
   reportSnapshot(peer: NodeId, outcome: 'installed' | 'failed'): void {
     const progress = this.state.tracker.get(peer);
     if (progress?.state !== 'snapshot') return;
     const next = outcome === 'installed' ? progress.snapshotIndex + 1 : progress.match + 1;
     progress.becomeProbe(next);
-    // Its acknowledgement or its next heartbeat response goes on; a failure is not repeated at
-    // once.
+    // Wait for its acknowledgement or next heartbeat response, so a failure is not retried at once.
     progress.probeSent = true;
   }
 
-  /** Whether `ready()` has work to hand out. */
+  /** True if `ready()` has work to hand out. */
   hasReady(): boolean {
     return isReadyDue(this.state);
   }
 
   /**
-   * Takes all work there is. Its entries and snapshot must be in the log before this node is called
-   * again; when they are durable does not matter (see `Ready` for the order of work).
+   * Takes all pending work. Its entries and snapshot must be in the log, though not necessarily
+   * durable, before this node is called again (see `Ready` for the order of work).
    */
   ready(): Ready {
     return buildReady(this.state);
@@ -286,16 +269,13 @@ export class RaftNode {
     this.state.log.onApplied(index);
   }
 
-  /** A copy of what there is to know, for reports; too slow for the hot path. */
+  /** A copy of the state, for reports. Too slow for the hot path. */
   status(): RaftStatus {
     return statusOf(this.state);
   }
 }
 
-/**
- * Whether `node` is a voter that may be elected or appointed, as this one knows: its priority is
- * not 0.
- */
+/** True if `node` is a voter that may be elected or appointed: its priority is not 0. */
 export function mayLead(core: RaftNode, node: NodeId): boolean {
   const state = core['state'];
   return state.membership.voters.includes(node) && state.priorityOf(node) > 0;

@@ -4,7 +4,7 @@ import type { RaftState } from './raft-state.ts';
 import type { PendingRead } from './read-queue.ts';
 import type { LogIndex } from './types.ts';
 
-/** The leader is asked for a read index, by itself or by a follower (dissertation 6.4). */
+/** Handles a read index request of the leader itself or of a follower (dissertation 6.4). */
 export function requestRead(state: RaftState, read: PendingRead): void {
   if (read.basis === 'lease' && state.hasCommittedInTerm && isLeaseValid(state)) {
     answer(state, read, state.log.commitIndex);
@@ -16,15 +16,16 @@ export function requestRead(state: RaftState, read: PendingRead): void {
 }
 
 /**
- * A round shows that a quorum was still in this term after the read began. A follower's question
- * carries the term, so it shows that of the follower; of three voters, it and the leader are enough.
+ * A heartbeat round proves that a quorum was still in this term after the read began. A follower's
+ * request carries its term, which proves the same for it. With three voters, it and the leader are
+ * a quorum.
  */
 function isConfirmedByAsking(state: RaftState, { from }: PendingRead): boolean {
   if (from === state.id || !state.hasCommittedInTerm) return false;
   return isQuorumOfTwo(state.membership, state.id, from);
 }
 
-/** A round for the waiting reads, unless one is on its way already: then they share the next. */
+/** Starts a round for the waiting reads. If one is already in flight, they share the next. */
 export function startRoundIfAwaited(state: RaftState): void {
   const { reads } = state;
   if (!reads.hasWaiting || reads.hasReadsInRound || !state.hasCommittedInTerm) return;
@@ -32,8 +33,8 @@ export function startRoundIfAwaited(state: RaftState): void {
 }
 
 /**
- * A heartbeat to everybody. Before an entry of the leader's own term is committed it takes no reads
- * along: the leader may not know yet how far its predecessor had committed.
+ * Sends a heartbeat to all peers. It carries no reads until an entry of the leader's own term is
+ * committed, because the leader may not yet know its predecessor's commit index.
  */
 export function startRound(state: RaftState): void {
   state.roundDue = false;
@@ -65,8 +66,8 @@ export function confirmRounds(state: RaftState): void {
 }
 
 /**
- * Whether no other leader can exist yet: a quorum heard this one so lately that it still refuses
- * votes. One that hands over leads no more, so it has no lease.
+ * True if no other leader can exist yet: a quorum heard this one so recently that it still refuses
+ * votes. A leader that hands over steps down, so it has no lease.
  */
 export function isLeaseValid(state: RaftState): boolean {
   const { leaseReads, electionTicksMin } = state.config;
@@ -74,18 +75,20 @@ export function isLeaseValid(state: RaftState): boolean {
   return state.ticks - state.leaseStartTick < leaseTicks(electionTicksMin);
 }
 
-/** A follower may have committed, and its client seen, all that it was told is flushed here. */
+/**
+ * A follower may already have committed, and shown its clients, all that was announced as flushed.
+ */
 function readIndexOf(state: RaftState): LogIndex {
   return Math.max(state.log.commitIndex, state.leaderFlushedIndex);
 }
 
-/** The commit index has risen. */
+/** Answers the held reads after the commit index has advanced. */
 export function answerCommitted(state: RaftState): void {
   if (!state.reads.hasHeld) return;
   for (const { read, index } of state.reads.takeHeld()) answer(state, read, index);
 }
 
-/** An index that is not committed waits: the next leader's log might never reach it. */
+/** An uncommitted index is held back, because the next leader's log might never reach it. */
 function answer(state: RaftState, read: PendingRead, index: LogIndex): void {
   if (index > state.log.commitIndex) return state.reads.hold({ read, index });
   const { requestId, from } = read;

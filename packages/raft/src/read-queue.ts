@@ -1,19 +1,19 @@
 import { READS_PENDING_MAX } from './limits.ts';
 import type { LogIndex, NodeId, ReadBasis, RequestId } from './types.ts';
 
-/** Somebody waits for a read index: this node itself, or a follower through it. */
+/** A read index request of this node or of a follower. */
 export interface PendingRead {
   readonly requestId: RequestId;
   readonly from: NodeId;
   readonly basis: ReadBasis;
 }
 
-/** A heartbeat round whose quorum of answers is still awaited. */
+/** A heartbeat round that is waiting for a quorum of responses. */
 export interface Round {
   readonly number: number;
-  /** Leader's tick when it was sent: where the lease that it wins begins. */
+  /** The leader's tick when it was sent, at which the resulting lease begins. */
   readonly tick: number;
-  /** The most that any node could have committed when it was sent. */
+  /** The highest index that any node could have committed when it was sent. */
   readonly readIndex: LogIndex;
   readonly reads: readonly PendingRead[];
 }
@@ -45,17 +45,17 @@ export class ReadQueue {
     return this.#waiting.length > 0;
   }
 
-  /** A round with reads is on its way. Reads that come meanwhile share the next one. */
+  /** True if a round with reads is in flight. Reads that arrive meanwhile share the next one. */
   get hasReadsInRound(): boolean {
     return this.#readsInRounds > 0;
   }
 
-  /** The read waits for a round. Dropped when too many wait already. */
+  /** Queues a read for the next round, or drops it if too many are waiting. */
   add(read: PendingRead): void {
     if (this.#waiting.length + this.#readsInRounds < READS_PENDING_MAX) this.#waiting.push(read);
   }
 
-  /** A round starts at `tick` and, once reads may be served, takes all that wait with it. */
+  /** Starts a round at `tick`. With 'reads', it takes all waiting reads. */
   startRound(tick: number, readIndex: LogIndex, take: 'reads' | 'noReads'): number {
     const reads = take === 'reads' ? this.#waiting : [];
     if (take === 'reads') this.#waiting = [];
@@ -65,7 +65,9 @@ export class ReadQueue {
     return this.#lastRound;
   }
 
-  /** A quorum answered round `number`, and thereby all before it. Returns those, oldest first. */
+  /**
+   * A quorum answered round `number`, which confirms all earlier ones. Returns them, oldest first.
+   */
   confirm(number: number): readonly Round[] {
     const open = this.#rounds.findIndex((round) => round.number > number);
     const confirmed = this.#rounds.splice(0, open === -1 ? this.#rounds.length : open);
@@ -77,7 +79,7 @@ export class ReadQueue {
     return this.#held.length > 0;
   }
 
-  /** Dropped when too many are held already. */
+  /** Drops the read if too many are held. */
   hold(held: HeldRead): void {
     if (this.#held.length < READS_PENDING_MAX) this.#held.push(held);
   }
@@ -86,7 +88,7 @@ export class ReadQueue {
     return this.#held.splice(0);
   }
 
-  /** Whoever asked asks again, at the next leader. */
+  /** The requesters retry with the next leader. */
   clear(): void {
     this.#waiting = [];
     this.#rounds = [];

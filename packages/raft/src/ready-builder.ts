@@ -6,7 +6,7 @@ import { continueTransfer, resign } from './transfer.ts';
 import type { Entry, HardState, SoftState } from './types.ts';
 import { NO_NODE } from './types.ts';
 
-/** Whether `buildReady` has anything to hand out. */
+/** True if `buildReady` has anything to hand out. */
 export function isReadyDue(state: RaftState): boolean {
   const { log, outbox } = state;
   return (
@@ -16,22 +16,24 @@ export function isReadyDue(state: RaftState): boolean {
     state.roundDue ||
     state.resignationDue ||
     log.deliverableIndex > log.deliveredIndex ||
-    isHardStateNews(state) ||
-    isSoftStateNews(state)
+    hasHardStateChanged(state) ||
+    hasSoftStateChanged(state)
   );
 }
 
-/** Everything since the last Ready. What is sent lazily, appends and rounds, is made here. */
+/**
+ * Collects all work since the last Ready. Appends and heartbeat rounds are created lazily, here.
+ */
 export function buildReady(state: RaftState): Ready {
   const { log, outbox } = state;
   if (state.roundDue) startRound(state);
   if (state.appendsDue) sendAppends(state);
   continueTransfer(state);
-  // A voter no more; all have been told what is committed.
+  // No longer a voter, and the commit has been announced to all.
   if (state.resignationDue) resign(state);
   const committedEntries = log.takeCommitted(state.config.committedBytesMax);
   releaseUncommitted(state, committedEntries);
-  const isNewVote = isElectoralNews(state) && state.vote !== NO_NODE;
+  const isNewVote = hasTermOrVoteChanged(state) && state.vote !== NO_NODE;
   const hasRecovered = state.wasAmnesiac && state.amnesia === undefined;
   state.wasAmnesiac = state.amnesia !== undefined;
   const hardState = takeHardState(state);
@@ -40,7 +42,7 @@ export function buildReady(state: RaftState): Ready {
   state.ownVoteTerm = 0;
   const snapshot = log.takeSnapshot();
   const messagesAfterPersist = outbox.takeAfterPersist();
-  // A term in which nothing was promised may be forgotten: it is as if nobody had told of it.
+  // A term in which nothing was promised may be forgotten, as if its message had been lost.
   const isPromise = messagesAfterPersist.length > 0 && state.flushedTerm !== state.term;
   const isWritten = entries.length > 0 || snapshot !== undefined;
   const mustFlush = isWritten || isNewVote || isPromise || (hasRecovered && state.term > 0);
@@ -59,7 +61,7 @@ export function buildReady(state: RaftState): Ready {
   };
 }
 
-/** Only entries of the own term were counted when they were proposed. */
+/** Only entries of this term were counted when they were proposed. */
 function releaseUncommitted(state: RaftState, committed: readonly Entry[]): void {
   if (!state.isLeader) return;
   for (const entry of committed) {
@@ -67,30 +69,30 @@ function releaseUncommitted(state: RaftState, committed: readonly Entry[]): void
   }
 }
 
-function isElectoralNews(state: RaftState): boolean {
-  const said = state.hardStateSaid;
-  if (state.amnesia !== undefined) return said.term !== 0;
-  return said.term !== state.term || said.vote !== state.vote;
+function hasTermOrVoteChanged(state: RaftState): boolean {
+  const last = state.lastHardState;
+  if (state.amnesia !== undefined) return last.term !== 0;
+  return last.term !== state.term || last.vote !== state.vote;
 }
 
-function isHardStateNews(state: RaftState): boolean {
-  return isElectoralNews(state) || state.hardStateSaid.commit !== state.log.deliverableIndex;
+function hasHardStateChanged(state: RaftState): boolean {
+  return hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.deliverableIndex;
 }
 
 function takeHardState(state: RaftState): HardState | undefined {
-  if (!isHardStateNews(state)) return undefined;
+  if (!hasHardStateChanged(state)) return undefined;
   const { term, vote } = state.amnesia === undefined ? state : { term: 0, vote: NO_NODE };
-  state.hardStateSaid = { term, vote, commit: state.log.deliverableIndex };
-  return state.hardStateSaid;
+  state.lastHardState = { term, vote, commit: state.log.deliverableIndex };
+  return state.lastHardState;
 }
 
-function isSoftStateNews(state: RaftState): boolean {
-  const said = state.softStateSaid;
-  return said.role !== state.role || said.leaderId !== state.leaderId;
+function hasSoftStateChanged(state: RaftState): boolean {
+  const last = state.lastSoftState;
+  return last.role !== state.role || last.leaderId !== state.leaderId;
 }
 
 function takeSoftState(state: RaftState): SoftState | undefined {
-  if (!isSoftStateNews(state)) return undefined;
-  state.softStateSaid = { leaderId: state.leaderId, role: state.role };
-  return state.softStateSaid;
+  if (!hasSoftStateChanged(state)) return undefined;
+  state.lastSoftState = { leaderId: state.leaderId, role: state.role };
+  return state.lastSoftState;
 }

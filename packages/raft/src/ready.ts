@@ -11,8 +11,8 @@ import type {
 /**
  * Work for the runtime, in the order in which it must be done:
  *
- * 1. `snapshot`: the log restarts behind it and the state machine is restored from it.
- * 2. `entries` are appended to the log (readable at once), `hardState` is queued behind them.
+ * 1. `snapshot`: the log restarts after it and the state machine is restored from it.
+ * 2. `entries` are appended to the log (readable at once), `hardState` is queued after them.
  * 3. `messages` are sent; they depend on nothing in this batch.
  * 4. A flush of everything from step 2; when it is done, `messagesAfterPersist` are sent and
  *    `onPersisted(number)` is called. Batches are persisted in the order of their numbers; one
@@ -24,15 +24,14 @@ import type {
 export interface Ready {
   readonly number: ReadyNumber;
   /**
-   * Present when it changed. Such a change alone makes a Ready, so a runtime that looks at role and
+   * Present if it changed. Such a change alone causes a Ready, so a runtime that checks role and
    * leader after each Ready need not read this.
    */
   readonly softState: SoftState | undefined;
-  /** Present when it must be written. */
+  /** Present if it must be written. */
   readonly hardState: HardState | undefined;
   /**
-   * Consecutive. The first may lie at or below the log's lastIndex: it and all behind it are
-   * replaced.
+   * Consecutive. If the first is at or below the log's lastIndex, it replaces all from there on.
    */
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMetadata | undefined;
@@ -40,6 +39,8 @@ export interface Ready {
   readonly messagesAfterPersist: readonly Message[];
   readonly committedEntries: readonly Entry[];
   readonly readStates: readonly ReadState[];
-  /** Whether step 4 needs a flush: a snapshot, entries, a vote, or the first promise in a term. */
+  /**
+   * True if step 4 needs a flush: for a snapshot, entries, a vote, or the first promise in a term.
+   */
   readonly mustFlush: boolean;
 }

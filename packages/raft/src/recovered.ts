@@ -3,8 +3,8 @@ import type { RaftNode } from './raft-node.ts';
 import type { LogIndex } from './types.ts';
 
 /**
- * For a runtime that reads from the log by itself, at its own pace, what was committed before this start: no Ready
- * has those entries. Called before any input.
+ * Keeps the entries committed before this start out of every Ready, for a runtime that replays them
+ * from the log at its own pace. Call it before any input.
  *
  * @returns the index of the last of them
  */

@@ -8,9 +8,8 @@ import type { Entry, LogIndex } from './types.ts';
 const NO_ENTRIES: readonly Entry[] = [];
 
 /**
- * The leader tells every follower what it may be told now. Called once per Ready, so that all that
- * was proposed since the last one travels together: at most one AppendEntries per follower, unless
- * there is more than fits into one.
+ * Sends every follower what is due. Called once per Ready, so that everything proposed since the
+ * last one is batched: at most one AppendEntries per follower, unless more is needed to fit it.
  */
 export function sendAppends(state: RaftState): void {
   state.appendsDue = false;
@@ -21,7 +20,7 @@ export function sendAppends(state: RaftState): void {
   }
 }
 
-/** Whether `sendAppends` would send something to `peer`. */
+/** True if `sendAppends` would send something to `peer`. */
 export function isSendable(state: RaftState, peer: Progress): boolean {
   if (peer.state === 'snapshot') return false;
   if (peer.state === 'probe') return !peer.probeSent;
@@ -52,7 +51,7 @@ function sendAhead(state: RaftState, peer: Progress, batch: BatchCache): void {
   if (isNoticeDue(state, peer)) sendCommitNotice(state, peer);
 }
 
-/** Whether `peer` may commit more than it was told. */
+/** True if `peer` may commit more than it knows. */
 export function isNoticeDue(state: RaftState, peer: Progress): boolean {
   const { commitSent } = peer;
   if (commitSent < state.log.commitIndex) return true;
@@ -87,15 +86,12 @@ function sendAppend(state: RaftState, peer: Progress, entries: readonly Entry[])
   peer.mustSend = false;
 }
 
-/** The entry before `next` is gone from the log: only a snapshot can help (Raft section 7). */
+/** The entry before `next` has been compacted, so the peer needs a snapshot (Raft section 7). */
 function isCompacted(state: RaftState, peer: Progress): boolean {
   return peer.next < state.log.firstIndex;
 }
 
-/**
- * Nobody streams a snapshot to a member that does not answer; its next heartbeat response tries
- * again.
- */
+/** No snapshot is streamed to a silent member. Its next heartbeat response triggers a retry. */
 function sendSnapshot(state: RaftState, peer: Progress): void {
   const isRecent = state.ticks - peer.heardTick < state.config.electionTicksMin;
   if (!isRecent) {
@@ -120,7 +116,7 @@ interface Batch {
   readonly bytes: number;
 }
 
-/** Followers that are equally far get the same array: read and added up once per Ready. */
+/** Followers at the same position share one array, which is read and measured once per Ready. */
 class BatchCache {
   readonly #state: RaftState;
   #from: LogIndex = 0;
@@ -133,7 +129,7 @@ class BatchCache {
   from(index: LogIndex): Batch {
     if (index === this.#from) return this.#batch;
     const entries = this.#state.log.slice(index, this.#state.config.appendBytesMax);
-    assert(entries[0]?.index === index, 'the log has what it said it had');
+    assert(entries[0]?.index === index, 'the log returns the entries that it claims to have');
     this.#from = index;
     this.#batch = { entries, bytes: bytesOf(entries) };
     return this.#batch;

@@ -10,7 +10,7 @@ import { NO_NODE } from './types.ts';
 
 const NO_DATA = new Uint8Array(0);
 
-/** Follows `leaderId` (NO_NODE: nobody known) in `term`, which is never an older one. */
+/** Follows `leaderId` (NO_NODE if unknown) in `term`, which must not be an older one. */
 export function becomeFollower(state: RaftState, term: Term, leaderId: NodeId): void {
   enterTerm(state, term);
   // Its own lease ends with its leadership, and it has promised none to others.
@@ -20,7 +20,7 @@ export function becomeFollower(state: RaftState, term: Term, leaderId: NodeId): 
   state.leaderId = leaderId;
 }
 
-/** Asks whether it would be elected; nobody's term moves (dissertation 9.6). */
+/** Starts a pre-vote, which changes no term (dissertation 9.6). */
 export function becomePreCandidate(state: RaftState): void {
   assert(!state.isLeader, 'a leader does not campaign');
   leaveRole(state);
@@ -28,7 +28,7 @@ export function becomePreCandidate(state: RaftState): void {
   state.leaderId = NO_NODE;
 }
 
-/** Votes for itself in the next term. That vote counts once it is durable. */
+/** Votes for itself in the next election term. That vote counts once it is durable. */
 export function becomeCandidate(state: RaftState): void {
   assert(!state.isLeader, 'a leader does not campaign');
   enterTerm(state, electionTermAfter(state.term));
@@ -39,7 +39,7 @@ export function becomeCandidate(state: RaftState): void {
   state.ownVoteTerm = state.term;
 }
 
-/** A majority has voted for it. */
+/** A majority has voted for this node. */
 export function becomeLeader(state: RaftState): void {
   assert(state.role === 'candidate', 'only an elected candidate leads');
   assert(state.vote === state.id, 'an elected leader voted for itself');
@@ -50,18 +50,18 @@ export function becomeLeader(state: RaftState): void {
 }
 
 /**
- * The leader of the term before has appointed it. What that one had was sent to all who keep up.
+ * The previous leader has appointed this node, and had sent its log to all followers that keep up.
  */
 export function becomeAppointed(state: RaftState): void {
-  assert(!isElectionTerm(state.term), 'nobody is appointed to a term with an election');
+  assert(!isElectionTerm(state.term), 'no leader is appointed to an election term');
   assert(state.leaderId === NO_NODE, 'a term has one leader');
   lead(state, state.membership.voters);
 }
 
 /**
- * Opens the term with a no-op, so that entries of earlier terms can be committed (5.4.2, 8). The
- * very first entry of a cluster is its membership. `supporters` are taken to have the whole log,
- * until they say otherwise.
+ * Opens the term with a no-op, so that entries of earlier terms can be committed (5.4.2, 8). A
+ * cluster's very first entry is its membership. `supporters` are assumed to have the whole log
+ * until they respond otherwise.
  */
 function lead(state: RaftState, supporters: readonly NodeId[]): void {
   leaveRole(state);
@@ -75,16 +75,16 @@ function lead(state: RaftState, supporters: readonly NodeId[]): void {
     self.match = state.log.persistedIndex;
     self.becomeReplicate();
   }
-  // So far only the settings of its first members say who they are; a log says it to everybody.
-  if (state.log.lastIndex === state.foundingIndex) {
-    const { foundingContext: context } = state.config;
+  // So far the members exist only in the initial members' settings. Record them in the log.
+  if (state.log.lastIndex === state.bootstrapIndex) {
+    const { bootstrapContext: context } = state.config;
     const first = context === undefined ? state.membership : { ...state.membership, context };
     appendOwn(state, 'membership', encodeMembership(first));
   }
   appendOwn(state, 'noop', NO_DATA);
 }
 
-/** Draws the time-out after which this node campaigns if it hears no leader (Raft section 5.2). */
+/** Draws the timeout after which this node campaigns if it hears no leader (Raft section 5.2). */
 export function resetElectionTimeout(state: RaftState): void {
   const { electionTicksMin, electionTicksSpread } = state.config;
   state.electionElapsed = 0;
@@ -94,7 +94,7 @@ export function resetElectionTimeout(state: RaftState): void {
     priorityRank(state) * Math.ceil(electionTicksSpread / 2);
 }
 
-/** How many voters come first. Each lets this node wait half a spread longer. */
+/** The number of voters with a higher priority. Each adds half a spread to this node's timeout. */
 function priorityRank(state: RaftState): number {
   const own = state.priorityOf(state.id);
   let rank = 0;
@@ -111,7 +111,7 @@ function enterTerm(state: RaftState, term: Term): void {
   state.leaderFlushedIndex = 0;
 }
 
-/** Forgets what belonged to the role and draws a new time-out. */
+/** Clears the role's state and draws a new timeout. */
 function leaveRole(state: RaftState): void {
   state.votes.clear();
   state.ownVoteTerm = 0;

@@ -3,7 +3,7 @@ import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 import type { ProgressStatus, RaftStatus } from './types.ts';
 
-/** Copies what reports show. */
+/** Copies the state for reports. */
 export function statusOf(state: RaftState): RaftStatus {
   const { log } = state;
   return {

@@ -19,8 +19,8 @@ import { becomeFollower } from './roles.ts';
 import { NO_NODE } from './types.ts';
 
 /**
- * Takes a peer's message: first its term is compared (Raft section 5.1), then its handler acts. A
- * message that no correct peer would send is dropped, whatever it says.
+ * Handles a peer's message: compares its term (Raft section 5.1), then dispatches it. A message
+ * that no correct peer would send is dropped.
  */
 export function step(state: RaftState, message: Message): void {
   if (message.to !== state.id || message.from === state.id) return;
@@ -32,17 +32,18 @@ export function step(state: RaftState, message: Message): void {
   if (state.amnesia !== undefined) endAmnesiaIfDue(state);
 }
 
-/** Returns whether the message is to be handled. */
+/** Returns true if the message should be handled. */
 function enterNewerTerm(state: RaftState, message: Message): boolean {
   switch (message.type) {
     case 'RequestPreVote':
       return true;
     case 'RequestPreVoteResponse':
-      // A grant carries the term that this node would campaign in; nobody is there yet.
+      // A grant carries the term of the would-be election, which no node has entered yet.
       if (!message.granted) becomeFollower(state, message.term, NO_NODE);
       return true;
     case 'RequestVote':
-      // Whoever hears a leader lets no one disturb it, unless the leader itself asked (4.2.3).
+      // A node that hears a leader ignores other candidates, unless the leader itself asked
+      // (4.2.3).
       if (!message.isTransfer && (state.hasLiveLeader || state.hasPromisedLease)) return false;
       becomeFollower(state, message.term, NO_NODE);
       return true;
@@ -65,13 +66,13 @@ function enterNewerTerm(state: RaftState, message: Message): boolean {
   }
 }
 
-/** Returns whether the message is to be handled in spite of its age. */
+/** Returns true if the message should be handled despite its old term. */
 function answerOlderTerm(state: RaftState, message: Message): boolean {
   switch (message.type) {
     case 'RequestPreVote':
       return true;
     case 'RequestPreVoteResponse':
-      // A refusal carries the term of who refused, which may be behind.
+      // A refusal carries the refuser's term, which may be older.
       return !message.granted;
     case 'RequestVote':
       sendTerm(state, message, 'RequestVoteResponse');
@@ -80,7 +81,8 @@ function answerOlderTerm(state: RaftState, message: Message): boolean {
     case 'Heartbeat':
     case 'CommitNotice':
     case 'InstallSnapshot':
-      // With pre-vote and check-quorum nothing else would tell a replaced leader of its successor.
+      // With pre-vote and check-quorum, nothing else would inform a deposed leader of its
+      // successor.
       sendTerm(state, message, 'HeartbeatResponse');
       return false;
     default:
@@ -89,8 +91,8 @@ function answerOlderTerm(state: RaftState, message: Message): boolean {
 }
 
 /**
- * So that the sender learns the newer term. The sender may lead that term by now: then its message
- * was late, and the answer must say nothing else. No round has the number 0.
+ * Informs the sender of the newer term. Its message may be late, and it may lead that term by now,
+ * so the response must have no other effect: no round has the number 0.
  */
 function sendTerm(
   state: RaftState,
@@ -138,7 +140,7 @@ function dispatch(state: RaftState, message: Message): void {
   }
 }
 
-/** All types are handled, says the compiler; a peer may still send what it knows nothing of. */
+/** The compiler checks that all types are handled, but a peer may still send an unknown one. */
 function ignoreUnknown(message: never): false {
   void message;
   return false;

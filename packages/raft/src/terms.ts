@@ -2,23 +2,23 @@ import { TERMS_PER_ELECTION } from './limits.ts';
 import type { Term } from './types.ts';
 
 /*
- * Terms come in blocks. Votes decide who leads the first term of a block, and nobody is elected in
- * any other: those are handed on. Whoever leads a term appoints the leader of the next one, once,
- * and leads no more. So a term still has one leader at most, and it has what all before it have
- * committed: its predecessor's whole log.
+ * Terms come in blocks. The first term of a block has an election; the others are handed over. The
+ * leader of a term may appoint the leader of the next one, once, and then steps down. So a term
+ * still has at most one leader, which has everything committed earlier: its predecessor's whole
+ * log.
  */
 
-/** The first term after `term` in which somebody may be elected. */
+/** The first election term after `term`. */
 export function electionTermAfter(term: Term): Term {
   return Math.ceil(term / TERMS_PER_ELECTION) * TERMS_PER_ELECTION + 1;
 }
 
-/** Whether votes decide who leads `term`. */
+/** True if the leader of `term` is chosen by votes. */
 export function isElectionTerm(term: Term): boolean {
   return term % TERMS_PER_ELECTION === 1;
 }
 
-/** Whether the leader of `term` may appoint who leads the next one. */
+/** True if the leader of `term` may appoint the leader of the next one. */
 export function mayAppoint(term: Term): boolean {
   return !isElectionTerm(term + 1);
 }

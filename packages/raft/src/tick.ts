@@ -4,14 +4,14 @@ import { becomeFollower } from './roles.ts';
 import { tickTransfer } from './transfer.ts';
 import { NO_NODE } from './types.ts';
 
-/** Logical time passes. */
+/** Advances logical time by one tick. */
 export function tick(state: RaftState): void {
   state.ticks += 1;
   if (state.isLeader) tickLeader(state);
   else tickOthers(state);
 }
 
-/** Heartbeats, check-quorum, and the end of a transfer that does not come about. */
+/** Heartbeats, check-quorum, and the timeout of a transfer. */
 function tickLeader(state: RaftState): void {
   if (!hasQuorum(state)) {
     becomeFollower(state, state.term, NO_NODE);
@@ -22,7 +22,7 @@ function tickLeader(state: RaftState): void {
   if (state.heartbeatElapsed >= state.config.heartbeatTicks) state.roundDue = true;
 }
 
-/** A leader that has not heard a quorum for a whole time-out may have been replaced (6.2). */
+/** A leader that has not heard a quorum for a whole timeout may have been replaced (6.2). */
 function hasQuorum(state: RaftState): boolean {
   const { self } = state.tracker;
   if (self !== undefined) self.heardTick = state.ticks;

@@ -4,23 +4,21 @@ import { mayAppoint } from './terms.ts';
 import type { NodeId } from './types.ts';
 import { NO_NODE } from './types.ts';
 
-/**
- * Begins to hand leadership to `target` (dissertation 3.10). A target that can't lead is ignored.
- */
+/** Starts a leadership transfer (dissertation 3.10). A target that cannot lead is ignored. */
 export function startTransfer(state: RaftState, target: NodeId): void {
   if (!state.isLeader || target === state.id) return;
   if (!state.membership.voters.includes(target) || state.priorityOf(target) === 0) return;
   state.transferTarget = target;
   state.transferElapsed = 0;
-  // What the target still lacks leaves with the next Ready, and the word to take over behind it.
+  // The next Ready sends the entries that the target lacks, followed by the HandOver.
   state.appendsDue = true;
 }
 
 /**
- * Once everything is on its way to the target, leadership follows on the same connection, so behind
- * the last entry. The target does not say first that it holds the entries: without them it does not
- * lead. One that is far behind, or was not heard for two beats, is waited for, and proposals are
- * taken meanwhile.
+ * Hands over once all entries have been sent to the target. The HandOver follows them on the same
+ * connection, so no acknowledgement is needed: without the entries, the target does not lead. If
+ * the target is far behind or was silent for two heartbeats, the leader waits and keeps accepting
+ * proposals.
  */
 export function continueTransfer(state: RaftState): void {
   const { transferTarget: target, log, config } = state;
@@ -32,16 +30,14 @@ export function continueTransfer(state: RaftState): void {
   handOver(state, target);
 }
 
-/** A tick passed: a target that has not caught up within a time-out is waited for no longer. */
+/** Abandons a transfer whose target has not caught up within an election timeout. */
 export function tickTransfer(state: RaftState): void {
   if (state.transferTarget === NO_NODE) return;
   state.transferElapsed += 1;
   if (state.transferElapsed >= state.config.electionTicksMin) state.transferTarget = NO_NODE;
 }
 
-/**
- * A leader that is leaving hands over to whoever has its whole log; if nobody has, it just goes.
- */
+/** A departing leader hands over to a voter that has its whole log, or else just steps down. */
 export function resign(state: RaftState): void {
   const best = state.membership.voters.find(
     (id) =>
@@ -54,8 +50,8 @@ export function resign(state: RaftState): void {
 }
 
 /**
- * Leads no more, whatever becomes of the successor: appointing a second one, or committing anything
- * more in this term, would break what the first one relies on.
+ * Steps down regardless of the outcome. Appointing a second successor, or committing more in this
+ * term, would break what the first one relies on.
  */
 function handOver(state: RaftState, successor: NodeId): void {
   const { id: from, log, tracker } = state;

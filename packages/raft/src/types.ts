@@ -1,20 +1,18 @@
-/**
- * Identifies a node of the cluster: a whole number from 1 to 2^32 - 1, the same for its lifetime.
- */
+/** A node's permanent id: an integer from 1 to 2^32 - 1. */
 export type NodeId = number;
-/** Logical epoch; grows for ever. 0 before the first election. */
+/** Logical epoch; never decreases. 0 before the first election. */
 export type Term = number;
 /** Position in the log; the first entry is 1. 0 means "before the log". */
 export type LogIndex = number;
 /** Numbers the batches of work that `RaftNode.ready()` hands out, from 1. */
 export type ReadyNumber = number;
-/** Chosen by whoever asks for a read index, returned with the answer; unique per node. */
+/** Chosen by the requester of a read index and returned with the answer. Unique per node. */
 export type RequestId = number;
 
-/** No node: nobody voted for, no leader known. */
+/** Stands for no vote, or no known leader. */
 export const NO_NODE: NodeId = 0;
 
-/** A log position together with the term in which its entry was made: names one entry for ever. */
+/** A log position and the term in which its entry was created. Identifies an entry uniquely. */
 export interface EntryId {
   readonly term: Term;
   readonly index: LogIndex;
@@ -22,7 +20,7 @@ export interface EntryId {
 
 export type EntryKind = 'command' | 'noop' | 'membership';
 
-/** One entry of the log. Its data is never changed after it was made. */
+/** One entry of the log. Its data is immutable. */
 export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -35,11 +33,9 @@ export interface Entry {
  */
 export interface HardState {
   readonly term: Term;
-  /** For whom this node voted in `term`, or NO_NODE. */
+  /** The node that this one voted for in `term`, or NO_NODE. */
   readonly vote: NodeId;
-  /**
-   * commit <= last durable index. Only a hint after a restart: everything above it is decided anew.
-   */
+  /** commit <= last durable index. Only a hint after a restart: the leader confirms the rest. */
   readonly commit: LogIndex;
 }
 
@@ -52,36 +48,33 @@ export interface SoftState {
 }
 
 /**
- * Who takes part. While `votersOutgoing` is not empty the configuration is joint (Raft section 6):
- * every decision needs a majority of `voters` and a majority of `votersOutgoing`.
+ * The cluster's voters and learners. While `votersOutgoing` is not empty the configuration is joint
+ * (Raft section 6): every decision needs a majority of both `voters` and `votersOutgoing`.
  */
 export interface Membership {
   readonly voters: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
   /**
-   * Receive the log and count nowhere. Disjoint from `voters`; one that is also in `votersOutgoing`
+   * Receive the log but do not vote. Disjoint from `voters`. One that is also in `votersOutgoing`
    * is a voter until the joint configuration is left.
    */
   readonly learners: readonly NodeId[];
   /**
-   * What the runtime keeps beside who takes part, for instance how the members are reached: travels
-   * and is rolled back with the rest, and means nothing to the core. Absent, not empty, when there
-   * is none.
+   * Opaque data of the runtime, such as the members' addresses. It is replicated and rolled back
+   * with the membership. Absent, never empty, if there is none.
    */
   readonly context?: Uint8Array;
 }
 
-/**
- * The membership that the cluster is to reach; the core goes there by way of a joint configuration.
- */
+/** The target membership, which the core reaches through a joint configuration. */
 export interface MembershipChange {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
-  /** At most MEMBERSHIP_CONTEXT_BYTES_MAX; the former one stays when this is absent. */
+  /** At most MEMBERSHIP_CONTEXT_BYTES_MAX. If absent, the previous context is kept. */
   readonly context?: Uint8Array;
 }
 
-/** What a snapshot stands for: the state after applying `index`, and who were members then. */
+/** Describes a snapshot: the state after applying `index`, and the membership at that point. */
 export interface SnapshotMetadata {
   readonly index: LogIndex;
   readonly term: Term;
@@ -89,12 +82,11 @@ export interface SnapshotMetadata {
 }
 
 /**
- * The log as the core reads it. The core never writes: entries of a `Ready` are appended by the
- * runtime, at once and before it calls into the core again, so that they are readable here even
- * before they are durable.
+ * The core's read-only view of the log. The runtime appends the entries of a `Ready` before it
+ * calls the core again, so that they are readable here even before they are durable.
  */
 export interface LogReader {
-  /** Index of the oldest entry that is still there; lastIndex() + 1 when there is none. */
+  /** Index of the oldest remaining entry; lastIndex() + 1 if there is none. */
   firstIndex(): LogIndex;
   /** Index of the newest entry; the snapshot's index when there is none. */
   lastIndex(): LogIndex;
@@ -107,9 +99,11 @@ export interface LogReader {
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[];
   /** The newest durable snapshot; index 0 and term 0 when there is none. */
   snapshot(): SnapshotMetadata;
-  /** What was durable when the log was opened. */
+  /** The durable hard state when the log was opened. */
   hardState(): HardState;
-  /** No entry behind the index that it returns is a membership. Without it a start reads them all. */
+  /**
+   * Returns an index after which no entry is a membership. Without it, startup scans all entries.
+   */
   readonly membershipIndexMax?: () => LogIndex;
 }
 
@@ -119,12 +113,12 @@ export type Random = () => number;
 export interface RaftConfig {
   readonly id: NodeId;
   /**
-   * Members of a cluster that has never run: its first leader writes them into the first entry.
-   * Ignored once the log or a snapshot says who they are. Empty on a node that is to join.
+   * The members of a new cluster, which its first leader writes into the first entry. Ignored once
+   * the log or a snapshot has a membership. Empty on a joining node.
    */
   readonly initialMembership: Membership;
-  /** Takes the place of the context of `initialMembership` in that first entry. */
-  readonly foundingContext?: Uint8Array | undefined;
+  /** Replaces the context of `initialMembership` in that first entry. */
+  readonly bootstrapContext?: Uint8Array | undefined;
   /** Shortest time without a leader before an election, in ticks; > heartbeatTicks. */
   readonly electionTicksMin: number;
   /**
@@ -133,43 +127,42 @@ export interface RaftConfig {
    */
   readonly electionTicksSpread: number;
   readonly heartbeatTicks: number;
-  /** Bytes of entry data in one AppendEntries; one entry always goes, however large. */
+  /** Bytes of entry data in one AppendEntries. At least one entry is always sent. */
   readonly appendBytesMax: number;
   /** AppendEntries in flight to one follower in state replicate. */
   readonly inflightMessagesMax: number;
   /** Bytes of entry data in flight to one follower in state replicate. */
   readonly inflightBytesMax: number;
-  /** Bytes of entry data that the leader holds uncommitted before propose() says overloaded. */
+  /** Uncommitted bytes of entry data at which propose() returns overloaded. */
   readonly uncommittedBytesMax: number;
-  /** Bytes of committed entries handed out in one Ready; one entry always goes. */
+  /** Bytes of committed entries in one Ready. At least one entry is always handed out. */
   readonly committedBytesMax: number;
   /**
-   * Allows lease reads. A node that has promised a lease grants no vote before it has run out, even
-   * when it suspects the leader, so failover waits for the lease; nor does it after a restart, when
-   * it can't know what it had promised. Must be the same on all nodes. The lease is as good as the
-   * ticks: they follow a monotonic clock, and those that fell behind are made up before anything is
-   * read.
+   * Allows lease reads. Must be the same on all nodes. A node that has promised a lease grants no
+   * vote until it expires, even if it suspects the leader, so failover waits for the lease. The
+   * same holds after a restart, when it cannot know what it promised. The lease is only as good as
+   * the ticks: they must follow a monotonic clock, and missed ones must be made up before any read.
    */
   readonly leaseReads: boolean;
   /**
-   * As a follower, commits what it and the leader have flushed, where the two are a majority and
-   * there are no leases. Nodes may differ in it; false when absent.
+   * Lets a follower commit what both it and the leader have flushed, if the two are a majority and
+   * leases are off. May differ between nodes. Default: false.
    */
   readonly commitsItself?: boolean;
   /**
-   * Election priority per node, 1 when absent. Higher campaigns earlier, by waiting less (see
-   * electionTicksSpread) and by going first when two ask at once; 0 never campaigns, not even when
-   * leadership is transferred to it.
+   * Election priority per node; default 1. A higher priority waits less (see electionTicksSpread)
+   * and wins ties between pre-candidates. Priority 0 never campaigns, and is never a transfer
+   * target.
    */
   readonly priorities: ReadonlyMap<NodeId, number>;
 }
 
 /**
- * - accepted: in the leader's log at this position. It may still be replaced by another leader's:
+ * - accepted: appended to the leader's log at this position. Another leader may still replace it:
  *   only a committed entry with the same index and term is this one.
- * - notLeader: ask `leaderId`. NO_NODE: nobody known; wait for the next.
- * - overloaded: too much is uncommitted; ask again once something was committed.
- * - refused: a membership change that can't be made, or not now.
+ * - notLeader: ask `leaderId`, or wait for a leader if that is NO_NODE.
+ * - overloaded: too much is uncommitted; retry after a commit.
+ * - refused: the membership change is invalid, or not possible now.
  */
 export type ProposeResult =
   | { readonly outcome: 'accepted'; readonly id: EntryId }
@@ -185,8 +178,8 @@ export type MembershipRefusal =
   | 'leadershipTransferring';
 
 /**
- * What a read index rests on. quorum: a majority answered the leader after it was asked. lease: the
- * leader's lease will do, where there are leases; otherwise the same as quorum.
+ * The proof behind a read index. quorum: a majority answered the leader after the request. lease:
+ * the leader's lease suffices if leases are enabled; otherwise the same as quorum.
  */
 export type ReadBasis = 'quorum' | 'lease';
 
@@ -203,7 +196,7 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 /** The leader's view of one follower, copied for reports. */
 export interface ProgressStatus {
   readonly nodeId: NodeId;
-  /** Highest index known to be durable there; goes back only if its disk was lost. match < next. */
+  /** Highest index known to be durable there; decreases only if its disk was lost. match < next. */
   readonly match: LogIndex;
   readonly next: LogIndex;
   readonly state: ProgressState;

@@ -1,9 +1,9 @@
-/** A broken invariant: a programmer's error, never an operating one. */
+/** A broken invariant: a programming error, never an operational one. */
 class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
 
-/** Holds in production too. `what` says what must be true. */
+/** Stays on in production. `what` states the invariant. */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new AssertionError(`storage: ${what}`);
 }

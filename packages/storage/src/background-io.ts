@@ -15,7 +15,7 @@ export interface DurableWrite {
 export interface BackgroundIo {
   /** Writes all of the bytes and makes them durable. */
   write(request: DurableWrite, onDone: OnDone): void;
-  /** Calls `fsync`. However long that takes, it does not hold up a `write`. */
+  /** Calls `fsync`. However long that takes, it does not delay a `write`. */
   flush(descriptor: number, onDone: OnDone): void;
 }
 

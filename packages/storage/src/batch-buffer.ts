@@ -16,7 +16,7 @@ import {
   viewOf,
 } from './format.ts';
 
-/** What the records before a segment came to. */
+/** The state of the log at the start of a segment. */
 export interface Checkpoint {
   readonly hardState: HardState;
   readonly firstSegment: number;
@@ -31,9 +31,9 @@ const TYPE_OF_KIND: Readonly<Record<EntryKind, number>> = {
 };
 
 /**
- * The batch that is being filled: records are encoded where they will be written from. Grows by
- * doubling, is used again and again, and shrinks back after a peak. Two of them take turns: the one
- * that is being written must not change.
+ * The batch being filled. Records are encoded directly into the buffer that is written. It grows by
+ * doubling, is reused, and shrinks after a peak. Two alternate, because the one being written must
+ * not change.
  */
 export class BatchBuffer {
   readonly #bytesInitial: number;
@@ -41,9 +41,9 @@ export class BatchBuffer {
   #bytes: Uint8Array;
   #view: DataView;
   #length = BATCH_HEADER_BYTES;
-  /** Length with nothing in it but the header and the checkpoint. */
+  /** The length with only the header and the checkpoint. */
   #lengthEmpty = BATCH_HEADER_BYTES;
-  /** Where the last record is, if that is a hard state: the next one takes its place. */
+  /** Offset of the last record if that is a hard state, which the next hard state overwrites. */
   #hardStateAt = -1;
   #sequence = 0;
   #segment = 0;
@@ -66,7 +66,7 @@ export class BatchBuffer {
     return this.#position;
   }
 
-  /** Offset in the segment behind the batch. */
+  /** Offset in the segment at which the batch ends. */
   get end(): number {
     return this.#position + this.#length;
   }
@@ -75,7 +75,7 @@ export class BatchBuffer {
     return this.#length === this.#lengthEmpty;
   }
 
-  /** Starts over. `checkpoint` is given exactly when the batch is the first of its segment. */
+  /** Starts a new batch. `checkpoint` is given only for the first batch of a segment. */
   begin(
     sequence: number,
     segment: number,
@@ -125,7 +125,7 @@ export class BatchBuffer {
     this.#finish(at, TRIM_BYTES);
   }
 
-  /** Fills in the header; what is to be written. Not to be changed until it has been. */
+  /** Fills in the header and returns the bytes to write. They must not change until written. */
   seal(segmentEndsHere: 'sealed' | 'open'): Uint8Array {
     const view = this.#view;
     view.setUint32(4, BATCH_MAGIC, true);

@@ -20,7 +20,7 @@ export interface BatchHeader {
   readonly isSealed: boolean;
 }
 
-/** A segment's bytes, or a part of them that starts at offset `start` of the file. */
+/** A segment's bytes, or a part of them. */
 export interface SegmentBytes {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -39,7 +39,7 @@ const BYTES_OF_TYPE: Readonly<Record<number, number>> = {
   [RECORD.trim]: TRIM_BYTES,
 };
 
-/** The header at `at`, if a whole one of this segment and this place is there. */
+/** Returns the header at `at`, if it is intact and names this segment and offset. */
 export function readBatchHeader(
   { bytes, view }: SegmentBytes,
   at: number,
@@ -59,10 +59,8 @@ export function readBatchHeader(
   };
 }
 
-/**
- * Whether every record of the batch at `at` is whole and they fill it: none reaches beyond its end.
- */
-export function areRecordsWhole(segment: SegmentBytes, at: number, header: BatchHeader): boolean {
+/** True if the batch at `at` is filled exactly by intact records. */
+export function areRecordsIntact(segment: SegmentBytes, at: number, header: BatchHeader): boolean {
   const end = at + header.length;
   if (end > segment.bytes.length) return false;
   let next = at + BATCH_HEADER_BYTES;
@@ -74,7 +72,7 @@ export function areRecordsWhole(segment: SegmentBytes, at: number, header: Batch
   return true;
 }
 
-/** Length of the whole record at `at`, or 0. */
+/** Length of the record at `at`, or 0 if it is not intact. */
 export function recordLength({ bytes, view }: SegmentBytes, at: number, end: number): number {
   if (at + RECORD_HEADER_BYTES > end) return 0;
   const length = view.getUint32(at + 4, true);
@@ -82,12 +80,12 @@ export function recordLength({ bytes, view }: SegmentBytes, at: number, end: num
   return view.getUint32(at, true) === crcOfViewed(bytes, view, at + 4, at + length) ? length : 0;
 }
 
-/** Kind of entry that a record of `type` holds; undefined when it holds none. */
+/** The entry kind of a record type; undefined for other records. */
 export function kindOfType(type: number): EntryKind | undefined {
   return KIND_OF_TYPE[type];
 }
 
-/** Whether this version knows the record's type, and the record is long enough for it. */
+/** True if this version knows the record type, and the length fits it. */
 export function isKnownRecord(type: number, length: number): boolean {
   if (KIND_OF_TYPE[type] !== undefined) return length >= ENTRY_HEADER_BYTES;
   return BYTES_OF_TYPE[type] === length;

@@ -3,12 +3,14 @@ import { crc32 } from 'node:zlib';
 const TABLE = makeTable();
 /** Below this many bytes the table is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 192;
-/** The same where that call needs a view of its own. */
+/** The same threshold if the native call needs a new view. */
 const VIEW_FROM_BYTES = 256;
-/** The same where the table is fed by words. */
+/** The same threshold if the table is fed by words. */
 const WORDS_BYTES_MAX = 600;
 
-/** Sixteen tables: the one at `256 * n` is for a byte with n more behind it (slicing by 8, or 16). */
+/**
+ * Sixteen tables for slicing-by-8 or -16. The one at `256 * n` is for a byte followed by n more.
+ */
 function makeTable(): Int32Array {
   const table = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte += 1) {
@@ -46,13 +48,13 @@ export function crcOfShort(bytes: Uint8Array, from: number, to: number, seed: nu
   return ~crc >>> 0;
 }
 
-/** CRC-32 of all of `bytes`, continued from `seed`; makes no view. */
+/** CRC-32 of all of `bytes`, continued from `seed`. Creates no view. */
 export function crcOf(bytes: Uint8Array, seed: number): number {
   if (bytes.length < NATIVE_FROM_BYTES) return crcOfShort(bytes, 0, bytes.length, seed);
   return crc32(bytes, seed);
 }
 
-/** CRC-32 of `bytes[from..to)`; makes a view when the range is long. */
+/** CRC-32 of `bytes[from..to)`. Creates a view if the range is long. */
 export function crcOfRange(bytes: Uint8Array, from: number, to: number): number {
   if (to - from < VIEW_FROM_BYTES) return crcOfShort(bytes, from, to, 0);
   return crc32(bytes.subarray(from, to));
@@ -75,7 +77,7 @@ export function crcOfViewed(bytes: Uint8Array, view: DataView, from: number, to:
   return ~crc >>> 0;
 }
 
-/** @param table where the one for the word's last byte begins */
+/** @param table offset of the table for the word's last byte */
 function ofWord(word: number, table: number): number {
   return (
     TABLE[table + 0x300 + (word & 0xff)]! ^

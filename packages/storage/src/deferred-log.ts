@@ -7,7 +7,7 @@ import { completeMove, isBeingMoved, setAside, type AsidePlace } from './set-asi
 
 const LOSSES: readonly StorageErrorCode[] = ['missingSegment', 'missingEntries'];
 
-/** Whether the error is about data that was durable once, and that a peer may still have. */
+/** True if the error concerns data that was once durable, and that a peer may still have. */
 export const isDamage = (error: unknown): error is StorageError =>
   (error instanceof StorageError && LOSSES.includes(error.code)) || isFileDamage(error);
 
@@ -15,25 +15,25 @@ export const isDamage = (error: unknown): error is StorageError =>
 export interface DeferredRepair {
   readonly error: StorageError;
   /**
-   * Moves the files aside, and puts a new log on the disk behind the one that was returned.
+   * Moves the files aside, and backs the returned log with a new one on disk.
    *
-   * @returns where the files are
-   * @throws the system's error; it may be called again
+   * @returns the directory of the moved files
+   * @throws system errors; the call may be retried
    */
   repair(nowMs: number): string;
 }
 
 export interface OpenedLog<Kind extends Log> {
-  /** With `damage`: an empty one in memory, to which nothing may be written before the repair. */
+  /** With `damage`, an empty in-memory log that must not be written before the repair. */
   readonly log: Kind;
   readonly damage?: DeferredRepair | undefined;
 }
 
 /**
- * As LogStore.open, but damage is returned and not thrown. The directory stays locked and unchanged
- * until the caller knows that a repair is safe.
+ * Like LogStore.open, but returns damage instead of throwing it. The directory stays locked and
+ * unchanged until the caller knows that a repair is safe.
  *
- * @param mayRepair false: damage is thrown
+ * @param mayRepair if false, damage is thrown
  */
 export function openLogForRepair(
   options: LogStoreOptions,
@@ -75,7 +75,7 @@ interface Replacement<Kind> {
   readonly log: Kind;
 }
 
-/** A log that is empty and in memory until `replace` has made the one that stands behind it. */
+/** A proxy for an empty in-memory log, until `replace` has created the real one. */
 export function deferredLog<Kind extends Log>(
   error: StorageError,
   replace: (nowMs: number) => Replacement<Kind>,

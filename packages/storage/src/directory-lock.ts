@@ -1,23 +1,24 @@
 /**
  * # The lock file
  *
- * `lock` in the directory names its holder: `<pid> <started> <boot> <descriptor> <thread>`, where
- * `started` is the process's start time in clock ticks since boot and `boot` the kernel's boot id
- * (both from /proc, `-` where there is none). Process ids are used again, in containers at every
- * start, so the id alone would take a dead holder for a living one. It is made by linking a
- * complete file into place, which fails when the name exists. The lock of a process that is gone is
- * taken over: it is renamed away first, and put back if it turns out to be somebody else's
- * meanwhile. A zombie counts as gone, because a supervisor in a container may never reap it.
- * Where there is no boot id, a lock file that is older than the boot is stale.
+ * `lock` in the directory names its holder: `<pid> <started> <boot> <descriptor> <thread>`.
+ * `started` is the process's start time in clock ticks since boot, and `boot` is the kernel's boot
+ * id (both from /proc, or `-`). Process ids are reused, in containers at every start, so the id
+ * alone would mistake a dead holder for a live one.
+ *
+ * The lock is taken by linking a complete file into place, which fails if the name exists. A dead
+ * process's lock is taken over: it is renamed away first, and put back if it turns out to have
+ * changed hands meanwhile. A zombie counts as dead, because a container's supervisor may never reap
+ * it. Without a boot id, a lock file that is older than the boot is stale.
  *
  * A worker thread may be terminated while its process lives. So the holder keeps the file open as
- * `descriptor`, which Node.js closes when the thread's last write has ended, and a lock whose
- * descriptor is closed is stale. Other processes see that only through /proc. `thread` distinguishes
- * a holder from the previous one, whose descriptor may have had the same number. Older releases
- * write and read only the first three fields.
+ * `descriptor`, which Node.js closes after the thread's last write, and a lock whose descriptor is
+ * closed is stale. Other processes can see that only through /proc. `thread` distinguishes a holder
+ * from the previous one, whose descriptor may have had the same number. Older releases write and
+ * read only the first three fields.
  *
- * It protects against a mistake on one machine. Two machines, or two containers with process ids of
- * their own, that mount the same directory are not told from each other's dead.
+ * The lock guards against mistakes on one machine. Two machines, or two containers with separate
+ * pid namespaces, that mount the same directory each consider the other dead.
  */
 import {
   closeSync,
@@ -36,18 +37,15 @@ import { threadId } from 'node:worker_threads';
 import { lockedError } from './errors.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 
-/** What the lock asks of the system; injected in tests. */
+/** The system calls that the lock needs. Injected in tests. */
 export interface ProcessTable {
   readonly ownPid: number;
   readonly bootId: string;
-  /** When the machine was booted, ms since 1970. */
+  /** Boot time, in ms since 1970. */
   bootedMs?(): number;
-  /**
-   * Start time of a living process, '-' if it can't be known; undefined when there is none, or a
-   * zombie.
-   */
+  /** Start time of a live process, or '-' if unknown. Undefined for a dead process or a zombie. */
   startedAt(pid: number): string | undefined;
-  /** Whether a living process no longer has `path` open as `descriptor`; false if unknown. */
+  /** True if a live process no longer has `path` open as `descriptor`; false if unknown. */
   hasClosed(pid: number, descriptor: number, path: string): boolean;
 }
 
@@ -60,17 +58,14 @@ export const SYSTEM_PROCESSES: ProcessTable = {
 };
 
 const ATTEMPTS_MAX = 10;
-/** Uptime and the times of files may be rounded to seconds. */
+/** Uptime and file times may be rounded to seconds. */
 const BOOT_SLACK_MS = 3_000;
-/** Places of fields in /proc/PID/stat, behind the name. */
+/** Positions of fields in /proc/PID/stat, after the name. */
 const [STATE, THREADS, START] = [0, 17, 19];
 /** States of a zombie, and of a process that is being removed. */
 const ENDED: ReadonlySet<string> = new Set(['Z', 'X', 'x']);
 
-/**
- * Takes the lock file `<directory>/lock` for this thread; returns how to release it. Throws
- * `locked`.
- */
+/** Takes `<directory>/lock` for this thread, and returns the release function. Throws `locked`. */
 export function lockDirectory(directory: string, processes = SYSTEM_PROCESSES): () => void {
   const path = `${directory}/lock`;
   const { ownPid, bootId } = processes;
@@ -98,7 +93,7 @@ export function lockDirectory(directory: string, processes = SYSTEM_PROCESSES): 
   };
 }
 
-/** The id of the process that has the directory, if one has. Writes nothing. */
+/** The id of the process that holds the lock, if any. Writes nothing. */
 export function lockHolder(directory: string, processes = SYSTEM_PROCESSES): number | undefined {
   const path = `${directory}/lock`;
   const holder = readHolder(path);
@@ -117,9 +112,9 @@ function putInPlace(own: string, path: string, processes: ProcessTable): void {
       const hint = Number(pid) === processes.ownPid ? ' (another node in this process)' : '';
       throw lockedError(path, `process ${pid}${hint}`);
     }
-    putAway(path, holder, processes.ownPid);
+    removeStale(path, holder, processes.ownPid);
   }
-  throw lockedError(path, 'processes that take it again and again');
+  throw lockedError(path, 'processes that keep taking it');
 }
 
 function linkedAs(own: string, path: string): boolean {
@@ -132,8 +127,8 @@ function linkedAs(own: string, path: string): boolean {
   }
 }
 
-/** Removes the dead holder's file, unless it is another one by now. */
-function putAway(path: string, holder: string, ownPid: number): void {
+/** Removes the dead holder's file, unless it has been replaced meanwhile. */
+function removeStale(path: string, holder: string, ownPid: number): void {
   const stale = `${path}.${ownPid}.${threadId}.stale`;
   try {
     renameSync(path, stale);
@@ -170,7 +165,7 @@ function hasClosed(pid: number, descriptor: number, path: string): boolean {
   }
 }
 
-/** A lock that this user may not read is not a stale one. @throws the system's error */
+/** A lock that this user may not read is not stale. @throws system errors */
 function readHolder(path: string): string {
   try {
     return readFileSync(path, 'utf8');
@@ -196,12 +191,12 @@ function startedAt(pid: number): string | undefined {
 }
 
 /**
- * The start time in a process's `stat` file (proc(5)), '-' without one; undefined when it has ended
- * and only waits for its parent. One that is killed looks like that as soon as its first thread is
- * gone, while another may still be writing to the disk: it has ended when that is its last thread.
+ * Parses the start time from a process's `stat` file (proc(5)), or '-' if there is none. Returns
+ * undefined for a zombie. A killed process looks like one as soon as its first thread is gone,
+ * while another may still be writing to disk, so it counts only when that is its last thread.
  */
 export function startIn(stat: string): string | undefined {
-  // The name in parentheses may hold anything.
+  // The name in parentheses may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const hasEnded = ENDED.has(fields[STATE] ?? '') && Number(fields[THREADS]) <= 1;
   return hasEnded ? undefined : (fields[START] ?? '-');

@@ -11,18 +11,18 @@ import { logDirectoryOf } from './log-place.ts';
 import { readOwner, type Owner } from './segment-header.ts';
 import { CLUSTER_ID_AT } from './snapshot-format.ts';
 
-/** Whose data a directory has, and where its log is. */
+/** The owner of a data directory, and the location of its log. */
 export interface DirectoryOwner extends Owner {
-  /** 0: no node has used it yet. */
+  /** 0 if no node has used it yet. */
   readonly nodeId: number;
   readonly logDirectory: string;
 }
 
 /**
- * For whoever has the directory and not the settings of its node; undefined when there is neither
- * log nor snapshot.
+ * Reads the owner from the files, for tools without the node's settings. Returns undefined if there
+ * is neither a log nor a snapshot.
  *
- * @throws StorageError when its newest segment is damaged
+ * @throws StorageError if the newest segment is damaged
  */
 export function findDirectoryOwner(
   fileSystem: FileSystem,
@@ -44,7 +44,7 @@ export function findDirectoryOwner(
   return { clusterId, nodeId: 0, logDirectory };
 }
 
-/** As its header says; the checksum is verified when the snapshot is opened. */
+/** Reads the header without verifying it. The checksum is verified when the snapshot is opened. */
 export function clusterIdOfSnapshot(fileSystem: FileSystem, path: string): string {
   const bytes = beginningOf(fileSystem, path, CLUSTER_ID_AT + CLUSTER_ID_BYTES_MAX);
   const length =

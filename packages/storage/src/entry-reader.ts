@@ -5,7 +5,7 @@ import { ENTRY_HEADER_BYTES, getU64, viewOf } from './format.ts';
 import type { LogMap } from './log-map.ts';
 import type { Segment } from './segment.ts';
 
-/** A part of a segment's file that was read: `bytes` from offset `start`. */
+/** A range of a segment file in memory: `bytes` from offset `start`. */
 interface Window {
   readonly segment: Segment;
   readonly start: number;
@@ -14,9 +14,8 @@ interface Window {
 }
 
 /**
- * Reads the entries from..to from disk, cut off after `bytesMax` of data but never fewer than one,
- * and checks each record again. Throws `corruptSegment` with file and offset for one that was
- * damaged.
+ * Reads the entries from..to from disk, up to `bytesMax` of data but at least one, and verifies
+ * each record again. Throws `corruptSegment` with file and offset for a damaged one.
  */
 export function readEntries(
   map: LogMap,
@@ -41,7 +40,7 @@ export function readEntries(
   return entries;
 }
 
-/** `window` if the record at `offset` is in it, else a new one that is large enough. */
+/** Returns `window` if it holds the record at `offset`, else reads one that does. */
 function windowAt(
   window: Window | undefined,
   segment: Segment,

@@ -3,8 +3,8 @@ import type { LogIndex } from '@bellwether/raft';
 import { indexOfSnapshotName } from './format.ts';
 
 /**
- * Every operating error of the storage. None goes away by trying again in the same process; what
- * the operator can do stands in the message.
+ * The codes of operational storage errors. None is fixed by retrying in the same process. The
+ * message gives the remedy.
  */
 export type StorageErrorCode =
   /** Another process has the directory open. */
@@ -15,29 +15,31 @@ export type StorageErrorCode =
   | 'wrongNode'
   /** Written by a newer version of the software. */
   | 'newerFormat'
-  /** A segment is damaged where it had been durable: a hole, not a torn tail. */
+  /** A segment is damaged in a part that was durable: a hole, not a torn tail. */
   | 'corruptSegment'
-  /** A segment that must be there is not. */
+  /** A required segment is missing. */
   | 'missingSegment'
-  /** The log is in another directory than the settings say, or in two. Nothing was changed. */
+  /** The log is in a different directory than configured, or in two. Nothing was changed. */
   | 'misplacedLog'
-  /** The entries between the snapshot and the first segment are not there. */
+  /** The entries between the snapshot and the first segment are missing. */
   | 'missingEntries'
   /** A snapshot file is damaged. */
   | 'corruptSnapshot'
-  /** The disk can't read what is in a file any more. */
+  /** The disk cannot read part of a file. */
   | 'unreadable'
-  /** The system refused a write or flush; what was not acknowledged may or may not be there. */
+  /** A write or flush failed. Unacknowledged data may or may not be on disk. */
   | 'ioFailed'
   /** The store was closed. */
   | 'closed';
 
-/** An operating error: what happened (`code`), where (`file`, `offset`), what to do (`message`). */
+/**
+ * An operational error, with its kind (`code`), location (`file`, `offset`) and remedy (`message`).
+ */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly code: StorageErrorCode;
   readonly file: string;
-  /** Byte offset in `file`; 0 when it is about the whole file. */
+  /** Byte offset in `file`; 0 if the error concerns the whole file. */
   readonly offset: number;
 
   constructor(
@@ -60,11 +62,11 @@ const DAMAGE: ReadonlySet<StorageErrorCode> = new Set([
   'unreadable',
 ]);
 
-/** Whether a read found that a file no longer holds what was written to it. */
+/** True if a read found that a file no longer holds what was written to it. */
 export const isFileDamage = (error: unknown): error is StorageError =>
   error instanceof StorageError && DAMAGE.has(error.code);
 
-/** Whether the error, or one of its causes, is for lack of space or quota. */
+/** True if the error, or one of its causes, is due to lack of space or quota. */
 export function isDiskFull(error: unknown): error is Error {
   if (!(error instanceof Error)) return false;
   const { code, errno } = error as NodeJS.ErrnoException;
@@ -84,7 +86,7 @@ export function lockedError(file: string, holder: string): StorageError {
     file,
     0,
     `${file} is held by ${holder}: two nodes must not use one directory. Stop the other one, ` +
-      'or give this node a directory of its own.',
+      'or give this node its own directory.',
   );
 }
 
@@ -117,7 +119,7 @@ export function newerFormatError(file: string, offset: number, what: string): St
   );
 }
 
-/** `lostFrom`: the first entry that is lost on this node; undefined when that can't be known. */
+/** @param lostFrom the first entry that is lost on this node, if known */
 export function corruptSegmentError(
   file: string,
   offset: number,
@@ -143,11 +145,11 @@ export function missingSegmentError(file: string, lostFrom: LogIndex | undefined
 
 function lostText(lostFrom: LogIndex | undefined): string {
   const which = lostFrom === undefined ? 'the entries' : `entry ${lostFrom} and those`;
-  const where = lostFrom === undefined ? 'in it' : 'behind it';
+  const where = lostFrom === undefined ? 'in it' : 'after it';
   return `Lost on this node, though acknowledged: ${which} ${where}, and votes since.`;
 }
 
-/** The log is in `former`, and the settings say otherwise. */
+/** The log is in `former`, which is not the configured directory. */
 export function logElsewhereError(
   { directory, logDirectory }: { readonly directory: string; readonly logDirectory: string },
   former: string,
@@ -157,7 +159,7 @@ export function logElsewhereError(
     'misplacedLog',
     logDirectory,
     0,
-    `the log of ${directory} is in ${former}, not in ${logDirectory}: correct dataLogDir. To move it, see to it ` +
+    `the log of ${directory} is in ${former}, not in ${logDirectory}: correct dataLogDir. To move it, make sure ` +
       `that ${logDirectory} has no files log-*.seg, and run: cp ${former}/log-*.seg ${logDirectory}/ && sync && ` +
       `rm ${former}/log-*.seg${marker}`,
   );
@@ -168,8 +170,8 @@ export function logMissingError(logDirectory: string, former: string): StorageEr
     'misplacedLog',
     logDirectory,
     0,
-    `there is no log in ${logDirectory}, and this node has one: it was in ${former}. Is its disk mounted? ` +
-      `If it was moved, move the files log-*.seg to ${logDirectory} too. Lost for good: ${REBUILD}`,
+    `there is no log in ${logDirectory}, but this node had one in ${former}. Is its disk mounted? ` +
+      `If it was moved, move the files log-*.seg to ${logDirectory} too. If it is lost: ${REBUILD}`,
   );
 }
 
@@ -206,14 +208,14 @@ export function corruptSnapshotError(file: string, offset: number, what: string)
   );
 }
 
-/** What a read threw: of the system's errors it says where, all others stay as they are. */
+/** Adds the location to a system error from a read. Returns other errors unchanged. */
 export function readError(file: string, offset: number, cause: unknown): unknown {
   if (!(cause instanceof Error) || !('code' in cause)) return cause;
   return new StorageError(
     'unreadable',
     file,
     offset,
-    `${file} cannot be read at offset ${offset}: ${cause.message}. What lies there was acknowledged and ` +
+    `${file} cannot be read at offset ${offset}: ${cause.message}. The data there was acknowledged and ` +
       `is lost on this node, unless the disk can be made to read it. ${REBUILD}`,
     cause,
   );
@@ -226,7 +228,7 @@ export function ioFailedError(file: string, doing: string, cause: unknown): Stor
     file,
     0,
     `${doing} ${file} failed: ${why}. What was acknowledged before is safe; this node stops, since ` +
-      'after a failed write the disk and the memory may differ. See to the disk, then restart it.',
+      'after a failed write the disk and the memory may differ. Fix the disk, then restart the node.',
     cause,
   );
 }

@@ -1,33 +1,32 @@
 /**
- * The file system as the log uses it, injected so that tests and the simulator can put a faulty one
- * in its place. Everything blocking here is used at start-up, for snapshots and when a segment is
- * changed, never on the way of a write, which is `writeThrough` alone. Errors are thrown as they
- * come from the system (with `code`, e.g. ENOSPC).
+ * The file system as the log uses it. Tests and the simulator inject a faulty one. The blocking
+ * methods are used only at startup, for snapshots and when segments change. The write path uses
+ * only `writeThrough`. System errors are thrown unchanged (with `code`, e.g. ENOSPC).
  */
 export interface FileSystem {
   /**
-   * Creates the directory and its parents; no error when it is there. Each is durable only after
-   * syncDirectory of the one that it is in.
+   * Creates the directory and its parents, unless they exist. Each is durable only after
+   * syncDirectory of its parent.
    */
   makeDirectory(path: string): void;
-  /** Names in the directory, sorted; empty when it does not exist. */
+  /** The sorted names in the directory; empty if it does not exist. */
   list(path: string): string[];
   open(path: string, mode: OpenMode): File;
-  /** Replaces `to` when it exists. Durable only after syncDirectory. */
+  /** Replaces `to` if it exists. Durable only after syncDirectory. */
   rename(from: string, to: string): void;
   remove(path: string): void;
   /**
-   * Makes creations, renames and removals in the directory durable, where the system has a way to.
+   * Makes creations, renames and removals in the directory durable, if the system supports that.
    */
   syncDirectory(path: string): void;
   /**
-   * Takes the directory for this process until the returned function is called or the process is
-   * gone. Throws a StorageError `locked` while somebody else has it.
+   * Locks the directory until the returned function is called or the process exits. Throws
+   * StorageError `locked` if it is already locked.
    */
   lock(directory: string): () => void;
 }
 
-/** 'create' makes an empty file, or empties the one that is there. */
+/** 'create' creates an empty file, or truncates an existing one. */
 export type OpenMode = 'read' | 'readWrite' | 'create';
 
 export interface File {
@@ -42,8 +41,8 @@ export interface File {
   /** Writes all of `bytes` at `position`, without flushing. */
   write(bytes: Uint8Array, position: number): void;
   /**
-   * Writes all of `bytes` at `position` and makes them durable, without blocking the caller.
-   * `bytes` must not change until `onDone`. At most one is under way per file.
+   * Writes all of `bytes` at `position` and makes them durable, without blocking. `bytes` must not
+   * change until `onDone`. At most one call per file may be in progress.
    */
   writeThrough(bytes: Uint8Array, position: number, onDone: OnDone): void;
   /** Sets the size; new bytes are zero. */

@@ -1,13 +1,13 @@
 /**
- * # What is on disk
+ * # The disk format
  *
- * One directory per node. All numbers are little-endian; u64 holds whole numbers below 2^53; a crc
- * is CRC-32 (IEEE 802.3). Names carry 16 decimal digits.
+ * One directory per node. All numbers are little-endian; u64 holds integers below 2^53; a crc is
+ * CRC-32 (IEEE 802.3). Names carry 16 decimal digits.
  *
- *     lock                            who has the directory open (see directory-lock.ts)
+ *     lock                            the holder of the directory (see directory-lock.ts)
  *     log-<sequence>.seg              segments of the log, numbered from 1 without a gap
  *     snapshot-<index>.state          the state after applying `index` (see snapshot-format.ts)
- *     log-new                         the state came from elsewhere (see initial-snapshot.ts)
+ *     log-new                         the first snapshot is an initial one (see initial-snapshot.ts)
  *     log-elsewhere                   the segments are in the directory that it names (see log-place.ts)
  *     *.snap                          names of earlier releases (see legacy-names.ts)
  *     *.tmp                           unfinished; removed at the next start
@@ -26,7 +26,7 @@
  *
  * ## Batch
  *
- * What one flush wrote, all or nothing. A new batch is written only after the one before it is
+ * The atomic unit that one flush writes. A new batch is written only after the one before it is
  * durable, so at any time at most one batch in the directory, the last, can be incomplete.
  *
  *     0     u32 crc of bytes 4..31
@@ -60,85 +60,83 @@
  * - An entry (1, 2, 3) at `index` first removes all entries at or above `index` (a conflict: Raft
  *   section 5.3) and is then the last one. `index` is at most the last index plus one.
  * - A hard state replaces the one before it.
- * - A checkpoint is the first record of the first batch of every segment and says what the records
- *   before it came to, so that earlier segments can go. In all segments but the oldest it must
+ * - A checkpoint is the first record of the first batch of every segment and summarizes the records
+ *   before it, so that earlier segments can be removed. In all segments but the oldest it must
  *   agree with what was replayed.
- * - A restart removes all entries: the log goes on behind a snapshot of `index` and `term`.
+ * - A restart removes all entries: the log continues after a snapshot of `index` and `term`.
  * - A trim says that segments below `first segment` are not needed; only then are they removed.
  *
- * Finally the newest snapshot is looked at. If the log ends before its index, or has an entry of
- * another term there, all entries are dropped and the log goes on behind the snapshot. Otherwise
- * entries up to the snapshot may be missing, none behind it may. `commit` is cut to the last index.
+ * Finally the log is compared with the newest snapshot. If the log ends before its index, or has a
+ * different term there, all entries are dropped and the log continues after the snapshot. Otherwise
+ * entries up to the snapshot may be missing, but none after it. `commit` is capped at the last
+ * index.
  *
  * ## Torn tail or hole
  *
- * A power cut may leave any subset of the sectors of the batch that was being written. It was
- * acknowledged to nobody, so it may be erased. The same damage in a batch that was durable means
- * that acknowledged entries are gone, and must never be repaired by forgetting them. They are told
- * apart by what follows. Let b be the first batch that is not whole:
+ * A power cut may leave any subset of the sectors of the batch that was being written. It was never
+ * acknowledged, so it may be erased. The same damage in a batch that was durable means that
+ * acknowledged entries are gone, and must never be repaired by dropping them. The two cases are
+ * distinguished by what follows. Let b be the first batch that is not intact:
  *
- * - A valid batch header with a sequence above b anywhere behind it in the segment (whatever the
- *   state of the records behind that header), or anything but zeros in a later segment, was written
- *   after b had been durable: b is a hole.
+ * - A valid batch header with a sequence above b anywhere after it in the segment (even if its
+ *   records are damaged), or anything but zeros in a later segment, was written after b had been
+ *   durable: b is a hole.
  * - Every segment but the last that was written to must end with a sealed batch; if not, it is a
  *   hole.
  * - A sealed segment has a successor, since the successor's file was durable before the sealing
- *   batch was written; if it is not there, a segment was lost. So was one if numbers are left out
- *   at or above the last trim's `first segment`.
+ *   batch was written; if it is missing, a segment was lost. The same holds for a gap in the
+ *   numbers at or above the last trim's `first segment`.
  * - The first batch of the oldest segment, unless that is segment 1, was durable before the trim
  *   that made it the oldest: it can't be torn.
- * - Else b is the last batch, and taken as torn: it is left out when the segment is written anew
+ * - Otherwise b is the last batch and counts as torn: it is omitted when the segment is rewritten
  *   (see below).
  *
- * So that this does not forgive a disk that damages the last batch later, something is written
- * behind it: after a while without a write, and when the log is closed in good order, the hard
- * state once more (LogStore.confirm), unless the last batch holds nothing but a commit index
- * already. What is last then may be erased without loss. What remains is damage, in that short
- * while, to what is last before a crash.
+ * This rule would also forgive later damage to the last batch. So after a period without writes,
+ * and on a clean shutdown, the hard state is written once more (LogStore.confirm), unless the last
+ * batch already holds only a commit index. The last batch can then be erased without loss. The
+ * remaining risk is damage to the last batch in the short time before a crash.
  *
- * The search for later headers starts behind b where b's own header is whole, and headers name
- * their own offset, segment and sequence, so that data that happens to look like a header is not
- * taken for one. Batches are not aligned: the sector in which b starts also holds the end of the
- * batch before, with the same bytes before and after the write, as every log that relies on
- * "power-safe overwrite" does.
+ * The search for later headers starts after b if b's own header is intact. Headers name their own
+ * offset, segment and sequence, so data that resembles a header is not mistaken for one. Batches
+ * are not aligned: the sector in which b starts also holds the end of the previous batch, with the
+ * same bytes before and after the write. Like many logs, this relies on "power-safe overwrite".
  *
  * ## What a crash leaves behind
  *
  * | crash during | on disk | at the next start |
  * |---|---|---|
  * | a batch | any subset of its sectors | erased as a whole, or kept as a whole if all of it is there |
- * | writing the last segment anew | the old one, and perhaps a .tmp file | done again |
+ * | rewriting the last segment | the old one, and perhaps a .tmp file | done again |
  * | a conflict | the old suffix, and no or part of the batch that replaces it | the old suffix is back: the replacing batch was not acknowledged |
- * | after a conflict | old and new suffix | replay ends with the new one, for ever: nothing is rewritten |
- * | preparing the next segment | a .tmp file, or a segment of zeros behind its header | removed; or used as the next one |
- * | rotation | the sealed segment and an empty or torn successor | the log goes on in the successor |
+ * | after a conflict | old and new suffix | replay ends with the new one, permanently: nothing is rewritten |
+ * | preparing the next segment | a .tmp file, or a segment of zeros after its header | removed; or used as the next one |
+ * | rotation | the sealed segment and an empty or torn successor | the log continues in the successor |
  * | writing a snapshot | a .tmp file | removed |
  * | committing a snapshot | the .tmp file or the whole snapshot, and perhaps older ones | the newest counts, those not kept are removed |
  * | removing segments after a trim | any of those below `first segment` | removed |
  * | installing a received snapshot | the snapshot, and the old log without the restart record | the log conflicts with the snapshot or ends before it: it is restarted again |
  *
- * ## What a start relies on
+ * ## What startup relies on
  *
- * What recovery reads may be in the page cache only, because the process was killed while it was on
- * its way to the disk, or because it never got there: when Linux can't write a page it says so
- * once, and calls the page clean. Programs go on to read it, and the next flush reports success and
- * writes nothing. To write the same bytes into the same place does not help either (see
+ * The data that recovery reads may exist only in the page cache, because the process was killed
+ * during the write, or because the write failed. When Linux cannot write a page, it reports that
+ * once and marks the page clean. Programs can still read it, and the next flush succeeds without
+ * writing anything. Rewriting the same bytes in place does not help either (see
  * SegmentFiles.renew).
  *
- * So the last segment that was written to is written anew before the log is used, as a new file
- * that takes the old one's place, and so is one that was prepared behind it. With them everything
- * is new that may be in doubt: the last batch with its entries and its hard state, the size of the
- * file, and its name. It costs the time to write one segment at most, with the batch by which it
- * may be longer. Earlier segments are not in doubt, since a batch is written only after the one
- * before it is durable, and a segment is prepared, flushed and named before the one before it is
- * sealed. Nor are snapshots: one gets its name when it has been flushed, and is thrown away when
- * that fails.
+ * So before the log is used, the last written segment is rewritten as a new file that replaces the
+ * old one, as is a segment prepared after it. This renews everything that may be in doubt: the last
+ * batch with its entries and hard state, the file's size, and its name. It costs at most the time
+ * to write one segment plus one batch. Earlier segments are not in doubt: a batch is written only
+ * after the previous one is durable, and a segment is prepared, flushed and named before its
+ * predecessor is sealed. Nor are snapshots: one is named only after it has been flushed, and is
+ * discarded if that fails.
  *
  * A write that finds the disk full is repeated in the same way while the log is open: the durable
  * batches and the failed one go into a new file (SegmentFiles.renewLater).
  *
- * Names are flushed with their directory. There a flush that succeeds can be believed: a file
- * system that can't write its journal takes no more changes.
+ * Names are flushed with their directory. A successful directory flush can be trusted, because a
+ * file system that cannot write its journal accepts no more changes.
  */
 export const FORMAT_VERSION = 1;
 
@@ -169,7 +167,7 @@ export const TRIM_BYTES = RECORD_HEADER_BYTES + 8;
 
 const TWO_TO_32 = 4294967296;
 
-/** Writes a whole number below 2^53. */
+/** Writes an integer below 2^53. */
 export function setU64(view: DataView, at: number, value: number): void {
   view.setUint32(at, value >>> 0, true);
   view.setUint32(at + 4, (value / TWO_TO_32) >>> 0, true);

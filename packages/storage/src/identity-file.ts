@@ -4,9 +4,9 @@
  * The file `identity` in a data directory names the history that the data belongs to. It has two
  * lines: a JSON object with the fields of `Identity`, and the CRC-32 of that line in hexadecimal.
  *
- * The committed member list in the log has the same identity, and decides where the two differ. The
- * file is for the times when the log cannot say: before a cluster is bootstrapped on an initial
- * snapshot, and while a damaged log is repaired. Releases without identities ignore it.
+ * The committed member list in the log has the same identity, and takes precedence. The file is for
+ * the times when the log has none: before a cluster is bootstrapped on an initial snapshot, and
+ * while a damaged log is repaired. Releases without identities ignore it.
  */
 import { crcOfRange } from './crc.ts';
 import type { FileSystem } from './file-system.ts';
@@ -17,26 +17,26 @@ export const IDENTITY_FILE = 'identity';
 const ORIGINS = ['bootstrap', 'upgrade', 'import', 'restore', 'recovery'] as const;
 const TEXT = /^[\w.:-]{1,128}$/;
 
-/** How a history began. `upgrade`: it is older than its identity. */
+/** The way in which a history began. `upgrade` means that it is older than its identity. */
 export type IdentityOrigin = (typeof ORIGINS)[number];
 
 export interface Identity {
   /** Unique. Absent until the cluster has committed its first entry. */
   readonly id?: string | undefined;
   readonly origin: IdentityOrigin;
-  /** Names the content of the initial snapshot: up to 128 letters, digits and `_.:-`. */
+  /** Identifies the content of the initial snapshot: up to 128 letters, digits and `_.:-`. */
   readonly base?: string | undefined;
   /** The index of the initial snapshot. Absent when the history began empty. */
   readonly baseIndex?: number | undefined;
 }
 
-/** Durable when it returns. Throws the system's error. */
+/** Writes durably. Throws system errors. */
 export function writeIdentity(fileSystem: FileSystem, directory: string, identity: Identity): void {
   const line = JSON.stringify(identity);
   replaceSmallFile(fileSystem, directory, IDENTITY_FILE, `${line}\n${checksumOf(line)}\n`);
 }
 
-/** Undefined when the file is missing or damaged. */
+/** Returns undefined if the file is missing or damaged. */
 export function readIdentity(fileSystem: FileSystem, directory: string): Identity | undefined {
   try {
     const text = readSmallFile(fileSystem, directory, IDENTITY_FILE) ?? '';
@@ -47,7 +47,7 @@ export function readIdentity(fileSystem: FileSystem, directory: string): Identit
   }
 }
 
-/** The identity in parsed JSON; undefined when it is not one. */
+/** Validates parsed JSON as an identity. Returns undefined if it is invalid. */
 export function identityIn(value: unknown): Identity | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { id, origin: given, base, baseIndex } = value as Record<string, unknown>;

@@ -1,16 +1,17 @@
 /**
- * # A state that came from elsewhere
+ * # Initial snapshots
  *
- * A directory may begin with a snapshot that no log led to. It has no members: those who found a
- * cluster on it are they. A file `log-new` beside it says that segments were never there; without
- * it a node refuses a snapshot without segments, since they would have been lost. Nothing in the
- * directory names a node, so every founder can have a copy. The snapshot has its legacy name until
- * the log refers to it (see legacy-names.ts). Named groups begin in the same way, each with a
- * snapshot in `groups/<group>/` and one `log-new` in `groups/`.
+ * A directory may start with a snapshot that no log led to, from an import or a restore. It names
+ * no members: the nodes that bootstrap a cluster on it become the members. A file `log-new` beside
+ * it records that there never were segments. Without that file, a node refuses a snapshot without
+ * segments, because they must have been lost. Nothing in the directory names a node, so every
+ * initial member can have a copy. The snapshot has its legacy name until the log refers to it (see
+ * legacy-names.ts). Named groups begin in the same way, each with a snapshot in `groups/<group>/`
+ * and one `log-new` in `groups/`.
  *
  * | on disk after a crash | at the next start |
  * |---|---|
- * | `log-new` and the snapshot | the log begins behind it |
+ * | `log-new` and the snapshot | the log begins after it |
  * | the same with a segment | `log-new` is removed |
  */
 import type { FileSystem } from './file-system.ts';
@@ -24,12 +25,12 @@ export const NEW_LOG = 'log-new';
 
 export interface InitialSnapshot {
   readonly fileSystem: FileSystem;
-  /** It is there, and empty. */
+  /** Must exist and be empty. */
   readonly directory: string;
   readonly clusterId: string;
   readonly index: number;
   readonly term: number;
-  /** Such a group has no log in its directory: the journal's directory gets the mark instead. */
+  /** A named group has no log in its directory, so the journal's directory gets the marker. */
   readonly isOfNamedGroup?: boolean;
 }
 
@@ -40,7 +41,7 @@ export function markNewLog(fileSystem: FileSystem, directory: string): void {
   mark.close();
 }
 
-/** The directory can be used once `commit` of the writer is done. */
+/** The directory is usable once the writer's `commit` has completed. */
 export function beginInitialSnapshot(initial: InitialSnapshot): SnapshotWriter {
   const { fileSystem, directory, clusterId, index, term } = initial;
   if (initial.isOfNamedGroup !== true) markNewLog(fileSystem, directory);
@@ -51,7 +52,7 @@ export function beginInitialSnapshot(initial: InitialSnapshot): SnapshotWriter {
   return store.begin({ index, term, membership: NO_MEMBERS }, legacySnapshotName(index));
 }
 
-/** To be called once there is a segment. */
+/** Call this once a segment exists. */
 export function forgetNewLog(
   fileSystem: FileSystem,
   directory: string,

@@ -1,24 +1,24 @@
 /**
  * # Legacy file names
  *
- * Earlier releases wrote `snapshot-<index>.snap` and `log-elsewhere.snap`. Jest takes every `*.snap`
- * file in a project for one of its own, and `jest -u` deletes it. Such files are still read, and are
- * renamed when their directory is opened. Their content is the same under either name.
+ * Earlier releases wrote `snapshot-<index>.snap` and `log-elsewhere.snap`. Jest treats every
+ * `*.snap` file in a project as its own, and `jest -u` deletes it. Such files are still read, and
+ * are renamed when their directory is opened. Their content is the same under either name.
  *
- * An earlier release does not see the new names. It must then either replay a complete log or refuse
- * to start, and never take the directory for an empty one:
+ * An earlier release does not see the new names. It must then either replay a complete log or
+ * refuse to start, and never mistake the directory for an empty one:
  *
  * | directory | an earlier release |
  * |---|---|
  * | the log begins at entry 1 | replays it |
  * | the log begins after a snapshot | refuses: entries are missing |
  * | an initial snapshot, and nothing in the log yet | reads it: it has the legacy name until the log has a batch |
- * | the log is elsewhere and is not found | refuses: it takes the directory `rollback-guard.snap` for a snapshot without a log |
+ * | the log is elsewhere and is not found | refuses: it mistakes the directory `rollback-guard.snap` for a snapshot without a log |
  */
 import type { FileSystem } from './file-system.ts';
 import { indexOfSnapshotName, snapshotName } from './format.ts';
 
-/** An empty directory, since Jest looks at files only. */
+/** An empty directory, because Jest considers only files. */
 export const ROLLBACK_GUARD = 'rollback-guard.snap';
 
 export function legacySnapshotName(index: number): string {

@@ -2,24 +2,24 @@ import { assert } from './assert.ts';
 import { SEGMENT_HEADER_BYTES } from './format.ts';
 
 export interface StorageLimits {
-  /** A segment that has reached this size is sealed and the next one begun; also preallocated. */
+  /** Size at which a segment is sealed and the next one started. Also the preallocated size. */
   readonly segmentBytes: number;
   /**
-   * Entry data kept in memory for readers. Entries that are not yet durable stay beyond it: they
-   * can't be read from anywhere else, and the runtime bounds them by its own limit.
+   * Entry data cached for readers. Entries that are not yet durable are kept beyond this limit:
+   * they exist nowhere else, and the runtime has its own limit on them.
    */
   readonly cacheBytesMax: number;
   readonly cacheEntriesMax: number;
-  /** The same of entries that `release` says are not needed soon. */
+  /** The same for entries that `release` has marked as not needed soon. */
   readonly cacheBytesKept: number;
-  /** First size of each of the two write buffers, and what they shrink back to after a peak. */
+  /** Initial size of each of the two write buffers, to which they shrink after a peak. */
   readonly writeBufferBytes: number;
-  /** Largest batch, one flush: bounds what may pile up while a flush is slow. */
+  /** Largest batch (one flush). Bounds what can pile up during a slow flush. */
   readonly batchBytesMax: number;
-  /** Read at once when entries come from disk. */
+  /** Size of one read when entries come from disk. */
   readonly readBytes: number;
   readonly snapshotChunkBytesMax: number;
-  /** Snapshots that stay: the newest, and this many less one before it. */
+  /** The number of snapshots kept, including the newest. */
   readonly snapshotsKept: number;
 }
 
@@ -35,21 +35,23 @@ export const STORAGE_LIMITS: StorageLimits = {
   snapshotsKept: 1,
 };
 
-/** What `segmentBytes` can be: more than its header, and less than offsets of 32 bits reach. */
+/** The range of `segmentBytes`: larger than the header, and addressable with 32-bit offsets. */
 export const SEGMENT_BYTES_MIN = 2 * SEGMENT_HEADER_BYTES;
 export const SEGMENT_BYTES_MAX = 2 ** 31 - 1 - STORAGE_LIMITS.batchBytesMax;
 
-/** Blocks of 4 KiB with the places of entries that are kept for later segments. */
+/** The number of 4 KiB blocks of entry offsets that are pooled for later segments. */
 export const OFFSET_BLOCKS_KEPT = 512;
 
-/** A snapshot is flushed whenever this much more of it is written. */
+/** A snapshot is flushed each time this much more has been written. */
 export const UNFLUSHED_BYTES = 2 * 1024 * 1024;
 
-/** A removed file shrinks by so much, then there is a pause; unless more than so many files wait. */
+/**
+ * A removed file is shrunk in steps of this size with pauses, unless too many files are waiting.
+ */
 export const FREED_BYTES = 2 * 1024 * 1024;
 export const FREEING_PAUSE_MS = 8;
 export const FREEING_FILES_MAX = 12;
-/** It stays whole for so long, for another process that reads it. */
+/** Delay before shrinking begins, for another process that may still be reading the file. */
 export const FREEING_AFTER_MS = 1_000;
 
 /** Entry data after which a record of the groups' journal ends. */
@@ -58,21 +60,21 @@ export const GROUP_RECORD_BYTES = 256 * 1024;
 /** Records of the groups' journal that are copied between two flushes. */
 export const COPIED_RUNS_MAX = 512;
 
-/** Short records of that journal are joined when there is one more for so many bytes of a segment. */
+/** Short journal records are merged once there is more than one per this many segment bytes. */
 export const SEGMENT_BYTES_PER_RUN = 128;
 export const SHORT_RECORD_BYTES = 8 * 1024;
 
 /** The scrub reads and checks this much at a time; a multiple of the page size. */
 export const SCRUB_PIECE_BYTES = 64 * 1024;
 
-/** Folders in `damaged/`, and their bytes. The oldest go first; the newest stays whatever its size. */
+/** Limits on the folders in `damaged/`. The oldest are removed first; the newest is always kept. */
 export const DAMAGED_FOLDERS_MAX = 10;
 export const DAMAGED_BYTES_MAX = 1024 * 1024 * 1024;
 
 /** Longest cluster id, in bytes of UTF-8. */
 export const CLUSTER_ID_BYTES_MAX = 255;
 
-/** Fills up what is not given; asserts the relations between the limits. */
+/** Fills in defaults, and asserts the relations between the limits. */
 export function storageLimits(given: Partial<StorageLimits> = {}): StorageLimits {
   const limits = { ...STORAGE_LIMITS, ...given };
   assert(limits.segmentBytes >= SEGMENT_BYTES_MIN, 'segmentBytes holds more than the header');

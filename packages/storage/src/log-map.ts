@@ -3,17 +3,16 @@ import { assert } from './assert.ts';
 import type { Segment } from './segment.ts';
 import { TermRuns } from './term-runs.ts';
 
-/** The term of the entry before the first one is not known. */
+/** Marks that the term of the entry before the first one is unknown. */
 const UNKNOWN_TERM: Term = -1;
 
 /**
- * What the records of the log come to: which entries there are, of which term, in which segment at
- * which offset. Recovery and the running store go through the same operations.
- * Invariant: baseIndex <= lastIndex; every index in (baseIndex, lastIndex] is live in exactly one
- * segment.
+ * The index of the log: which entries exist, with their term, segment and offset. Recovery and the
+ * running store use the same operations. Invariant: baseIndex <= lastIndex; every index in
+ * (baseIndex, lastIndex] is live in exactly one segment.
  */
 export class LogMap {
-  /** No entry behind it is a membership; kept by those who add entries. */
+  /** No later entry is a membership entry. Maintained by the callers that add entries. */
   membershipIndexMax: LogIndex = 0;
   #baseIndex: LogIndex = 0;
   #baseTerm: Term = 0;
@@ -51,7 +50,7 @@ export class LogMap {
     return index === this.#baseIndex ? this.#baseTerm : this.#terms.at(index);
   }
 
-  /** Adds an entry to the newest segment; it and all behind it are replaced if they are there. */
+  /** Adds an entry to the newest segment, replacing any entries from `index` on. */
   add(index: LogIndex, term: Term, segment: Segment, offset: number): void {
     if (index <= this.#lastIndex) this.#removeFrom(index);
     assert(index === this.#lastIndex + 1, 'an entry follows the last one or replaces one');
@@ -60,7 +59,7 @@ export class LogMap {
     this.#lastIndex = index;
   }
 
-  /** Forgets all entries: the log goes on behind `index`. */
+  /** Drops all entries: the log continues after `index`. */
   restart(index: LogIndex, term: Term): void {
     for (const segment of this.#segments) segment.cut(0);
     this.#terms.removeFrom(0);
@@ -69,7 +68,7 @@ export class LogMap {
     this.#lastIndex = index;
   }
 
-  /** Forgets the entries up to `index`, whose term is `term`, though they are still on disk. */
+  /** Drops the entries up to `index`, whose term is `term`, although they are still on disk. */
   raiseBase(index: LogIndex, term: Term): void {
     assert(index >= this.#baseIndex, 'the base only rises');
     assert(index <= this.#lastIndex, 'the base stays within the log');
@@ -78,8 +77,8 @@ export class LogMap {
     this.#baseTerm = term;
   }
 
-  /** Sequence of the oldest segment that is needed for the entries behind `index`. */
-  firstSegmentBehind(index: LogIndex): number {
+  /** Sequence of the oldest segment that is needed for the entries after `index`. */
+  firstSegmentAfter(index: LogIndex): number {
     const newest = this.#segments.at(-1);
     assert(newest !== undefined, 'there is a segment');
     for (const segment of this.#segments) {
@@ -88,7 +87,7 @@ export class LogMap {
     return newest.sequence;
   }
 
-  /** Takes out the segments before `sequence`, together with the entries in them. */
+  /** Removes and returns the segments before `sequence`, dropping their entries. */
   takeSegmentsBefore(sequence: number): readonly Segment[] {
     const kept = this.#segments.findIndex((segment) => segment.sequence >= sequence);
     assert(kept >= 0, 'a segment stays');
@@ -101,7 +100,7 @@ export class LogMap {
     return taken;
   }
 
-  /** The segment in which the entry at `index` is. */
+  /** The segment that holds the entry at `index`. */
   locate(index: LogIndex): Segment {
     for (let at = this.#segments.length - 1; at >= 0; at -= 1) {
       const segment = this.#segments[at] as Segment;

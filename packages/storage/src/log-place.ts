@@ -1,17 +1,17 @@
 /**
- * # A log with a directory of its own
+ * # A separate log directory
  *
- * Segments may lie in another directory than the rest, on a disk of their own. The data directory
- * then has a file `log-elsewhere` with the path of that directory. It decides where the log is:
- * without it a node that has no snapshot yet would start empty, its votes forgotten, when the log's
- * disk is not mounted or its setting was taken out. ROLLBACK_GUARD does the same for releases that
- * do not know this file.
+ * Segments may be kept in a separate directory, for example on their own disk. The data directory
+ * then has a file `log-elsewhere` with that directory's path. The file is authoritative. Without
+ * it, a node that has no snapshot yet would start empty and forget its votes if the log's disk were
+ * not mounted or the setting were removed. ROLLBACK_GUARD does the same for releases that do not
+ * know this file.
  *
- * A log in the data directory is moved when the other one is named for the first time:
+ * A log in the data directory ("here") is moved when a log directory ("there") is first configured:
  *
  * | on disk after a crash | at the next start |
  * |---|---|
- * | `log-move.tmp` there, some of the segments behind it, all of them here | what is there is removed, and copied again |
+ * | `log-move.tmp` and some segments there, all segments here | what is there is removed, and copied again |
  * | `log-elsewhere` here, all of the segments there, some still here | those here are removed |
  */
 import { logMissingError, logElsewhereError, twoLogsError } from './errors.ts';
@@ -23,20 +23,22 @@ const ELSEWHERE = 'log-elsewhere';
 const LEGACY_ELSEWHERE = 'log-elsewhere.snap';
 export const ELSEWHERE_NAMES = [LEGACY_ELSEWHERE, ELSEWHERE];
 const ELSEWHERE_TEMPORARY = 'log-elsewhere.tmp';
-/** Beside a copy that is not whole; removed with all that is temporary. */
+/** Marks an incomplete copy. Removed with the other temporary files. */
 const MOVING = 'log-move.tmp';
 
 export interface LogPlace {
   readonly fileSystem: FileSystem;
-  /** Where the snapshots are. */
+  /** The directory of the snapshots. */
   readonly directory: string;
-  /** Where the segments are; may be the same. */
+  /** The directory of the segments, which may be the same. */
   readonly logDirectory: string;
 }
 
 type DataDirectory = Pick<LogPlace, 'fileSystem' | 'directory'>;
 
-/** Sees to it that the log is where it is to be. Both directories are there, and locked. */
+/**
+ * Moves the log to its configured directory if needed. Both directories must exist and be locked.
+ */
 export function settleLog(place: LogPlace): void {
   const { fileSystem, directory, logDirectory } = place;
   const former = readElsewhere(place);
@@ -58,7 +60,7 @@ export function settleLog(place: LogPlace): void {
   for (const name of here) fileSystem.remove(`${directory}/${name}`);
 }
 
-/** To be called as soon as there is a segment, and before anything is written to it. */
+/** Call this as soon as a segment exists, and before anything is written to it. */
 export function noteLogDirectory(place: LogPlace): void {
   const { fileSystem, directory, logDirectory } = place;
   if (directory === logDirectory) return;
@@ -71,7 +73,7 @@ export function noteLogDirectory(place: LogPlace): void {
   fileSystem.syncDirectory(directory);
 }
 
-/** Where the log of a data directory is, by what is in that. */
+/** The log directory that a data directory's files point to. */
 export function logDirectoryOf(place: DataDirectory): string {
   return readElsewhere(place) ?? place.directory;
 }
@@ -82,7 +84,7 @@ function readElsewhere(place: DataDirectory): string | undefined {
   return Buffer.from(contentOf(place.fileSystem, `${place.directory}/${name}`)).toString('utf8');
 }
 
-/** Where both exist, the legacy one was written last, after a rollback. */
+/** If both exist, the legacy one was written last, after a rollback. */
 function markerIn({ fileSystem, directory }: DataDirectory): string | undefined {
   const names = fileSystem.list(directory);
   return ELSEWHERE_NAMES.find((name) => names.includes(name));
@@ -116,7 +118,7 @@ function contentOf(fileSystem: FileSystem, path: string): Uint8Array {
   }
 }
 
-/** Zeros at the end take no room. */
+/** Trailing zeros are written as a hole, and take no space. */
 function writeDurably(fileSystem: FileSystem, path: string, bytes: Uint8Array): void {
   const file = fileSystem.open(path, 'create');
   try {

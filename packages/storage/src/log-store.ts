@@ -29,32 +29,32 @@ import type { LogUpkeep } from './upkeep/upkeep.ts';
 export interface LogStoreOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** For the segments of the log, perhaps on a disk of their own; `directory` when absent. */
+  /** A separate directory for the segments, for example on its own disk. Default: `directory`. */
   readonly logDirectory?: string | undefined;
-  /** At most CLUSTER_ID_BYTES_MAX bytes of UTF-8; the directory is bound to it for ever. */
+  /** At most CLUSTER_ID_BYTES_MAX bytes of UTF-8. The directory is bound to it permanently. */
   readonly clusterId: string;
   readonly nodeId: number;
   readonly limits?: Partial<StorageLimits>;
   /**
-   * Called once, with the error, when a write or flush failed or a segment could not be made:
-   * nothing more will become durable, and the owner must end the node.
+   * Called once if a write, a flush or the creation of a segment fails. Nothing more will become
+   * durable, and the owner must stop the node.
    */
   readonly onFatal?: (error: Error) => void;
-  /** 'wait': on a full disk flushes wait until `upkeep.retry` succeeds. 'fail' when absent. */
+  /** With 'wait', flushes on a full disk wait until `upkeep.retry` succeeds. Default: 'fail'. */
   readonly whenFull?: 'fail' | 'wait' | undefined;
 }
 
-/** What the opener may want to report. */
+/** Findings of the recovery, which the caller may want to log. */
 export interface RecoveryReport {
   readonly repaired: RepairedTail | undefined;
-  /** The log was dropped behind a newer snapshot, as after a crash during its installation. */
+  /** True if the log was dropped for a newer snapshot, as after a crash during its installation. */
   readonly isRestarted: boolean;
 }
 
 /**
- * The durable log, hard state and snapshots of one node. Everything that changes the log is
- * buffered, visible to readers at once, and durable after flush(). Callbacks
- * may call any method. The disk format and its recovery are described in format.ts.
+ * The durable log, hard state and snapshots of one node. Changes to the log are buffered, visible
+ * to readers at once, and durable after flush(). Callbacks may call any method. format.ts describes
+ * the disk format and its recovery.
  */
 export class LogStore implements LogReader {
   readonly recovery: RecoveryReport;
@@ -67,8 +67,9 @@ export class LogStore implements LogReader {
   readonly #snapshots: SnapshotStore;
 
   /**
-   * Opens the directory, making it when it is not there, and recovers what is in it; blocks. Throws
-   * a StorageError (see StorageErrorCode) when it can't be used, or the system's own error.
+   * Opens or creates the directory, and recovers its contents. Blocks.
+   *
+   * @throws StorageError if the directory is unusable; system errors
    */
   static open(options: LogStoreOptions): LogStore {
     const { fileSystem, directory } = options;
@@ -86,7 +87,7 @@ export class LogStore implements LogReader {
   private constructor(options: LogStoreOptions, logDirectory: string, unlock: () => void) {
     const { fileSystem, directory, clusterId, nodeId } = options;
     const limits = storageLimits(options.limits);
-    // Makes what is listed durable, before anything is removed in reliance on it.
+    // Makes the listed files durable, before anything is removed in reliance on them.
     fileSystem.syncDirectory(directory);
     if (logDirectory !== directory) fileSystem.syncDirectory(logDirectory);
     const names = removeTemporary(fileSystem, directory);
@@ -114,7 +115,7 @@ export class LogStore implements LogReader {
     this.#renameLegacyFiles();
   }
 
-  /** The last one set; commit <= lastIndex() when the log was opened. */
+  /** The last hard state that was set. On opening, commit <= lastIndex(). */
   hardState(): HardState {
     return this.#writer.hardState;
   }
@@ -131,9 +132,7 @@ export class LogStore implements LogReader {
     return this.#map.term(index);
   }
 
-  /**
-   * Entries above the persisted index and the newest before it come from memory, others from disk.
-   */
+  /** Recent and unpersisted entries come from memory, older ones from disk. */
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
     assert(from >= this.firstIndex(), 'entries(): from >= firstIndex');
     assert(from <= to, 'entries(): from <= to');
@@ -151,9 +150,9 @@ export class LogStore implements LogReader {
   }
 
   /**
-   * Adds consecutive entries; buffered. If the first is at or below lastIndex(), it and all behind
-   * it are replaced; it must be above the snapshot's index unless the log holds older entries. The
-   * data is copied for the disk at once; see TailCache for when it is kept.
+   * Buffers consecutive entries. If the first is at or below lastIndex(), it and all later entries
+   * are replaced. It must be above the snapshot's index, unless the log holds older entries. The
+   * data is copied for the disk at once; TailCache may also keep a reference.
    */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
@@ -165,10 +164,7 @@ export class LogStore implements LogReader {
     this.#cache.evict(this.persistedIndex);
   }
 
-  /**
-   * Entries up to `index` are not needed soon: they may be left to the disk as soon as they are
-   * there.
-   */
+  /** Marks the entries up to `index` as not needed soon, so they can be evicted once durable. */
   release(index: LogIndex): void {
     this.#cache.release(index);
     this.#cache.evict(this.persistedIndex);
@@ -180,25 +176,23 @@ export class LogStore implements LogReader {
   }
 
   /**
-   * Makes everything buffered so far durable. While a flush is under way further ones wait, and go
-   * out together in the next. `onDone` is called in order of the calls: with a StorageError
-   * `ioFailed` or `closed` when it did not work (every later call fails too), before flush()
-   * returns when there is nothing to write.
+   * Makes everything buffered so far durable. Calls during a flush share the next one. Callbacks
+   * run in call order, and synchronously if there is nothing to write. On failure they receive
+   * StorageError `ioFailed` or `closed`, as do those of all later calls.
    */
   flush(onDone: OnDone): void {
     this.#writer.flush(onDone);
   }
 
   /**
-   * Called when nothing has been written for a while: what was written last gets something behind
-   * it, so that damage to it is told from a write that a power cut interrupted, and refused. Does
-   * nothing when that has been done.
+   * Call this after a period without writes. Appends a small batch after the last one, so that
+   * later damage to that one is refused instead of being mistaken for a torn write. Idempotent.
    */
   confirm(): void {
     this.#writer.confirm();
   }
 
-  /** Everything up to here is durable; falls when entries are replaced. <= lastIndex(). */
+  /** Everything up to here is durable. Decreases when entries are replaced. <= lastIndex(). */
   get persistedIndex(): LogIndex {
     return this.#writer.persistedIndex;
   }
@@ -208,7 +202,7 @@ export class LogStore implements LogReader {
     return this.#writer.persistedHardState;
   }
 
-  /** Bytes of all segments, without what is preallocated. */
+  /** Bytes used in all segments, excluding preallocated space. */
   get logBytes(): number {
     let bytes = 0;
     for (const segment of this.#map.segments) bytes += segment.usedBytes;
@@ -216,33 +210,32 @@ export class LogStore implements LogReader {
   }
 
   /**
-   * Gives up entries up to `index`, which the snapshot must cover: segments that hold nothing else
-   * are removed, once a record that says so is durable (this starts a flush). The rest stays
-   * readable.
+   * Releases the entries up to `index`, which the snapshot must cover. Starts a flush of a trim
+   * record, and then removes the segments that hold nothing else. The rest stays readable.
    */
   truncatePrefix(index: LogIndex): void {
     assert(index <= this.snapshot().index, 'truncatePrefix(): the snapshot covers what is removed');
-    this.#writer.trim(this.#map.firstSegmentBehind(index));
+    this.#writer.trim(this.#map.firstSegmentAfter(index));
     this.flush(() => {});
   }
 
   /**
-   * Starts a snapshot, of one's own state or received. Several may be under way. Its membership and
-   * id are stored with it. Throws the system's error when the file can't be made.
+   * Starts a local or received snapshot. Several may be in progress. Throws a system error if the
+   * file cannot be created.
    */
   beginSnapshot(metadata: SnapshotMetadata): SnapshotWriter {
     return this.#snapshots.begin(metadata);
   }
 
-  /** A reader of the newest snapshot, to be closed; undefined when there is none. */
+  /** Opens the newest snapshot, if there is one. The caller must close it. */
   openSnapshot(): SnapshotReader | undefined {
     return this.#snapshots.openNewest();
   }
 
   /**
-   * Restarts the log behind a received snapshot, which was committed and is the newest: all entries
-   * are dropped, lastIndex() is its index. The log says so after the next flush; after a crash
-   * before that, opening finds the snapshot ahead of the log and does it again.
+   * Restarts the log after a received snapshot, which must be committed and the newest. All entries
+   * are dropped, and lastIndex() becomes its index. This is durable after the next flush. After a
+   * crash before that, recovery finds the snapshot ahead of the log and repeats the restart.
    */
   installSnapshot(metadata: SnapshotMetadata): void {
     assert(
@@ -252,14 +245,14 @@ export class LogStore implements LogReader {
     assert(metadata.term === this.snapshot().term, 'installSnapshot(): it is the newest snapshot');
     this.#writer.restart(metadata.index, metadata.term);
     this.#cache.restart(metadata.index + 1);
-    this.#writer.trim(this.#map.firstSegmentBehind(metadata.index));
+    this.#writer.trim(this.#map.firstSegmentAfter(metadata.index));
     this.flush(() => {});
   }
 
   /**
-   * Ends the use of the directory: what was not flushed is lost, snapshots under way are aborted,
-   * the waiting flushes get the error `closed`. `onClosed` is called when nothing is under way any
-   * more and the directory may be opened again, perhaps before close() returns.
+   * Closes the store. Unflushed data is lost, snapshots in progress are aborted, and waiting
+   * flushes fail with `closed`. `onClosed` is called, possibly synchronously, when all I/O has
+   * ended and the directory may be opened again.
    */
   close(onClosed: () => void = () => {}): void {
     this.#snapshots.close();
@@ -286,14 +279,14 @@ export class LogStore implements LogReader {
   }
 }
 
-/** Names that stay. */
+/** Removes temporary files, and returns the remaining names. */
 export function removeTemporary(fileSystem: FileSystem, directory: string): string[] {
   const names = fileSystem.list(directory);
   for (const name of names.filter(isTemporaryName)) fileSystem.remove(`${directory}/${name}`);
   return names.filter((name) => !isTemporaryName(name));
 }
 
-/** Makes the directories, and takes all of them or none. */
+/** Creates the directories, and locks all of them or none. */
 function lockAll(fileSystem: FileSystem, directories: ReadonlySet<string>): () => void {
   const unlocks: (() => void)[] = [];
   const unlockAll = (): void => unlocks.forEach((unlock) => unlock());
@@ -310,8 +303,8 @@ function lockAll(fileSystem: FileSystem, directories: ReadonlySet<string>): () =
 }
 
 /**
- * A log without segments is new, unless there are snapshots; or if it is said to be, see
- * initial-snapshot.ts.
+ * A log without segments is new if there are no snapshots, or if it is marked as new (see
+ * initial-snapshot.ts).
  */
 function createFirstSegment(
   segments: string[],

@@ -23,46 +23,44 @@ export interface LogWriterOptions {
 }
 
 /**
- * The writing side: two buffers that take turns, one write under way at most, and the change from
- * one segment to the next. Whatever is buffered during a write goes out in the next one (group
- * commit).
+ * The write side of the log: two alternating buffers, at most one write in progress, and segment
+ * rotation. Everything buffered during a write goes out in the next one (group commit).
  */
 export class LogWriter {
-  /** Told how far the log is durable now, after each write. */
+  /** Called after each write with the persisted index. */
   onPersisted: (index: LogIndex) => void = () => {};
   readonly #options: LogWriterOptions;
   readonly #map: LogMap;
   #hardState: HardState;
   #firstSegment: number;
-  /** Where the batch goes that is being filled; its file has been made. */
+  /** The segment of the batch being filled. Its file exists. */
   #segment: Segment;
   readonly #next: NextSegment;
   #filling: BatchBuffer;
   #spare: BatchBuffer;
   #isWriting = false;
-  /** Wait for the write under way, and for the next one. */
+  /** Callbacks that wait for the current write, and for the next one. */
   #waitingNow: OnDone[] = [];
   #waitingNext: OnDone[] = [];
   #persistedIndex: LogIndex;
-  /** What persistedIndex becomes when the write under way is done. */
+  /** The value of persistedIndex once the current write completes. */
   #writtenIndex: LogIndex;
   /** The same for the hard state. */
   #persistedHardState: HardState;
   #writtenHardState: HardState;
   readonly #trimmed: TrimmedSegments;
   /**
-   * What is being filled holds nothing but a hard state whose term and vote are durable already.
+   * True if the batch being filled holds at most a hard state whose term and vote are already
+   * durable.
    */
   #isHint = true;
-  /**
-   * The same of the batch that was written last: whatever else was written has a batch behind it.
-   */
+  /** The same for the last batch written, so that every other batch has one after it. */
   #isConfirmed = false;
   #isRollWanted = false;
   #waitsForSpace: boolean;
   /** No write begins until `retry` has succeeded. */
   #fullDisk: Error | undefined;
-  /** The batch that was handed to the disk last, until it is durable. */
+  /** The last batch submitted to the disk, until it is durable. */
   #unwritten: { segment: Segment; bytes: Uint8Array; position: number } | undefined;
   #failure: Error | undefined;
   #isClosed = false;
@@ -91,7 +89,7 @@ export class LogWriter {
     return this.#hardState;
   }
 
-  /** The last one that is durable. */
+  /** The last hard state that is durable. */
   get persistedHardState(): HardState {
     return this.#persistedHardState;
   }
@@ -108,12 +106,12 @@ export class LogWriter {
     return this.#next.ready;
   }
 
-  /** Where the durable batches of a segment end. */
+  /** The offset at which a segment's durable batches end. */
   durableEnd(segment: Segment): number {
     return this.#unwritten?.segment === segment ? this.#unwritten.position : segment.usedBytes;
   }
 
-  /** Brings the commit of the hard state between the snapshot's index and the log's last. */
+  /** Clamps the hard state's commit between the snapshot's index and the log's last index. */
   clampCommit(snapshotIndex: LogIndex): void {
     const { term, vote, commit } = this.#hardState;
     const clamped = Math.min(Math.max(commit, snapshotIndex), this.#map.lastIndex);
@@ -139,7 +137,7 @@ export class LogWriter {
     this.#filling.putHardState(hardState);
   }
 
-  /** All entries are dropped; those up to `index` are durable in a snapshot. */
+  /** Drops all entries. Those up to `index` are durable in a snapshot. */
   restart(index: LogIndex, term: Term): void {
     this.#isHint = false;
     this.#filling.putRestart(index, term);
@@ -148,7 +146,7 @@ export class LogWriter {
     this.#writtenIndex = index;
   }
 
-  /** Segments before `firstSegment` are not needed; removes them after the next flush. */
+  /** Removes the segments before `firstSegment` after the next flush. */
   trim(firstSegment: number): void {
     assert(firstSegment <= this.#segment.sequence, 'the segment being written stays');
     if (firstSegment <= this.#firstSegment) return;
@@ -169,8 +167,8 @@ export class LogWriter {
   }
 
   /**
-   * Writes the hard state once more if what was written last has nothing behind it: from then on,
-   * damage to that can be told from a torn write.
+   * Writes the hard state again if no batch follows the last real one. Damage to that one can then
+   * be distinguished from a torn write.
    */
   confirm(): void {
     if (this.#isConfirmed || !this.#isHint || this.#isWriting) return;
@@ -183,13 +181,13 @@ export class LogWriter {
     if (!this.#isWriting && !this.#next.isPreparing) this.#writeHardState();
   }
 
-  /** The prepared segment is damaged: a new file takes its place. */
+  /** Replaces a damaged prepared segment with a new file. */
   prepareAgain(): void {
     this.#next.drop();
     this.#next.prepare(this.#segment.sequence + 1);
   }
 
-  /** Repeats what found the disk full. A failed write is never repeated in place: see format.ts. */
+  /** Retries after a full disk. A failed write is never repeated in place: see format.ts. */
   retry(): void {
     if (!this.#fullDisk || this.#failure || this.#isWriting || this.#next.isPreparing) return;
     if (this.#unwritten === undefined) {
@@ -235,7 +233,7 @@ export class LogWriter {
     this.flush(() => {});
   }
 
-  /** Everything up to `index` stays durable, what is behind it is replaced. */
+  /** Entries up to `index` stay durable; later ones are being replaced. */
   #unpersist(index: LogIndex): void {
     this.#persistedIndex = Math.min(this.#persistedIndex, index);
     this.#writtenIndex = Math.min(this.#writtenIndex, index);
@@ -318,7 +316,7 @@ export class LogWriter {
     } else if (error) this.#fail(ioFailedError(directory, 'preparing a segment in', error));
   };
 
-  /** What is still under way must not meet the next owner of the directory. */
+  /** I/O in progress must end before another process can own the directory. */
   #unlockWhenIdle(): void {
     if (this.#isWriting || this.#next.isPreparing) return;
     this.#options.unlock();

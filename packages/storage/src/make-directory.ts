@@ -2,9 +2,9 @@ import { dirname } from 'node:path';
 import type { FileSystem } from './file-system.ts';
 
 /**
- * Makes a directory, and those above it that are missing, and makes them durable: a file is gone
- * after a power cut if a directory on the way to it is. Those that are there are flushed too, since
- * whoever made them may not have done so.
+ * Creates a directory and its missing parents, and makes them durable: a power cut that loses a
+ * directory loses all files below it. Existing parents are flushed too, because their creator may
+ * not have done so.
  */
 export function makeDurableDirectory(fileSystem: FileSystem, path: string): void {
   fileSystem.makeDirectory(path);

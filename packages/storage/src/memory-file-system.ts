@@ -2,16 +2,13 @@ import { assert } from './assert.ts';
 import { lockedError } from './errors.ts';
 import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
 
-/**
- * Files that live as long as this object: for a log that nobody needs later. What is to be done
- * later is done when the owner lets it, by the function that it gave for that.
- */
+/** An in-memory file system, for a log that need not survive. The owner schedules its callbacks. */
 export class MemoryFileSystem implements FileSystem {
   readonly #files = new Map<string, Content>();
   readonly #locked = new Set<string>();
   readonly #later: (action: () => void) => void;
 
-  /** @param later runs `action` once, soon, but not at once */
+  /** @param later runs `action` once, asynchronously */
   constructor(later: (action: () => void) => void) {
     this.#later = later;
   }
@@ -56,7 +53,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
-/** The bytes of one file, whatever it is called. */
+/** The bytes of one file, independent of its name. */
 class Content {
   bytes = new Uint8Array();
 }

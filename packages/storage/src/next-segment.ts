@@ -2,7 +2,7 @@ import type { OnDone } from './file-system.ts';
 import type { Segment } from './segment.ts';
 import type { SegmentFiles } from './segment-files.ts';
 
-/** The segment after the current one. It is made early, so that it is ready when needed. */
+/** The segment after the current one. It is created early, so that it is ready when needed. */
 export class NextSegment {
   /** Undefined until it is durable. */
   ready: Segment | undefined;
@@ -16,7 +16,7 @@ export class NextSegment {
     this.#onPrepared = onPrepared;
   }
 
-  /** Does nothing if it is ready, or being made. */
+  /** Does nothing if the segment is ready or being created. */
   prepare(sequence: number): void {
     if (this.isPreparing || this.ready !== undefined) return;
     this.isPreparing = true;
@@ -27,7 +27,7 @@ export class NextSegment {
     }
   }
 
-  /** Closes its file; the next `prepare` replaces that. */
+  /** Closes its file, which the next `prepare` replaces. */
   drop(): void {
     this.ready?.closeFile();
     this.ready = undefined;

@@ -2,14 +2,14 @@ import type { File, OnDone } from './file-system.ts';
 import { UNFLUSHED_BYTES } from './limits.ts';
 
 /**
- * Flushes a long file while it is written. One flush of all of it would occupy the disk for so long that the
- * log's flushes, and with them all writes, wait behind it.
+ * Flushes a large file incrementally while it is written. A single flush at the end would occupy
+ * the disk long enough to delay the log's flushes, and with them all writes.
  */
 export class PacedFlush {
   readonly #file: File;
   #bytes = 0;
   #isFlushing = false;
-  /** The system reports a failure to one flush only: later ones succeed without the lost bytes. */
+  /** The system reports a failure to only one flush. Later ones succeed without the lost bytes. */
   #failure: Error | undefined;
   #onDone: OnDone | undefined;
 
@@ -29,13 +29,13 @@ export class PacedFlush {
     });
   }
 
-  /** Makes all of the file durable. */
+  /** Makes the whole file durable. */
   finish(onDone: OnDone): void {
     if (this.#isFlushing) this.#onDone = onDone;
     else this.#file.syncLater((error) => onDone(this.#failure ?? error));
   }
 
-  /** The file is closed: no other flush begins. */
+  /** Call this when the file is closed, so that no further flush starts. */
   cancel(): void {
     this.#onDone = undefined;
   }

@@ -27,18 +27,18 @@ import { RemovedFiles } from './removed-files.ts';
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', create: 'w+' };
 
 /**
- * A directory that can't be flushed: the user may enter it but not read it, or its file system, read-only
- * as a rule, knows nothing of the kind.
+ * Errors of a directory that cannot be flushed: the user may enter it but not read it, or its file
+ * system (usually read-only) does not support it.
  */
 const UNFLUSHABLE: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EBADF']);
 
 type CallBack = (onDone: OnDone, error: Error | undefined) => void;
 
 const removedFiles = new RemovedFiles();
-/** The inode of each descriptor of a RealFile: these go on reading a file that is removed. */
+/** The inode of each open RealFile, which must stay readable after its file is removed. */
 const inodesInUse = new Map<number, number>();
 
-/** The system's own file system. Paths use `/`, which node:fs takes everywhere. */
+/** The real file system. Paths use `/`, which node:fs accepts on all platforms. */
 export class RealFileSystem implements FileSystem {
   readonly #callBack: CallBack;
   readonly #io: BackgroundIo;
@@ -52,7 +52,9 @@ export class RealFileSystem implements FileSystem {
     this.#callBack = callBack;
   }
 
-  /** Not by mkdir's own `recursive`: it tries for ever where a file system takes no new directory (/proc). */
+  /**
+   * Avoids mkdir's `recursive`, which loops forever on a file system that refuses new ones (/proc).
+   */
   makeDirectory(path: string): void {
     try {
       mkdirSync(path, PRIVATE_DIRECTORY);
@@ -83,8 +85,9 @@ export class RealFileSystem implements FileSystem {
   }
 
   /**
-   * The name is gone at once. Pages and blocks are freed by whoever closes the file last, which takes long for a
-   * large one: that is left to the thread pool, and nothing waits for it. Another process that has it open may see it shrink.
+   * Removes the name at once. The last close frees pages and blocks, which is slow for a large
+   * file, so that happens in the background. Another process that has the file open may see it
+   * shrink.
    */
   remove(path: string): void {
     const descriptor = keepOpen(path);
@@ -96,7 +99,7 @@ export class RealFileSystem implements FileSystem {
   }
 
   syncDirectory(path: string): void {
-    // Windows has no way to flush a directory, and orders such changes by its journal.
+    // Windows cannot flush a directory, and orders such changes through its journal.
     if (process.platform === 'win32') return;
     try {
       flushDirectory(path);
@@ -111,9 +114,8 @@ export class RealFileSystem implements FileSystem {
 }
 
 /**
- * A write-through is one system call where the system has O_DSYNC (Linux): a second
- * descriptor with that flag, so that plain writes don't wait for the disk. Elsewhere it is a write
- * and a flush.
+ * On Linux, a write-through is one system call on a second descriptor with O_DSYNC, so that plain
+ * writes do not wait for the disk. Elsewhere it is a write followed by a flush.
  */
 class RealFile implements File {
   readonly #path: string;
@@ -198,7 +200,9 @@ class RealFile implements File {
     this.#jobs += 1;
   }
 
-  /** The descriptors stay until jobs under way are done: their numbers would go to other files. */
+  /**
+   * Descriptors stay open until running jobs end, or their numbers could be reused by other files.
+   */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -220,7 +224,7 @@ class RealFile implements File {
   }
 }
 
-/** Undefined where the system or the file system has no direct I/O. */
+/** Returns undefined if the system or the file system has no direct I/O. */
 function openDirect(path: string): number | undefined {
   if (process.platform !== 'linux') return undefined;
   try {
@@ -230,7 +234,7 @@ function openDirect(path: string): number | undefined {
   }
 }
 
-/** undefined where the file can't be opened, or an open one would keep its name. */
+/** Returns undefined if the file cannot be opened, or if holding it open would keep its name. */
 function keepOpen(path: string): number | undefined {
   if (process.platform === 'win32') return undefined;
   try {

@@ -11,11 +11,11 @@ import type { SegmentFiles } from './segment-files.ts';
 import { type LoadedSegment, SegmentLoader } from './segment-loader.ts';
 import { scanSegment, type SegmentScan } from './segment-scan.ts';
 
-/** A torn tail that was erased: nothing in it had been acknowledged. */
+/** A torn tail that was erased. Nothing in it had been acknowledged. */
 export interface RepairedTail {
   readonly file: string;
   readonly offset: number;
-  /** From `offset` to the last byte that was not zero, at least. */
+  /** The length from `offset` to at least the last non-zero byte. */
   readonly bytes: number;
 }
 
@@ -25,7 +25,7 @@ export interface RecoveredLog {
   /** The sequence number of the next batch. */
   readonly nextSequence: number;
   readonly firstSegment: number;
-  /** Where the next batch goes; the newest in `map`. */
+  /** The segment for the next batch; the newest in `map`. */
   readonly current: Segment;
   /** Prepared for when the current one is full. */
   readonly prepared: Segment | undefined;
@@ -46,8 +46,8 @@ export interface RecoveryOptions {
 }
 
 /**
- * Reads all segments in the directory (there is at least one), decides what is a torn tail and what
- * a hole as format.ts says, repairs the one and throws for the other.
+ * Reads all segments in the directory, of which there must be at least one. Repairs a torn tail and
+ * throws for a hole, by the rules in format.ts.
  */
 export function recoverLog(options: RecoveryOptions, names: readonly string[]): RecoveredLog {
   const sequences = names.map(sequenceOfName).filter((sequence) => sequence !== undefined);
@@ -58,7 +58,7 @@ export function recoverLog(options: RecoveryOptions, names: readonly string[]): 
   return walk.finish(leftovers);
 }
 
-/** The numbers at the end of the list that follow one another; those before were being removed. */
+/** Returns the final run of consecutive numbers. Earlier segments were being removed. */
 function consecutiveTail(sequences: readonly number[]): readonly number[] {
   let start = sequences.length - 1;
   while (start > 0 && sequences[start - 1] === (sequences[start] as number) - 1) start -= 1;
@@ -70,10 +70,10 @@ class RecoveryWalk {
   readonly #run: readonly number[];
   readonly #replay = new Replay();
   #nextSequence: number | undefined;
-  /** The last segment that was written to, until a later one turns out to have been. */
+  /** The last written segment found so far. */
   #last: { readonly loaded: Loaded; readonly scan: SegmentScan } | undefined;
   readonly #loader = new SegmentLoader();
-  readonly #virgins: Segment[] = [];
+  readonly #unwritten: Segment[] = [];
 
   constructor(options: RecoveryOptions, run: readonly number[]) {
     this.#options = options;
@@ -84,7 +84,7 @@ class RecoveryWalk {
   readAll(): void {
     for (const sequence of this.#run) {
       const loaded = this.#load(sequence);
-      if (loaded.isVirgin) this.#virgins.push(loaded.segment);
+      if (loaded.isUnwritten) this.#unwritten.push(loaded.segment);
       else this.#readWritten(loaded);
     }
   }
@@ -92,7 +92,7 @@ class RecoveryWalk {
   finish(leftovers: readonly number[]): RecoveredLog {
     this.#checkSuccessors();
     this.#checkNoneMissing(leftovers);
-    this.#writeAnew();
+    this.#rewriteTail();
     const [current, prepared] = this.#currentAndPrepared();
     this.#removeUnneeded(leftovers);
     return {
@@ -122,26 +122,26 @@ class RecoveryWalk {
     this.#replay.map.addSegment(segment);
     for (const at of scan.batches) this.#replay.applyBatch(segment, bytes, at);
     if (scan.laterHeaderAt !== undefined) {
-      const what = `the batch there is not whole, but a later one was written at ${scan.laterHeaderAt}`;
+      const what = `the batch there is incomplete, but a later one was written at ${scan.laterHeaderAt}`;
       throw this.#corrupt(segment, scan.end, what);
     }
     if (scan.nextSequence === undefined) {
-      throw this.#corrupt(segment, scan.end, 'the first batch of the oldest segment is not whole');
+      throw this.#corrupt(segment, scan.end, 'the first batch of the oldest segment is incomplete');
     }
     segment.usedBytes = scan.end;
     this.#nextSequence = scan.nextSequence;
     this.#last = { loaded, scan };
   }
 
-  /** Something was written to `later`: the segment before it had been sealed, durably. */
+  /** `later` has been written to, so its predecessor must have been sealed durably. */
   #checkSealedBefore(later: Segment): void {
-    const virgin = this.#virgins[0];
-    if (virgin !== undefined) {
-      const what = `it is empty, but ${later.path} behind it is not`;
-      throw this.#corrupt(virgin, SEGMENT_HEADER_BYTES, what);
+    const unwritten = this.#unwritten[0];
+    if (unwritten !== undefined) {
+      const what = `it is empty, but ${later.path} after it is not`;
+      throw this.#corrupt(unwritten, SEGMENT_HEADER_BYTES, what);
     }
     if (this.#last === undefined || this.#last.scan.isSealed) return;
-    const what = `its end is not whole, but ${later.path} behind it was written to`;
+    const what = `its end is incomplete, but ${later.path} after it was written to`;
     throw this.#corrupt(this.#last.loaded.segment, this.#last.scan.end, what);
   }
 
@@ -150,28 +150,28 @@ class RecoveryWalk {
     const first = this.#run[0] as number;
     if (this.#last === undefined) {
       if (first !== 1) throw this.#missing(`${directory}/${segmentName(first - 1)}`);
-    } else if (this.#last.scan.isSealed && this.#virgins.length === 0) {
+    } else if (this.#last.scan.isSealed && this.#unwritten.length === 0) {
       const next = this.#last.loaded.segment.sequence + 1;
       throw this.#missing(`${directory}/${segmentName(next)}`);
     }
-    const extra = this.#virgins[1];
+    const extra = this.#unwritten[1];
     if (extra === undefined) return;
-    const what = `it is empty, but ${extra.path} was prepared behind it`;
-    throw this.#corrupt(this.#virgins[0] as Segment, SEGMENT_HEADER_BYTES, what);
+    const what = `it is empty, but ${extra.path} was prepared after it`;
+    throw this.#corrupt(this.#unwritten[0] as Segment, SEGMENT_HEADER_BYTES, what);
   }
 
-  /** Segments may be left out only below the last trim. */
+  /** Segments may be missing only below the last trim. */
   #checkNoneMissing(leftovers: readonly number[]): void {
     const first = this.#run[0] as number;
     const needed = this.#replay.firstSegment;
     const newestLeftover = leftovers.at(-1) ?? 0;
     if (first <= needed || first === 1) return;
     const missing = Math.max(needed, newestLeftover + 1);
-    // What is there begins behind what is missing, so that says nothing of where the loss begins.
+    // The remaining segments start after the gap, so the first lost entry is unknown.
     throw missingSegmentError(`${this.#options.directory}/${segmentName(missing)}`, undefined);
   }
 
-  /** The first entry that can't be read, as far as is known by now. */
+  /** The first unreadable entry, as far as is known yet. */
   get #lostFrom(): LogIndex | undefined {
     return this.#replay.lostFrom ?? (this.#run[0] === 1 ? 1 : undefined);
   }
@@ -185,17 +185,17 @@ class RecoveryWalk {
   }
 
   /**
-   * What was written last may be in the page cache only, and no flush can be trusted to change
-   * that: see the end of format.ts. A torn tail is left out.
+   * The last write may exist only in the page cache, and no flush can be trusted to change that:
+   * see the end of format.ts. A torn tail is omitted.
    */
-  #writeAnew(): void {
+  #rewriteTail(): void {
     const { files } = this.#options;
     const last = this.#last;
     if (last !== undefined) {
       const { segment, bytes } = last.loaded;
       files.renew(segment, bytes.subarray(SEGMENT_HEADER_BYTES, last.scan.end));
     }
-    for (const segment of this.#virgins) files.renew(segment, NOTHING);
+    for (const segment of this.#unwritten) files.renew(segment, NOTHING);
   }
 
   #repaired(): RepairedTail | undefined {
@@ -208,11 +208,11 @@ class RecoveryWalk {
 
   #currentAndPrepared(): [Segment, Segment | undefined] {
     const written = this.#last;
-    const virgin = this.#virgins[0];
-    if (written !== undefined && !written.scan.isSealed) return [written.loaded.segment, virgin];
-    assert(virgin !== undefined, 'a sealed segment has a successor');
-    this.#replay.map.addSegment(virgin);
-    return [virgin, undefined];
+    const unwritten = this.#unwritten[0];
+    if (written !== undefined && !written.scan.isSealed) return [written.loaded.segment, unwritten];
+    assert(unwritten !== undefined, 'a sealed segment has a successor');
+    this.#replay.map.addSegment(unwritten);
+    return [unwritten, undefined];
   }
 
   #removeUnneeded(leftovers: readonly number[]): void {
@@ -221,7 +221,7 @@ class RecoveryWalk {
     const { map, firstSegment } = this.#replay;
     const newest = map.segments.at(-1) as Segment;
     if (firstSegment > newest.sequence) {
-      throw this.#corrupt(newest, 0, `segment ${firstSegment} is said to be the first`);
+      throw this.#corrupt(newest, 0, `segment ${firstSegment} is recorded as the first`);
     }
     if (!map.isBaseTermKnown) return;
     for (const segment of map.takeSegmentsBefore(firstSegment)) {
@@ -231,7 +231,9 @@ class RecoveryWalk {
   }
 }
 
-/** Brings log and newest snapshot together; says whether the log has to be restarted behind it. */
+/**
+ * Reconciles the log with the newest snapshot, and decides whether the log must restart after it.
+ */
 export function reconcile(
   map: LogMap,
   snapshot: SnapshotMetadata,

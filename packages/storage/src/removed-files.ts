@@ -8,8 +8,8 @@ const closed = (descriptor: number): Promise<void> =>
   new Promise((resolve) => close(descriptor, () => resolve()));
 
 /**
- * Gives the blocks of removed files back a few MiB at a time. The log's flushes wait while a file
- * system frees blocks: on ext4 with `discard`, about half a millisecond for each MiB.
+ * Frees the blocks of removed files a few MiB at a time. The log's flushes wait while a file system
+ * frees blocks: about 0.5 ms per MiB on ext4 with `discard`.
  */
 export class RemovedFiles {
   #last: Promise<void> = Promise.resolve();
@@ -18,7 +18,7 @@ export class RemovedFiles {
   /**
    * Takes over the last descriptor, open for writing, of a file that was removed from `directory`.
    *
-   * @returns when it is closed; never rejects
+   * @returns a promise that resolves when it is closed, and never rejects
    */
   free(descriptor: number, directory: string): Promise<void> {
     if (this.#isCrowded) return closed(descriptor);
@@ -29,7 +29,7 @@ export class RemovedFiles {
 
   async #freeInTurn(descriptor: number, directory: string): Promise<void> {
     await Promise.all([this.#last, sleep(FREEING_AFTER_MS, undefined, { ref: false })]);
-    // What is left after a failure goes with the descriptor.
+    // After a failure, closing the descriptor frees the rest.
     await this.#shrink(descriptor, directory).catch(() => undefined);
     await closed(descriptor);
     this.#count -= 1;
@@ -37,9 +37,9 @@ export class RemovedFiles {
 
   async #shrink(descriptor: number, directory: string): Promise<void> {
     const { size, nlink } = await promisify(fstat)(descriptor);
-    // It has another name, as in a backup made of hard links.
+    // The file has another name, as in a backup made of hard links.
     if (nlink > 0 || this.#isCrowded) return;
-    // A power cut must not bring back the name with a part of the file.
+    // A power cut must not bring back the name with a truncated file.
     const folder = await open(directory, 'r');
     try {
       await folder.sync();

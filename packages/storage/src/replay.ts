@@ -5,7 +5,7 @@ import { BATCH_HEADER_BYTES, getU64, RECORD, SEGMENT_HEADER_BYTES, viewOf } from
 import { LogMap } from './log-map.ts';
 import type { Segment } from './segment.ts';
 
-/** Applies the records of whole batches, in order, and so finds out what the log is. */
+/** Rebuilds the log's state by applying the records of intact batches in order. */
 export class Replay {
   readonly map = new LogMap();
   hardState: HardState = { term: 0, vote: 0, commit: 0 };
@@ -13,15 +13,12 @@ export class Replay {
   firstSegment = 1;
   #isStarted = false;
 
-  /**
-   * The first entry that is lost if what comes next can't be read; undefined while nothing is
-   * known.
-   */
+  /** The first entry that is lost if the next record is unreadable; undefined before any record. */
   get lostFrom(): LogIndex | undefined {
     return this.#isStarted ? this.map.lastIndex + 1 : undefined;
   }
 
-  /** The records of the whole batch at `at` of `segment`, whose file starts with `bytes`. */
+  /** Applies the intact batch at `at` of `segment`, whose file starts with `bytes`. */
   applyBatch(segment: Segment, bytes: Uint8Array, at: number): void {
     const source: SegmentBytes = { bytes, view: viewOf(bytes) };
     const end = at + source.view.getUint32(at + 16, true);
@@ -94,7 +91,7 @@ export class Replay {
       hardState.term === this.hardState.term &&
       hardState.vote === this.hardState.vote;
     if (!agrees) {
-      const what = `the checkpoint says entry ${index} of term ${term}, not what was before it`;
+      const what = `the checkpoint (entry ${index} of term ${term}) does not match the preceding records`;
       throw corruptSegmentError(segment.path, at, what, this.lostFrom);
     }
   }

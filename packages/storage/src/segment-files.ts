@@ -8,9 +8,9 @@ import { encodeSegmentHeader, type Owner } from './segment-header.ts';
 const NOTHING = new Uint8Array(0);
 
 /**
- * Makes new segments: header and full size under a temporary name, flushed, renamed, directory
- * flushed. The size is set in advance since a write that makes a file longer takes another journal
- * write to become durable; a file of holes does as well as one filled with zeros.
+ * Creates segments: header and full size under a temporary name, then flush, rename, and flush of
+ * the directory. The size is set in advance because a write that extends a file needs an extra
+ * journal write to become durable. A sparse file works as well as one filled with zeros.
  */
 export class SegmentFiles {
   readonly #fileSystem: FileSystem;
@@ -33,10 +33,10 @@ export class SegmentFiles {
   }
 
   /**
-   * Writes a segment with these batches as a new file, which takes the place of the old one; blocks
-   * until it is durable. To write the same bytes into the old file again is not enough after a
-   * write that failed: ext4 may keep calling their place unwritten, report success, and read zeros
-   * after a power cut (seen with Linux 6.18).
+   * Writes a segment with these batches as a new file that replaces the old one, and blocks until
+   * it is durable. After a failed write, rewriting the old file in place is not enough: ext4 may
+   * keep the extent marked unwritten, report success, and return zeros after a power cut (seen with
+   * Linux 6.18).
    */
   renew(segment: Segment, batches: Uint8Array): void {
     const file = this.#write(segment.sequence, (into) => {
@@ -50,8 +50,8 @@ export class SegmentFiles {
   }
 
   /**
-   * The same while the log is in use, after a write of `batch` at `position` has failed: the new
-   * file has what was durable before it, and the batch. Blocks for the copy, not for its flush.
+   * The same while the log is in use, after the write of `batch` at `position` has failed. The new
+   * file gets the durable part and the batch. Blocks for the copy, but not for its flush.
    */
   renewLater(segment: Segment, batch: Uint8Array, position: number, onDone: OnDone): void {
     const file = this.#write(segment.sequence, (into) => {
@@ -66,7 +66,7 @@ export class SegmentFiles {
     this.#nameLater(segment, file, onDone);
   }
 
-  /** Makes the segment while writes go on; blocks only for the directory. */
+  /** Creates the segment while writes continue. Blocks only for the directory flush. */
   createLater(sequence: number, onDone: (error?: Error, segment?: Segment) => void): void {
     const segment = this.#segment(sequence);
     const file = this.#write(sequence, () => SEGMENT_HEADER_BYTES);
@@ -92,7 +92,7 @@ export class SegmentFiles {
     return new Segment(this.#fileSystem, path, sequence, SEGMENT_HEADER_BYTES);
   }
 
-  /** @param writeBatches returns where they end */
+  /** @param writeBatches returns the offset at which the batches end */
   #write(sequence: number, writeBatches: (file: File) => number): File {
     const file = this.#fileSystem.open(this.#temporaryPath(sequence), 'create');
     this.#orDiscard(sequence, file, () => {
@@ -102,7 +102,7 @@ export class SegmentFiles {
     return file;
   }
 
-  /** A part of a file must not take the last space of a disk. */
+  /** A partial file must not use up the last space on a disk. */
   #orDiscard(sequence: number, file: File, work: () => void): void {
     try {
       work();
@@ -115,7 +115,7 @@ export class SegmentFiles {
 
   #discard(path: string): void {
     try {
-      // Emptied first, since a large file that is removed gives its space back slowly.
+      // Truncate first, because a large removed file frees its space slowly.
       this.#fileSystem.open(path, 'create').close();
       this.#fileSystem.remove(path);
     } catch {
@@ -124,7 +124,7 @@ export class SegmentFiles {
   }
 
   #name(segment: Segment, file: File): void {
-    // Windows replaces no file that is open.
+    // Windows cannot replace an open file.
     segment.closeFile();
     this.#fileSystem.rename(this.#temporaryPath(segment.sequence), segment.path);
     this.#fileSystem.syncDirectory(this.#directory);

@@ -17,7 +17,7 @@ import {
 } from './format.ts';
 import { CLUSTER_ID_BYTES_MAX } from './limits.ts';
 
-/** To whom a directory belongs. */
+/** The owner of a directory. */
 export interface Owner {
   readonly clusterId: string;
   readonly nodeId: number;
@@ -42,9 +42,8 @@ export function encodeSegmentHeader(owner: Owner, sequence: number): Uint8Array 
 }
 
 /**
- * To whom the segment that begins with `bytes` belongs. Throws when that can't be read. The crc is
- * checked before the version is believed: later versions keep magic, version and crc in their
- * places.
+ * Reads the owner from a segment's header, and throws if that is damaged. The crc is checked before
+ * the version is trusted: later versions keep magic, version and crc in place.
  */
 export function readOwner(bytes: Uint8Array, path: string, lostFrom?: LogIndex): Owner {
   const header = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -64,9 +63,7 @@ export function readOwner(bytes: Uint8Array, path: string, lostFrom?: LogIndex):
   return { clusterId, nodeId: view.getUint32(12, true) };
 }
 
-/**
- * Throws unless the header at the start of `bytes` is whole and of this owner and sequence.
- */
+/** Throws unless `bytes` starts with an intact header of this owner and sequence. */
 export function checkSegmentHeader(
   bytes: Uint8Array,
   path: string,
@@ -79,7 +76,7 @@ export function checkSegmentHeader(
   if (nodeId !== owner.nodeId) throw wrongNodeError(path, nodeId, owner.nodeId);
   const found = getU64(viewOf(bytes), 16);
   if (found !== sequence) {
-    const what = `it is segment ${found} under another's name`;
+    const what = `it is segment ${found} under a different segment's name`;
     throw corruptSegmentError(path, 16, what, lostFrom);
   }
 }

@@ -5,34 +5,34 @@ import type { Segment } from './segment.ts';
 import { firstNonZero, type SegmentContent } from './segment-scan.ts';
 
 /**
- * Segments differ in length by a batch, and room that is never touched costs nothing. It also takes
- * the usual segment's buffer past 32 MiB: once glibc has freed a smaller block, it keeps freed blocks
+ * Segments differ in length by a batch, and untouched memory costs nothing. The factor also takes a
+ * normal segment's buffer past 32 MiB: once glibc has freed a smaller block, it keeps freed blocks
  * up to that size in the process.
  */
 const ROOM_FACTOR = 2.25;
 
 export interface LoadedSegment extends SegmentContent {
-  /** Nothing was written to it: `bytes` is only its header. */
-  readonly isVirgin: boolean;
+  /** True if no batch was written to it. `bytes` is then only its header. */
+  readonly isUnwritten: boolean;
 }
 
 /**
- * Reads whole segments, one after the other. To touch new memory takes longer than to read a file,
- * so they take turns in one buffer, and the zeros at their ends are not read into it.
+ * Reads whole segments, one after the other. Touching new memory is slower than reading a file, so
+ * they share one buffer, and their trailing zeros are not read into it.
  */
 export class SegmentLoader {
   readonly #piece = new Uint8Array(STORAGE_LIMITS.readBytes);
   #buffer = new Uint8Array(0);
-  /** The buffer has only zeros from here on. */
+  /** The buffer holds only zeros from here on. */
   #usedBytes = 0;
 
-  /** Unless it is virgin, a segment overwrites the content that was returned before it. */
+  /** Overwrites the previously returned content, unless this segment is unwritten. */
   load(segment: Segment): LoadedSegment {
     const size = segment.file.size();
     const writtenBytes = this.#writtenBytesOf(segment, size);
-    const isVirgin = writtenBytes <= SEGMENT_HEADER_BYTES;
-    const bytes = isVirgin ? new Uint8Array(writtenBytes) : this.#roomFor(size, writtenBytes);
-    return { bytes, written: filled(bytes.subarray(0, writtenBytes), segment, 0), isVirgin };
+    const isUnwritten = writtenBytes <= SEGMENT_HEADER_BYTES;
+    const bytes = isUnwritten ? new Uint8Array(writtenBytes) : this.#roomFor(size, writtenBytes);
+    return { bytes, written: filled(bytes.subarray(0, writtenBytes), segment, 0), isUnwritten };
   }
 
   #roomFor(size: number, writtenBytes: number): Uint8Array {
@@ -42,7 +42,7 @@ export class SegmentLoader {
     return this.#buffer.subarray(0, size);
   }
 
-  /** From where on the file has only zeros, rounded up to a piece; its header counts as written. */
+  /** The offset after which the file has only zeros, rounded up to a piece. At least the header. */
   #writtenBytesOf(segment: Segment, size: number): number {
     for (let end = size; end > SEGMENT_HEADER_BYTES; end -= this.#piece.length) {
       const start = Math.max(end - this.#piece.length, SEGMENT_HEADER_BYTES);

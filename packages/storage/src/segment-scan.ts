@@ -1,5 +1,5 @@
 import {
-  areRecordsWhole,
+  areRecordsIntact,
   type BatchHeader,
   readBatchHeader,
   type SegmentBytes,
@@ -7,37 +7,33 @@ import {
 import { BATCH_MAGIC, SEGMENT_HEADER_BYTES, viewOf } from './format.ts';
 
 /**
- * Where a segment's batches stop being whole, and what follows. See "Torn tail or hole" in
- * format.ts.
+ * The end of a segment's intact batches, and what follows. See "Torn tail or hole" in format.ts.
  */
 export interface SegmentScan {
-  /** Offsets of the whole batches. */
+  /** Offsets of the intact batches. */
   readonly batches: readonly number[];
-  /** Offset behind the last whole batch. */
+  /** Offset after the last intact batch. */
   readonly end: number;
   readonly isSealed: boolean;
-  /** Sequence of the batch that comes next; undefined when nothing is known about the sequence. */
+  /** Sequence of the next batch, if known. */
   readonly nextSequence: number | undefined;
-  /** Offset of the first byte at or behind `end` that is not zero. */
+  /** Offset of the first non-zero byte at or after `end`. */
   readonly garbageAt: number | undefined;
-  /** Offset of a batch header behind `end` that proves that the batch at `end` was durable. */
+  /** Offset of a batch header after `end`, which proves that the batch at `end` was durable. */
   readonly laterHeaderAt: number | undefined;
 }
 
-/** What a segment's file holds. */
+/** The content of a segment file. */
 export interface SegmentContent {
   readonly bytes: Uint8Array;
-  /** The beginning of `bytes`, behind which there are only zeros. */
+  /** The prefix of `bytes` after which there are only zeros. */
   readonly written: Uint8Array;
 }
 
 const MAGIC_BYTES = Buffer.from(Uint32Array.of(BATCH_MAGIC).buffer);
 const ZEROS = Buffer.alloc(64 * 1024);
 
-/**
- * Looks for whole batches from the header block on; `sequence` is what the first should have, if
- * known.
- */
+/** Scans the intact batches after the header block. `sequence` is that of the first, if known. */
 export function scanSegment(
   { bytes, written }: SegmentContent,
   segment: number,
@@ -49,7 +45,7 @@ export function scanSegment(
   let next = sequence;
   let isSealed = false;
   while (!isSealed) {
-    const header = wholeBatchAt(source, end, segment, next);
+    const header = intactBatchAt(source, end, segment, next);
     if (header === undefined) break;
     batches.push(end);
     end += header.length;
@@ -57,18 +53,18 @@ export function scanSegment(
     isSealed = header.isSealed;
   }
   const garbageAt = firstNonZero(written, end);
-  const mayGoOn = !isSealed && garbageAt !== undefined;
+  const mayContinue = !isSealed && garbageAt !== undefined;
   return {
     batches,
     end,
     isSealed,
     nextSequence: next,
     garbageAt,
-    laterHeaderAt: mayGoOn ? laterHeader(source, end, segment, next ?? 0) : undefined,
+    laterHeaderAt: mayContinue ? laterHeader(source, end, segment, next ?? 0) : undefined,
   };
 }
 
-function wholeBatchAt(
+function intactBatchAt(
   source: SegmentBytes,
   at: number,
   segment: number,
@@ -77,13 +73,10 @@ function wholeBatchAt(
   const header = readBatchHeader(source, at, segment);
   if (header === undefined) return undefined;
   if (sequence !== undefined && header.sequence !== sequence) return undefined;
-  return areRecordsWhole(source, at, header) ? header : undefined;
+  return areRecordsIntact(source, at, header) ? header : undefined;
 }
 
-/**
- * Searches behind the batch at `from` where its own header tells how far it goes, else from there
- * on.
- */
+/** Searches after the batch at `from` if its header gives its length, else from `from` on. */
 function laterHeader(
   source: SegmentBytes,
   from: number,
@@ -103,7 +96,7 @@ function laterHeader(
   }
 }
 
-/** Offset of the first byte at or behind `from` that is not zero. */
+/** Offset of the first non-zero byte at or after `from`. */
 export function firstNonZero(bytes: Uint8Array, from: number): number | undefined {
   for (let at = from; at < bytes.length; at += ZEROS.length) {
     const chunk = bytes.subarray(at, at + ZEROS.length);

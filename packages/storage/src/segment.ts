@@ -7,12 +7,15 @@ import { OFFSET_BLOCKS_KEPT } from './limits.ts';
 const BLOCK_BITS = 10;
 const BLOCK_MASK = (1 << BLOCK_BITS) - 1;
 
-/** Blocks of removed segments. They have grown old, so only a collection of the whole heap would free them. */
+/**
+ * Offset blocks of removed segments. They are in the old generation, so only a full collection
+ * would free them.
+ */
 const spareBlocks: Uint32Array[] = [];
 
 /**
- * One segment in memory: its file, and where its live entries are. Those are consecutive, since
- * every conflict removes all entries from one index on.
+ * One segment in memory: its file, and the offsets of its live entries. Those are consecutive,
+ * because a conflict removes all entries from one index on.
  */
 export class Segment {
   readonly sequence: number;
@@ -20,11 +23,11 @@ export class Segment {
   /** The first live entry; meaningless while count is 0. */
   firstIndex: LogIndex = 0;
   count = 0;
-  /** Bytes of header and batches, without the preallocated rest. */
+  /** Bytes of the header and batches, excluding preallocated space. */
   usedBytes: number;
   isDamaged = false;
   readonly #fileSystem: FileSystem;
-  /** Where each entry begins in the file, in blocks. */
+  /** The file offset of each entry, in blocks. */
   readonly #offsets: Uint32Array[] = [];
   #file: File | undefined;
 
@@ -35,15 +38,14 @@ export class Segment {
     this.usedBytes = usedBytes;
   }
 
-  /** Opened for reading when nobody gave it a file that can be written. */
+  /** Opened read-only, unless `useFile` has provided a writable file. */
   get file(): File {
     this.#file ??= this.#fileSystem.open(this.path, 'read');
     return this.#file;
   }
 
   /**
-   * Fills `buffer` from `position`; returns the bytes read. Throws `unreadable` when the disk
-   * can't.
+   * Fills `buffer` from `position`, and returns the bytes read. Throws `unreadable` on disk errors.
    */
   read(buffer: Uint8Array, position: number): number {
     try {
@@ -76,7 +78,7 @@ export class Segment {
     this.count += 1;
   }
 
-  /** Removes all entries, and leaves their memory to later segments. */
+  /** Removes all entries, and returns their offset blocks to the pool. */
   clear(): void {
     this.count = 0;
     spareBlocks.push(...this.#offsets.splice(0).slice(0, OFFSET_BLOCKS_KEPT - spareBlocks.length));

@@ -2,10 +2,11 @@
  * # Damaged files
  *
  * They are kept in `damaged/<UTC time>/`, which has the layout of a data directory. Segments in a
- * log directory of their own stay on that disk, under the same name.
+ * separate log directory stay on that disk, under the same name.
  *
- * A part of a log may look like a whole one that has lost its end. So the file `damaged-move` names
- * the target while a log is being moved, and a start that finds it completes the move first.
+ * A partly moved log could look like a complete one that has lost its end. So the file
+ * `damaged-move` names the target while a log is being moved, and a start that finds it completes
+ * the move first.
  */
 import { basename, dirname } from 'node:path';
 import type { FileSystem } from './file-system.ts';
@@ -31,7 +32,7 @@ export interface AsidePlace {
   readonly folder: string;
 }
 
-/** The place of the journal, given its own directories, or that of the folder `below` it. */
+/** The location of the journal, given its directories, or of the folder `below` it. */
 export function placeOfGroups(journal: Omit<AsidePlace, 'folder'>, below = ''): AsidePlace {
   const { fileSystem, directory, logDirectory = directory } = journal;
   const folder = `/${basename(directory)}${below}`;
@@ -41,7 +42,7 @@ export function placeOfGroups(journal: Omit<AsidePlace, 'folder'>, below = ''): 
 /** `20261226T193000Z` */
 const stampOf = (nowMs: number): string => new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '');
 
-/** Makes `<directory>/damaged/<UTC time>`, with a later time if that has files, and returns it. */
+/** Creates and returns `<directory>/damaged/<UTC time>`, using a later time if that is taken. */
 export function asideDirectory(fileSystem: FileSystem, directory: string, nowMs: number): string {
   const path = `${directory}/${DAMAGED_FOLDER}/${freeStamp(fileSystem, directory, '', nowMs)}`;
   makeDurableDirectory(fileSystem, path);
@@ -62,10 +63,10 @@ function freeStamp(
 }
 
 /**
- * Moves the segments and snapshots aside, so that the log is empty when it is opened next.
+ * Moves the segments and snapshots aside, so that the log is empty when it is next opened.
  *
- * @returns where they are
- * @throws the system's error. The next call, or `completeMove`, goes on.
+ * @returns their new directory
+ * @throws system errors; the next call, or `completeMove`, resumes the move
  */
 export function setAside(place: AsidePlace, nowMs: number): string {
   const { fileSystem, directory, folder } = place;
@@ -77,7 +78,7 @@ export function setAside(place: AsidePlace, nowMs: number): string {
   return move(place, stamp);
 }
 
-/** Returns where the files are, if a move had been interrupted. */
+/** Completes an interrupted move, if there is one, and returns its target. */
 export function completeMove(place: AsidePlace): string | undefined {
   const text = readSmallFile(place.fileSystem, place.directory + place.folder, MOVE_FILE);
   return text === undefined ? undefined : move(place, STAMP.test(text) ? text : stampOf(0));

@@ -6,8 +6,8 @@
  *
  *     header   "BWSNAPSH", u32 format version (1), u32 length of the header, u64 index, u64 term,
  *              u16 length of the cluster id and its UTF-8, u32 length of the membership and the
- *              membership as in the data of a membership entry, u32 crc of all before. Without a membership
- *              (length 0) the state came from elsewhere, see initial-snapshot.ts
+ *              membership as in the data of a membership entry, u32 crc of all before.
+ *              Without a membership (length 0) it is an initial snapshot, see initial-snapshot.ts
  *     chunks   u32 crc of what follows in the chunk, u32 length of the data, u32 number (from 0), data
  *     footer   u32 crc of what follows, u32 0xffffffff, u64 number of chunks, u64 bytes of all data
  *
@@ -24,10 +24,10 @@ import { FORMAT_VERSION, getU64, setU64, viewOf } from './format.ts';
 export const SNAPSHOT_MAGIC = 'BWSNAPSH';
 export const CHUNK_HEADER_BYTES = 12;
 export const FOOTER_BYTES = 24;
-/** Behind its length, u16. */
+/** Offset of the cluster id, after its u16 length. */
 export const CLUSTER_ID_AT = 34;
 const FOOTER_MARK = 0xffffffff;
-/** Magic, version and length: enough to know how long the header is. */
+/** Magic, version and length: enough to determine the header's size. */
 export const SNAPSHOT_PREFIX_BYTES = 16;
 export const SNAPSHOT_HEADER_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -52,7 +52,7 @@ export function encodeSnapshotHeader(clusterId: string, metadata: SnapshotMetada
   return bytes;
 }
 
-/** `bytes` is the whole header. Throws a StorageError when it is damaged or somebody else's. */
+/** Decodes a complete header. Throws a StorageError if it is damaged or from another cluster. */
 export function decodeSnapshotHeader(
   bytes: Uint8Array,
   path: string,
@@ -90,7 +90,6 @@ function membershipIn(header: Uint8Array, at: number, path: string): Membership 
   throw corruptSnapshotError(path, at, `a malformed membership: ${decoded.reason}`);
 }
 
-/** What stands before a chunk's data. */
 export function encodeChunkHeader(data: Uint8Array, number: number): Uint8Array {
   const bytes = new Uint8Array(CHUNK_HEADER_BYTES);
   const view = viewOf(bytes);
@@ -100,7 +99,7 @@ export function encodeChunkHeader(data: Uint8Array, number: number): Uint8Array 
   return bytes;
 }
 
-/** CRC of a chunk's length, number and data; `header` as it stands before the data. */
+/** CRC of a chunk's length, number and data. */
 export function chunkCrc(header: Uint8Array, data: Uint8Array): number {
   return crcOf(data, crcOfShort(header, 4, CHUNK_HEADER_BYTES, 0));
 }

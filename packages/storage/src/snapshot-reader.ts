@@ -15,12 +15,12 @@ import {
 } from './snapshot-format.ts';
 
 /**
- * Reads one snapshot file; goes on to work when the file is replaced or removed by this
- * thread meanwhile. Every method throws `corruptSnapshot` with file and offset when something is damaged.
+ * Reads one snapshot file, even if this thread replaces or removes it meanwhile. Every method
+ * throws `corruptSnapshot` with file and offset on damage.
  */
 export class SnapshotReader {
   readonly metadata: SnapshotMetadata;
-  /** Data of all chunks. */
+  /** Total size of the chunks' data. */
   readonly bytes: number;
   readonly #path: string;
   readonly #file: File;
@@ -52,7 +52,9 @@ export class SnapshotReader {
     }
   }
 
-  /** The next chunk, in `room` if it fits there, else the caller's own; undefined after the last. */
+  /**
+   * Returns the next chunk, or undefined after the last. Uses `room` if it fits, else a new buffer.
+   */
   readChunk(room?: Uint8Array): Uint8Array | undefined {
     if (this.#chunk === this.#chunks) return this.#checkEnd();
     const at = this.#position;
@@ -79,7 +81,7 @@ export class SnapshotReader {
 
   #checkEnd(): undefined {
     if (this.#position === this.#end) return undefined;
-    throw this.#damaged(this.#position, 'there is more behind the last chunk');
+    throw this.#damaged(this.#position, 'there is data after the last chunk');
   }
 
   #readHeader(): Uint8Array {
@@ -96,10 +98,9 @@ export class SnapshotReader {
   #readFooter(headerBytes: number): SnapshotFooter {
     const at = this.#file.size() - FOOTER_BYTES;
     const footer = at < headerBytes ? undefined : decodeFooter(this.#readAt(at, FOOTER_BYTES));
-    if (footer === undefined) throw this.#damaged(Math.max(0, at), 'the footer is not whole');
+    if (footer === undefined) throw this.#damaged(Math.max(0, at), 'the footer is incomplete');
     const size = headerBytes + footer.chunks * CHUNK_HEADER_BYTES + footer.dataBytes;
-    if (size !== at)
-      throw this.#damaged(at, 'the file does not have the size that the footer says');
+    if (size !== at) throw this.#damaged(at, 'the size of the file does not match its footer');
     return footer;
   }
 
@@ -123,7 +124,7 @@ export class SnapshotReader {
   }
 }
 
-/** Without the directory's lock, so a newer one may come; undefined when there is none. Throws as `open`. */
+/** Opens the newest snapshot, if any, without the directory's lock. Throws as `open` does. */
 export function openNewestSnapshot(
   fileSystem: FileSystem,
   directory: string,

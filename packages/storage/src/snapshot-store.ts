@@ -24,19 +24,19 @@ export interface SnapshotStoreOptions {
   readonly limits: StorageLimits;
 }
 
-/** The snapshot files of a directory: which is the newest, how the next one takes its place. */
+/** The snapshot files of a directory: tracks the newest, and replaces it atomically. */
 export class SnapshotStore {
   readonly #options: SnapshotStoreOptions;
-  /** The files that are there, oldest first. */
+  /** The existing files, oldest first. */
   #names: string[];
   readonly #open = new Set<SnapshotWriter>();
   #newest: SnapshotMetadata = NO_SNAPSHOT;
   #writers = 0;
-  /** Of the newest snapshot. */
+  /** Damage found in the newest snapshot. */
   #damage: StorageError | undefined;
   #isClosed = false;
 
-  /** `names` is what is in the directory. Throws when the newest snapshot is damaged. */
+  /** `names` lists the directory. Throws if the newest snapshot is damaged. */
   constructor(options: SnapshotStoreOptions, names: readonly string[]) {
     this.#options = options;
     this.#names = names.filter(isSnapshotName).sort();
@@ -58,7 +58,7 @@ export class SnapshotStore {
     return SnapshotReader.open(fileSystem, this.#path(name), clusterId);
   }
 
-  /** @returns whether the error is the first about the newest snapshot */
+  /** @returns true if this is the first error about the newest snapshot */
   markDamaged(error: StorageError): boolean {
     const name = this.#names.at(-1);
     if (name === undefined || error.file !== this.#path(name) || this.#damage) return false;
@@ -66,7 +66,7 @@ export class SnapshotStore {
     return true;
   }
 
-  /** The damage of the newest snapshot together with that of the log's entries. */
+  /** Combines the damage of the newest snapshot with that of the log's entries. */
   damageWith(ofEntries: Omit<Damage, 'isOfSnapshot'> | undefined): Damage | undefined {
     if (this.#damage === undefined) return ofEntries && { ...ofEntries, isOfSnapshot: false };
     const index = Math.max(this.#newest.index, ofEntries?.index ?? 0);

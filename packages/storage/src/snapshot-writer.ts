@@ -15,13 +15,13 @@ export interface SnapshotWriterOptions {
   readonly metadata: SnapshotMetadata;
   readonly temporaryPath: string;
   readonly chunkBytesMax: number;
-  /** Gives the flushed file its name and calls on; or throws. */
+  /** Renames the flushed file and makes it the newest snapshot. May throw. */
   readonly onFlushed: (writer: SnapshotWriter) => void;
 }
 
 /**
- * Writes one snapshot, one's own or one received. Nothing of it counts before commit() is done. Write
- * errors are thrown as they come from the system: abort() then; the log goes on without this snapshot.
+ * Writes one local or received snapshot, which counts only once commit() has completed. Write
+ * errors are thrown unchanged. Call abort() then; the log continues without this snapshot.
  */
 export class SnapshotWriter {
   readonly metadata: SnapshotMetadata;
@@ -53,7 +53,9 @@ export class SnapshotWriter {
     return this.#state === 'done';
   }
 
-  /** Appends one chunk; readers get it with the same boundaries. Blocks for a copy, not for a flush. */
+  /**
+   * Appends one chunk, whose boundaries are preserved. Blocks for the copy, but not for a flush.
+   */
   write(chunk: Uint8Array): void {
     assert(this.#state === 'writing', 'write() comes before commit() and abort()');
     assert(chunk.length <= this.#options.chunkBytesMax, 'a chunk stays below its maximum');
@@ -67,8 +69,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * Makes the snapshot durable, then the log's newest unless one of a higher index is there. `onDone` gets the
-   * error, after which the snapshot is gone as after abort().
+   * Makes the snapshot durable, and then the log's newest unless one with a higher index exists. If
+   * `onDone` receives an error, the snapshot is gone, as after abort().
    */
   commit(onDone: OnDone): void {
     assert(this.#state === 'writing', 'commit() comes once, and not after abort()');
@@ -81,7 +83,7 @@ export class SnapshotWriter {
     }
   }
 
-  /** Throws the snapshot away; does nothing after commit() is done. A pending onDone is not called. */
+  /** Discards the snapshot, unless commit() has completed. A pending onDone is not called. */
   abort(): void {
     if (this.#state === 'done') return;
     this.#state = 'done';
@@ -110,7 +112,7 @@ export class SnapshotWriter {
     try {
       this.#options.fileSystem.remove(this.temporaryPath);
     } catch {
-      // The first error says more; the file is removed at the next start.
+      // The first error is more informative. The file is removed at the next start.
     }
     return error;
   }

@@ -2,28 +2,26 @@ import type { Entry, LogIndex } from '@bellwether/raft';
 import { assert } from './assert.ts';
 import type { StorageLimits } from './limits.ts';
 
-/**
- * A view may keep a buffer of at most this many times its own bytes, and so many more, in memory.
- */
+/** A view may pin a buffer of at most this multiple of its own size, plus the slack. */
 const PINNED_FACTOR_MAX = 2;
 const PINNED_SLACK_BYTES = 1024;
 
 /**
- * The newest entries as objects, for replication. Holds at most `bytesMax` of data and `entriesMax`
- * entries, except that entries above the persisted index always stay: they are nowhere else. Of
- * those that were released it holds `bytesKept`: what goes soon costs the collector next to
- * nothing, while what has grown old is copied twice and makes it look at everything.
+ * Caches the newest entries as objects, for replication. Holds at most `bytesMax` of data and
+ * `entriesMax` entries, but always keeps unpersisted entries, which exist nowhere else. Of released
+ * entries it keeps only `bytesKept`: short-lived objects cost the garbage collector almost nothing,
+ * while survivors are copied twice and cause full collections.
  *
- * An entry's data is often a view into a buffer of the network. Neighbours that share a buffer are
- * looked at together: if they make up half of it, they stay as they are, since they are evicted
- * together too; if not, their data is copied into one slab of their own, so that a few small
- * entries don't keep large buffers in memory.
+ * An entry's data is often a view into a network buffer. Adjacent entries that share a buffer are
+ * considered together. If they make up half of it they stay as they are, since they are also
+ * evicted together. Otherwise they are copied into one slab, so that a few small entries do not pin
+ * large buffers.
  */
 export class TailCache {
   readonly #bytesMax: number;
   readonly #entriesMax: number;
   readonly #bytesKept: number;
-  /** #entries[#head] has index #firstIndex; what is before #head has been evicted. */
+  /** #entries[#head] has index #firstIndex. Earlier elements have been evicted. */
   #entries: (Entry | undefined)[] = [];
   #head = 0;
   #firstIndex: LogIndex;
@@ -40,7 +38,7 @@ export class TailCache {
     this.#bytesKept = limits.cacheBytesKept;
   }
 
-  /** The oldest entry that is held; the next index when there is none. */
+  /** The oldest cached index; the next index if the cache is empty. */
   get firstIndex(): LogIndex {
     return this.#firstIndex;
   }
@@ -59,7 +57,7 @@ export class TailCache {
     return entry;
   }
 
-  /** Adds from..to to `entries` while their data stays within `bytesMax`; one always fits. */
+  /** Appends from..to to `entries` while their data stays within `bytesMax`; at least one entry. */
   read(entries: Entry[], from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
     let bytes = 0;
     for (const entry of entries) bytes += entry.data.length;
@@ -82,7 +80,7 @@ export class TailCache {
     }
   }
 
-  /** Forgets the entries from `index` on; the next one will be `index`. */
+  /** Drops the entries from `index` on. */
   removeFrom(index: LogIndex): void {
     if (index <= this.#firstIndex) return this.restart(index);
     while (this.#firstIndex + this.count > index) {
@@ -90,7 +88,7 @@ export class TailCache {
     }
   }
 
-  /** Forgets everything; the next one will be `nextIndex`. */
+  /** Drops everything. The next entry will be `nextIndex`. */
   restart(nextIndex: LogIndex): void {
     this.#entries = [];
     this.#head = 0;
@@ -98,12 +96,12 @@ export class TailCache {
     this.#firstIndex = nextIndex;
   }
 
-  /** Entries up to `index` are not needed soon; they go with the next `evict`. */
+  /** Marks the entries up to `index` as not needed soon. The next `evict` may drop them. */
   release(index: LogIndex): void {
     this.#releasedIndex = index;
   }
 
-  /** Evicts the oldest while there are too many, up to `persistedIndex`. */
+  /** Evicts the oldest entries while over a limit, up to `persistedIndex`. */
   evict(persistedIndex: LogIndex): void {
     while (this.#hasTooMany() && this.#firstIndex <= persistedIndex) {
       this.#bytes -= (this.#entries[this.#head] as Entry).data.length;

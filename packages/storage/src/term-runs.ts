@@ -2,15 +2,15 @@ import type { LogIndex, Term } from '@bellwether/raft';
 import { assert } from './assert.ts';
 
 /**
- * The terms of consecutive entries, kept as runs: terms change a few times in the life of a log, so
- * this takes next to no memory whatever its length. Invariant: starts and terms both increase
- * strictly while Raft's rules are kept; only the starts are relied upon.
+ * The terms of consecutive entries, run-length encoded. Terms rarely change, so this needs almost
+ * no memory. Invariant: starts and terms both increase strictly while Raft's rules hold; only the
+ * starts are relied on.
  */
 export class TermRuns {
   readonly #starts: LogIndex[] = [];
   readonly #terms: Term[] = [];
 
-  /** `index` is above all added before and not removed since. */
+  /** `index` must be above all current entries. */
   add(index: LogIndex, term: Term): void {
     const last = this.#terms.length - 1;
     if (last >= 0 && this.#terms[last] === term) return;
@@ -40,7 +40,7 @@ export class TermRuns {
     }
   }
 
-  /** Forgets runs that end below `index`. */
+  /** Drops the runs that end below `index`. */
   removeBelow(index: LogIndex): void {
     let ended = 0;
     while (ended + 1 < this.#starts.length && (this.#starts[ended + 1] as LogIndex) <= index) {

@@ -34,11 +34,11 @@ export class TrimmedSegments {
     segment.closeFile();
     try {
       this.#fileSystem.remove(segment.path);
-      // A start reads every segment that it finds, so a power cut must not bring this one back.
+      // Startup reads every segment that it finds, so a power cut must not bring this one back.
       if (segment.isDamaged) this.#fileSystem.syncDirectory(dirname(segment.path));
       return undefined;
     } catch (error) {
-      // The next start removes what a full disk keeps; a missing file is damage that this repairs.
+      // The next start removes what a full disk keeps. A missing file is damage that this repairs.
       const isHarmless = isDiskFull(error) || (error as { code?: unknown }).code === 'ENOENT';
       return isHarmless ? undefined : ioFailedError(segment.path, 'removing', error);
     }

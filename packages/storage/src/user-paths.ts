@@ -1,15 +1,18 @@
-/* A path that the user names may be a link, a pipe, a mount point, or prepared for another user. */
+/*
+ * Helpers for paths from the user, which may be links, pipes, mount points, or files prepared for
+ * another user.
+ */
 import { chmodSync, chownSync, existsSync, fstatSync, lstatSync, readlinkSync } from 'node:fs';
 import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
-/** In place of a file: standard input or output. */
+/** The file name that stands for standard input or output. */
 export const STANDARD_STREAM = '-';
 
-/** The bits of a mode that give other users no access. */
+/** The mode bits that give other users no access. */
 export const OWNER_AND_GROUP = 0o770;
 
-/** Whether a path, such as `/dev/stdout`, leads to what this process has open as `fd`. */
+/** True if a path, such as `/dev/stdout`, refers to the file that this process has open as `fd`. */
 export function isOpenAs(path: string, fd: 0 | 1 | 2): boolean {
   try {
     const [named, open] = [statSync(path, { bigint: true }), fstatSync(fd, { bigint: true })];
@@ -22,17 +25,17 @@ export function isOpenAs(path: string, fd: 0 | 1 | 2): boolean {
 export const isStandardOutput = (path: string): boolean =>
   path === STANDARD_STREAM || isOpenAs(path, 1);
 
-/** Whether a path is a pipe or a device, which is read or written once, in order. */
+/** True if a path is a pipe or a device, which can only be read or written sequentially. */
 export function isStream(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   return stats !== undefined && (stats.isFIFO() || stats.isCharacterDevice() || stats.isSocket());
 }
 
 /**
- * The absolute path that is left after following all links; its end need not exist. A rename onto
- * it keeps the links.
+ * Resolves all symbolic links in a path whose end need not exist. A rename onto the result keeps
+ * the links.
  *
- * @throws the system's error, such as ELOOP
+ * @throws system errors, such as ELOOP
  */
 export function followLinks(path: string): string {
   try {
@@ -46,7 +49,7 @@ export function followLinks(path: string): string {
   return isLink ? followLinks(resolve(parent, readlinkSync(last))) : last;
 }
 
-/** Gives `path` the owner and group of `model`; false if this user may not. */
+/** Gives `path` the owner and group of `model`. Returns false if this user may not. */
 export function copyOwner(model: string, path: string): boolean {
   const [{ uid, gid }, present] = [statSync(model), statSync(path)];
   try {
@@ -58,8 +61,8 @@ export function copyOwner(model: string, path: string): boolean {
 }
 
 /**
- * Renames `from` over the existing `file`, and keeps its owner and the bits of its mode in `mask`.
- * Returns false for a file that has to be written into: a mount point, or another user's.
+ * Renames `from` over the existing `file`, keeping its owner and the mode bits in `mask`. Returns
+ * false for a file that must be written in place: a mount point, or another user's.
  */
 export function renameOver(from: string, file: string, mask: number): boolean {
   if (!copyOwner(file, from)) return false;
@@ -73,10 +76,10 @@ export function renameOver(from: string, file: string, mask: number): boolean {
 }
 
 /**
- * Writes a small file through any links. Where possible, a reader finds the old content or the new.
+ * Writes a small file through any links, atomically if possible.
  *
- * @param mode of a new file; an existing one keeps its group's access too
- * @throws the system's error
+ * @param mode for a new file; an existing one also keeps its group's access
+ * @throws system errors
  */
 export function writeUserFile(path: string, text: string, mode: number): void {
   if (isStream(path)) return writeFileSync(path, text);

@@ -1,24 +1,24 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 
-/** How a handshake ended: one of them is called, or nothing when the caller hung up. */
+/** Callbacks for a handshake. One is called, or none if the remote side hangs up. */
 export interface OnHandshake {
   readonly onSecure: (socket: TLSSocket) => void;
   readonly onFailed: (error: Error) => void;
 }
 
 /**
- * Makes connections that were accepted secure, with a `tls.Server` that listens nowhere. That one
- * hands over sockets of its own, so whose they are is told by the two ends of the connection.
+ * Upgrades accepted connections to TLS, using a `tls.Server` that does not listen. That server
+ * returns new socket objects, which are matched to the originals by their two endpoints.
  */
 export class TlsAcceptor {
   readonly #server: Server;
-  readonly #underWay = new Map<string, OnHandshake>();
+  readonly #pending = new Map<string, OnHandshake>();
 
   constructor(options: TlsOptions) {
     this.#server = createServer(options, (socket) => {
       const then = this.#take(socket);
-      // It was reset in this very moment.
+      // The connection has just been reset.
       if (then === undefined) socket.destroy();
       else then.onSecure(socket);
     });
@@ -26,25 +26,25 @@ export class TlsAcceptor {
     this.#server.on('tlsClientError', (error, socket) => this.#take(socket)?.onFailed(error));
   }
 
-  /** @param socket from which nothing has been taken */
+  /** @param socket must not have been read from */
   accept(socket: Socket, then: OnHandshake): void {
     const ends = endsOf(socket);
-    this.#underWay.set(ends, then);
+    this.#pending.set(ends, then);
     socket.once('close', () => {
-      if (this.#underWay.get(ends) === then) this.#underWay.delete(ends);
+      if (this.#pending.get(ends) === then) this.#pending.delete(ends);
     });
     this.#server.emit('connection', socket);
   }
 
   #take(socket: Socket): OnHandshake | undefined {
     const ends = endsOf(socket);
-    const then = this.#underWay.get(ends);
-    this.#underWay.delete(ends);
+    const then = this.#pending.get(ends);
+    this.#pending.delete(ends);
     return then;
   }
 }
 
-/** Where a `tls.Server` keeps its secure context; Node.js does not document it. */
+/** The undocumented field in which a `tls.Server` keeps its secure context. */
 interface ServerInternals {
   readonly _sharedCreds?: { readonly context?: { setAllowPartialTrustChain?(): void } };
 }

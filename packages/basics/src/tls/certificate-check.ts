@@ -2,28 +2,28 @@ import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { realTime } from '../real-time.ts';
 import { coversHost, describeNames, issuerLine, nearMiss } from './certificate-names.ts';
-import { certificateMistake } from './words.ts';
+import { describeCertificateFailure } from './failure-messages.ts';
 
-/** Whose certificate it is. Why it is refused is read at both ends. */
-export type Shower = 'the caller' | 'the called node' | 'the client' | 'this node';
+/** The owner of a certificate, named so that a refusal makes sense at both ends. */
+export type CertificateOwner = 'the caller' | 'the called node' | 'the client' | 'this node';
 
 /**
- * What the other side shows; undefined when that is nothing. Its chain is left as it is:
- * `getPeerX509Certificate` takes the certificate out, and finds none the next time.
+ * Returns the remote side's certificate, if any. Avoids `getPeerX509Certificate`, which removes the
+ * certificate from the chain and finds none on the next call.
  */
 export function certificateOf(socket: TLSSocket): X509Certificate | undefined {
-  // Its types say that there always is one.
+  // The type definitions wrongly promise a certificate.
   const shown = socket.getPeerCertificate() as { readonly raw?: Buffer } | null;
   return shown?.raw === undefined ? undefined : new X509Certificate(shown.raw);
 }
 
-/** Why what the other side shows isn't trusted; undefined: a CA of this node's has signed it. */
+/** Explains why the remote certificate is not trusted; undefined if a trusted CA signed it. */
 export function refusalOfCertificate(
   socket: TLSSocket,
   certificate: X509Certificate | undefined,
-  who: Shower,
+  who: CertificateOwner,
 ): string | undefined {
-  // Without one there is nothing that `authorized` could speak of.
+  // `authorized` is meaningless without a certificate.
   if (certificate === undefined) return noCertificate(who);
   if (socket.authorized) return undefined;
   const code = String(socket.authorizationError);
@@ -31,30 +31,30 @@ export function refusalOfCertificate(
   if (code === 'CERT_HAS_EXPIRED' && endMs < realTime.wallMs()) {
     return `${who}'s certificate expired on ${dayOf(endMs)}: renew it`;
   }
-  return `${who}'s certificate ${certificateMistake(code, issuerLine(certificate))}`;
+  return `${who}'s certificate ${describeCertificateFailure(code, issuerLine(certificate))}`;
 }
 
-export const noCertificate = (who: Shower): string =>
-  `${who} shows no certificate: give it key and certificate`;
+export const noCertificate = (who: CertificateOwner): string =>
+  `${who} presented no certificate: configure its key and certificate`;
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
 /**
- * Why a certificate is not that of a node: it has none of the node's names. Names are never looked
- * up: whoever answers for the name servers could pass for any node.
+ * Explains why a certificate does not belong to a node: it covers none of the node's hosts. Names
+ * are never resolved, because control of DNS would then allow impersonating any node.
  *
- * @param hosts of the node in the member list; one of them has to match
+ * @param hosts the node's hosts in the member list; one must match
  */
 export function refusalOfNames(
   certificate: X509Certificate,
   hosts: readonly string[],
-  who: Shower,
+  who: CertificateOwner,
 ): string | undefined {
   if (hosts.some((host) => coversHost(certificate, host))) return undefined;
   const wanted = [...new Set(hosts)];
   const hint = wanted.map((host) => nearMiss(certificate, host)).find((each) => each !== '') ?? '';
   return (
-    `${who}'s certificate is for ${describeNames(certificate)}, and not for ${wanted.join(' or ')}, ` +
-    `where the members have it: its subjectAltName must contain that${hint}`
+    `${who}'s certificate is for ${describeNames(certificate)}, not for ${wanted.join(' or ')}, ` +
+    `its host in the member list: add that to its subjectAltName${hint}`
   );
 }

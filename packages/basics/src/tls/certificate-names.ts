@@ -46,7 +46,7 @@ export function namesOf(certificate: X509Certificate): readonly string[] {
   return [...hostNames(certificate), ...addresses];
 }
 
-/** Whether the certificate is valid for a host name or address. Nothing is looked up in DNS. */
+/** True if the certificate is valid for a host name or address. Does not use DNS. */
 export function coversHost(certificate: X509Certificate, host: string): boolean {
   if (isIP(host) !== 0) return certificate.checkIP(canonicalHost(host)) !== undefined;
   const wanted = canonicalHost(host);

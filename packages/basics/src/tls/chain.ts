@@ -75,6 +75,6 @@ export function blocksIn(text: string, label: string): readonly string[] {
   return Array.from(text.matchAll(block), ([found]) => `${found}\n`);
 }
 
-/** @throws when one of them is damaged */
+/** @throws if a certificate is damaged */
 export const certificatesIn = (text: string): Certificates =>
   blocksIn(text, '(?:X509 |TRUSTED )?CERTIFICATE').map((block) => new X509Certificate(block));

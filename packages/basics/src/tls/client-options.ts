@@ -9,7 +9,7 @@ export function trustingIntermediates<Options extends SecureContextOptions>(
   return given.ca && !given.crl ? { allowPartialTrustChain: true, ...given } : given;
 }
 
-/** Lets a command take the same files as a node: a chain may also be in any order. */
+/** Lets a command accept the same files as a node, including a chain in any order. */
 export function withNodeRules<Options extends SecureContextOptions>(given: Options): Options {
   const cert = ownCertificateFirst(given);
   return { ...trustingIntermediates(given), ...(cert !== undefined && { cert }) };
@@ -17,7 +17,7 @@ export function withNodeRules<Options extends SecureContextOptions>(given: Optio
 
 const textOf = (pem: string | Uint8Array): string => Buffer.from(pem).toString();
 
-/** undefined when there is nothing to reorder. */
+/** Returns undefined if there is nothing to reorder. */
 function ownCertificateFirst({ cert, key, passphrase }: SecureContextOptions): string | undefined {
   if (!cert || !key || Array.isArray(cert) || Array.isArray(key)) return undefined;
   try {
@@ -26,7 +26,7 @@ function ownCertificateFirst({ cert, key, passphrase }: SecureContextOptions): s
     const at = all.findIndex((each) => each.checkPrivateKey(privateKey));
     return at <= 0 ? undefined : [all[at], ...all.toSpliced(at, 1).reverse()].join('');
   } catch {
-    // `createSecureContext` reports what is wrong with them.
+    // `createSecureContext` will report the problem.
     return undefined;
   }
 }

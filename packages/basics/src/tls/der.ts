@@ -1,14 +1,14 @@
-/** One value of ASN.1, as DER and BER write it. */
+/** An ASN.1 value in DER or BER encoding. */
 export interface DerValue {
-  /** Its first byte: the class, whether it is made of others, and the type. */
+  /** The first byte: class, constructed bit and type. */
   readonly tag: number;
-  /** Without the header. */
+  /** The value without its header. */
   readonly content: Buffer;
-  /** With it. */
+  /** The value including its header. */
   readonly bytes: Buffer;
 }
 
-/** Types that are read here. */
+/** The ASN.1 tags in use. */
 export const TAG = {
   boolean: 0x01,
   integer: 0x02,
@@ -23,34 +23,34 @@ export const TAG = {
   set: 0x31,
 } as const;
 
-/** The bytes are no DER, or not the structure that was expected. */
+/** The bytes are not DER, or do not have the expected structure. */
 class DerError extends Error {
   override readonly name = 'DerError';
 }
 
-/** No format nests deeper; a made-up file must not exhaust the stack. */
+/** No real format nests deeper, and a crafted file must not exhaust the stack. */
 const DEPTH_MAX = 32;
 const LENGTH_BYTES_MAX = 4;
 const INDEFINITE = 0x80;
-const MADE_OF_OTHERS = 0x20;
+const CONSTRUCTED = 0x20;
 
-/** @throws DerError unless a whole value begins at `at`; what follows it is left alone */
+/** @throws DerError unless a complete value starts at `at`; trailing bytes are ignored */
 export function readDer(bytes: Buffer, at = 0, depth = 0): DerValue {
   const tag = bytes[at];
   const first = bytes[at + 1];
   if (tag === undefined || first === undefined) throw new DerError('the data ends too early');
-  if ((tag & 0x1f) === 0x1f || depth > DEPTH_MAX) throw new DerError('this is no DER');
+  if ((tag & 0x1f) === 0x1f || depth > DEPTH_MAX) throw new DerError('this is not DER');
   if (first === INDEFINITE) return readIndefinite(bytes, at, depth);
   const lengthBytes = first < INDEFINITE ? 0 : first & 0x7f;
   const start = at + 2 + lengthBytes;
-  if (lengthBytes > LENGTH_BYTES_MAX || start > bytes.length) throw new DerError('this is no DER');
+  if (lengthBytes > LENGTH_BYTES_MAX || start > bytes.length) throw new DerError('this is not DER');
   const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes);
   const end = start + length;
   if (end > bytes.length) throw new DerError('the data ends too early');
   return { tag, content: bytes.subarray(start, end), bytes: bytes.subarray(at, end) };
 }
 
-/** BER lets a value end by two zeros instead of telling its length. */
+/** In BER, a value may end with two zero bytes instead of declaring its length. */
 function readIndefinite(bytes: Buffer, at: number, depth: number): DerValue {
   const start = at + 2;
   let end = start;
@@ -61,7 +61,7 @@ function readIndefinite(bytes: Buffer, at: number, depth: number): DerValue {
   return { tag: bytes[at] ?? 0, content, bytes: bytes.subarray(at, end + 2) };
 }
 
-/** The values that a sequence, a set or an explicit tag is made of. */
+/** The children of a sequence, a set or an explicit tag. */
 export function partsOf(value: DerValue): readonly DerValue[] {
   const parts: DerValue[] = [];
   for (let at = 0; at < value.content.length;) {
@@ -73,34 +73,34 @@ export function partsOf(value: DerValue): readonly DerValue[] {
 }
 
 /**
- * A value inside of another.
+ * Returns a nested value.
  *
- * @param path which part, and of that which part, and so on, from 0
- * @throws DerError when it is not there
+ * @param path the zero-based child index at each level
+ * @throws DerError if it does not exist
  */
 export function partAt(value: DerValue, ...path: readonly number[]): DerValue {
   let found = value;
   for (const index of path) {
-    const part = (found.tag & MADE_OF_OTHERS) === 0 ? undefined : partsOf(found)[index];
+    const part = (found.tag & CONSTRUCTED) === 0 ? undefined : partsOf(found)[index];
     if (part === undefined) throw new DerError('a part is missing');
     found = part;
   }
   return found;
 }
 
-/** An octet string's content; BER may have cut it into several. */
+/** An octet string's content, which BER may have split into parts. */
 export function octetsOf(value: DerValue): Buffer {
-  if ((value.tag & MADE_OF_OTHERS) === 0) return value.content;
+  if ((value.tag & CONSTRUCTED) === 0) return value.content;
   return Buffer.concat(partsOf(value).map(octetsOf));
 }
 
-/** @throws DerError when it is longer than six bytes */
+/** Reads an integer. @throws DerError if it is longer than six bytes */
 export function wholeOf({ content }: DerValue): number {
   if (content.length === 0 || content.length > 6) throw new DerError('a number is out of range');
   return content.readIntBE(0, content.length);
 }
 
-/** An object identifier with dots. */
+/** An object identifier in dotted notation. */
 export function oidOf({ tag, content }: DerValue): string {
   if (tag !== TAG.oid || content.length === 0)
     throw new DerError('an object identifier is missing');

@@ -1,23 +1,23 @@
 import type { ConnectionOptions } from 'node:tls';
 import { explainTls } from './explain.ts';
-import { certificateRefused, certificateRequired, noTlsThere, tlsIsWanted } from './error.ts';
-import { askByTls, askPlainly, type Place } from './probes.ts';
+import { certificateRefused, certificateRequired, serverHasNoTls, tlsIsWanted } from './error.ts';
+import { probeTls, probePlaintext, type Place } from './probes.ts';
 
-/** How a connection has ended to which the server has said nothing but what belongs to TLS. */
+/** A connection that the server closed without sending any application data. */
 export interface SilentEnd extends Place {
-  /** What it was opened with; undefined: plain TCP. */
+  /** The connection's TLS options; undefined for plain TCP. */
   readonly tls: ConnectionOptions | undefined;
-  /** Whether the client has one to show. */
+  /** Whether the client has a certificate. */
   readonly certificate: 'present' | 'absent';
 }
 
-/** How connections end when the other side says nothing. */
+/** Error codes of a connection that the other side closed without explanation. */
 const SILENT_ENDS: readonly unknown[] = ['ECONNRESET', 'EPIPE', undefined];
 
 /**
- * Finds out why a server has ended a connection without an answer, and calls back once: with a
- * TlsError where TLS is the reason, else with `reason`. Where the server has hung up without a
- * word, which `node:tls` does too, it is asked in another way. Returns what ends that.
+ * Diagnoses why a server closed a connection without answering, and calls back once: with a
+ * TlsError if TLS is the cause, else with `reason`. If the server closed silently, as `node:tls`
+ * does, it is probed with further connections. Returns a function that cancels the diagnosis.
  */
 export function diagnoseTls(
   reason: Error,
@@ -32,18 +32,18 @@ export function diagnoseTls(
     return () => undefined;
   }
   if (tls === undefined) return diagnosePlain(reason, end, onDone);
-  let endQuestion = askByTls(end, tls, (spoken) => {
-    if (spoken === 'answer' || spoken === 'unknown') return onDone(reason);
-    if (spoken === 'handshake') {
+  let cancelProbe = probeTls(end, tls, (result) => {
+    if (result === 'answer' || result === 'unknown') return onDone(reason);
+    if (result === 'handshake') {
       return onDone(
         certificate === 'present' ? certificateRefused(reason) : certificateRequired(reason),
       );
     }
-    endQuestion = askPlainly(end, (plain) =>
-      onDone(plain === 'answer' ? noTlsThere(reason) : reason),
+    cancelProbe = probePlaintext(end, (plain) =>
+      onDone(plain === 'answer' ? serverHasNoTls(reason) : reason),
     );
   });
-  return () => endQuestion();
+  return () => cancelProbe();
 }
 
 /**
@@ -51,11 +51,11 @@ export function diagnoseTls(
  * reason only if the server also refuses a four-letter word, which needs no leader.
  */
 function diagnosePlain(reason: Error, place: Place, onDone: (why: Error) => void): () => void {
-  let endQuestion = askPlainly(place, (plain) => {
+  let cancelProbe = probePlaintext(place, (plain) => {
     if (plain !== 'refusal') return onDone(reason);
-    endQuestion = askByTls(place, { rejectUnauthorized: false }, (spoken) =>
-      onDone(spoken === 'handshake' || spoken === 'answer' ? tlsIsWanted(reason) : reason),
+    cancelProbe = probeTls(place, { rejectUnauthorized: false }, (result) =>
+      onDone(result === 'handshake' || result === 'answer' ? tlsIsWanted(reason) : reason),
     );
   });
-  return () => endQuestion();
+  return () => cancelProbe();
 }

@@ -1,29 +1,29 @@
-/** Why a client and a server do not come together by TLS. Trying again does not help. */
+/** The reason why a TLS connection cannot be established. Retrying does not help. */
 export type TlsFailure =
-  /** The server speaks no TLS at this port. */
+  /** The server does not use TLS on this port. */
   | 'plainServer'
-  /** The server speaks TLS at this port, and the client has no option `tls`. */
+  /** The server requires TLS on this port, but the client has no `tls` option. */
   | 'tlsServer'
-  /** The server's certificate is for other names; the message has them. */
+  /** The server's certificate is for other names, which the message lists. */
   | 'wrongName'
-  /** The server's certificate, or one above it, is over. */
+  /** The server's certificate, or one in its chain, has expired. */
   | 'expired'
-  /** It is valid later only: by the clock of this machine. */
+  /** The certificate is not valid yet, according to this machine's clock. */
   | 'notYetValid'
-  /** `ca` does not have the authority that has signed the server's certificate. */
+  /** `ca` lacks the authority that signed the server's certificate. */
   | 'unknownAuthority'
-  /** The server's certificate is refused for another reason, which the message tells. */
+  /** The server's certificate is rejected for another reason, given in the message. */
   | 'untrusted'
-  /** The server wants a certificate, and the client has none. */
+  /** The server requires a client certificate, but the client has none. */
   | 'certificateRequired'
-  /** The server does not accept the client's certificate. */
+  /** The server rejects the client's certificate. */
   | 'certificateRefused'
-  /** They have no version of TLS in common, or no cipher. */
+  /** There is no common TLS version or cipher. */
   | 'nothingInCommon'
-  /** The function that gives the options has thrown, or has given bad ones. */
+  /** The function that supplies the options threw, or returned invalid options. */
   | 'badOptions';
 
-/** What a transport ends with for such a reason. */
+/** The error with which a connection fails for one of these reasons. */
 export class TlsError extends Error {
   override readonly name = 'TlsError';
   readonly failure: TlsFailure;
@@ -38,36 +38,36 @@ const ALERT_RECORD = 0x15;
 const VERSION_MAJOR = 0x03;
 
 /**
- * Whether the first bytes of an answer are an alert of TLS: so a server says that it does not
- * understand a client that speaks none. As the length of a frame they would be 336 MiB.
+ * True if a reply starts with a TLS alert, which is how a TLS server answers a plaintext client. As
+ * a frame length, these bytes would mean 336 MiB.
  */
 export function isTlsAlert(bytes: Uint8Array): boolean {
   return bytes[0] === ALERT_RECORD && bytes[1] === VERSION_MAJOR;
 }
 
-/** Why a client without TLS is not understood. */
+/** The error for a plaintext client on a TLS port. */
 export function tlsIsWanted(cause?: unknown): TlsError {
-  const message = 'the server speaks TLS at this port: set tls, or use its plaintext port';
+  const message = 'the server requires TLS on this port: set tls, or use its plaintext port';
   return new TlsError('tlsServer', message, cause);
 }
 
-/** Why a client without a certificate is turned away. */
+/** The error for a client that lacks a required certificate. */
 export function certificateRequired(cause: unknown): TlsError {
-  const message = 'the server wants a certificate from its clients: give cert and key in tls';
+  const message = 'the server requires a client certificate: set cert and key in tls';
   return new TlsError('certificateRequired', message, cause);
 }
 
-/** @param why what the server says of it, if anything */
+/** @param why the server's reason, if it gave one */
 export function certificateRefused(cause: unknown, why = 'no reason given'): TlsError {
   const message = `the server does not accept this client's certificate: ${why}`;
   return new TlsError('certificateRefused', message, cause);
 }
 
-/** Why a client with TLS is not understood. */
-export function noTlsThere(cause?: unknown): TlsError {
+/** The error for a TLS client on a plaintext port. */
+export function serverHasNoTls(cause?: unknown): TlsError {
   return new TlsError(
     'plainServer',
-    'the server speaks no TLS at this port: use its TLS port, or omit tls',
+    'the server does not use TLS on this port: use its TLS port, or omit tls',
     cause,
   );
 }

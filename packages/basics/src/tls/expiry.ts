@@ -13,16 +13,17 @@ const OVERDUE_DAYS = 14;
 const OVERDUE_SHARE = 1 / 4;
 const CHECK_EVERY_MS = 1_000;
 
-/** A certificate or revocation list that is in use, and how long it is valid. */
+/** A certificate or revocation list in use, with its validity period. */
 export interface DatedCertificate {
   /**
-   * own: presented to others, or a CA above it. trusted: others are verified against it.
-   * client: a client has connected with it.
+   * - own: presented to others, or a CA in its chain.
+   * - trusted: others are verified against it.
+   * - client: a client has connected with it.
    */
   readonly use: 'own' | 'trusted' | 'revocationList' | 'client';
-  /** As Java writes it; of a revocation list, its issuer. */
+  /** In Java's format. For a revocation list, its issuer. */
   readonly subject: string;
-  /** Where it comes from: a file, an option of the library, or a client's address. */
+  /** Its source: a file, an option of the library, or a client's address. */
   readonly file: string;
   /** In ms since 1970. */
   readonly startMs?: number;
@@ -34,7 +35,7 @@ export interface ExpiryNotice {
   readonly file: string;
   readonly what: string;
   readonly advice: string;
-  /** All of it in one line. */
+  /** The whole notice as one line. */
   readonly text: string;
 }
 
@@ -54,23 +55,23 @@ export function datedList(text: string, file: string): readonly DatedCertificate
   return endMs === Infinity ? [] : [{ use: 'revocationList', file, subject, startMs, endMs }];
 }
 
-/** Whole days until it expires, rounded down; below 0 when it has expired. */
+/** Whole days until expiry, rounded down; negative after expiry. */
 export function daysLeft({ endMs }: DatedCertificate, nowMs: number): number {
   return Math.floor((endMs - nowMs) / DAY_MS);
 }
 
 /**
- * When its renewal is overdue: 14 days before it expires, but not before the last quarter of its
- * lifetime. Revocation lists and clients' certificates are often issued for days or hours.
+ * The time at which renewal is overdue: 14 days before expiry, but not before the last quarter of
+ * the lifetime. Revocation lists and client certificates are often issued for days or hours.
  */
 export function overdueMs({ startMs = -Infinity, endMs }: DatedCertificate): number {
   return endMs - Math.min(OVERDUE_DAYS * DAY_MS, (endMs - startMs) * OVERDUE_SHARE);
 }
 
 /**
- * Log lines for what expires soon: one at 30, 14, 7 and 1 days, and one when it has expired.
+ * Log messages for upcoming expiries: at 30, 14, 7 and 1 days before, and on expiry.
  *
- * @param sinceMs time of the last call; 0 at the first, so that a start reports the present state
+ * @param sinceMs time of the last call; 0 for the first, so that startup reports the current state
  */
 export function expiryNotices(
   certificates: readonly DatedCertificate[],
@@ -122,13 +123,13 @@ function noticeOf(certificate: DatedCertificate, nowMs: number): ExpiryNotice {
 
 export function adviceOnExpiry(use: DatedCertificate['use']): string {
   if (use === 'client') return 'give that client a renewed certificate';
-  if (use !== 'revocationList') return 'replace the file by a renewed one; no restart is needed';
-  return "replace the file by the CA's current list; with an expired list, every certificate of that CA is refused";
+  if (use !== 'revocationList') return 'replace the file with a renewed one; no restart is needed';
+  return "replace the file with the CA's current list; with an expired list, every certificate of that CA is refused";
 }
 
 /**
- * Announces expiries for as long as a node runs. What arrives later, by a renewal, is announced at
- * once only if it is overdue itself.
+ * Announces expiries while a node runs. A certificate that arrives later, through a renewal, is
+ * announced at once only if it is itself overdue.
  *
  * @returns a function that ends the watch
  */

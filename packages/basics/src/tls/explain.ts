@@ -1,7 +1,7 @@
 import {
   certificateRefused,
   certificateRequired,
-  noTlsThere,
+  serverHasNoTls,
   TlsError,
   type TlsFailure,
 } from './error.ts';
@@ -14,7 +14,7 @@ const UNKNOWN: Explanation = [
   "the server's certificate is signed by an authority that this client does not know: set ca in tls, or add the missing intermediate CA",
 ];
 
-/** What this client finds wrong with a server's certificate, by the codes of `node:tls`. */
+/** Problems with a server's certificate, by `node:tls` error code. */
 const REFUSALS: Readonly<Record<string, Explanation>> = {
   CERT_HAS_EXPIRED: [
     'expired',
@@ -29,11 +29,11 @@ const REFUSALS: Readonly<Record<string, Explanation>> = {
   CERT_UNTRUSTED: UNKNOWN,
 };
 
-/** Others that `node:tls` has for certificates: X509_V_ERR_... of OpenSSL. */
+/** The other certificate error codes of `node:tls`: OpenSSL's X509_V_ERR_... */
 const OTHER_REFUSALS =
   /^(CERT_|CRL_|INVALID_|PATH_LENGTH|HOSTNAME_|UNABLE_TO_|ERROR_IN_CERT|UNSPECIFIED$)/;
 
-/** What the server has said as it ended the connection, in the words of OpenSSL. */
+/** Alerts with which a server closes the connection, in OpenSSL's wording. */
 const ALERTS: readonly (readonly [RegExp, string | undefined])[] = [
   [/alert certificate expired/, 'it has expired'],
   [/alert certificate revoked/, 'it is revoked'],
@@ -43,9 +43,9 @@ const ALERTS: readonly (readonly [RegExp, string | undefined])[] = [
 ];
 
 /**
- * The reason in words, for one that trying again does not change; undefined for others.
+ * Explains a permanent TLS failure. Returns undefined for other errors.
  *
- * @param certificate whether the client has one
+ * @param certificate whether the client has a certificate
  */
 export function explainTls(error: Error, certificate: 'present' | 'absent'): TlsError | undefined {
   const { code = '' } = error as NodeJS.ErrnoException;
@@ -59,38 +59,38 @@ export function explainTls(error: Error, certificate: 'present' | 'absent'): Tls
       error,
     );
   }
-  // Its codes and its messages say the same, and which of them is there depends on the moment.
-  const said = `${code} ${error.message}`.replaceAll('_', ' ').toLowerCase();
-  if (/wrong version number|packet length too long|http request/.test(said))
-    return noTlsThere(error);
-  return explainAlert(said, certificate, error);
+  // Depending on timing, the reason is in the code or in the message.
+  const text = `${code} ${error.message}`.replaceAll('_', ' ').toLowerCase();
+  if (/wrong version number|packet length too long|http request/.test(text))
+    return serverHasNoTls(error);
+  return explainAlert(text, certificate, error);
 }
 
 function explainAlert(
-  said: string,
+  text: string,
   certificate: 'present' | 'absent',
   error: Error,
 ): TlsError | undefined {
-  if (/alert certificate required/.test(said)) return certificateRequired(error);
-  const alert = ALERTS.find(([words]) => words.test(said));
+  if (/alert certificate required/.test(text)) return certificateRequired(error);
+  const alert = ALERTS.find(([words]) => words.test(text));
   if (alert !== undefined) {
     if (certificate === 'absent') return certificateRequired(error);
     return certificateRefused(error, alert[1]);
   }
-  // Before TLS 1.3, servers say no more than this when they miss a certificate.
-  if (/alert handshake failure/.test(said)) {
+  // Before TLS 1.3, this is all that a server sends if the client certificate is missing.
+  if (/alert handshake failure/.test(text)) {
     const message = 'the server refuses the handshake: check cert, key and ciphers in tls';
     const failure = certificate === 'absent' ? 'certificateRequired' : 'nothingInCommon';
     return new TlsError(failure, message, error);
   }
-  if (/protocol version|unsupported protocol|insufficient security|no shared cipher/.test(said)) {
+  if (/protocol version|unsupported protocol|insufficient security|no shared cipher/.test(text)) {
     const message = `no TLS version or cipher in common: ${error.message}`;
     return new TlsError('nothingInCommon', message, error);
   }
   return undefined;
 }
 
-/** As `node:tls` tells it; `subjectaltname` is like `DNS:zk1.example, IP Address:10.0.0.1`. */
+/** The error of `node:tls`. `subjectaltname` looks like `DNS:zk1.example, IP Address:10.0.0.1`. */
 interface NameError extends Error {
   readonly host?: string;
   readonly cert?: {

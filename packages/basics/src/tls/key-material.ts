@@ -2,21 +2,21 @@ import type { SecureContextOptions } from 'node:tls';
 import type { Given } from '../options.ts';
 import { splitLists } from './revocation-list.ts';
 
-/** What one side of TLS shows and trusts, as PEM texts. */
+/** The key, certificates and trust anchors of one side of a TLS connection, in PEM. */
 export interface KeyMaterial {
-  /** Own private key, not encrypted; undefined: it shows no certificate. */
+  /** The unencrypted private key. If undefined, no certificate is presented. */
   readonly key: string | undefined;
-  /** The certificate for `key`, and behind it those that lead to its CA. */
+  /** The certificate for `key`, followed by its intermediate CAs. */
   readonly cert: string | undefined;
-  /** Who is trusted, and nobody else; each text may hold several certificates. */
+  /** The only trusted CAs. Each string may hold several certificates. */
   readonly ca: readonly string[];
-  /** Revocation lists: one of every CA, or none. */
+  /** Revocation lists: one for every CA, or none. */
   readonly crl: readonly string[];
 }
 
 /**
- * The same for `tls.connect`, `tls.createServer` and `https`. `ca` is always there: Node.js trusts
- * every public CA without it.
+ * Converts key material to options for `tls.connect`, `tls.createServer` and `https`. Always sets
+ * `ca`, because Node.js otherwise trusts every public CA.
  */
 export function contextOptions({
   key,
@@ -28,12 +28,12 @@ export function contextOptions({
     key,
     cert,
     ca: [...ca],
-    // An empty list would switch the check on, and nobody would pass it.
+    // An empty array would enable the check, and every certificate would fail it.
     crl: crl.length === 0 ? undefined : crl.flatMap(splitLists),
     minVersion: 'TLSv1.2',
     maxVersion: 'TLSv1.3',
-    // A CA that is trusted need not be a root, as in Java. OpenSSL can't tell whether such a one is
-    // revoked.
+    // As in Java, a trusted CA need not be a root. But OpenSSL cannot check such a CA for
+    // revocation.
     allowPartialTrustChain: crl.length === 0,
   };
 }

@@ -3,77 +3,79 @@ import type { ConnectionOptions } from 'node:tls';
 import { explainTls } from './explain.ts';
 import { clearTimer, setTimer } from '../timers.ts';
 
-/** Every server of ZooKeeper's protocol says something to it, be it that it may not answer. */
-const QUESTION = 'ruok';
+/** Every ZooKeeper-compatible server answers this, if only to say that it is not whitelisted. */
+const PROBE = 'ruok';
 const ANSWER_MS_MAX = 1_000;
 
-/** What a question by TLS says for its protocol, so that a server that knows it warns nobody of a stranger. */
+/** The ALPN protocol of a TLS probe, so that a server that knows it logs no warning. */
 export const TLS_QUESTION = 'zookeeper-question';
 
-/** An address and a port. */
 export interface Place {
   readonly host: string;
   readonly port: number;
-  /** For a host that is a name; the system's resolver when absent. */
+  /** Resolves a host name. Default: the system resolver. */
   readonly lookup?: LookupFunction;
 }
 
 /**
- * What comes of a question without TLS. refusal: the server accepts the connection, and closes it
- * without an answer in text. unknown: it is unreachable or too slow.
+ * - answer: the server answered in text.
+ * - refusal: it accepted the connection, and closed it without such an answer.
+ * - unknown: it is unreachable or too slow.
  */
-export type PlainSpoken = 'answer' | 'refusal' | 'unknown';
+export type PlaintextProbeResult = 'answer' | 'refusal' | 'unknown';
 
 /**
- * nothing: the server speaks no TLS. handshake: it does, and closes the connection after that.
- * answer: it has answered the question. unknown: it is unreachable or too slow.
+ * - nothing: the server does not use TLS.
+ * - handshake: it does, but closed the connection without an answer.
+ * - answer: it answered the probe.
+ * - unknown: it is unreachable or too slow.
  */
-export type TlsSpoken = 'nothing' | 'handshake' | 'answer' | 'unknown';
+export type TlsProbeResult = 'nothing' | 'handshake' | 'answer' | 'unknown';
 
-/** Finds out whether a server answers without TLS. Returns what ends the question. */
-export function askPlainly(
+/** Checks whether a server answers in plaintext. Returns a function that cancels the probe. */
+export function probePlaintext(
   { host, port, lookup }: Place,
-  onDone: (spoken: PlainSpoken) => void,
+  onDone: (result: PlaintextProbeResult) => void,
 ): () => void {
-  let spoken: PlainSpoken = 'unknown';
+  let result: PlaintextProbeResult = 'unknown';
   const socket = connect({ host, port, lookup }, () => {
-    spoken = 'refusal';
+    result = 'refusal';
     // With fewer than the five bytes of a record's header, a TLS server would wait for more.
-    socket.write(`${QUESTION}\n`);
+    socket.write(`${PROBE}\n`);
   });
   socket.once('data', (bytes: Buffer) => {
-    if (/^[\x20-\x7e\r\n]+$/.test(bytes.toString('latin1'))) spoken = 'answer';
+    if (/^[\x20-\x7e\r\n]+$/.test(bytes.toString('latin1'))) result = 'answer';
     socket.destroy();
   });
-  return untilClosed(socket, (end) => onDone(end === 'timeout' ? 'unknown' : spoken));
+  return untilClosed(socket, (end) => onDone(end === 'timeout' ? 'unknown' : result));
 }
 
-/** Finds out how far a server comes with TLS. Returns what ends the question. */
-export function askByTls(
+/** Checks how far a TLS connection gets. Returns a function that cancels the probe. */
+export function probeTls(
   { host, port, lookup }: Place,
   options: ConnectionOptions,
-  onDone: (spoken: TlsSpoken) => void,
+  onDone: (result: TlsProbeResult) => void,
 ): () => void {
-  // Loaded only here: everything imports this package, and hardly anything needs this.
+  // Loaded lazily: everything imports this package, and few callers need TLS.
   const { connect: connectTls } = process.getBuiltinModule('node:tls');
   const below = connect({ host, port, lookup });
-  let spoken: TlsSpoken = 'unknown';
-  below.once('connect', () => (spoken = 'nothing'));
+  let result: TlsProbeResult = 'unknown';
+  below.once('connect', () => (result = 'nothing'));
   const socket = connectTls(
     { ...options, ALPNProtocols: [TLS_QUESTION], host, socket: below },
-    () => socket.write(QUESTION),
+    () => socket.write(PROBE),
   );
   socket.once('data', () => {
-    spoken = 'answer';
+    result = 'answer';
     socket.destroy();
   });
   socket.on('error', (error) => {
-    const speaksOther = explainTls(error, 'absent')?.failure === 'plainServer';
-    if (spoken === 'nothing' && below.bytesRead > 0 && !speaksOther) spoken = 'handshake';
+    const isPlaintext = explainTls(error, 'absent')?.failure === 'plainServer';
+    if (result === 'nothing' && below.bytesRead > 0 && !isPlaintext) result = 'handshake';
   });
-  socket.once('secureConnect', () => (spoken = 'handshake'));
+  socket.once('secureConnect', () => (result = 'handshake'));
   below.on('error', () => socket.destroy());
-  return untilClosed(socket, (end) => onDone(end === 'timeout' ? 'unknown' : spoken));
+  return untilClosed(socket, (end) => onDone(end === 'timeout' ? 'unknown' : result));
 }
 
 function untilClosed(socket: Socket, onClosed: (end: 'closed' | 'timeout') => void): () => void {

@@ -4,7 +4,7 @@ import { nameText } from './subject.ts';
 
 /** The header of a certificate revocation list (RFC 5280, section 5.1). */
 export interface RevocationList {
-  /** As Java writes it. */
+  /** In Java's format. */
   readonly issuer: string;
   /** thisUpdate, in ms since 1970. */
   readonly startMs: number;
@@ -12,10 +12,10 @@ export interface RevocationList {
   readonly endMs: number;
 }
 
-/** One text for each list: Node.js reads only the first list of a text. */
+/** Splits a PEM text into one string per list, because Node.js reads only the first. */
 export function splitLists(text: string): readonly string[] {
   const lists = blocksIn(text, 'X509 CRL');
-  // Node.js reports what is wrong with a text that has none.
+  // If there is no list, Node.js reports the problem.
   return lists.length === 0 ? [text] : lists;
 }
 

@@ -1,6 +1,6 @@
 import { type DerValue, oidOf, partAt, partsOf, readDer } from './der.ts';
 
-/** Java writes only these as words (RFC 2253, section 2.3). */
+/** Java uses keywords only for these attributes (RFC 2253, section 2.3). */
 const KEYWORDS: Readonly<Record<string, string>> = {
   '2.5.4.3': 'CN',
   '2.5.4.6': 'C',
@@ -20,8 +20,8 @@ const decoder =
     new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
 
 /**
- * How the types of texts are read, by their tag; every other value is written as `#` and its bytes.
- * JVMs up to 17.0.15 took all of them for UTF-8, which matters for letters beyond ASCII.
+ * Decoders of the string types, by tag. Other values are written as `#` and their bytes. JVMs up to
+ * 17.0.15 decoded all of them as UTF-8, which matters for non-ASCII letters.
  */
 const TEXTS: ReadonlyMap<number, (bytes: Buffer) => string> = new Map([
   [0x0c, decoder('utf-8')], // UTF8String
@@ -33,28 +33,28 @@ const TEXTS: ReadonlyMap<number, (bytes: Buffer) => string> = new Map([
 ]);
 
 /**
- * Whom a certificate is for, exactly as Java's `X500Principal.getName()` writes it: that is the id
- * of ACLs of scheme `x509`, and ids are compared letter by letter.
+ * Returns a certificate's subject exactly as Java's `X500Principal.getName()` formats it. That is
+ * the id in `x509` ACLs, and ids are compared as strings.
  *
- * @param certificate its DER, as in `X509Certificate.raw`
+ * @param certificate in DER, as in `X509Certificate.raw`
  */
 export function subjectOf(certificate: Buffer): string {
   return nameText(subjectField(certificate));
 }
 
-/** A distinguished name, as Java writes it. */
+/** Formats a distinguished name as Java does. */
 export const nameText = (name: DerValue): string =>
   partsOf(name).toReversed().map(relativeName).join(',');
 
 const VERSION_TAG = 0xa0;
 
-/** The name in a certificate: behind version, serial number, algorithm, issuer and validity. */
+/** The subject follows the version, serial number, algorithm, issuer and validity. */
 export function subjectField(certificate: Buffer): DerValue {
   const body = partAt(readDer(certificate), 0);
   return partAt(body, partAt(body, 0).tag === VERSION_TAG ? 5 : 4);
 }
 
-/** Several attributes may make one part of a name. */
+/** A relative name may have several attributes. */
 const relativeName = (part: DerValue): string => partsOf(part).map(attribute).join('+');
 
 function attribute(pair: DerValue): string {

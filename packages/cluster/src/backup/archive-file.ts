@@ -8,7 +8,7 @@ import { ARCHIVE_MAGIC, decodeArchive, encodeArchive } from './archive.ts';
 import type { Image, Manifest, PartHead } from './image.ts';
 import { unfinishedPath, writeOutput } from './output.ts';
 
-/** What a backup file holds. */
+/** The contents of a backup file. */
 export interface ArchiveSummary {
   readonly manifest: Manifest;
   readonly parts: readonly PartSummary[];
@@ -22,15 +22,15 @@ export interface PartSummary extends PartHead {
 
 const GZIP_MAGIC = '\u001F\u008B';
 
-/** Whether a backup of this name is compressed. */
+/** True if a backup with this name is compressed. */
 export const isPacked = (file: string): boolean => file.endsWith('.gz');
 
 /**
- * Writes a backup. A file is read back and verified before it gets its name, so a failure leaves an
- * earlier backup as it was. Any other existing file is refused.
+ * Writes a backup. The file is read back and verified before it gets its final name, so a failure
+ * leaves an earlier backup intact. Refuses to overwrite any other kind of file.
  *
- * @returns its size, and what it holds
- * @throws ClusterError; the system's error; what the image throws
+ * @returns its size and contents
+ * @throws ClusterError; system errors; errors of the image
  */
 export async function saveArchive(
   image: Image,
@@ -56,7 +56,7 @@ export async function saveArchive(
   return { manifest: image.manifest, parts, bytes };
 }
 
-/** Reads a backup file, compressed or not. @throws as `decodeArchive`; the system's error */
+/** Opens a backup file, compressed or not. @throws as `decodeArchive`; system errors */
 export async function openArchive(file: string): Promise<Image> {
   return await decodeArchive(file, unpackedFile(file));
 }
@@ -70,7 +70,7 @@ export async function summaryOf(image: Image): Promise<ArchiveSummary> {
   return { manifest: image.manifest, parts };
 }
 
-/** The same image; each part is added to `summaries` once it has been read. */
+/** Wraps an image so that each part is added to `summaries` once it has been read. */
 function measured({ manifest, parts }: Image, summaries: PartSummary[]): Image {
   async function* each(): Image['parts'] {
     for await (const { chunks, ...head } of parts) {

@@ -35,7 +35,7 @@ interface Frame {
   readonly body: Buffer;
 }
 
-/** The bytes of the file. */
+/** Encodes an image as the bytes of a backup file. */
 export async function* encodeArchive({ manifest, parts }: Image): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
   const hashed = (bytes: Buffer): Buffer => {
@@ -71,9 +71,9 @@ function frameOf(type: number, body: Uint8Array): Buffer {
 }
 
 /**
- * Reads a backup as it arrives. The file is known to be complete only when `parts` has ended.
+ * Decodes a backup as a stream. The file is known to be complete only when `parts` has ended.
  *
- * @param name for messages
+ * @param name used in error messages
  * @param bytes each chunk may be overwritten once the next is requested
  * @throws ClusterError BAD_BACKUP or BACKUP_FAILED, here or while the parts are read
  */
@@ -192,7 +192,7 @@ class FrameReader {
     return { type, body };
   }
 
-  /** False when the source ends first. */
+  /** Returns false if the source ends first. */
   async #fill(target: Buffer): Promise<boolean> {
     for (let at = 0; at < target.length;) {
       if (this.#rest.length === 0) {

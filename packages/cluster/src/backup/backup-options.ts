@@ -2,14 +2,16 @@ import type { CallOptions } from '@bellwether/basics';
 import type { StateMachine } from '../state-machine.ts';
 import type { SurvivorReport } from './survivors.ts';
 
-/** What a backup holds. */
+/** The contents of a backup. */
 export interface BackupInfo {
-  /** What wrote it: a server, a `Cluster` or a `ClusterHost`. */
+  /** The source: a server, a `Cluster` or a `ClusterHost`. */
   readonly kind: 'server' | 'cluster' | 'host';
   readonly clusterId: string;
   /** In ms since 1970. */
   readonly createdMs: number;
-  /** The default group first. That of a `Cluster` has the state; that of a host lists the others. */
+  /**
+   * The default group comes first. For a `Cluster` it holds the state; for a host, the catalogue.
+   */
   readonly groups: readonly BackedUpGroup[];
 }
 
@@ -17,27 +19,30 @@ export interface BackupInfo {
 export interface BackedUpGroup {
   /** Null for the default group. */
   readonly name: string | null;
-  /** The nodes on which it lived; undefined for all of them. */
+  /** The nodes that held its replicas; undefined for all nodes. */
   readonly nodes: readonly number[] | undefined;
   /** The last log entry in its state. */
   readonly index: number;
-  /** The size of that state. */
+  /** The size of that state in bytes. */
   readonly bytes: number;
 }
 
-/** How a host takes a backup. */
+/** Options of `ClusterHost.backup`. */
 export interface HostBackupOptions extends CallOptions {
-  /** Only these groups; all when absent. */
+  /** The groups to back up. Default: all. */
   readonly groups?: readonly string[] | undefined;
 }
 
 /** The data directories of stopped nodes, and the state machines that can replay their logs. */
 export interface StoppedNodesOptions {
-  /** Those of a majority of the voters have every acknowledged write; one is enough to go on. */
+  /**
+   * The data directories. One is enough, but only a majority of the voters is sure to have every
+   * acknowledged write.
+   */
   readonly from: readonly string[];
-  /** For the data of a `Cluster`: a new one, without state. */
+  /** For the data of a `Cluster`: a new, empty instance. */
   readonly stateMachine?: StateMachine<unknown, unknown, unknown> | undefined;
-  /** For the data of a `ClusterHost`: makes a new one for each group. */
+  /** For the data of a `ClusterHost`: creates a new instance for each group. */
   readonly stateMachineFor?:
     ((name: string) => StateMachine<unknown, unknown, unknown>) | undefined;
   /** As in the nodes' options. */
@@ -46,25 +51,27 @@ export interface StoppedNodesOptions {
 
 /** The data directories of a new cluster. */
 export interface NewNodesOptions {
-  /** New or empty directories; each gets the same data, for one initial member. */
+  /** New or empty directories, one per initial member. Each gets the same data. */
   readonly to: string | readonly string[];
-  /** The `clusterId` of the new nodes; that of the old ones when absent. */
+  /** The `clusterId` of the new nodes. Default: that of the old ones. */
   readonly clusterId?: string | undefined;
-  /** The highest fencing token that was in use: new ones are higher. Needed only to go back twice. */
+  /** A fencing token that all new ones must exceed. Needed only to go back in time twice. */
   readonly aboveToken?: number | undefined;
 }
 
-/** How a cluster is recovered. It needs `to`, `inPlace` or both. */
+/** Options of `recoverCluster`. Requires `to`, `inPlace` or both. */
 export interface RecoverOptions extends StoppedNodesOptions, Partial<NewNodesOptions> {
-  /** The directories in `from` get the new data. Their files move to `before-recovery/` in them. */
+  /**
+   * Writes the new data into the `from` directories. Their old files move to `before-recovery/`.
+   */
   readonly inPlace?: boolean | undefined;
-  /** Decides, before anything is written, whether to go on. Return false for a dry run. */
+  /** Called before anything is written. Return false to cancel, for example for a dry run. */
   readonly confirm?: ((report: SurvivorReport) => boolean | Promise<boolean>) | undefined;
 }
 
-/** What a recovery found, and what it wrote. */
+/** The findings and output of a recovery. */
 export interface RecoveryResult extends SurvivorReport {
-  /** False when `confirm` declined: nothing was changed. */
+  /** False if `confirm` declined, in which case nothing was changed. */
   readonly recovered: boolean;
   /** With `inPlace`: the directories into which the original files were moved. */
   readonly originals: readonly string[];

@@ -5,7 +5,7 @@ import type { IntactSnapshot, LogFragment, SalvagedLog } from '@bellwether/stora
 /** One directory's copy of a group. */
 export interface Copy extends SalvagedLog {
   readonly directory: string;
-  /** Undefined if the copy may lack what its node has acknowledged, even where it is intact. */
+  /** Undefined if the copy, even if intact, may lack entries that its node acknowledged. */
   readonly voterId: NodeId | undefined;
 }
 
@@ -14,18 +14,18 @@ interface Link {
   readonly fragment: LogFragment;
 }
 
-/** A snapshot, or the empty state, and fragments of logs that each continue the one before. */
+/** A snapshot or the empty state, followed by log fragments that each continue the previous one. */
 export interface Chain {
   readonly snapshot: IntactSnapshot | undefined;
   readonly links: readonly Link[];
   readonly end: EntryId;
-  /** The directories that it draws on. */
+  /** The directories that contribute to it. */
   readonly from: readonly string[];
 }
 
 const START: EntryId = { index: 0, term: 0 };
 
-/** Positive when `a` is more up to date (Raft, section 5.4.1). */
+/** Positive if `a` is more up to date (Raft, section 5.4.1). */
 export const compareEnds = (a: EntryId, b: EntryId): number => a.term - b.term || a.index - b.index;
 
 /**
@@ -89,7 +89,7 @@ export function endOf({ snapshot, fragments }: SalvagedLog): EntryId {
   return snapshot !== undefined && compareEnds(snapshot, end) > 0 ? snapshot : end;
 }
 
-/** Whether two copies have different entries at an index that both know to be committed. */
+/** True if two copies have different entries at an index that both know to be committed. */
 export function contradict(one: SalvagedLog, other: SalvagedLog): boolean {
   const index = Math.min(one.commit, other.commit);
   const [a, b] = [one, other].map((copy) => committedEntry(copy, index));

@@ -14,7 +14,7 @@ import type { Replayer, ToInitialState } from './new-cluster.ts';
 
 export type AnyStateMachine = StateMachine<unknown, unknown, unknown>;
 
-/** Replays a group's snapshot and log on a new state machine, as a node does at its start. */
+/** Replays a group's snapshot and log on a new state machine, as a node does at startup. */
 export class EmbeddedReplayer implements Replayer {
   readonly catalogue: Catalogue | undefined;
   readonly #machine: Machine<unknown, unknown, unknown, unknown>;
@@ -77,7 +77,7 @@ export class EmbeddedReplayer implements Replayer {
   }
 }
 
-/** The index leaps too: programs use it to order what they write elsewhere. */
+/** The index jumps ahead too, because programs use it to order their external writes. */
 export const embeddedInitialState =
   (kind: BackupKind): ToInitialState =>
   (part, { terms }, catalogue) => {
@@ -86,7 +86,7 @@ export const embeddedInitialState =
     return Promise.resolve({ index: part.index + terms * ARCHIVE_LIMITS.indexesPerTerm, chunks });
   };
 
-/** Whether a command in a log of `term` is that of a program's state machine, and not a server's. */
+/** True if a command logged in `term` belongs to a program's state machine, not to a server. */
 export function isEmbeddedCommand(payload: Uint8Array, term: number): boolean {
   return payload[0] === 0 || readFramedCommand(payload)?.onlyInTerm === term;
 }

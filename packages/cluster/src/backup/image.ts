@@ -1,8 +1,11 @@
-/* The state of a whole cluster on its way from nodes or directories to a file or new directories. */
+/*
+ * An image is a whole cluster's state in transit, from nodes or directories to a file or to new
+ * directories.
+ */
 import type { LogIndex, NodeId, Term } from '@bellwether/raft';
 import type { GroupRecord } from '../groups/service/catalogue.ts';
 
-/** What wrote the state: a server, a `Cluster` or a `ClusterHost`. */
+/** The source of the state: a server, a `Cluster` or a `ClusterHost`. */
 export type BackupKind = 'server' | 'cluster' | 'host';
 
 /** A named group, without anything that ties it to the addresses of its members. */
@@ -16,7 +19,7 @@ export interface Manifest {
   readonly members: readonly NodeId[];
   /** For a server: the lowest client port of its members, to which `portOffset` is added. */
   readonly basePort?: number | undefined;
-  /** The highest group id that was ever given out. */
+  /** The highest group id ever assigned. */
   readonly newestGroup: number;
   readonly groups: readonly SavedGroup[];
 }
@@ -35,7 +38,7 @@ export interface PartHead {
 export interface Part extends PartHead {
   /** Null for the default group. */
   readonly group: string | null;
-  /** The size of its chunks, where that is known in advance. */
+  /** The total size of its chunks, if known in advance. */
   readonly bytes?: number | undefined;
   readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 }
@@ -53,6 +56,6 @@ export const savedGroupOf = ({ id, name, nodes, portOffset }: SavedGroup): Saved
   portOffset,
 });
 
-/** For messages. */
+/** A group's name in messages. */
 export const groupLabel = (group: string | null): string =>
   group === null ? 'the default group' : `group ${group}`;

@@ -1,4 +1,4 @@
-/** What the server needs of backups and recovery, and what the library offers. */
+/** Backup and recovery, for the server and the library. */
 export { ARCHIVE_MAGIC, decodeArchive, encodeArchive, failureFrame } from './archive.ts';
 export { isPacked, saveArchive, summaryOf } from './archive-file.ts';
 export type * from './backup-options.ts';

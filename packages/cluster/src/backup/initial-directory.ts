@@ -9,14 +9,14 @@ import type { GroupId, SnapshotWriter } from '@bellwether/storage';
 import { encodePreamble } from '../driver/snapshot-preamble.ts';
 import { ClusterError } from '../errors.ts';
 
-/** The snapshot with which one group of a new cluster begins. */
+/** The initial snapshot of one group of a new cluster. */
 export interface InitialGroup extends EntryId {
   /** Undefined for the default group. */
   readonly id?: GroupId | undefined;
   /** No command that it covers was ordered later than this. */
   readonly timeMs: number;
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
-  /** Equal for equal states. When absent, the bytes of the chunks are. */
+  /** Equal for equal states. If absent, the chunks' bytes must be. */
   readonly digest?: string | undefined;
 }
 
@@ -44,7 +44,7 @@ export function checkIsEmpty(directory: string): void {
   throw new ClusterError('DATA_DIR_FAILED', message);
 }
 
-/** Where the files are until they are complete: inside a directory that exists, else beside it. */
+/** The staging directory: inside the target if that exists, else beside it. */
 export function unfinishedDirectory(directory: string): string {
   const target = followLinks(directory);
   const suffix = `.${process.pid}.tmp`;
@@ -52,11 +52,11 @@ export function unfinishedDirectory(directory: string): string {
 }
 
 /**
- * Writes the same initial data into each directory; none gets any until all of it is on disk. An
- * existing directory, which may be a mount point, stays as it is, and its owner gets the files.
+ * Writes the same initial data into each directory. No directory gets any until all of it is on
+ * disk. An existing directory, which may be a mount point, is kept, and its owner gets the files.
  *
- * @param makeRoom called when everything is written; it throws, or leaves no node's data in them
- * @throws ClusterError; the system's error; what `cluster.groups` throws
+ * @param makeRoom called after staging; must clear the directories of node data, or throw
+ * @throws ClusterError; system errors; errors of `cluster.groups`
  */
 export async function writeInitialDirectories(
   directories: readonly string[],
@@ -94,9 +94,9 @@ function prepare(target: string, building: string): void {
   mkdirSync(building, PRIVATE_DIRECTORY);
 }
 
-/** The snapshot goes last: it makes the directory a node's data. */
+/** The snapshot is moved last, because it marks the directory as a node's data. */
 function moveFiles(from: string, to: string): void {
-  // If this user may not give them away, they stay its own.
+  // If this user may not change the owner, the files remain its own.
   for (const name of readdirSync(from, { recursive: true, encoding: 'utf8' })) {
     copyOwner(to, join(from, name));
   }
@@ -133,7 +133,8 @@ async function writeCluster(
       for (const writer of writers) writer.abort();
     }
   }
-  // An import or a restore may be run once on each node. Two recoveries are two histories.
+  // An import or a restore may run separately on each node, so its identity comes from the content.
+  // Two recoveries are two histories.
   const base = origin === 'recovery' ? randomUUID() : content.digest('hex').slice(0, 32);
   for (const directory of directories) writeIdentity(fileSystem, directory, { origin, base });
 }

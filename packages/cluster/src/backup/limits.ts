@@ -2,7 +2,7 @@ import { assert } from '../assert.ts';
 
 const KIB = 1024;
 
-/** The bounds of whole-cluster backups and of recovery. */
+/** Limits of whole-cluster backups and recovery. */
 export const ARCHIVE_LIMITS = {
   /** The largest frame of a backup file; its manifest is one frame. */
   frameBytesMax: 16 * KIB * KIB,
@@ -18,9 +18,9 @@ export const ARCHIVE_LIMITS = {
   idleMsMax: 45_000,
   /** A restored cluster begins this many terms above the backup's. */
   termsAboveBackup: 100_000,
-  /** A recovered one begins higher: the lost nodes may have gone on for long. */
+  /** A recovered cluster begins higher, because the lost nodes may have run for a long time. */
   termsAboveSurvivors: 1_000_000,
-  /** An embedded cluster's log index leaps by this much for each of those terms. */
+  /** An embedded cluster's log index jumps by this much for each of those terms. */
   indexesPerTerm: 2 ** 20,
   /** A fencing token is a term times 2^20, and has to stay a safe integer. */
   termMax: 2 ** 32,

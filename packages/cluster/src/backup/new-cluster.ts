@@ -1,4 +1,4 @@
-/* Turns the image of a cluster into the data with which a new one begins. */
+/* Turns a cluster's image into the initial data of a new cluster. */
 import type { Entry, LogIndex, Term } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { Catalogue } from '../groups/service/catalogue.ts';
@@ -8,16 +8,16 @@ import { ARCHIVE_LIMITS } from './limits.ts';
 
 /** Rebuilds the state of one group from its snapshot and log. */
 export interface Replayer {
-  /** Only that of the default group of a server or host has one. */
+  /** Set only for the default group of a server or host. */
   readonly catalogue: Catalogue | undefined;
   restore(chunks: Iterable<Uint8Array>, index: LogIndex): void;
   apply(entry: Entry): void;
-  /** The state as a backup holds it. */
+  /** Returns the state in its backup format. */
   finish(): Promise<Pick<Part, 'index' | 'bytes' | 'chunks'>>;
 }
 
-/** How far a new cluster leaps past the numbers of the old one. */
-export interface Leap {
+/** The distance by which a new cluster jumps past the old one's terms and indexes. */
+export interface TermJump {
   readonly origin: 'restore' | 'recovery';
   /** The number of terms. */
   readonly terms: number;
@@ -26,12 +26,12 @@ export interface Leap {
 /** Makes a group's first snapshot from its part. `catalogue` is given for the default group. */
 export type ToInitialState = (
   part: Part,
-  leap: Leap,
+  jump: TermJump,
   catalogue: Catalogue | undefined,
 ) => Promise<Pick<InitialGroup, 'index' | 'chunks' | 'digest'>>;
 
 export interface NewClusterOptions {
-  readonly origin: Leap['origin'];
+  readonly origin: TermJump['origin'];
   readonly clusterId: string;
   readonly toInitialState: ToInitialState;
   /** A term that was in use, besides those in the image. */
@@ -43,23 +43,23 @@ export function newClusterFrom(
   { origin, clusterId, toInitialState, aboveTerm = 0 }: NewClusterOptions,
 ): InitialCluster {
   const { termsAboveBackup, termsAboveSurvivors, termMax } = ARCHIVE_LIMITS;
-  const leap = { origin, terms: origin === 'restore' ? termsAboveBackup : termsAboveSurvivors };
+  const jump = { origin, terms: origin === 'restore' ? termsAboveBackup : termsAboveSurvivors };
   const ids = new Map(manifest.groups.map(({ name, id }) => [name, id]));
   async function* groups(): AsyncGenerator<InitialGroup> {
     for await (const part of parts) {
-      const term = Math.max(part.term, aboveTerm) + leap.terms;
+      const term = Math.max(part.term, aboveTerm) + jump.terms;
       if (term > termMax) {
-        throw new ClusterError('BAD_OPTIONS', `terms would go on at ${term}, above ${termMax}`);
+        throw new ClusterError('BAD_OPTIONS', `terms would continue at ${term}, above ${termMax}`);
       }
       const catalogue = part.group === null ? catalogueOf(manifest) : undefined;
       const id = part.group === null ? undefined : ids.get(part.group);
-      yield { id, term, timeMs: part.timeMs, ...(await toInitialState(part, leap, catalogue)) };
+      yield { id, term, timeMs: part.timeMs, ...(await toInitialState(part, jump, catalogue)) };
     }
   }
   return { clusterId, origin, groups: groups() };
 }
 
-/** Its groups have no founders: the members of the new cluster found them. */
+/** The groups have no initial members yet: the new cluster's members bootstrap them. */
 function catalogueOf({ newestGroup, groups }: Manifest): Catalogue {
   const records = groups.map((group) => ({
     ...group,

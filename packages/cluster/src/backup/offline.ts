@@ -1,13 +1,18 @@
 /* The library's functions for backups, restores and recovery without a running node. */
 import type { KnownOptions } from '@bellwether/basics';
 import { StorageError } from '@bellwether/storage';
-import { checkCall } from '../embedding/patience.ts';
+import { checkCall } from '../embedding/call-timeout.ts';
 import { ClusterError, type ClusterErrorCode } from '../errors.ts';
 import { Catalogue } from '../groups/service/catalogue.ts';
 import { termOfToken } from '../leader-hold.ts';
 import { openArchive, saveArchive, summaryOf, type ArchiveSummary } from './archive-file.ts';
-import type { BackupInfo, NewNodesOptions, RecoverOptions } from './backup-options.ts';
-import type { RecoveryResult, StoppedNodesOptions } from './backup-options.ts';
+import type {
+  BackupInfo,
+  NewNodesOptions,
+  RecoverOptions,
+  RecoveryResult,
+  StoppedNodesOptions,
+} from './backup-options.ts';
 import { embeddedInitialState, EmbeddedReplayer, type AnyStateMachine } from './embedded-state.ts';
 import { checkIsEmpty, writeInitialDirectories } from './initial-directory.ts';
 import { checkKind, newClusterFrom } from './new-cluster.ts';
@@ -64,8 +69,8 @@ export function backupStoppedNodes(
 }
 
 /**
- * Makes the data directories of a new cluster from a backup. Start every initial member on one; the
- * members, their ids and their number may differ from those of the old cluster.
+ * Creates the data directories of a new cluster from a backup. Start each initial member on one.
+ * The members, their ids and their number may differ from those of the old cluster.
  *
  * @throws ClusterError BAD_OPTIONS; BAD_BACKUP; DATA_DIR_FAILED. No directory has data then
  */
@@ -98,7 +103,7 @@ export function recoverCluster(options: RecoverOptions): Promise<RecoveryResult>
     checkCall(options, RECOVER);
     const { confirm = () => true, inPlace = false } = options;
     if (typeof confirm !== 'function') throw badOptions('confirm must be a function');
-    if (!inPlace && options.to === undefined) throw badOptions('give to, inPlace or both');
+    if (!inPlace && options.to === undefined) throw badOptions('set to, inPlace or both');
     const to = options.to === undefined ? [] : pathsIn('to', options.to);
     to.forEach(checkIsEmpty);
     const survivors = survivorsOf(options);
@@ -120,7 +125,7 @@ export function infoOf({ manifest, parts }: ArchiveSummary): BackupInfo {
   return { kind, clusterId, createdMs, groups };
 }
 
-/** The library rejects only with ClusterErrors. `code` is for the errors of the system. */
+/** Converts errors to ClusterErrors. System errors get `code`. */
 export async function withClusterErrors<T>(
   code: ClusterErrorCode,
   work: () => Promise<T>,
@@ -144,7 +149,7 @@ function survivorsOf(options: StoppedNodesOptions): Survivors {
   const from = pathsIn('from', options.from);
   const isHost = typeof stateMachineFor === 'function';
   if (isHost ? stateMachine !== undefined : typeof stateMachine?.apply !== 'function') {
-    throw badOptions('give stateMachine for a Cluster, or stateMachineFor for a ClusterHost');
+    throw badOptions('pass stateMachine for a Cluster, or stateMachineFor for a ClusterHost');
   }
   const machineOf = (group: string | null): AnyStateMachine =>
     stateMachine ?? (group === null ? new Catalogue() : stateMachineFor!(group));

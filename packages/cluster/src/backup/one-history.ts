@@ -4,15 +4,15 @@ import { contradict, endOf } from './best-log.ts';
 import type { NodeData } from './stopped-node.ts';
 
 /** Half an epoch of zxids: far more entries than a member can be behind. */
-const LEAP_MIN = 2 ** 31;
+const JUMP_MIN = 2 ** 31;
 
 const hasData = ({ log, groups }: NodeData): boolean => endOf(log).index > 0 || groups.size > 0;
 
 /**
- * The directories that hold data, all of one history. Files that a node set aside in an earlier
- * history are left out, and reported.
+ * Returns the directories that hold data, all from one history. Files that a node set aside in an
+ * earlier history are skipped and reported.
  *
- * @throws ClusterError RECOVERY_REFUSED for none, or for several histories
+ * @throws ClusterError RECOVERY_REFUSED if there are several histories
  */
 export function ofOneHistory(
   nodes: readonly NodeData[],
@@ -32,7 +32,7 @@ export function ofOneHistory(
     else history.push(node);
   }
   if (histories.length > 1) throw refusalOf(histories);
-  checkNoTwins(kept);
+  checkNoSharedLog(kept);
   return kept;
 }
 
@@ -41,12 +41,12 @@ function isSameHistory(one: NodeData, other: NodeData): boolean {
   if (!areOfOneHistory(one.identity, other.identity) || contradict(one.log, other.log))
     return false;
   const areNamed = one.identity?.id !== undefined && other.identity?.id !== undefined;
-  return areNamed || !isLeapApart(endOf(one.log).index, endOf(other.log).index);
+  return areNamed || !isJumpApart(endOf(one.log).index, endOf(other.log).index);
 }
 
-/** An import or restore by a release without identities shows only in the leap of its index. */
-const isLeapApart = (a: number, b: number): boolean =>
-  Math.min(a, b) > 0 && Math.abs(a - b) > LEAP_MIN;
+/** An import or restore by a release without identities shows only as a jump in the index. */
+const isJumpApart = (a: number, b: number): boolean =>
+  Math.min(a, b) > 0 && Math.abs(a - b) > JUMP_MIN;
 
 const differ = <T>(a: T | undefined, b: T | undefined): boolean =>
   a !== undefined && b !== undefined && a !== b;
@@ -70,8 +70,10 @@ function refusalOf(histories: readonly (readonly NodeData[])[]): ClusterError {
   return new ClusterError('RECOVERY_REFUSED', message);
 }
 
-/** With dataLogDir, a copy of a data directory points at the log of the machine on which it lies. */
-function checkNoTwins(nodes: readonly NodeData[]): void {
+/**
+ * With dataLogDir, a copied data directory points at the log of the machine that holds the copy.
+ */
+function checkNoSharedLog(nodes: readonly NodeData[]): void {
   const owners = new Map<string, string>();
   for (const { directory, logDirectory } of nodes) {
     const other = owners.get(followLinks(logDirectory));

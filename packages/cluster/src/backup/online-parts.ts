@@ -13,14 +13,14 @@ export function nodesToAsk(group: GroupRecord, { raft, peers }: NodeStatus): rea
   return [raft.id, ...connected].filter((id) => livesOn(group, id));
 }
 
-/** How a node gets the state of one group. */
+/** The source of one group's state. */
 export interface PartSource {
   readonly group: string | null;
   readonly nodes: readonly NodeId[];
   readonly read: (node: NodeId) => AsyncGenerator<Uint8Array>;
-  /** Whether another node may succeed after this error. */
+  /** True if another node may succeed after this error. */
   readonly isLocalTo: (error: Error) => boolean;
-  /** The error to throw; `failures` is empty when no node could be asked. */
+  /** Builds the error to throw. `failures` is empty if no node could be asked. */
   readonly explain: (failures: readonly NodeFailure[]) => Error;
 }
 
@@ -29,7 +29,7 @@ export interface NodeFailure {
   readonly error: Error;
 }
 
-/** Yields the one part, from the first node that begins to send it. */
+/** Yields the group's part, from the first node that starts sending it. */
 export async function* readPart(source: PartSource): AsyncGenerator<Part> {
   const failures: NodeFailure[] = [];
   for (const node of source.nodes) {

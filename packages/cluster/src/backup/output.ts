@@ -1,4 +1,4 @@
-/* Writes the bytes of a backup to whatever the user's path leads to, and never replaces a link. */
+/* Writes a backup to the target of the user's path, and never replaces a symbolic link. */
 import { accessSync, chmodSync, closeSync, constants, existsSync, fsyncSync } from 'node:fs';
 import { ftruncateSync, openSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { mkdir, open, rm } from 'node:fs/promises';
@@ -15,8 +15,8 @@ type Chunks = AsyncIterable<Uint8Array>;
 const COPY_BYTES = 2 ** 20;
 
 /**
- * Where a backup is until it is complete; undefined for a stream. ZooKeeper would take
- * `snapshot.1f.tmp` for a snapshot, hence the dot.
+ * The temporary path of an incomplete backup; undefined for a stream. The leading dot keeps
+ * ZooKeeper from mistaking `snapshot.1f.tmp` for a snapshot.
  */
 export function unfinishedPath(path: string): string | undefined {
   if (isStandardOutput(path) || isStream(path)) return undefined;
@@ -26,10 +26,10 @@ export function unfinishedPath(path: string): string | undefined {
 }
 
 /**
- * A file is changed only after `chunks` has ended without an error, and is on disk afterwards.
+ * Changes a file only after `chunks` has ended without an error, and flushes it.
  *
- * @param verify reads the complete file before it gets its name
- * @throws ClusterError; the system's error; what `chunks` or `verify` throws
+ * @param verify checks the complete file before it gets its final name
+ * @throws ClusterError; system errors; errors of `chunks` or `verify`
  */
 export async function writeOutput(
   path: string,
@@ -42,7 +42,7 @@ export async function writeOutput(
   const discard = (): Promise<void> => rm(unfinished, { force: true }).catch(() => undefined);
   try {
     await mkdir(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
-    // In a container every run has the same pid, also one that was killed.
+    // A killed run may have left this file: in a container every run has the same pid.
     await discard();
     await writeNewFile(unfinished, chunks);
     await verify?.(unfinished);
@@ -79,7 +79,9 @@ async function writeNewFile(path: string, chunks: Chunks): Promise<void> {
   }
 }
 
-/** false for a file that has to be written into, such as an empty one that was prepared. */
+/**
+ * Returns false if the file must be written in place, such as an empty one prepared by the user.
+ */
 function moveIntoPlace(from: string, file: string): boolean {
   if (!existsSync(file)) renameSync(from, file);
   else if (statSync(file).size === 0 || dirname(from) !== dirname(file)) return false;

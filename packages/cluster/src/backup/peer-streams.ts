@@ -2,7 +2,7 @@
  * Streams of chunks between the services of two nodes, which may lose messages. The reader requests
  * one reply at a time and repeats its request; the sender repeats its last reply.
  *
- *   int32 -50 | uint32 length of the JSON | a Message as JSON | the chunks, back to back
+ *     int32 -50 | uint32 length of the JSON | a Message as JSON | the chunks, back to back
  *
  * Releases without these streams ignore such a message.
  */
@@ -12,7 +12,6 @@ import type { NodeId } from '@bellwether/raft';
 import { isRecord, parseJson, writeJson } from '../membership/json.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 
-/** The number with which these messages begin. */
 const PEER_STREAM_KIND = -50;
 const HEADER_BYTES = 8;
 
@@ -27,9 +26,9 @@ type Message = { readonly id: string; readonly step: number } & (
 
 type Chunks = AsyncIterable<Uint8Array>;
 
-/** The sender's error, or its silence. */
+/** The sender reported an error, or did not answer. */
 export class PeerStreamError extends Error {
-  /** That of the sender's error; undefined if it had none, or if the sender was silent. */
+  /** The status of the sender's error, if any. */
   readonly httpStatus: number | undefined;
 
   constructor(message: string, httpStatus?: number) {
@@ -42,7 +41,7 @@ interface Sending {
   readonly chunks: AsyncIterator<Uint8Array>;
   readonly idle: NodeJS.Timeout;
   step: number;
-  /** The reply to `step`; undefined while it is being made. */
+  /** The reply to `step`; undefined while it is being prepared. */
   reply: Uint8Array | undefined;
 }
 
@@ -63,7 +62,7 @@ export class PeerStreams<Request> {
     this.#serve = serve;
   }
 
-  /** What `node` serves for the request. Nothing is sent until it is read. @throws PeerStreamError */
+  /** Streams `node`'s answer. Sends nothing until it is read. @throws PeerStreamError */
   request(node: NodeId, request: Request): AsyncGenerator<Uint8Array> {
     return this.#read(node, { request });
   }
@@ -84,7 +83,7 @@ export class PeerStreams<Request> {
     return this.#read(node, { offer: token });
   }
 
-  /** False when the message is of another kind. */
+  /** Returns false if the message is of another kind. */
   onMessage(from: NodeId, bytes: Uint8Array): boolean {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     if (buffer.length < HEADER_BYTES || buffer.readInt32BE(0) !== PEER_STREAM_KIND) return false;

@@ -7,7 +7,7 @@ import { newClusterFrom, type NewClusterOptions } from './new-cluster.ts';
 import { logPlaceOf, ORIGINALS_FOLDER } from './stopped-node.ts';
 import type { Survivors } from './survivors.ts';
 
-/** Where the new cluster's data goes. */
+/** The destinations of the new cluster's data. */
 export interface RecoveryTargets {
   /** New or empty directories. */
   readonly to: readonly string[];
@@ -15,7 +15,10 @@ export interface RecoveryTargets {
   readonly inPlace: readonly string[];
 }
 
-/** Settings, logs and backups may share a data directory. `discovered.json` has the old founders. */
+/**
+ * Settings, logs and backups may share a data directory, so only these files are moved.
+ * `discovered.json` holds the old initial members.
+ */
 const NODE_FILE = /^(log-(\d{16}\.seg|new|elsewhere(\.snap)?)|snapshot-\d{16}\.(state|snap))$/;
 const NODE_NAMES = [
   GROUPS_FOLDER,
@@ -30,7 +33,7 @@ const NODE_NAMES = [
  * Writes the data of a new cluster.
  *
  * @returns the directories into which original files were moved
- * @throws ClusterError; StorageError; the system's error; what a replayer throws
+ * @throws ClusterError; StorageError; system errors; errors of a replayer
  */
 export async function writeRecovered(
   survivors: Survivors,

@@ -1,6 +1,6 @@
 /*
- * A restored or recovered catalogue names no founders, since the new cluster may have other
- * members. Each node proposes the present members, and the first proposal for a group counts.
+ * A restored or recovered catalogue has no initial members, since the new cluster's may differ.
+ * Each node proposes the current members, and the first proposal for a group wins.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ function nodesAmong(
   return fits ? nodes : undefined;
 }
 
-export function foundingCommand(
+export function bootstrapCommand(
   group: GroupRecord,
   members: readonly Member[],
   membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[],
@@ -30,8 +30,8 @@ export function foundingCommand(
   return { type: 'found', name: group.name, id: group.id, nodes, founders };
 }
 
-/** Without a snapshot of a restored group, a node would found it empty: it has to join instead. */
-export function mayFound({ id, isRestored }: GroupRecord, dataDirectory: string): boolean {
+/** A node without a restored group's snapshot would bootstrap it empty, so it must join instead. */
+export function mayBootstrap({ id, isRestored }: GroupRecord, dataDirectory: string): boolean {
   if (isRestored !== true) return true;
   const directory = join(dataDirectory, GROUPS_FOLDER, String(id));
   return (

@@ -2,7 +2,7 @@
 import { CALL_OPTIONS, realTime, type CallOptions, type KnownOptions } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import type { ClusterParts } from '../embedding/assembly.ts';
-import { patiently } from '../embedding/patience.ts';
+import { withTimeout } from '../embedding/call-timeout.ts';
 import { ClusterError, isClusterError } from '../errors.ts';
 import type { Catalogue, GroupRecord } from '../groups/service/catalogue.ts';
 import { participants } from '../membership/members.ts';
@@ -23,7 +23,7 @@ type Parts = Pick<ClusterParts<unknown, unknown, unknown, unknown>, 'consensus'>
 
 const HOST_BACKUP_OPTIONS: KnownOptions<HostBackupOptions> = { ...CALL_OPTIONS, groups: true };
 
-/** The backups of each `Cluster`, for the host that carries it. */
+/** Lets a host find the ReplicaBackups of each of its Clusters. */
 const registry = new WeakMap<object, ReplicaBackups>();
 
 /** Takes backups of one running group. */
@@ -46,7 +46,7 @@ export class ReplicaBackups {
     });
   }
 
-  /** Resolves once this node has every acknowledged write. It lists no groups. */
+  /** Resolves once this node has every acknowledged write. The manifest lists no groups. */
   async manifest(kind: Manifest['kind'], signal?: AbortSignal): Promise<Manifest> {
     await this.#whenCurrent(() => undefined, signal);
     const members = [...participants(this.parts.consensus.status.raft.membership)];
@@ -60,7 +60,7 @@ export class ReplicaBackups {
     return { index: service.appliedIndex, term: service.leadership.term, timeMs };
   }
 
-  /** The head, then the snapshot of a state with every write that was acknowledged before. */
+  /** Yields the head, then a snapshot that contains every write acknowledged before the call. */
   async *stream(signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const begin = () => ({ head: this.head(), chunks: this.parts.service.beginSnapshot('backup') });
     const { head, chunks } = await this.#whenCurrent(begin, signal);
@@ -72,15 +72,15 @@ export class ReplicaBackups {
     }
   }
 
-  /** `act` runs in the turn in which the state is current, so no restore can come between. */
+  /** Runs `act` in the turn in which the state is current, so that no restore can intervene. */
   #whenCurrent<T>(act: () => T, signal: AbortSignal | undefined): Promise<T> {
     const timeoutMs = ARCHIVE_LIMITS.leaderMsMax;
-    const asked = {
+    const kind = {
       what: 'waiting for a leader',
       afterwards: 'nothingHappens',
       timeoutMs,
     } as const;
-    return patiently<T>(asked, { signal }, (waiter) =>
+    return withTimeout<T>(kind, { signal }, (waiter) =>
       this.parts.service.barrier('linearizable', {
         resolve: () => {
           try {
@@ -128,7 +128,7 @@ export class HostBackups {
     const { groups } = this.#catalogue;
     if (names === undefined) return [...groups.values()];
     if (!Array.isArray(names))
-      throw new ClusterError('BAD_OPTIONS', 'groups must be a list of names');
+      throw new ClusterError('BAD_OPTIONS', 'groups must be an array of names');
     return [...new Set<string>(names)].map((name) => {
       const group = groups.get(name);
       if (group === undefined) throw new ClusterError('NO_GROUP', `there is no group ${name}`);
@@ -178,10 +178,10 @@ function writeBackup(
   known: KnownOptions<CallOptions>,
   imageOf: (signal: AbortSignal) => Promise<Image>,
 ): Promise<BackupInfo> {
-  const asked = { what: 'the backup', afterwards: 'mayHappen', known } as const;
-  return patiently(asked, options, (waiter) => {
-    const givenUp = new AbortController();
-    const { signal } = givenUp;
+  const kind = { what: 'the backup', afterwards: 'mayHappen', known } as const;
+  return withTimeout(kind, options, (waiter) => {
+    const controller = new AbortController();
+    const { signal } = controller;
     const work = async (): Promise<BackupInfo> => {
       checkPath('the file', file);
       return infoOf(await saveArchive(await imageOf(signal), file, signal));
@@ -190,6 +190,6 @@ function writeBackup(
       (info) => waiter.resolve(info),
       (error: Error) => waiter.reject(error),
     );
-    return () => givenUp.abort();
+    return () => controller.abort();
   });
 }

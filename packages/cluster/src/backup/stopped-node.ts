@@ -8,21 +8,21 @@ import type { GroupId, Identity, SalvagedLog } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
 import { GROUPS_FOLDER } from './initial-directory.ts';
 
-/** Where a recovery in place keeps the original files. */
+/** The folder in which an in-place recovery keeps the original files. */
 export const ORIGINALS_FOLDER = 'before-recovery';
 
 /** The usable content of a data directory, or of files that were set aside in one. */
 export interface NodeData {
   readonly directory: string;
   readonly logDirectory: string;
-  /** For files that were set aside: the data directory in which they lie. */
+  /** For files that were set aside: the data directory that contains them. */
   readonly parent: string | undefined;
   readonly clusterId: string | undefined;
   readonly nodeId: NodeId | undefined;
   readonly identity: Identity | undefined;
   readonly log: SalvagedLog;
   readonly groups: ReadonlyMap<GroupId, SalvagedLog>;
-  /** What had to be skipped. */
+  /** Descriptions of the damage that was skipped. */
   readonly damage: readonly string[];
 }
 
@@ -31,14 +31,14 @@ const SEGMENT = /^log-\d{16}\.seg$/;
 const DATA_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.(state|snap))$/;
 
 /**
- * The directory's own data, then that of each `damaged/<time>` in it, newest first.
+ * Reads the directory's own data, then that of each `damaged/<time>` in it, newest first.
  *
  * @throws ClusterError `locked` for the directory of a running node; StorageError newerFormat;
- *   the system's error
+ *   system errors
  */
 export function readStoppedNode(path: string): readonly NodeData[] {
   const directory = resolve(path);
-  // A mistyped path must not pass for an empty disk.
+  // Throws for a mistyped path, which must not pass for an empty disk.
   readdirSync(directory);
   checkIsStopped(directory);
   const folder = join(directory, DAMAGED_FOLDER);
@@ -94,7 +94,7 @@ function readData(directory: string, parent: string | undefined): NodeData {
 const hasSegments = (directory: string): boolean =>
   fileSystem.list(directory).some((name) => SEGMENT.test(name));
 
-/** Segments in the directory itself count first, so that a copy from another machine can be read. */
+/** Segments in the directory itself take precedence, so that a copy from another machine works. */
 export function logPlaceOf(directory: string): string {
   if (hasSegments(directory)) return directory;
   const named = (it: string): string => logDirectoryOf({ fileSystem, directory: it });

@@ -12,7 +12,7 @@ import type { Replayer } from './new-cluster.ts';
 import { ofOneHistory } from './one-history.ts';
 import { checkIsStopped, fingerprintOf, readStoppedNode, type NodeData } from './stopped-node.ts';
 
-/** What the data directories hold of one group. */
+/** The surviving data of one group. */
 export interface SurvivingGroup {
   /** Null for the default group. */
   readonly name: string | null;
@@ -20,21 +20,21 @@ export interface SurvivingGroup {
   readonly from: readonly string[];
   /** The last log entry in that state. */
   readonly lastIndex: number;
-  /** When its newest command was ordered, in ms since 1970; 0 if it has none. */
+  /** Time of its newest command, in ms since 1970; 0 if it has none. */
   readonly lastWriteMs: number;
   /** Its voters; empty if its log names none. */
   readonly voters: readonly NodeId[];
   /** The voters whose whole log is covered by that state. */
   readonly votersRead: readonly NodeId[];
-  /** Whether these are a majority, so that no acknowledged write is missing. */
+  /** True if these are a majority, so that no acknowledged write is missing. */
   readonly isComplete: boolean;
-  /** The entries at its end that are kept although they are not known to be committed. */
+  /** The number of final entries that are kept although they are not known to be committed. */
   readonly undecidedEntries: number;
-  /** The later entries that existed, and are damaged or come after damage. */
+  /** The number of later entries that existed, but are damaged or come after damage. */
   readonly unusableEntries: number;
 }
 
-/** What the data directories of stopped nodes hold, and what may be missing. */
+/** The data found in the directories of stopped nodes, and what may be missing. */
 export interface SurvivorReport {
   readonly clusterId: string;
   /** The default group first. */
@@ -65,7 +65,7 @@ export class Survivors {
   /** The default group is replayed at once, since its catalogue names the others. */
   readonly #unnamed: Replayer;
 
-  /** Blocks. @throws ClusterError; StorageError; the system's error; what a replayer throws */
+  /** Blocks. @throws ClusterError; StorageError; system errors; errors of a replayer */
   constructor(
     directories: readonly string[],
     kind: BackupKind,
@@ -83,7 +83,7 @@ export class Survivors {
     if (unnamed === undefined) throw nothingUsable(directories, skipped);
     const ids = new Set(nodes.flatMap(({ groups }) => [...groups.keys()]));
     if (kind === 'cluster' && ids.size > 0) {
-      const message = 'the directories are those of a node with groups: give stateMachineFor';
+      const message = 'the directories belong to a node with groups: pass stateMachineFor';
       throw new ClusterError('RECOVERY_REFUSED', message);
     }
     this.#unnamed = this.#replay(null, unnamed.chain);
@@ -103,9 +103,9 @@ export class Survivors {
   }
 
   /**
-   * Replays one group after the other. To be called once.
+   * Replays the groups one by one. Call it only once.
    *
-   * @param lostGroups empty: each begins without state, above the numbers of all other groups
+   * @param lostGroups with 'empty', each starts without state, above all other groups' numbers
    */
   image(lostGroups: 'empty' | 'omitted'): Image {
     const found = this.#groups.filter(({ name }) => this.#found.has(name));

@@ -1,12 +1,11 @@
 /*
- * What the two ends of a node say to each other when a process boundary lies between them, each message
- * in a frame:
+ * Encoding of the messages between a node's two processes. Each is one frame:
  *
- *   kind u8 | what it is about
+ *     kind u8 | body
  *
- * Batches of commands, read indexes, chunks of snapshots and changes of leader have forms of their
- * own. All else is V8's serialization, which both ends share because they are the same build on the
- * same machine.
+ * Command batches, read indexes, snapshot chunks and leader changes have their own encodings.
+ * Everything else uses V8's serialization, which is safe because both ends are the same build on
+ * the same machine.
  */
 import { deserialize, serialize } from 'node:v8';
 import type { Entry } from '@bellwether/raft';
@@ -19,7 +18,7 @@ import { writeEntries } from './committed-batch.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import type { ToConsensus, ToService } from '../messages.ts';
 
-/** The first message of the service: what node this is. */
+/** The service's first message, with the node's options. */
 export interface Begin {
   readonly type: 'begin';
   readonly options: ConsensusOptions;
@@ -35,7 +34,7 @@ const LEADERSHIP = 4;
 const READ_INDEX = 5;
 const CHUNK = 6;
 const GROUPS = 32;
-/** Messages without fields, from this kind on. */
+/** Kinds from here on are messages without fields. */
 const BARE = 64;
 const BARE_TO_CONSENSUS = [{ type: 'answer' }, { type: 'chunkRestored' }] as const;
 const BARE_TO_SERVICE = [{ type: 'askForAnswer' }, { type: 'nextSnapshotChunk' }] as const;
@@ -62,7 +61,9 @@ export function writeToConsensus(writer: ByteWriter, message: ToConsensus | Begi
   }
 }
 
-/** Only the chunk of a snapshot, which goes to its file at once, still lies in the frame. */
+/**
+ * Copies everything out of the frame, except a snapshot chunk, which is written to disk at once.
+ */
 export function readToConsensus(frame: Uint8Array): ToConsensus | Begin {
   const reader = new ByteReader(frame);
   const kind = reader.u8();
@@ -79,7 +80,7 @@ export function readToConsensus(frame: Uint8Array): ToConsensus | Begin {
   return deserialize(copyOf(reader)) as ToConsensus | Begin;
 }
 
-/** All but committed entries, which `writeCommitted` writes. */
+/** Writes any message except committed entries: see `writeCommitted`. */
 export function writeToService(writer: ByteWriter, message: ToService): void {
   if (message.type === 'leadership') return writeLeadership(writer, message.leadership);
   if (message.type === 'groups') return writeGroups(writer, message.bytes);
@@ -115,7 +116,7 @@ export function writeCommitted(writer: ByteWriter, entries: readonly Entry[]): v
   writeEntries(writer, entries);
 }
 
-/** Reads a message to the service. Only committed entries and chunks still lie in the frame afterwards. */
+/** Copies everything out of the frame, except committed entries and snapshot chunks. */
 export function readToService(frame: Uint8Array): ToService {
   const reader = new ByteReader(frame);
   const kind = reader.u8();
@@ -140,7 +141,7 @@ function readLeadership(reader: ByteReader): Leadership {
   return { role, term, leaderId, isServing: reader.u8() === 1 };
 }
 
-/** The rest: a frame is read into a buffer that is used again. */
+/** Copies the remaining bytes, because the frame's buffer is reused. */
 function copyOf(reader: ByteReader): Uint8Array {
   return new Uint8Array(reader.raw(reader.remaining));
 }

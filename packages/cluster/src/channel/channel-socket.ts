@@ -4,15 +4,13 @@ import { asInput } from '../transport/input.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 import { ReusedInput } from './reused-input.ts';
 
-/**
- * Where one end of a socket pair is: inherited, or at the stream to a child that Node.js has made.
- */
+/** One end of a socket pair: an inherited descriptor, or the stream to a child process. */
 export type ChannelSource = { readonly fd: number } | { readonly stream: Socket };
 
 export interface ChannelSocketHandlers {
-  /** The body of a frame, which is there only until this returns. */
+  /** Receives a frame's body, which is valid only until this returns. */
   onBody(body: Uint8Array): void;
-  /** The other end is gone. Called once. */
+  /** Called once, when the other end has closed. */
   onClose(): void;
 }
 
@@ -27,31 +25,29 @@ export class ChannelSocket {
       buffer: () => input.room(),
       callback: (bytes: number) => asInput(take, bytes),
     };
-    // Node.js has `onread` here as in connect(); its types don't.
+    // Node.js supports `onread` here as in connect(), although its types omit it.
     const options = { ...('fd' in source ? source : takeHandle(source.stream)), onread };
     this.#socket = new FrameSocket(new Socket(options as SocketConstructorOpts), {
-      // They come by `onread`.
+      // Frames arrive through `onread`.
       onFrame: () => undefined,
       onClose: () => handlers.onClose(),
     });
     this.#socket.onInside();
   }
 
-  /** Writes a frame for each body, together. */
+  /** Writes one frame per body, in a single write. */
   write(...bodies: readonly ((writer: ByteWriter) => void)[]): void {
     this.#socket.write(...bodies);
   }
 
-  /** Ends at once. */
   destroy(): void {
     this.#socket.destroy();
   }
 }
 
 /**
- * A stream to a child can't be told to read into a given buffer, since Node.js makes it; what it
- * reads from can be given to a socket that can. Nothing has been read by then when the child was
- * started in this turn.
+ * Node.js creates the stream to a child, so it cannot be given a read buffer. Its handle can be
+ * moved to a socket that can. Nothing has been read yet if the child was spawned in this turn.
  */
 function takeHandle(stream: Socket): { readonly handle: unknown } {
   const owner = stream as unknown as { _handle: unknown };

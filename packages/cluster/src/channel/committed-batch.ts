@@ -1,9 +1,9 @@
 /*
- * Committed entries on their way from the consensus to the service:
+ * Layout of the committed entries that the consensus sends to the service:
  *
- *   { length u32 | kind u8 | term f64 | data }*
+ *     { length u32 | kind u8 | term f64 | data }*
  *
- * The length is that of the data alone. The index of the first is sent beside the bytes.
+ * The length covers only the data. The first entry's index is sent separately.
  */
 import type { Entry, EntryKind, LogIndex, NodeId, Term } from '@bellwether/raft';
 import {
@@ -22,12 +22,12 @@ import type { ToService } from '../messages.ts';
 import type { CommittedBatch } from '../service.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 import { entryKindCode, entryKindOf } from '../wire/codes.ts';
-import type { TravellingBuffers } from './travelling-buffers.ts';
+import type { TravellingBuffers } from './buffer-pool.ts';
 
 const ITEM_HEADER_BYTES = 13;
 const NOTHING = new Uint8Array(0);
 
-/** Packs entries into one buffer, which is handed over to another thread. */
+/** Packs entries into one buffer, for transfer to another thread. */
 export function packEntries(entries: readonly Entry[], buffers: TravellingBuffers): Uint8Array {
   let size = 0;
   for (const entry of entries) size += ITEM_HEADER_BYTES + entry.data.length;
@@ -44,8 +44,7 @@ export function packEntries(entries: readonly Entry[], buffers: TravellingBuffer
 }
 
 /**
- * Packed entries as a message; its buffer is one of `buffers`, and comes back when they are
- * applied.
+ * Packs entries into a message. Its buffer comes from the pool and returns once they are applied.
  */
 export function committedMessage(
   entries: readonly Entry[],
@@ -55,7 +54,7 @@ export function committedMessage(
   return { type: 'committed', firstIndex: entries[0]?.index ?? 0, bytes };
 }
 
-/** The same, behind what `writer` has. */
+/** Appends entries to `writer` in the same layout. */
 export function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
   for (const { kind, term, data } of entries) {
     writer.u32(data.length);
@@ -65,7 +64,7 @@ export function writeEntries(writer: ByteWriter, entries: readonly Entry[]): voi
   }
 }
 
-/** A cursor over packed entries, as the service thread of one node sees them. */
+/** The service's cursor over packed entries. */
 export class PackedBatch implements CommittedBatch {
   readonly #nodeId: NodeId;
   readonly #incarnation: number;

@@ -1,6 +1,6 @@
 import type { ToConsensus, ToService } from '../messages.ts';
 
-/** What the service thread hears from the other side. */
+/** The service's callbacks for events from the consensus. */
 export interface ChannelHandlers {
   onMessage(message: ToService): void;
   /** The consensus thread threw. */
@@ -9,25 +9,25 @@ export interface ChannelHandlers {
 }
 
 /**
- * The service thread's way to the consensus thread, and its event loop: a worker's in production, a
- * queue of events in the simulator. Messages arrive in the order in which they were posted.
+ * The service's channel to the consensus, plus its event loop: a worker or a process in production,
+ * an event queue in the simulator. Messages arrive in the order in which they were posted.
  */
 export interface ConsensusChannel {
-  /** `post` has copied a message when it returns: the sender may use its buffers again. */
+  /** True if `post` copies the message, so that the sender may reuse its buffers. */
   readonly isCopying?: boolean | undefined;
   /**
    * Starts the other side. Called once, before anything is posted; nothing arrives before the
    * current turn of the event loop has ended.
    */
   open(handlers: ChannelHandlers): void;
-  /** `transfer` names the buffers that are the receiver's from then on. */
+  /** @param transfer buffers whose ownership passes to the receiver */
   post(message: ToConsensus, transfer?: readonly ArrayBuffer[]): void;
-  /** Runs `action` when the inputs that are already waiting have been taken. */
+  /** Runs `action` after all pending input has been processed. */
   soon(action: () => void): void;
-  /** Runs `action` when the input at hand has been taken; `soon` stands in where it is absent. */
+  /** Runs `action` after the current input has been processed. Falls back to `soon` if absent. */
   readonly afterInput?: ((action: () => void) => void) | undefined;
   /** Runs `action` every `intervalMs` until the returned function is called. */
   every(intervalMs: number, action: () => void): () => void;
-  /** Ends the other side at once. */
+  /** Terminates the other side immediately. */
   terminate(): void;
 }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { LIMITS } from '../limits.ts';
 
-/** Where that process finds its end of the channel. */
+/** The child's descriptor for its end of the channel. */
 export const SERVICE_FD = 3;
 
 /** Network buffers would otherwise trigger a full collection several times a second. */
@@ -12,29 +12,29 @@ const HEAP_SETTING = `--initial-old-space-size=${LIMITS.consensusHeapMibMin}`;
 let spare: ConsensusChild | undefined;
 
 /**
- * Starts the process for the next node now, so that its start is quick: most of that is this process loading its code.
- * It opens no file and no port until then.
+ * Spawns the consensus process early, because loading its code is most of a node's startup time. It
+ * opens no file or port until a node uses it.
  */
 export function startConsensusAhead(): void {
   if (spare !== undefined) return;
   spare = new ConsensusChild();
-  // It would end by itself, but keep the output of a start that failed open until it has loaded.
+  // It would exit anyway, but until it has loaded it would hold a failed start's output open.
   process.once('exit', () => spare?.kill());
 }
 
-/** The one that was started ahead, if it lives; else a new one. */
+/** Returns the process that was spawned early if it is alive, else a new one. */
 export function takeConsensusChild(): ConsensusChild {
   const child = spare;
   spare = undefined;
   return child === undefined || child.ending !== undefined ? new ConsensusChild() : child;
 }
 
-/** The process that has a node's consensus (see consensus-main.ts), as its service sees it. */
+/** The service's handle on the consensus process (see consensus-main.ts). */
 export class ConsensusChild {
   readonly #child: ChildProcess;
   #ending: string | undefined;
 
-  /** Starts it. It ends by itself when this process does, and takes no notice of signals that ask to end. */
+  /** Spawns the process. It exits when this one does, and ignores termination signals. */
   constructor() {
     const script = fileURLToPath(new URL('./consensus-process.js', import.meta.url));
     this.#child = spawn(process.execPath, [HEAP_SETTING, script], {
@@ -47,7 +47,7 @@ export class ConsensusChild {
     });
   }
 
-  /** To it; undefined when it could not be started. */
+  /** The channel to the process; undefined if it could not be spawned. */
   get stream(): Socket | undefined {
     return (this.#child.stdio as ChildProcess['stdio'] | undefined)?.[SERVICE_FD] as unknown as
       Socket | undefined;
@@ -57,7 +57,7 @@ export class ConsensusChild {
     this.#child.kill('SIGKILL');
   }
 
-  /** How it ended, once that is known: "was killed by SIGKILL". */
+  /** Describes its exit, once known: "was killed by SIGKILL". */
   get ending(): string | undefined {
     return this.#ending;
   }

@@ -3,12 +3,10 @@ import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { BATCH_ITEM_HEADER_BYTES, COMMAND_HEADER_BYTES, writeItemHeader } from '../command.ts';
 import { ClusterError } from '../errors.ts';
-import type { FailoverReport } from '../failover/failover-history.ts';
-import { FailoverHistory } from '../failover/failover-history.ts';
+import { FailoverHistory, type FailoverReport } from '../failover/failover-history.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { MembersChange } from '../membership/members.ts';
-import { DivergenceBudget } from '../repair/divergence-budget.ts';
 import type { Consensus, Leadership, NodeStatus, Service } from '../service.ts';
 import { PackedBatch } from './committed-batch.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
@@ -17,20 +15,19 @@ import type { ConsensusChannel } from './consensus-channel.ts';
 import { startError, withTraits } from '../traits.ts';
 import { checkRenewal } from '../transport/key-material.ts';
 import { SnapshotSteps } from './snapshot-steps.ts';
-import { isTravelling } from './travelling-buffers.ts';
-import { UnseenBatches } from './unseen-batches.ts';
+import { isPooled } from './buffer-pool.ts';
 import { WorkerChannel } from './worker-channel.ts';
+import { REPAIR_LIMITS } from '../repair/limits.ts';
 
 const ITEM_OVERHEAD_BYTES = BATCH_ITEM_HEADER_BYTES + COMMAND_HEADER_BYTES;
 
 /**
- * The service's end of a node's consensus: what is asked of it goes over, and what it tells comes
- * in.
+ * The service's proxy for the consensus: sends requests over a channel and dispatches the events.
  */
 export class ConsensusClient implements Consensus {
   readonly nodeId: NodeId;
-  /** It may be ahead of the status. */
-  protected toldLeadership: Leadership | undefined;
+  /** The last leadership event, which may be newer than the status. */
+  protected reportedLeadership: Leadership | undefined;
   readonly #options: ConsensusOptions;
   readonly #onEvent: OnEvent;
   readonly #channel: ConsensusChannel;
@@ -40,13 +37,13 @@ export class ConsensusClient implements Consensus {
   #outgoing = new Uint8Array(0);
   #outgoingBytes = 0;
   #sequence = 0;
-  /** The newest command that was proposed while another one was under way. */
-  #crowdedSequence = 0;
+  /** The newest command that was proposed while another one was pending. */
+  #concurrentSequence = 0;
   #requestId: RequestId = 0;
   readonly #unseen = new UnseenBatches();
   #appliedIndex: LogIndex = 0;
   #unreportedBytes = 0;
-  /** What was delivered in them is applied; they go back with the next report. */
+  /** Buffers of applied batches, returned with the next report. */
   #emptied: ArrayBuffer[] = [];
   #stopReporting = (): void => undefined;
   readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
@@ -57,11 +54,10 @@ export class ConsensusClient implements Consensus {
   readonly #flush = (): void => this.#flushCommands();
 
   /**
-   * Nothing runs before `start`, so that a service can be made with it first.
+   * Nothing runs before `start`, so the service can be constructed with this object first.
    *
-   * @param options who this node is, who its peers are, and where its data lies
-   * @param onEvent a line for the log
-   * @param channel to the consensus; a worker of this process when absent
+   * @param onEvent receives log messages
+   * @param channel defaults to a worker thread of this process
    */
   constructor(
     options: ConsensusOptions,
@@ -76,13 +72,12 @@ export class ConsensusClient implements Consensus {
   }
 
   /**
-   * Starts the consensus. Called once, before anything is asked of it.
+   * Starts the consensus. Call it once, before any request.
    *
-   * @param service called from then on, also before the promise resolves, but not before the
-   *   current turn of the event loop has ended
-   * @throws ClusterError what keeps the node from starting: a taken port (LISTEN_FAILED), a
-   *   directory that can't be used (DATA_DIR_FAILED), a log that is corrupt or belongs to another
-   *   node (the codes of the storage package)
+   * @param service may be called before the promise resolves, but not in the current event loop
+   *   turn
+   * @throws ClusterError LISTEN_FAILED, DATA_DIR_FAILED, or a storage code if the log is corrupt or
+   *   belongs to another node
    */
   start(service: Service): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -120,7 +115,7 @@ export class ConsensusClient implements Consensus {
     this.#reserve(size);
     if (this.#outgoingBytes === 0) this.#planFlush();
     this.#sequence += 1;
-    if (this.pendingBytes > 0) this.#crowdedSequence = this.#sequence;
+    if (this.pendingBytes > 0) this.#concurrentSequence = this.#sequence;
     const at = writeItemHeader(this.#outgoing, this.#outgoingBytes, {
       origin: this.nodeId,
       incarnation: this.#options.incarnation,
@@ -171,17 +166,16 @@ export class ConsensusClient implements Consensus {
   }
 
   /**
-   * New connections to the peers are made with these from now on; those that stand keep what they
-   * have.
+   * Uses these certificates for new peer connections. Existing connections are unaffected.
    *
-   * @throws ClusterError BAD_OPTIONS for what can't be used, or has expired: the old ones stay
+   * @throws ClusterError BAD_OPTIONS if they are unusable or expired; the old ones stay in use
    */
   renewCertificates(material: Given<KeyMaterial>): void {
     checkRenewal(this.#options.tls, material);
     this.#post({ type: 'renewCertificates', material });
   }
 
-  /** Has the consensus renew a hold while this node leads; undefined ends that. */
+  /** Asks the consensus to renew a hold while this node leads; undefined stops the renewal. */
   renewHold(request: HoldRequest | undefined): void {
     this.#post({ type: 'renewHold', request });
   }
@@ -209,14 +203,14 @@ export class ConsensusClient implements Consensus {
     this.#outgoing = grown;
   }
 
-  /** Where commands come one at a time, none waits for the other inputs of its turn. */
+  /** If commands arrive one at a time, each is sent without waiting for the turn's other input. */
   #planFlush(): void {
-    const isAlone = this.#unseen.bytes === 0 && this.#crowdedSequence < this.#sequence;
+    const isAlone = this.#unseen.bytes === 0 && this.#concurrentSequence < this.#sequence;
     if (isAlone && this.#channel.afterInput !== undefined) this.#channel.afterInput(this.#flush);
     else this.#channel.soon(this.#flush);
   }
 
-  /** Everything that was proposed in this turn of the event loop goes over together. */
+  /** Sends everything that was proposed in this event loop turn as one batch. */
   #flushCommands(): void {
     if (this.#outgoingBytes === 0 || this.#isStopping) return;
     const commands = this.#outgoing.subarray(0, this.#outgoingBytes);
@@ -239,7 +233,7 @@ export class ConsensusClient implements Consensus {
       case 'committed':
         return this.#onCommitted(service, message.firstIndex, message.bytes);
       case 'leadership':
-        this.toldLeadership = message.leadership;
+        this.reportedLeadership = message.leadership;
         return service.onLeadership(message.leadership);
       case 'readIndex':
         return service.onReadIndex(message.requestId, message.index);
@@ -280,7 +274,7 @@ export class ConsensusClient implements Consensus {
       case 'fatal':
         return this.#onFatal(service, withTraits(message.error, message.traits));
       case 'groups':
-        return assert(false, 'the channels of the groups have taken what is theirs');
+        return assert(false, 'GroupChannels consumes the messages of groups');
       case 'stopped':
         return this.#onExit();
       default:
@@ -309,11 +303,14 @@ export class ConsensusClient implements Consensus {
     assert(!batch.next(), 'the service takes all of a batch');
     this.#appliedIndex = batch.index;
     this.#unreportedBytes += bytes.length;
-    if (isTravelling(bytes.buffer)) this.#emptied.push(bytes.buffer);
+    if (isPooled(bytes.buffer)) this.#emptied.push(bytes.buffer);
     if (this.#unreportedBytes >= LIMITS.appliedReportBytes) this.#reportApplied();
   }
 
-  /** The consensus thread isn't woken for every batch: it only bounds what it hands out. */
+  /**
+   * Reported lazily, to spare the consensus a wake-up per batch. It needs this only for flow
+   * control.
+   */
   #reportApplied(): void {
     if (this.#unreportedBytes === 0) return;
     const buffers = this.#emptied;
@@ -325,5 +322,51 @@ export class ConsensusClient implements Consensus {
   #onExit(): void {
     this.#stopReporting();
     this.#settleStopped?.();
+  }
+}
+
+interface Batch {
+  readonly lastSequence: number;
+  readonly bytes: number;
+}
+
+/** Counts the bytes of command batches that were sent but not yet completely applied. */
+class UnseenBatches {
+  readonly #batches: Batch[] = [];
+  #bytes = 0;
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Records a sent batch whose last command is `lastSequence`. */
+  add(lastSequence: number, bytes: number): void {
+    this.#batches.push({ lastSequence, bytes });
+    this.#bytes += bytes;
+  }
+
+  /** All commands up to `sequence` are accounted for. */
+  onSeen(sequence: number): void {
+    for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
+      if (batch.lastSequence > sequence) return;
+      this.#bytes -= batch.bytes;
+      this.#batches.shift();
+    }
+  }
+}
+
+/**
+ * Limits the rebuilds of a non-deterministic state machine, which would diverge again and again.
+ */
+class DivergenceBudget {
+  #recentMs: readonly number[] = [];
+
+  /** @returns false if the node has been rebuilt too often recently */
+  take(nowMs: number): boolean {
+    const { divergencesMax, divergenceWindowMs } = REPAIR_LIMITS;
+    this.#recentMs = this.#recentMs.filter((ms) => nowMs - ms < divergenceWindowMs);
+    if (this.#recentMs.length >= divergencesMax) return false;
+    this.#recentMs = [...this.#recentMs, nowMs];
+    return true;
   }
 }

@@ -1,12 +1,11 @@
 /*
- * The process of a node that has the consensus, the connections to the peers, and the files. The
- * node's service, with the state machine and its clients, is the process that was started by
- * somebody, and starts this one.
+ * The consensus process of a server node: Raft, the peer connections and the files. The user starts
+ * the service process, which holds the state machine and the clients and spawns this one.
  *
- * Why: when a process is killed, the kernel frees its memory before it closes its connections, and
- * only their end tells the peers that the leader is dead. This process is small, so that is soon,
- * however large the state is. And when the large one dies, as by kill -9 or for want of memory,
- * this one lives on for a moment: it hands its leadership over, and nobody has to notice anything.
+ * The split speeds up failover. The kernel frees a killed process's memory before it closes its
+ * connections, and only the closed connections show the peers that the leader is dead. This process
+ * is small, so that happens quickly however large the state is. And if the large process dies (kill
+ * -9, out of memory), this one lives just long enough to hand over its leadership.
  */
 import { writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -32,12 +31,12 @@ const LOCK_POLL_MS = 20;
 class ConsensusProcess {
   readonly #link: ServiceLink;
   #consensus: RunningConsensus | undefined;
-  /** What was said before there was a consensus to hear it. */
+  /** Messages received before the consensus was created. */
   #early: ToConsensus[] = [];
   #isServiceGone = false;
   #hasEnded = false;
 
-  /** Hears what the service says from now on. */
+  /** Starts listening to the service. */
   static run(): ConsensusProcess {
     return new ConsensusProcess();
   }
@@ -56,17 +55,17 @@ class ConsensusProcess {
   #onMessage(message: ToConsensus | Begin): void {
     if (message.type === 'begin') void this.#begin(message.options);
     else if (this.#consensus === undefined) this.#early.push(message);
-    else tell(this.#consensus, message);
+    else dispatch(this.#consensus, message);
   }
 
   async #begin(options: ConsensusOptions): Promise<void> {
     const opened = await this.#openLog(options);
     if (opened === undefined) return;
     const { log } = opened;
-    // The segments that were read would stay in memory until the node has much to do.
+    // Frees the segments that were read, which would otherwise stay until the node gets busy.
     if (log.lastIndex() > 0) collectAll();
     const changes = rehearse(LIMITS.rehearsedChanges);
-    // Nobody misses a node that has never run, and its first clients then have the processor.
+    // No peer waits for a node that has never run, so it warms up before its first clients come.
     if (log.lastIndex() === 0) Array.from(changes);
     const consensus = new RunningConsensus(options, opened, {
       post: (message) => this.#link.post(message),
@@ -81,10 +80,10 @@ class ConsensusProcess {
   }
 
   /**
-   * The process of this very node as it was before may still have the files, when its service was
-   * killed and it is just handing over.
+   * Retries while the directory is locked: this node's previous consensus process may still be
+   * handing over after its service was killed.
    *
-   * @returns undefined when it can't be had: the service has been told why, and ends
+   * @returns undefined on failure, after reporting it to the service, which then exits
    */
   async #openLog(options: ConsensusOptions): Promise<NodeLog | undefined> {
     const untilMs = performance.now() + LIMITS.lockFreeMsMax;
@@ -97,7 +96,7 @@ class ConsensusProcess {
           this.#link.post(fatalMessage(error));
           return undefined;
         }
-        const text = `waiting for a process that is about to end: ${error.message}`;
+        const text = `waiting for the previous process to exit: ${error.message}`;
         if (attempt === 2) this.#onEvent(text, { event: 'waitingForLock' });
         await sleep(LOCK_POLL_MS);
       }
@@ -106,7 +105,7 @@ class ConsensusProcess {
 
   readonly #onEvent: OnEvent = (text, note) => this.#link.post({ type: 'event', text, note });
 
-  /** The service, which was told all, ends now, and this process when it does. */
+  /** Everything has been sent. The service exits next, and this process follows. */
   #onEnded(): void {
     this.#hasEnded = true;
     if (this.#isServiceGone) process.exit(0);
@@ -116,15 +115,15 @@ class ConsensusProcess {
   #onServiceGone(): void {
     this.#isServiceGone = true;
     if (this.#hasEnded || this.#consensus === undefined) process.exit(0);
-    process.on('exit', sayWhy);
+    process.on('exit', logExit);
     this.#consensus.onServiceGone();
-    // A disk that does not answer must not keep the process from ending.
+    // A hung disk must not keep the process from exiting.
     setTimeout(() => process.exit(0), LIMITS.consensusEndMsMax);
   }
 }
 
-/** Files are read as the service asks for more, so that is when damage deep in one shows. */
-function tell(consensus: RunningConsensus, message: ToConsensus): void {
+/** Files are read as the service asks for more, so handling a message can reveal damage. */
+function dispatch(consensus: RunningConsensus, message: ToConsensus): void {
   try {
     consensus.onMessage(message);
   } catch (error) {
@@ -133,7 +132,7 @@ function tell(consensus: RunningConsensus, message: ToConsensus): void {
   }
 }
 
-/** One change at a time, so that neither a restart nor a peer waits for all of them. */
+/** Simulates one leader change at a time, so that neither a restart nor a peer waits for all. */
 async function rehearseInPauses(
   changes: Iterator<boolean>,
   consensus: RunningConsensus,
@@ -142,12 +141,15 @@ async function rehearseInPauses(
   while (consensus.isCatchingUp || changes.next().done !== true);
 }
 
-/** The log is the service's; there is nobody any more who writes it. */
-function sayWhy(): void {
+/** Writes to stderr directly, because the service, which owns the log, is gone. */
+function logExit(): void {
   try {
-    writeSync(2, "bellwether: the node's service was gone, so its consensus has ended too\n");
+    writeSync(
+      2,
+      "bellwether: the node's service process is gone, so its consensus process has exited too\n",
+    );
   } catch {
-    // Nobody reads it.
+    // stderr is closed.
   }
 }
 

@@ -1,7 +1,7 @@
 /*
- * Where the process of a node's consensus begins: it gives V8 its settings, then runs
- * consensus-main.ts. Node.js has its own modules precompiled, but V8 takes them only while all its
- * settings are the defaults. So these modules are loaded first, which shortens a start.
+ * Entry point of the consensus process: sets V8 flags, then runs consensus-main.ts. V8 accepts
+ * Node.js's precompiled built-in modules only while all flags have their defaults, so the large
+ * ones are loaded first, which shortens startup.
  */
 import { setFlagsFromString } from 'node:v8';
 
@@ -18,17 +18,17 @@ const LARGE_MODULES = [
 ];
 
 /**
- * What runs only when a leader is lost would be compiled in that very moment, and again the next
- * time, because V8 throws away code that has not run for long: so it compiles all code at once, and
- * keeps it. What is young is collected by one thread: little of it survives, and to have others
- * help takes longer than to do it.
+ * Failover code would otherwise be compiled during the failover, and again the next time, because
+ * V8 discards bytecode that has not run for a while. So all code is compiled eagerly and kept.
+ * Scavenges use one thread: so little survives that coordinating helpers takes longer than the
+ * work.
  */
 const SETTINGS = ['--no-lazy', '--no-flush-bytecode', '--no-parallel-scavenge'];
 
-/** The service hears of signals to the whole group, and decides what follows. */
+/** Signals sent to the process group also reach the service, which decides what happens. */
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 
-// It came with the command line, and the heap has it by now.
+// Resets the command-line flag, which the heap has already applied.
 setFlagsFromString('--initial-old-space-size=0');
 for (const name of LARGE_MODULES) process.getBuiltinModule(name);
 for (const setting of SETTINGS) setFlagsFromString(setting);

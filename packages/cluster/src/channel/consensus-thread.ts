@@ -1,4 +1,4 @@
-/* The consensus as a thread of the process that its service is in. */
+/* Entry point of the consensus as a worker thread of the service's process. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../assert.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
@@ -8,7 +8,7 @@ import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { committedMessage } from './committed-batch.ts';
 import { openLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
-import { TravellingBuffers } from './travelling-buffers.ts';
+import { TravellingBuffers } from './buffer-pool.ts';
 
 assert(parentPort !== null, 'runs in a worker');
 const port = parentPort;

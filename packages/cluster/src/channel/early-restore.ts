@@ -5,16 +5,17 @@ import { LIMITS } from '../limits.ts';
 import type { EarlyOutcome, ToService } from '../messages.ts';
 
 /**
- * Feeds the newest snapshot to a service straight from its file, while the consensus process still
- * loads its code and checks the log. Only the consensus holds the directory's lock, so it decides
- * whether that counts (see Restorer). It also reports a damaged file: here that only ends the attempt.
+ * Feeds the newest snapshot to the service straight from its file, while the consensus process is
+ * still loading its code and checking the log. Only the consensus holds the directory lock, so it
+ * decides whether the result counts (see Restorer) and reports any damage. Here, damage only ends
+ * the attempt.
  */
 export class EarlyRestore {
   readonly index: LogIndex;
   readonly #buffer = new Uint8Array(LIMITS.snapshotChunkBytesMax);
   #reader: SnapshotReader | undefined;
 
-  /** undefined where there is no snapshot that can be opened. */
+  /** Returns undefined if no snapshot can be opened. */
   static open({
     dataDirectory,
     clusterId,
@@ -36,15 +37,15 @@ export class EarlyRestore {
     return this.#reader !== undefined;
   }
 
-  /** One chunk in each turn of the event loop, from the next one on. `onEnd` is not called after `stop`. */
-  run(tell: (message: ToService) => void, onEnd: (outcome: EarlyOutcome) => void): void {
+  /** Feeds one chunk per event loop turn. `onEnd` is not called after `stop`. */
+  run(deliver: (message: ToService) => void, onEnd: (outcome: EarlyOutcome) => void): void {
     let chunks = 0;
     const step = (reader: SnapshotReader): EarlyOutcome | undefined => {
       try {
         const chunk = reader.readChunk(this.#buffer);
         if (chunk === undefined) return chunks > 0 ? 'whole' : 'failed';
-        // The first chunk is the runtime's own.
-        tell(chunks++ === 0 ? { type: 'restoreBegin' } : { type: 'restoreChunk', chunk });
+        // The first chunk is the preamble.
+        deliver(chunks++ === 0 ? { type: 'restoreBegin' } : { type: 'restoreChunk', chunk });
         return undefined;
       } catch {
         return 'failed';

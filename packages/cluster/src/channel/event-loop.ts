@@ -2,7 +2,7 @@ import { realTime } from '@bellwether/basics';
 import { systemClock } from '../clock.ts';
 import type { ConsensusChannel } from './consensus-channel.ts';
 
-/** The event loop of the service's thread in production, whatever its channel is made of. */
+/** The service's event loop in production, common to both kinds of channel. */
 export abstract class EventLoop implements Pick<ConsensusChannel, 'soon' | 'every'> {
   soon(action: () => void): void {
     systemClock.soon(action);

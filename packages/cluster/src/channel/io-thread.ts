@@ -44,8 +44,8 @@ interface Shared {
 type Failure = Pick<NodeJS.ErrnoException, 'message' | 'code' | 'errno' | 'syscall'>;
 
 /**
- * One thread for the writes of a node's logs, and one for flushes that may take long. The second is
- * rarely needed and takes some MiB, so it ends when it is idle.
+ * One thread for a node's log writes, and one for flushes that may be slow. The second is rarely
+ * needed and takes a few MiB, so it exits when idle.
  */
 export class DedicatedIo implements BackgroundIo {
   readonly #writer = new IoThread('log-writer');
@@ -98,7 +98,7 @@ class IoThread {
     if (this.#jobs.push(job) === 1) this.#submit(job);
   }
 
-  /** @returns whether it has ended */
+  /** @returns true if the thread was terminated */
   endIfIdle(): boolean {
     if (this.#jobs.length > 0) return false;
     void this.#worker.terminate();
@@ -119,7 +119,7 @@ class IoThread {
     Atomics.notify(this.#submitted, 0);
   }
 
-  /** @returns whether the buffer was replaced */
+  /** @returns true if the buffer was replaced */
   #resizeFor(length: number): boolean {
     const size = this.#buffer.length;
     const wanted = Math.max(length, LIMITS.ioBufferBytes);
@@ -149,7 +149,9 @@ class IoThread {
   }
 }
 
-/** The whole program of an I/O thread. It runs from its text, so it can use nothing around it. */
+/**
+ * The whole program of an I/O thread. It runs from its source text, so it cannot use outer names.
+ */
 function serveJobs(): void {
   const fs = process.getBuiltinModule('fs');
   const threads = process.getBuiltinModule('worker_threads');

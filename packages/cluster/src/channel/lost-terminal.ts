@@ -4,17 +4,15 @@ import { isatty } from 'node:tty';
 const STANDARD_STREAMS = [0, 1, 2];
 
 /**
- * Has this process end as it was told to although its terminal is gone. When it exits, Node.js sets
- * back the terminal that it began with, and aborts where that fails; what is closed it leaves
- * alone.
+ * Lets this process exit normally after its terminal has hung up. On exit, Node.js resets the
+ * terminal and aborts if that fails, but it skips closed descriptors.
  */
 export function exitWithoutTerminal(): void {
   process.on('exit', () => STANDARD_STREAMS.filter(isLostTerminal).forEach(closeSync));
 }
 
 /**
- * A terminal that was hung up is still a device, but no terminal. So is /dev/null, which nobody
- * misses then.
+ * A hung-up terminal is a character device but not a TTY. So is /dev/null, which is safe to close.
  */
 function isLostTerminal(descriptor: number): boolean {
   try {

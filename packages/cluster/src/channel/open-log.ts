@@ -1,13 +1,20 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { findingOf, openJournalForRepair, openLogForRepair } from '@bellwether/storage';
 import {
+  findingOf,
+  HISTORY_LIMITS,
+  type HistoryBounds,
+  HistoryKeeper,
+  type LogStore,
+  type LogStoreOptions,
+  openJournalForRepair,
+  openLogForRepair,
   RealFileSystem,
   RetiringFileSystem,
-  type LogStore,
   type SharedLog,
+  type SharedLogOptions,
+  type StorageError,
 } from '@bellwether/storage';
-import type { LogStoreOptions, SharedLogOptions, StorageError } from '@bellwether/storage';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { ClusterError } from '../errors.ts';
@@ -16,11 +23,11 @@ import { historyOptionsOf, identityStoreOf, mayRepair } from '../history/node-hi
 import type { OnEvent } from '../log-note.ts';
 import { asInput } from '../transport/input.ts';
 import { DedicatedIo } from './io-thread.ts';
-import { historyOf } from './kept-history.ts';
+import { realTime } from '@bellwether/basics';
 
 const GROUPS_FOLDER = '/groups';
 
-/** Of a consensus thread. The server's consensus process has libuv's pool to itself. */
+/** Only for a consensus thread. The server's consensus process has libuv's pool to itself. */
 let io: DedicatedIo | undefined;
 
 export interface NodeLog {
@@ -29,11 +36,11 @@ export interface NodeLog {
 }
 
 /**
- * The log of one node in production.
+ * Opens a node's log in production.
  *
- * @throws StorageError: another process has the directory, it belongs to another node, or it is
- *   damaged and the node does not repair itself
- * @throws ClusterError DATA_DIR_FAILED: the system refuses the directory
+ * @throws StorageError if the directory is locked, belongs to another node, or is damaged and
+ *   self-repair is off
+ * @throws ClusterError DATA_DIR_FAILED for system errors
  */
 export function openLog(options: ConsensusOptions): NodeLog {
   return openIn(options, '', (place) => {
@@ -43,7 +50,7 @@ export function openLog(options: ConsensusOptions): NodeLog {
   });
 }
 
-/** The log of its named groups. Throws as `openLog` does. */
+/** Opens the log that the node's named groups share. Throws as `openLog` does. */
 export function openSharedLog(
   options: ConsensusOptions,
   events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>,
@@ -59,7 +66,7 @@ export function openSharedLog(
   );
 }
 
-/** Whether the node has ever had a named group. */
+/** True if the node has ever had a named group. */
 export const hasSharedLog = ({ dataDirectory }: ConsensusOptions): boolean =>
   existsSync(dataDirectory + GROUPS_FOLDER);
 
@@ -95,16 +102,36 @@ function fileSystemOf(options: ConsensusOptions): RealFileSystem {
   return new RetiringFileSystem(historyOf([dataDirectory, ...others], history), asInput, io);
 }
 
-/** Two ways of writing one directory, or a link to it. */
+/** True if both paths resolve to the same directory. */
 function isSame(one: string, other: string): boolean {
   try {
     return realpathSync(one) === realpathSync(other);
   } catch {
-    // One of them is yet to be made.
+    // One of them does not exist yet.
     return one === other;
   }
 }
 
 function isFromSystem(error: unknown): error is Error {
   return error instanceof Error && 'syscall' in error;
+}
+
+/** By data directory: the default log and the groups' journal share one history and its limits. */
+const keepers = new Map<string, HistoryKeeper>();
+
+/** Returns a node's history, which is pruned for as long as this thread runs. */
+function historyOf(
+  directories: readonly [data: string, ...log: string[]],
+  bounds: HistoryBounds,
+): HistoryKeeper {
+  const known = keepers.get(directories[0]);
+  if (known !== undefined) return known;
+  const keeper = new HistoryKeeper(directories, bounds);
+  keepers.set(directories[0], keeper);
+  const pruneLater = (): void => {
+    const prune = (): void => void keeper.prune().then(pruneLater);
+    realTime.setTimeout(prune, HISTORY_LIMITS.pruneEveryMs).unref();
+  };
+  pruneLater();
+  return keeper;
 }

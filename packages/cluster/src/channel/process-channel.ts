@@ -13,7 +13,7 @@ import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
 import { SnapshotPace } from './snapshot-pace.ts';
 import { expectGrowth, shrinkWhenIdle, YoungCollector } from './young-collector.ts';
 
-/** To the consensus of one node as a process of its own (see consensus-main.ts). */
+/** The channel to a consensus that runs in its own process (see consensus-main.ts). */
 export class ProcessChannel extends EventLoop implements ConsensusChannel {
   readonly isCopying?: boolean = true;
   readonly afterInput?: (action: () => void) => void = afterInput;
@@ -57,30 +57,27 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     if (this.#early === undefined) return;
     const { index } = this.#early;
     const beganMs = performance.now();
-    const tell = (state: EarlyState): void =>
+    const report = (state: EarlyState): void =>
       this.#write({ type: 'earlyRestore', index, state, tookMs: performance.now() - beganMs });
-    tell('begun');
-    this.#early.run((message) => this.#onMessage(handlers, message), tell);
+    report('begun');
+    this.#early.run((message) => this.#onMessage(handlers, message), report);
   }
 
-  /** Buffers are copied, and stay where they are. */
+  /** Buffers are copied, not transferred. */
   post(message: ToConsensus): void {
-    // The consensus has not sent that chunk.
+    // The consensus did not send that chunk, so it expects no acknowledgement.
     if (message.type === 'chunkRestored' && this.#early?.isUnderWay === true) return;
     this.#write(message);
     if (message.type === 'commands') this.#collectAfter(message.batch.length);
   }
 
-  /** It ends when nobody is at the other end. */
+  /** The consensus process exits when its channel closes. */
   terminate(): void {
     this.#isTerminated = true;
     this.#socket?.destroy();
   }
 
-  /**
-   * Commands leave dead buffers of their size behind. If those pile up, V8 collects the whole heap
-   * for their sake.
-   */
+  /** Commands leave dead buffers behind. If those pile up, they trigger a full collection. */
   #collectAfter(bytes: number): void {
     this.#uncollectedBytes += bytes;
     if (this.#uncollectedBytes < LIMITS.youngCommandBytesMax) return;
@@ -95,7 +92,7 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   #onMessage(handlers: ChannelHandlers, message: ToService): void {
     const { type } = message;
     if (type === 'nextSnapshotChunk') return this.#askForChunk(handlers);
-    // These may not overtake the wish for a chunk.
+    // These must not overtake a delayed chunk request.
     if (type === 'beginSnapshot') this.#pace.onBegin();
     else if (type === 'restoreBegin') this.#pace.end();
     if (type === 'committed') this.#pace.onCommitted(message.bytes.length);
@@ -109,7 +106,7 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     this.#pace.onAsked(() => handlers.onMessage({ type: 'nextSnapshotChunk' }));
   }
 
-  /** @param ending how the process ended, as far as that is known */
+  /** @param ending describes the process's exit, if known */
   #onLost(handlers: ChannelHandlers, ending = 'is gone'): void {
     if (this.#hasStopped || this.#isTerminated) return handlers.onExit();
     const text = `the node's consensus process ${ending}`;

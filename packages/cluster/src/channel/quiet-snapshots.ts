@@ -2,7 +2,7 @@ import type { LogIndex } from '@bellwether/raft';
 import type { SnapshotTaker } from '../driver/snapshot-taker.ts';
 import { LIMITS } from '../limits.ts';
 
-type Taker = Pick<SnapshotTaker, 'bytesBehind' | 'isUnderWay' | 'begin'>;
+type Taker = Pick<SnapshotTaker, 'bytesSinceSnapshot' | 'isUnderWay' | 'begin'>;
 
 interface Snapshots {
   snapshot(): { readonly index: LogIndex };
@@ -10,14 +10,14 @@ interface Snapshots {
 }
 
 /**
- * Takes a snapshot early while hardly anybody writes. An entry of the log costs a restart several
- * times as much as the same bytes of a snapshot.
+ * Takes a snapshot early while there are few writes. Replaying log entries at a restart costs
+ * several times as much as restoring the same bytes from a snapshot.
  */
 export class QuietSnapshots {
   readonly #taker: Taker;
   readonly #log: Snapshots;
-  #bytesAtLook = 0;
-  /** Until peers that were away have had their time. */
+  #bytesAtPoll = 0;
+  /** Remaining time for returning peers to catch up. */
   #waitMs = 0;
   #newest = { index: 0, bytes: 0 };
 
@@ -27,14 +27,14 @@ export class QuietSnapshots {
   }
 
   /**
-   * To be called every `quietMs`. A peer that is away, or just back, may need the log that a
-   * snapshot lets go of, and this node's time.
+   * Call this every `quietMs`. A peer that is down or has just returned may need this node's CPU
+   * time, and the log entries that a snapshot would release.
    */
-  look(peersAway: number): void {
+  poll(peersAway: number): void {
     this.#waitMs = peersAway > 0 ? LIMITS.quietAfterReturnMs : this.#waitMs - LIMITS.quietMs;
-    const { bytesBehind: bytes, isUnderWay } = this.#taker;
-    const grownBytes = bytes - this.#bytesAtLook;
-    this.#bytesAtLook = bytes;
+    const { bytesSinceSnapshot: bytes, isUnderWay } = this.#taker;
+    const grownBytes = bytes - this.#bytesAtPoll;
+    this.#bytesAtPoll = bytes;
     const isQuiet = grownBytes >= 0 && grownBytes < LIMITS.quietBytesMax && this.#waitMs <= 0;
     if (!isQuiet || isUnderWay || bytes < LIMITS.quietSnapshotBytesMin) return;
     if (bytes >= this.#newestBytes() * LIMITS.quietSnapshotShareMin) this.#taker.begin();
@@ -52,7 +52,7 @@ export class QuietSnapshots {
       reader?.close();
       return reader?.bytes ?? 0;
     } catch {
-      // One that can't be opened is best replaced.
+      // A snapshot that cannot be opened should be replaced.
       return 0;
     }
   }

@@ -1,9 +1,9 @@
 import type { RaftConfig } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
-import { foundingMembership } from '../membership/founding.ts';
+import { foundingMembership } from '../membership/initial-membership.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 
-/** How the core of a node is set up. */
+/** Builds the Raft configuration of a node. */
 export function raftConfig(
   options: Pick<ConsensusOptions, 'id' | 'members' | 'start' | 'timing' | 'leaseReads'>,
 ): RaftConfig {

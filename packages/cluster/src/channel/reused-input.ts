@@ -3,23 +3,22 @@ import { LIMITS } from '../limits.ts';
 import { FRAME_HEADER_BYTES } from '../wire/frame.ts';
 
 /**
- * Cuts what comes over a socket into frames right where the kernel put it: one buffer, used again
- * and again. With a new one for every read, the service's whole heap was collected several times a
- * second under load, since memory outside the heap counts.
+ * Splits socket input into frames in place, in one reused buffer. A new buffer per read would
+ * trigger several full collections per second under load, because V8 counts off-heap memory.
  */
 export class ReusedInput {
   readonly #onBody: (body: Uint8Array) => void;
   #buffer = new Uint8Array(LIMITS.channelReadBytes);
-  /** What has come and is no whole frame yet: [#start, #end). */
+  /** [#start, #end) holds the bytes of the incomplete frame. */
   #start = 0;
   #end = 0;
 
-  /** @param onBody is handed the body of a frame, which is there only until it returns */
+  /** @param onBody receives a frame's body, which is valid only until it returns */
   constructor(onBody: (body: Uint8Array) => void) {
     this.#onBody = onBody;
   }
 
-  /** Where the next bytes go: right behind what is there, with room for the rest of the frame. */
+  /** Returns the space for the next read, large enough for the rest of the current frame. */
   room(): Uint8Array {
     const size = Math.max(this.#frameBytes(), LIMITS.channelReadBytes);
     const isEmpty = this.#start === this.#end;
@@ -29,7 +28,7 @@ export class ReusedInput {
     return this.#end === 0 ? this.#buffer : this.#buffer.subarray(this.#end);
   }
 
-  /** So many bytes have come where `room` said. */
+  /** Call this after `bytes` bytes were read into the result of `room`. */
   onRead(bytes: number): void {
     this.#end += bytes;
     for (let size = this.#frameBytes(); size > 0; size = this.#frameBytes()) {
@@ -40,14 +39,14 @@ export class ReusedInput {
     }
   }
 
-  /** The length of the first frame; 0 while not even its header is there. */
+  /** The length of the first frame; 0 until its header is complete. */
   #frameBytes(): number {
     if (this.#end - this.#start < FRAME_HEADER_BYTES) return 0;
     return FRAME_HEADER_BYTES + readUint32(this.#buffer, this.#start);
   }
 
   /**
-   * To the beginning of the buffer, or of one of `size` bytes if that is too small, or much too
+   * Moves the pending bytes to the front, in a new buffer if this one is too small or far too
    * large.
    */
   #moveTo(size: number): void {

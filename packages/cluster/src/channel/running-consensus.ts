@@ -19,34 +19,34 @@ import { TcpTransport } from '../transport/tcp-transport.ts';
 import type { TransportHandler } from '../transport/transport.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { fatalMessage, type ToConsensus, type ToService } from '../messages.ts';
-import { News } from './news.ts';
+import { DeferredReports } from './deferred-reports.ts';
 import { hasSharedLog, openSharedLog, type NodeLog } from './open-log.ts';
 import { QuietSnapshots } from './quiet-snapshots.ts';
 import { raftConfig } from './raft-config.ts';
 import { Ticker } from './ticker.ts';
 import { YoungCollector } from './young-collector.ts';
 
-/** The way to the service, which is on another thread or in another process. */
+/** The channel to the service, which runs on another thread or in another process. */
 export interface ServiceEnd extends ServicePort {
-  /** All was said. */
+  /** Closes the channel after the last message. */
   close(): void;
 }
 
 /**
- * The consensus of one node in production: core, log, peers, heartbeats, apart from the service. Its heap
- * stays small, so its pauses do, and neither a large state machine nor its user's code can delay a
- * heartbeat.
+ * A node's consensus in production: Raft core, log, peers and heartbeats. It runs apart from the
+ * service, so its heap and GC pauses stay small, and neither a large state machine nor user code
+ * can delay a heartbeat.
  */
 export class RunningConsensus {
   readonly #options: ConsensusOptions;
   readonly #end: ServiceEnd;
-  readonly #news: News;
+  readonly #reports: DeferredReports;
   readonly #log: LogStore;
   readonly #recoveredIndex: number;
   readonly #files: NodeFiles;
   readonly #driver: ConsensusDriver;
   #transport: TcpTransport | undefined;
-  /** Made with the transport, while the driver is. */
+  /** Created together with the transport, during the driver's construction. */
   #groups!: RunningGroups;
   readonly #ticks: Ticker;
   readonly #delay: LoopDelay;
@@ -55,11 +55,11 @@ export class RunningConsensus {
   #isLeaving = false;
   #isStopping = false;
 
-  /** The log is closed in the end. */
+  /** Takes ownership of the log, and closes it on stop. */
   constructor(options: ConsensusOptions, { log, history }: NodeLog, end: ServiceEnd) {
     this.#options = options;
     this.#end = end;
-    this.#news = new News(
+    this.#reports = new DeferredReports(
       (message) => end.post(message),
       () => this.#status(),
     );
@@ -80,14 +80,14 @@ export class RunningConsensus {
     this.#ticks = new Ticker(options.timing.tickMs, tick, systemClock.nowMs(), holdsLease);
   }
 
-  /** Listens for the peers and begins. The service is told when that is done, or why it can't be. */
+  /** Listens for peers and starts the driver. Reports success or failure to the service. */
   async start(): Promise<void> {
     try {
-      // It blocks, so it is read before any peer counts on this node.
+      // Opening the shared log blocks, so do it before any peer relies on this node.
       const useLog = () => this.#isStopping || this.#groups.host.useLog();
       if (hasSharedLog(this.#options)) await openWhenSpace(useLog, this.#options, this.#onEvent);
       await this.#transport?.listen();
-      // A stop during the wait has closed the log, but not the port that opened since.
+      // A stop during the wait has closed the log, but not the port that was opened since.
       if (this.#isStopping) return this.#transport?.close();
       const recovered = this.#driver.start();
       this.#startTimers();
@@ -106,7 +106,7 @@ export class RunningConsensus {
       this.#delay.onTimer(nowMs);
       this.#ticks.onTimer(nowMs);
       this.#files.tick(nowMs, this.#driver.core);
-      collector.look();
+      collector.poll();
       this.#rehearse();
     };
     const report = (): void => this.#report();
@@ -116,17 +116,17 @@ export class RunningConsensus {
     );
     if (this.#options.snapshotsWhenQuiet === true) {
       const snapshots = new QuietSnapshots(this.#driver.snapshots, this.#log);
-      this.#timers.push(setInterval(() => snapshots.look(this.#peersAway), LIMITS.quietMs));
+      this.#timers.push(setInterval(() => snapshots.poll(this.#peersAway), LIMITS.quietMs));
     }
   }
 
-  /** The service is yet to apply what the log had committed at the start. */
+  /** True until the service has applied what the log had committed at startup. */
   get isCatchingUp(): boolean {
     const { core, restorer } = this.#driver;
     return restorer.isRestoring || core.appliedIndex < this.#recoveredIndex;
   }
 
-  /** What the service wants. */
+  /** Handles a message from the service. */
   onMessage(message: ToConsensus): void {
     if (this.#isStopping && (message.type === 'groups' || message.type === 'earlyRestore')) return;
     if (message.type === 'readIndex') this.#makeUpLeaseTime();
@@ -141,8 +141,8 @@ export class RunningConsensus {
   }
 
   /**
-   * The service has ended without a word: a leader hands over first, as far as that is quick. It goes when the next one
-   * serves: until then it counts among those who elect that one and make its first entry durable.
+   * The service has died. A leader first hands over, if that is quick. It stays until its successor
+   * serves, because it may be needed to elect the successor and commit its first entry.
    */
   onServiceGone(): void {
     if (this.#isLeaving || this.#isStopping) return;
@@ -150,7 +150,7 @@ export class RunningConsensus {
     this.#driver.leave(() => this.#groups.host.leave(() => this.#stop()));
   }
 
-  /** A node with many groups does it once, in moments in which they rest. */
+  /** A node with many groups warms up once, while the groups are mostly quiescent. */
   #rehearse(): void {
     const { groups, awake } = this.#groups.host;
     if (groups.size < GROUP_LIMITS.rehearsedFromGroups || awake.size > groups.size / 4) return;
@@ -161,10 +161,10 @@ export class RunningConsensus {
   }
 
   #post(message: ToService): void {
-    if (message.type === 'failover') return this.#news.add(message);
-    if (message.type === 'fatal') this.#news.tell();
+    if (message.type === 'failover') return this.#reports.add(message);
+    if (message.type === 'fatal') this.#reports.flush();
     this.#end.post(message);
-    if (message.type === 'leadership') this.#news.addStatus();
+    if (message.type === 'leadership') this.#reports.addStatus();
   }
 
   get #peersAway(): number {
@@ -177,7 +177,7 @@ export class RunningConsensus {
   }
 
   readonly #onEvent: OnEvent = (text, note) => {
-    this.#news.add({ type: 'event', text, note });
+    this.#reports.add({ type: 'event', text, note });
   };
 
   #reportRecovery(): void {
@@ -190,7 +190,7 @@ export class RunningConsensus {
       );
     }
     if (isRestarted) {
-      this.#onEvent('the log was restarted behind a newer snapshot', { event: 'logRestarted' });
+      this.#onEvent('the log was restarted after a newer snapshot', { event: 'logRestarted' });
     }
   }
 
@@ -241,8 +241,8 @@ export class RunningConsensus {
   }
 
   /**
-   * With several writes under way more inputs are likely to wait, and are taken first. A lone write
-   * has nothing to wait for, and saves the way through the event loop.
+   * With several writes in flight, more input is likely to be waiting, so that is read first. A
+   * single write skips the event loop round.
    */
   #planWork(work: () => void): void {
     const { lastIndex, commitIndex } = this.#driver.core;
@@ -266,33 +266,33 @@ export class RunningConsensus {
     this.#driver.stop();
     for (const timer of this.#timers) clearInterval(timer);
     const onClosed = (): void => {
-      this.#news.tell();
+      this.#reports.flush();
       this.#end.post({ type: 'stopped' });
       this.#end.close();
     };
     this.#files.stop();
     this.#log.upkeep.stopWaiting();
-    // So that nothing that was written last is taken for torn at the next start.
+    // Keeps the last write from being mistaken for a torn one at the next start.
     this.#log.confirm();
     this.#groups.host.stop(() => this.#log.flush(() => this.#log.close(onClosed)));
   }
 
   /**
-   * A lease ends by the clock, also while this thread stands still: what was missed is made up before
-   * anything is taken that a lease could answer.
+   * A lease expires by the clock, even while this thread is paused. So missed ticks are made up
+   * before handling any request that a lease could answer.
    */
   #makeUpLeaseTime(): void {
     if (this.#hasLeases) this.#ticks.onTimer(systemClock.nowMs());
   }
 
-  /** To go on would not be safe: whoever runs the node has to decide. */
+  /** Stops the node because continuing would be unsafe. An operator has to intervene. */
   refuse(error: Error): void {
     if (this.#driver.isStopped) return;
     this.#driver.stop();
     this.#post(fatalMessage(error));
   }
 
-  /** Messages reach the driver after the checks for imported states, and with leases up to date. */
+  /** Wraps the handler with the checks for imported states and the update of lease time. */
   #guarded(handler: TransportHandler): TransportHandler {
     const firstElection = new FirstElection(this.#options, this.#onEvent);
     return {

@@ -5,32 +5,31 @@ import type { ChannelSocket } from './channel-socket.ts';
 import type { ToService } from '../messages.ts';
 
 /**
- * The consensus's way to its service in another process. In the order of what others wait for: what
- * is said to the service is written behind the work at hand, whose messages to the peers go out
- * first. That counts when the leader is lost, and there is a line for the log and a status to be
- * serialized at each step of an election.
+ * The consensus's channel to a service in another process. Messages to the service are written
+ * after the current work, so that messages to peers go out first. That matters during a failover,
+ * where each election step serializes a log message and a status.
  */
 export class ServiceLink {
   readonly #socket: ChannelSocket;
   #waiting: ToService[] = [];
   #isUrgent = false;
   readonly #write = (): void => this.#writeWaiting();
-  // Work that this turn's inputs cause is done in the next one.
+  // Defers twice, because the work caused by this turn's input runs in the next turn.
   readonly #writeSoon = (): void => void setImmediate(this.#write);
 
   constructor(socket: ChannelSocket) {
     this.#socket = socket;
   }
 
-  /** @param message is not changed any more */
+  /** @param message must not be modified afterwards */
   post(message: ToService): void {
     this.#waiting.push(message);
-    // Clients wait for it, and it comes from the work at hand.
+    // Clients are waiting for a read index, so it follows the current work directly.
     if (message.type === 'readIndex') this.#writeAfterWork();
     else if (this.#waiting.length === 1) setImmediate(this.#writeSoon);
   }
 
-  /** At once: it is the last that is done of the work at hand. */
+  /** Writes at once: delivery is the last step of the current work. */
   deliver(entries: readonly Entry[]): void {
     this.#writeWaiting();
     this.#socket.write((writer) => writeCommitted(writer, entries));

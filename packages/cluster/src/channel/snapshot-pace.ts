@@ -1,49 +1,51 @@
 import { LIMITS } from '../limits.ts';
 
-/** After so many chunks without a write, nobody is taken to wait for one. */
+/** After this many chunks without a write, the node counts as idle. */
 const CHUNKS_UNTIL_IDLE = 16;
 
 /**
- * Has a service rest between the chunks of a snapshot while clients write. Without rests a snapshot takes a whole
- * processor and the disk, on all nodes at the same time. An idle node does not rest, and a rest ends when the log
- * grows fast, since only the snapshot lets go of it.
+ * Pauses between snapshot chunks while clients are writing. Otherwise a snapshot takes a whole CPU
+ * and the disk, on all nodes at once. An idle node does not pause, and a pause ends early if the
+ * log grows fast, because only the snapshot can release it.
  */
 export class SnapshotPace {
-  #rest: { readonly timer: NodeJS.Timeout; readonly makeChunk: () => void } | undefined;
-  /** Committed since the last chunk. */
+  #pause: { readonly timer: NodeJS.Timeout; readonly makeChunk: () => void } | undefined;
+  /** Bytes committed since the last chunk. */
   #bytes = 0;
   #idleChunks = 0;
-  #restMs: number = LIMITS.snapshotRestMs;
+  #pauseMs: number = LIMITS.snapshotPauseMs;
 
-  /** Each snapshot has a pace of its own, so that the nodes don't all delete their old ones in the same moment. */
+  /**
+   * Randomizes each snapshot's pace, so that the nodes do not all delete their old ones at once.
+   */
   onBegin(): void {
     this.end();
-    this.#restMs = LIMITS.snapshotRestMs * (0.6 + 0.8 * Math.random());
+    this.#pauseMs = LIMITS.snapshotPauseMs * (0.6 + 0.8 * Math.random());
   }
 
-  /** The next chunk is wanted. */
+  /** The next chunk is requested. */
   onAsked(makeChunk: () => void): void {
-    // Timers have whole milliseconds.
-    const ms = Math.floor(this.#restMs + Math.random());
-    this.#rest = { timer: setTimeout(() => this.end(), ms), makeChunk };
+    // Timers have whole milliseconds, so round randomly.
+    const ms = Math.floor(this.#pauseMs + Math.random());
+    this.#pause = { timer: setTimeout(() => this.end(), ms), makeChunk };
     this.#idleChunks += 1;
-    if (this.#idleChunks > CHUNKS_UNTIL_IDLE || this.#bytes >= LIMITS.snapshotRestBytesMax)
+    if (this.#idleChunks > CHUNKS_UNTIL_IDLE || this.#bytes >= LIMITS.snapshotPauseBytesMax)
       this.end();
   }
 
   onCommitted(bytes: number): void {
     this.#idleChunks = 0;
     this.#bytes += bytes;
-    if (this.#bytes >= LIMITS.snapshotRestBytesMax) this.end();
+    if (this.#bytes >= LIMITS.snapshotPauseBytesMax) this.end();
   }
 
-  /** Ends the rest, if there is one. */
+  /** Ends the current pause, if any. */
   end(): void {
-    const rest = this.#rest;
-    if (rest === undefined) return;
-    clearTimeout(rest.timer);
-    this.#rest = undefined;
+    const pause = this.#pause;
+    if (pause === undefined) return;
+    clearTimeout(pause.timer);
+    this.#pause = undefined;
     this.#bytes = 0;
-    rest.makeChunk();
+    pause.makeChunk();
   }
 }

@@ -1,10 +1,9 @@
 import { LIMITS } from '../limits.ts';
 
 /**
- * Turns a timer that comes late into ticks that don't fall behind: what is missing is made up, but
- * for the time in which the thread was not running at all (`ticksMadeUpMax`). Without it a leader
- * on a busy machine beats at two thirds of its pace. Whoever measures something else than others'
- * silence in ticks, as the holder of a lease does, counts that time too.
+ * Turns a late timer into ticks that keep up with real time: missed ticks are made up, up to
+ * `ticksMadeUpMax`. Without this, a leader on a busy machine sends heartbeats at two thirds of its
+ * rate. Longer pauses are skipped, except on a node that measures a lease in ticks.
  */
 export class Ticker {
   readonly #tickMs: number;
@@ -13,8 +12,8 @@ export class Ticker {
   #dueMs: number;
 
   /**
-   * @param nowMs of a monotonic clock, here as in the method
-   * @param countsAll whether, at the moment, the time counts in which the thread was not running
+   * @param nowMs from a monotonic clock, as in `onTimer`
+   * @param countsAll returns true while pauses must be made up in full
    */
   constructor(tickMs: number, onTick: () => void, nowMs: number, countsAll = () => false) {
     this.#tickMs = tickMs;
@@ -23,7 +22,7 @@ export class Ticker {
     this.#dueMs = nowMs + tickMs;
   }
 
-  /** To be called about every `tickMs`. */
+  /** Call this about every `tickMs`. */
   onTimer(nowMs: number): void {
     const oldestMs = nowMs - (LIMITS.ticksMadeUpMax - 1) * this.#tickMs;
     while (this.#dueMs <= nowMs) {

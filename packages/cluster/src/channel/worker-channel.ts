@@ -8,7 +8,7 @@ import type { ConsensusOptions } from '../consensus-options.ts';
 import type { ToConsensus, ToService } from '../messages.ts';
 import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
 
-/** To the consensus of one node as a worker of this process. */
+/** The channel to a consensus that runs in a worker thread of this process. */
 export class WorkerChannel extends EventLoop implements ConsensusChannel {
   readonly #options: ConsensusOptions;
   #worker: Worker | undefined;

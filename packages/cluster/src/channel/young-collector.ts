@@ -7,16 +7,16 @@ import { LIMITS } from '../limits.ts';
 type Collect = (options?: { readonly type: 'minor' }) => void;
 
 /**
- * Has the young generation collected when much has come over sockets: chunks of the network are
- * dead as soon as they are read, but V8 looks for them only after twice as much, and memory that is
- * used again soon is still in the processor's caches. It takes less than a millisecond.
+ * Collects the young generation after heavy socket input. Network chunks are garbage as soon as
+ * they are read, but V8 would wait for twice as much, and memory that is reused soon is still in
+ * the CPU caches. A collection takes less than a millisecond.
  */
 export class YoungCollector {
   readonly #collect = collector() ?? fillYoungGeneration;
   #bytesAfterLast = 0;
 
-  /** To be called now and then, when there is a moment. */
-  look(): void {
+  /** Call this periodically. */
+  poll(): void {
     const bytes = getHeapStatistics().external_memory;
     if (bytes - this.#bytesAfterLast < LIMITS.youngBytesMax) {
       this.#bytesAfterLast = Math.min(this.#bytesAfterLast, bytes);
@@ -25,37 +25,39 @@ export class YoungCollector {
     this.collect();
   }
 
-  /** For a caller that counts by itself what has come. */
+  /** For a caller that counts the input itself. */
   collect(): void {
     this.#collect({ type: 'minor' });
     this.#bytesAfterLast = getHeapStatistics().external_memory;
   }
 }
 
-/** Collects the whole heap, which takes some milliseconds: for a moment in which no peer waits. */
+/** Runs a full collection, which takes a few ms. Call it only while no peer is waiting. */
 export function collectAll(): void {
   collector()?.();
 }
 
 /**
- * V8 shrinks a young generation that a load has grown, up to 32 MiB, only when it collects it, and
- * an idle process takes minutes to fill it. For a process of our own; returns what stops it.
+ * V8 shrinks a young generation that grew under load (up to 32 MiB) only when it collects it, and
+ * an idle process takes minutes to fill it. Only for our own processes.
+ *
+ * @returns a function that stops it
  */
 export function shrinkWhenIdle(): () => void {
-  const look = (): void => {
+  const shrink = (): void => {
     if ((youngSpace()?.space_size ?? 0) > LIMITS.idleYoungBytesMax)
       collector()?.({ type: 'minor' });
   };
-  const timer = setInterval(look, LIMITS.shrinkIntervalMs).unref();
+  const timer = setInterval(shrink, LIMITS.shrinkIntervalMs).unref();
   return () => clearInterval(timer);
 }
 
 /**
- * V8 collects a small heap whole each time that the memory outside it has grown by some MiB. While a state is
- * restored there, that finds nothing.
+ * V8 runs a full collection of a small heap whenever off-heap memory grows by a few MiB, which
+ * finds nothing during a restore. Sets a process-wide flag, so it is only for our own processes.
  */
 export function expectGrowth(growth: 'steep' | 'usual'): void {
-  // A port that is opened meanwhile needs these, and V8 would refuse their precompiled code.
+  // Opening a port needs these modules, and V8 rejects their precompiled code once a flag is set.
   for (const name of ['cluster', 'dns']) process.getBuiltinModule(name);
   setFlagsFromString(`--heap-growing-percent=${growth === 'steep' ? 1000 : 0}`);
 }
@@ -64,7 +66,7 @@ export function expectGrowth(growth: 'steep' | 'usual'): void {
 const garbage: unknown[] = [];
 const GARBAGE_SLOTS = 8_192;
 
-/** Has the same effect without `gc`, at the cost of writing up to 16 MiB. */
+/** Triggers a young collection without `gc`, at the cost of writing up to 16 MiB. */
 function fillYoungGeneration(): void {
   const arrays = (youngSpace()?.space_available_size ?? 0) / (8 * GARBAGE_SLOTS);
   for (let made = 0; made < arrays + 1; made += 1) garbage[0] = new Array(GARBAGE_SLOTS);
@@ -78,8 +80,8 @@ let exposed: Collect | undefined;
 const collector = (): Collect | undefined => (exposed ??= exposeCollect());
 
 /**
- * V8 exposes it to contexts that are created while the flag is set. Flags apply to the whole
- * process, and a consensus in a worker thread runs in its user's process, so it does without.
+ * V8 exposes `gc` to contexts created while the flag is set. Flags apply to the whole process, and
+ * a consensus in a worker thread runs in its user's process, so it does without.
  */
 function exposeCollect(): Collect | undefined {
   if (!isMainThread) return undefined;

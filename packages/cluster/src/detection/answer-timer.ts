@@ -1,12 +1,12 @@
 /**
- * Measures somebody who is asked again and again, one question at a time: a disk, another thread.
- * All times are of the clock that it is given.
+ * Measures the latency of a component that handles one request at a time, such as a disk or another
+ * thread. All times come from the given clock.
  */
 export class AnswerTimer {
   readonly #nowMs: () => number;
   #askedMs: number | undefined;
   #answeredMs: number;
-  /** The last two answer times; 0 where there was none. */
+  /** The last two latencies; 0 if there was none. */
   #lastMs = 0;
   #earlierMs = 0;
   #usualMs = 0;
@@ -34,8 +34,8 @@ export class AnswerTimer {
   }
 
   /**
-   * The median of the last three answer times in whole ms, so that a single outlier does not count.
-   * 0 before the second answer.
+   * The median of the last three latencies in whole ms, which ignores a single outlier. 0 before
+   * the second answer.
    */
   get usualMs(): number {
     return this.#usualMs;
@@ -45,12 +45,12 @@ export class AnswerTimer {
     return this.#askedMs !== undefined;
   }
 
-  /** Since the last answer. */
+  /** Time since the last answer. */
   get ageMs(): number {
     return this.#nowMs() - this.#answeredMs;
   }
 
-  /** How long an answer has been owed; 0 when none is. */
+  /** Age of the pending request; 0 if there is none. */
   get pendingMs(): number {
     return this.#askedMs === undefined ? 0 : this.#nowMs() - this.#askedMs;
   }

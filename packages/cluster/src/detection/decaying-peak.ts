@@ -1,6 +1,6 @@
 /**
- * The largest of what was measured lately: it falls by half in every half-life, so that a rare but
- * large value is remembered for a while. A mean would forget it before the next one comes.
+ * A maximum that decays exponentially, so that a rare large value is remembered for a while. A mean
+ * would forget it before the next one comes.
  */
 export class DecayingPeak {
   readonly #halfLifeMs: number;

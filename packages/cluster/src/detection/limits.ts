@@ -2,47 +2,43 @@ import { assert } from '../assert.ts';
 import { LIMITS } from '../limits.ts';
 
 /**
- * When a silent leader is suspected. What was measured to choose them stands in
- * docs/internals/detection.md.
+ * Parameters of the failure detector. docs/internals/detection.md has the measurements behind them.
  */
 export const DETECTOR_LIMITS = {
-  /** The bounds of the bound; settings may change them. */
+  /** Default bounds of the adaptive timeout. */
   silenceMsMin: 200,
   silenceMsMax: 800,
-  /** Never fewer beats than this, when beats are set to be rare. */
+  /** The timeout spans at least this many heartbeats, even if they are configured to be rare. */
   beatsSilentMin: 4,
   /**
-   * Silence allowed for besides jitter, in times between two beats. Less than `beatsSilentMin`,
-   * which `silenceMsMin` has to cover: raise all three.
+   * Heartbeat intervals of silence tolerated in addition to jitter. Must be less than
+   * `beatsSilentMin`, which `silenceMsMin` must cover: raise all three together.
    */
   beatsMissed: 3,
-  /** How many times the worst jitter lately is allowed for besides. */
+  /** Multiple of the recent peak jitter that is added to the timeout. */
   jitterFactor: 1.5,
   jitterHalfLifeMs: 30_000,
-  /** Assumed of whoever was not observed yet. */
+  /** Jitter assumed before any has been observed. */
   jitterMsFirst: 40,
-  /** How fast it is forgotten that own ticks came late. */
+  /** Half-life of the peak lateness of this node's own ticks. */
   lateHalfLifeMs: 10_000,
-  /** Own lateness that is allowed for at most. */
+  /** The most that this node's own lateness adds to the timeout. */
   lateMsMax: 100,
-  /**
-   * Later than this is not a busy machine but a frozen process, which says nothing about the
-   * others.
-   */
+  /** A later tick means a frozen process, not a busy machine, and says nothing about the peers. */
   frozenMs: 250,
-  /** Over which the mean lateness of own ticks is taken. */
+  /** Window of the mean lateness of this node's ticks. */
   lateMeanMs: 5_000,
-  /** No single late tick counts for more in it: a freeze that is over is no overload. */
+  /** Cap on one late tick in that mean: a freeze that has ended is not an overload. */
   lateCountedMs: 1_000,
   /** A long gap between two ticks counts as at most this many ticks of listening. */
   ticksCountedMax: 3,
-  /** Part of the bound from which on a node does not contradict a peer who misses the leader. */
+  /** Share of the timeout after which a node grants votes to a peer that suspects the leader. */
   doubtShare: 0.6,
-  /** Ticks between vitals to a peer with whom no heartbeats are exchanged. */
+  /** Ticks between vitals sent to a peer with which no heartbeats are exchanged. */
   vitalsTicks: 20,
 } as const;
 
-/** What of the detector is a setting. In ms. */
+/** The configurable part of the failure detector, in ms. */
 export interface DetectionTiming {
   readonly tickMs: number;
   /** Bounds of the silence after which a leader is suspected. */
@@ -50,11 +46,11 @@ export interface DetectionTiming {
   readonly silenceMsMax: number;
   /** A follower supports no candidate after a shorter silence: its leader may rely on a hold. */
   readonly doubtMsMin?: number;
-  /** How long the service may block its event loop before the stall limit starts to count. */
+  /** Time for which the service may block its event loop before the stall limit starts to count. */
   readonly blockMsMax?: number;
 }
 
-/** The bounds for beats that are so far apart: the usual ones, or wider. */
+/** Returns the default bounds, widened if the heartbeat interval requires it. */
 export function silenceBoundsFor(beatMs: number): Omit<DetectionTiming, 'tickMs'> {
   const { silenceMsMin, silenceMsMax, beatsSilentMin } = DETECTOR_LIMITS;
   const shortestMs = Math.max(silenceMsMin, beatsSilentMin * beatMs);
@@ -62,53 +58,56 @@ export function silenceBoundsFor(beatMs: number): Omit<DetectionTiming, 'tickMs'
   return { silenceMsMin: shortestMs, silenceMsMax: silenceMsMax * widening };
 }
 
-/** When a node that beats is of no use as a leader. */
+/** Thresholds at which a node that still sends heartbeats is unfit to lead. */
 export const STALL_LIMITS = {
-  /** A write to disk that takes this long. */
+  /** A disk write that takes this long is a stall. */
   diskStallMs: 350,
-  /** Where even the fastest voter's disk is slow, the bound is this many of its usual flushes. */
+  /** If even the fastest voter's disk is slow, the threshold is this many of its usual flushes. */
   diskStallFlushes: 4,
-  /** An answer that the service thread owes for this long. */
+  /** A service that takes this long to answer a probe is stalled. */
   serviceStallMs: 350,
   /** Mean lateness of the consensus thread's ticks. */
   overloadMs: 500,
-  /** Part of these bounds below which a node is fit to take over from a stalled one. */
+  /** Share of these thresholds below which a node is fit to take over from a stalled one. */
   fitShare: 0.5,
-  /** Vitals older than this say nothing. */
+  /** Older vitals are ignored. */
   vitalsMsMax: 250,
-  /** A new leader is given this long before it may count as stalled. */
+  /** Grace period before a new leader can count as stalled. */
   graceMs: 3_000,
-  /** After this a hand-over that came to nothing is tried again, with whoever is best then. */
+  /** A failed handover is retried after this long, with the best successor at that time. */
   handOverRetryMs: 1_500,
-  /** Times the bounds after which followers replace a leader that did not hand over. */
-  replacePatience: 2,
-  /** Times the bounds from which on a follower does not contradict a peer who wants that. */
-  doubtPatience: 1.5,
+  /** Multiple of the thresholds at which followers replace a leader that has not handed over. */
+  replaceTolerance: 2,
+  /** Multiple of the thresholds at which a follower grants votes to a peer that attempts this. */
+  doubtTolerance: 1.5,
   /**
-   * Without a leader for this long, a stuck node campaigns too: its log may be the only one that
-   * can win.
+   * After this long without a leader, a stalled node campaigns too: it may be the only one that can
+   * win.
    */
   heldBackMsMax: 500,
-  /** Ticks between two questions to the service thread. */
+  /** Ticks between probes of the service. */
   probeTicks: 10,
 } as const;
 
 const { silenceMsMin, silenceMsMax, beatsSilentMin, beatsMissed } = DETECTOR_LIMITS;
 const { doubtShare, ticksCountedMax } = DETECTOR_LIMITS;
 const beatMs = LIMITS.heartbeatTicks * LIMITS.tickMs;
-assert(silenceMsMin >= beatsSilentMin * beatMs, 'the shortest bound spans beats');
-assert(beatsSilentMin > beatsMissed, 'the shortest bound leaves room for jitter');
-assert(silenceMsMin * doubtShare > 2 * beatMs, 'a single late beat is no reason to doubt');
-assert(silenceMsMin <= silenceMsMax, 'the bounds of the bound are in order');
+assert(silenceMsMin >= beatsSilentMin * beatMs, 'the shortest timeout spans several heartbeats');
+assert(beatsSilentMin > beatsMissed, 'the shortest timeout leaves room for jitter');
+assert(silenceMsMin * doubtShare > 2 * beatMs, 'one late heartbeat causes no doubt');
+assert(silenceMsMin <= silenceMsMax, 'the bounds of the timeout are in order');
 assert(
   silenceMsMax < LIMITS.electionTicksMin * LIMITS.tickMs,
-  'the election time-out is behind the detector',
+  'the detector fires before the election timeout',
 );
-assert(ticksCountedMax * LIMITS.tickMs < silenceMsMin / 2, 'one late tick is no silence');
+assert(
+  ticksCountedMax * LIMITS.tickMs < silenceMsMin / 2,
+  'one late tick does not count as silence',
+);
 
 const { diskStallMs, serviceStallMs, fitShare, vitalsMsMax } = STALL_LIMITS;
 const stallMsMin = Math.min(diskStallMs, serviceStallMs);
-// Vitals that are older than the rest of the bound could be from before a stall that all share.
+// Older vitals could predate a stall that all nodes share.
 assert(vitalsMsMax < stallMsMin, 'vitals are fresher than a stall is long');
-assert(stallMsMin * fitShare > 2 * beatMs, 'who is fit may have been asked a beat ago');
-assert(STALL_LIMITS.doubtPatience < STALL_LIMITS.replacePatience, 'doubt comes before suspicion');
+assert(stallMsMin * fitShare > 2 * beatMs, 'fitness tolerates vitals that are a heartbeat old');
+assert(STALL_LIMITS.doubtTolerance < STALL_LIMITS.replaceTolerance, 'doubt comes before suspicion');

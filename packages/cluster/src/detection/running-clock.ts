@@ -2,9 +2,9 @@ import { DecayingPeak } from './decaying-peak.ts';
 import { DETECTOR_LIMITS } from './limits.ts';
 
 /**
- * Time during which this thread was running, as its ticks show it. Of a tick that comes late only
- * the first part counts: a node that was frozen, starved or asleep heard nothing because it did not
- * listen, and must not accuse others of silence.
+ * Measures the time during which this thread was running, based on its ticks. Only the start of a
+ * long gap between ticks counts: a node that was frozen, starved or suspended was not listening,
+ * and must not blame its peers for the silence.
  */
 export class RunningClock {
   readonly #tickMs: number;
@@ -14,14 +14,14 @@ export class RunningClock {
   #runningMs = 0;
   #meanLateMs = 0;
 
-  /** `nowMs`: the machine's monotonic clock, here as in the methods. */
+  /** @param nowMs from the machine's monotonic clock, as in the methods */
   constructor(tickMs: number, nowMs: number) {
     this.#tickMs = tickMs;
     this.#stepMsMax = tickMs * DETECTOR_LIMITS.ticksCountedMax;
     this.#lastTickMs = nowMs;
   }
 
-  /** To be called with every tick, before anything is judged. */
+  /** Call this on every tick, before judging any peer. */
   tick(nowMs: number): void {
     const elapsedMs = Math.max(0, nowMs - this.#lastTickMs);
     this.#lastTickMs = nowMs;
@@ -40,12 +40,12 @@ export class RunningClock {
     return this.#runningMs + Math.min(elapsedMs, this.#stepMsMax);
   }
 
-  /** How late ticks have come at worst lately. */
+  /** The recent peak lateness of ticks. */
   get lateMsMax(): number {
     return this.#late.at(this.#runningMs);
   }
 
-  /** How late ticks are on average, over the last seconds and weighted by time. */
+  /** The time-weighted mean lateness of ticks over the last few seconds. */
   get lateMsMean(): number {
     return this.#meanLateMs;
   }

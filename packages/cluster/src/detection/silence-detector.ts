@@ -1,34 +1,33 @@
 import { DecayingPeak } from './decaying-peak.ts';
 import { DETECTOR_LIMITS } from './limits.ts';
 
-/** Within which silences a leader is given up; all in ms. */
+/** Bounds of the silence after which a leader is suspected, in ms. */
 export interface SilenceBounds {
-  /** Between two beats of the leader, as it is configured. */
+  /** The configured heartbeat interval. */
   readonly beatMs: number;
-  /** However regular the beats are, a shorter silence means nothing. */
+  /** A shorter silence is always tolerated, however regular the heartbeats are. */
   readonly silenceMsMin: number;
-  /** However irregular they are, a longer one is too long. */
+  /** A longer silence is never tolerated, however irregular they are. */
   readonly silenceMsMax: number;
-  /** A shorter silence is not even a reason for doubt; 0 when absent. */
+  /** A shorter silence does not even cause doubt. Default: 0. */
   readonly doubtMsMin?: number;
 }
 
 /**
- * - heard: the leader is there, as far as can be told from here.
- * - doubtful: silent for so long that this node won't contradict a peer who misses it too.
- * - silent: for so long that this node asks the others.
+ * - heard: the leader appears to be alive.
+ * - doubtful: silent long enough that this node grants votes to a peer that suspects it.
+ * - silent: silent long enough that this node campaigns.
  */
 export type Verdict = 'heard' | 'doubtful' | 'silent';
 
 /**
- * Judges the silence of the leader by how regularly it was heard before. Time comes in, in running
- * time (see RunningClock), and a verdict goes out.
+ * An adaptive timeout for the leader's silence, based on the jitter of its heartbeats. All times
+ * are running time (see RunningClock).
  *
- * The beats are what it learns from: they come at a known pace whatever the load, so how much later
- * they come than they should is the jitter of the leader's thread, of the network and of this node
- * together. Its peak is kept and decays slowly, because jitter comes in rare bursts: a mean and
- * deviation have forgotten the last burst when the next one comes. What is judged is the time since
- * anything was heard.
+ * It learns from heartbeats because their rate is known and independent of load. Their lateness is
+ * the combined jitter of the leader's thread, the network and this node. Jitter comes in rare
+ * bursts, so a slowly decaying peak is kept: a mean and deviation would forget one burst before the
+ * next. The silence itself is the time since any message arrived.
  */
 export class SilenceDetector {
   readonly #bounds: SilenceBounds;
@@ -42,18 +41,18 @@ export class SilenceDetector {
     this.#jitter.add(DETECTOR_LIMITS.jitterMsFirst, nowMs);
   }
 
-  /** Another leader is followed: its silence begins now. What is known of the jitter stays. */
+  /** Restarts the silence for a new leader, and keeps the jitter estimate. */
   onLeader(nowMs: number): void {
     this.#heardMs = nowMs;
     this.#beatMs = undefined;
   }
 
-  /** Anything came from the leader. */
+  /** Any message arrived from the leader. */
   onHeard(nowMs: number): void {
     this.#heardMs = nowMs;
   }
 
-  /** A beat came from the leader. */
+  /** A heartbeat arrived from the leader. */
   onBeat(nowMs: number): void {
     this.onHeard(nowMs);
     if (this.#beatMs !== undefined) {

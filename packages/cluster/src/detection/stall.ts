@@ -2,29 +2,28 @@ import { LIMITS } from '../limits.ts';
 import { STALL_LIMITS } from './limits.ts';
 import type { Vitals } from './vitals.ts';
 
-/** What keeps a node that beats from being of use. */
+/** The reason why a node that still sends heartbeats is unfit to lead. */
 export type Stall = 'disk' | 'service' | 'overload';
 
 /**
- * What is wrong with a node whose vitals are these; undefined when nothing is.
+ * Returns the stall that these vitals show, if any.
  *
- * @param patience how many times the usual bounds it may take
+ * @param tolerance a factor for the thresholds
  */
-export function stallOf(vitals: Vitals, patience = 1): Stall | undefined {
+export function stallOf(vitals: Vitals, tolerance = 1): Stall | undefined {
   const { serviceStallMs, overloadMs } = STALL_LIMITS;
-  if (vitals.flushPendingMs >= diskStallMs(vitals) * patience) return 'disk';
+  if (vitals.flushPendingMs >= diskStallMs(vitals) * tolerance) return 'disk';
   const overdueMs = vitals.servicePendingMs - (vitals.blockMsMax ?? 0);
-  if (overdueMs >= serviceStallMs * patience) return 'service';
-  if (vitals.loopDelayMs >= overloadMs * patience) return 'overload';
+  if (overdueMs >= serviceStallMs * tolerance) return 'service';
+  if (vitals.loopDelayMs >= overloadMs * tolerance) return 'overload';
   return undefined;
 }
 
 /**
- * Whether a node is clearly better off than a stalled one. Its vitals are a little old: if it is
- * stuck in the same way since the same moment, that must show here, so that nothing changes when
- * all are.
+ * True if a node is clearly healthier than a stalled one. Its vitals are slightly old, so their age
+ * is added to pending work: if all nodes stalled at the same moment, none must look fit.
  *
- * @param ageMs of the vitals
+ * @param ageMs the age of the vitals
  */
 export function isFit(vitals: Vitals, ageMs: number): boolean {
   const { serviceStallMs, overloadMs, fitShare } = STALL_LIMITS;
@@ -35,7 +34,7 @@ export function isFit(vitals: Vitals, ageMs: number): boolean {
   return vitals.loopDelayMs <= overloadMs * fitShare;
 }
 
-/** A disk is not stalled by taking as long as every voter's does: another leader would too. */
+/** A disk that is as slow as every voter's is not stalled: another leader would be no faster. */
 function diskStallMs({ fastestFlushMs = 0 }: Vitals): number {
   return Math.max(STALL_LIMITS.diskStallMs, STALL_LIMITS.diskStallFlushes * fastestFlushMs);
 }

@@ -1,29 +1,29 @@
 import type { LogIndex, Role, Term } from '@bellwether/raft';
 
 /**
- * How a node is, as it says itself: sent along with heartbeats and their answers, so that a node
- * which beats but can't write or serve is noticed. Times in whole ms of the sender, as of the
- * sending; they count only while its consensus thread ran.
+ * A node's report on its own health. Sent with heartbeats and their responses, so that peers notice
+ * a node that sends heartbeats but cannot write or serve. Times are whole ms of the sender's
+ * running time, at the moment of sending.
  */
 export interface Vitals {
   readonly role: Role;
   readonly term: Term;
   readonly commit: LogIndex;
-  /** Bytes of commands that were proposed through it and are not in the committed log yet. */
+  /** Bytes of commands proposed through the node and not yet committed. */
   readonly loadBytes: number;
-  /** How late the ticks of its consensus thread are: the mean of the last seconds. */
+  /** Mean lateness of its consensus ticks over the last few seconds. */
   readonly loopDelayMs: number;
-  /** Since its last write to disk was durable. */
+  /** Time since its last completed flush. */
   readonly flushAgeMs: number;
-  /** How long the write to disk that is under way has taken; 0 when none is. */
+  /** Age of the flush in progress; 0 if there is none. */
   readonly flushPendingMs: number;
-  /** How long its flushes usually take. 0 before its second flush; absent from older releases. */
+  /** Its usual flush latency. 0 before its second flush; absent from older releases. */
   readonly usualFlushMs?: number;
-  /** The lowest `usualFlushMs` among the voters that it hears, itself included. */
+  /** The lowest `usualFlushMs` among the voters that it hears from, including itself. */
   readonly fastestFlushMs?: number;
-  /** Since its service thread answered last. */
+  /** Time since its service last answered a probe. */
   readonly serviceAgeMs: number;
-  /** How long its service thread has owed an answer; 0 when it owes none. */
+  /** Age of the unanswered probe of its service; 0 if there is none. */
   readonly servicePendingMs: number;
   /** The part of `servicePendingMs` that never counts as a stall; absent on servers. */
   readonly blockMsMax?: number;
@@ -32,6 +32,6 @@ export interface Vitals {
 /** The newest vitals of a peer. */
 export interface PeerVitals {
   readonly vitals: Vitals;
-  /** Since they came, in ms of the receiver's running time. */
+  /** Time since they arrived, in ms of the receiver's running time. */
   readonly ageMs: number;
 }

@@ -7,30 +7,30 @@ import {
   stampTime,
 } from '../command.ts';
 import { CommandAdmission } from '../forwarding/command-admission.ts';
-import { BesideVotes, originOf, type Sending } from './beside-votes.ts';
+import { PiggybackedCommands, originOf, type ForwardedBatch } from './piggybacked-commands.ts';
 import { EarlierCommands } from './earlier-commands.ts';
 
 /**
- * The leader's intake: commands of all nodes, in the order in which they arrive. While the core
- * takes none (it holds too much that is uncommitted, or hands its leadership over) they wait here,
- * in order; a new term throws them away, because their origins send them again.
+ * The leader's intake of commands from all nodes, in arrival order. They queue here while the core
+ * accepts none, because too much is uncommitted or a leadership transfer is in progress. A new term
+ * discards the queue, because the origins resend their commands.
  */
 export class AdmissionQueue {
   readonly #core: RaftNode;
   readonly #admission = new CommandAdmission();
   readonly #nowMs: (newestMs: number) => number;
   readonly #earlier: EarlierCommands;
-  /** Those who sent something too early, in this term: it will be sent again. */
+  /** Origins whose batch came too early in this term. They will resend it. */
   readonly #tooEarly = new Set<NodeId>();
-  /** By origin, the newest term for which a batch came before this node could take it. */
+  /** By origin, the newest term for which a batch arrived before this node could accept it. */
   readonly #missed = new Map<NodeId, Term>();
   #waiting: Uint8Array[] = [];
-  readonly #besideVotes = new BesideVotes();
-  /** The time of all entries before the own term's first is known. */
+  readonly #piggybacked = new PiggybackedCommands();
+  /** True once the timestamps of all entries before this term are known. */
   #isOpen = false;
   #timeMs = 0;
 
-  /** @param nowMs what time it is by the log, in which the latest is `newestMs` */
+  /** @param nowMs returns the log time, given the latest timestamp in the log */
   constructor(core: RaftNode, log: LogReader, nowMs: (newestMs: number) => number) {
     this.#core = core;
     this.#nowMs = nowMs;
@@ -42,19 +42,19 @@ export class AdmissionQueue {
     return this.#waiting.length;
   }
 
-  /** No command that was delivered here has a later time. */
+  /** The latest timestamp of any command delivered here. */
   get timeMs(): number {
     return this.#timeMs;
   }
 
-  /** The newest time in the log: what is stamped next is not before it. */
+  /** Records a timestamp from the log. Later commands are never stamped earlier. */
   onCommittedTime(timeMs: number): void {
     if (timeMs > this.#timeMs) this.#timeMs = timeMs;
   }
 
   /**
-   * `seenIndex`: everything up to there was delivered here, so its times are known. Undefined while
-   * the service is being restored: that of the snapshot is not known yet.
+   * @param seenIndex everything up to it was delivered here, so its timestamps are known. Undefined
+   *   during a restore, when the snapshot's time is not known yet.
    */
   onElected(term: Term, seenIndex: LogIndex | undefined): void {
     this.#waiting = [];
@@ -68,19 +68,19 @@ export class AdmissionQueue {
       seenIndex === undefined
         ? undefined
         : this.#earlier.newestTimeMs(seenIndex, this.#core.termStartIndex);
-    // No command comes before the cluster's identity is committed: see history/claims.ts.
-    const isFounded = this.#core.commitIndex > this.#core.state.foundingIndex;
-    this.#isOpen = timeMs !== undefined && isFounded;
+    // No command may precede the commit of the cluster's identity: see history/claims.ts.
+    const isBootstrapped = this.#core.commitIndex > this.#core.state.bootstrapIndex;
+    this.#isOpen = timeMs !== undefined && isBootstrapped;
     if (timeMs !== undefined) this.onCommittedTime(timeMs);
-    const { sendings, cutShort } = this.#besideVotes.take();
-    for (const sending of sendings) this.#admit(sending);
+    const { batches, cutShort } = this.#piggybacked.take();
+    for (const forwarded of batches) this.#admit(forwarded);
     for (const origin of cutShort) this.#tooEarly.add(origin);
   }
 
   /**
-   * The first entry of `term` is delivered here. Others may have seen it earlier, while this node
-   * was still being restored: what they sent waits, or its time could be before that of an entry
-   * that the leader itself has not seen yet.
+   * The first entry of `term` has been delivered here. Peers may have seen it earlier, while this
+   * node was still restoring. Their commands wait until now, or they could be stamped earlier than
+   * an entry that the leader has not seen yet.
    */
   onTermOpened(term: Term): void {
     if (this.#admission.isFor(term)) this.#isOpen = true;
@@ -91,23 +91,24 @@ export class AdmissionQueue {
   }
 
   /**
-   * Takes a batch, or keeps it for the moment when this node is elected in that term; false when it
-   * is malformed.
+   * Accepts a batch, or holds it until this node is elected in that term.
+   *
+   * @returns false if the batch is malformed
    */
-  add(sending: Sending): boolean {
+  add(forwarded: ForwardedBatch): boolean {
     const { role, term } = this.#core;
-    if (term > sending.term) return true;
-    if (term < sending.term || (role !== 'leader' && role !== 'candidate')) this.#miss(sending);
-    else if (role === 'leader' && this.#admission.isFor(term)) return this.#admit(sending);
-    // It campaigns, or was just elected.
-    else this.#besideVotes.keep(sending);
+    if (term > forwarded.term) return true;
+    if (term < forwarded.term || (role !== 'leader' && role !== 'candidate')) this.#miss(forwarded);
+    else if (role === 'leader' && this.#admission.isFor(term)) return this.#admit(forwarded);
+    // This node is a candidate, or has just been elected.
+    else this.#piggybacked.keep(forwarded);
     return true;
   }
 
-  /** The node has refused a batch. Later ones of its origin must wait until it is sent again. */
-  onDropped(sending: Sending): void {
-    this.#miss(sending);
-    this.#tooEarly.add(originOf(sending));
+  /** The node has refused a batch. Its origin's later batches must wait until it is resent. */
+  onDropped(forwarded: ForwardedBatch): void {
+    this.#miss(forwarded);
+    this.#tooEarly.add(originOf(forwarded));
   }
 
   /** The core may have room again. */
@@ -118,33 +119,33 @@ export class AdmissionQueue {
     for (const data of waiting) this.#propose(data);
   }
 
-  #admit({ term, seenIndex, batch }: Sending): boolean {
+  #admit({ term, seenIndex, batch }: ForwardedBatch): boolean {
     if (!this.#admission.isFor(term) || !this.#isKnown(batch, seenIndex)) return true;
     this.#timeMs = Math.max(this.#timeMs, this.#nowMs(this.#timeMs));
     return forEachCommand(batch, (data) => this.#take(data));
   }
 
   /**
-   * A node may drop a batch and still lead its term: the batch overtook a hand-over, or the node
-   * restarted during its campaign. Until the term is open, later batches must not be taken either.
+   * A node may drop a batch and still lead its term: the batch overtook a handover, or the node
+   * restarted during its campaign. Later batches must then be refused too, until the term is open.
    */
-  #miss(sending: Sending): void {
-    const origin = originOf(sending);
-    this.#missed.set(origin, Math.max(sending.term, this.#missed.get(origin) ?? 0));
+  #miss(forwarded: ForwardedBatch): void {
+    const origin = originOf(forwarded);
+    this.#missed.set(origin, Math.max(forwarded.term, this.#missed.get(origin) ?? 0));
   }
 
-  /** Whether it is known which of this origin's commands the log of earlier terms holds. */
+  /** True if it is known which of this origin's commands are in the log of earlier terms. */
   #isKnown(batch: Uint8Array, seenIndex: LogIndex): boolean {
     const { termStartIndex, state } = this.#core;
-    // An origin sends everything again when it sees the no-op. In a new log the members come first.
-    const noopIndex = Math.max(termStartIndex, state.foundingIndex + 2);
+    // An origin resends everything when it sees the no-op. In a new log the members come first.
+    const noopIndex = Math.max(termStartIndex, state.bootstrapIndex + 2);
     if (seenIndex >= noopIndex || batch.length <= BATCH_ITEM_HEADER_BYTES) return true;
     const origin = commandOrigin(batch, BATCH_ITEM_HEADER_BYTES);
     const incarnation = commandIncarnation(batch, BATCH_ITEM_HEADER_BYTES);
     if (this.#tooEarly.has(origin)) return false;
-    if (this.#admission.hasMet(origin, incarnation)) return true;
-    const whose = { origin, incarnation };
-    const sequence = this.#earlier.newestSequence(whose, seenIndex, termStartIndex);
+    if (this.#admission.isKnownOrigin(origin, incarnation)) return true;
+    const source = { origin, incarnation };
+    const sequence = this.#earlier.newestSequence(source, seenIndex, termStartIndex);
     if (sequence === undefined) this.#tooEarly.add(origin);
     else this.#admission.meet(origin, incarnation, sequence);
     return sequence !== undefined;

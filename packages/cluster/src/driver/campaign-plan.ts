@@ -4,7 +4,6 @@ import { LIMITS } from '../limits.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import { ElectionProgress, type ElectionEvidence } from './election-progress.ts';
 
-/** Why a leader is suspected. */
 export type SuspicionCause = 'connection closed' | 'silence' | 'stall';
 
 export interface CampaignPlanOptions {
@@ -14,13 +13,13 @@ export interface CampaignPlanOptions {
   readonly isConnected: (peer: NodeId) => boolean;
   /** Runs the action later, unless the node has stopped by then. */
   readonly after: (delayMs: number, action: () => void) => void;
-  /** This node suspects its leader from now on. */
+  /** Called when this node starts suspecting its leader. */
   readonly onSuspected: (leaderId: NodeId, cause: SuspicionCause) => void;
-  /** This node has begun a campaign: the core has work. */
+  /** Called when this node has started a campaign, so the core has work. */
   readonly onCampaign: () => void;
 }
 
-/** A phase of a node without a leader. A voter has voted for another, who may be elected any moment. */
+/** The phases of a node without a leader. A 'voter' has voted for a peer and awaits the result. */
 type Phase = Exclude<Role, 'leader'> | 'voter';
 
 /** The shortest wait before a retry in each phase, in ticks. */
@@ -32,24 +31,25 @@ const RETRY_TICKS: Readonly<Record<Phase, number>> = {
 };
 
 /**
- * Decides when this node campaigns after it has lost its leader: the leader's kernel closed its
- * connection, the leader is silent for too long, or it says itself that it is stuck. A node that sees
- * one of these vouches for the leader no longer, at once, so that it stands in nobody's way. The nodes
- * settle who campaigns without a message: of those that can be reached, the first in the order in which
- * the core has them yield to each other begins at once, and each other one a step later, unless it heard
- * somebody campaign by then. A node whose own log is more complete than that of the one who asks does not
- * wait at all: the other can't win. And each goes on until a leader is known: the first may be dead too,
- * and would otherwise cost an election time-out.
+ * Decides when this node campaigns after losing its leader: the leader's connection closed, it was
+ * silent too long, or it reports that it is stalled. The node then forgets the leader at once, so
+ * that it blocks no peer's pre-vote.
  *
- * A retry discards the votes that are on their way. So it waits for the measured round trip and for
- * pending flushes, and backs off with each election that ends without a leader.
+ * Nodes agree on who campaigns without exchanging messages. Among the reachable ones, the first in
+ * the core's ranking starts at once, and each further one a step later, unless it has seen a
+ * campaign by then. A node whose log is more complete than a candidate's does not wait, because
+ * that candidate cannot get its vote. Every node keeps retrying until a leader is known: the first
+ * may be dead too, which would otherwise cost an election timeout.
+ *
+ * A retry discards the votes in flight. So it waits for the measured round trip and for pending
+ * flushes, and backs off with each election that ends without a leader.
  */
 export class CampaignPlan {
   readonly #options: CampaignPlanOptions;
   readonly #core: RaftNode;
   readonly #progress: ElectionProgress;
   #isActive = false;
-  /** The term whose leader is missed. */
+  /** The term of the lost leader. */
   #missedTerm: Term = 0;
   /** Ticks until a retry in the present phase and term, not counting the round trip. */
   #ticksLeft = 0;
@@ -58,7 +58,7 @@ export class CampaignPlan {
   /** Elections that this node has voted in since it knew a leader, and the term of the last. */
   #elections = 0;
   #votedTerm: Term = 0;
-  /** Counts what makes a planned campaign void. */
+  /** Incremented to cancel a scheduled campaign. */
   #plan = 0;
 
   constructor(options: CampaignPlanOptions) {
@@ -73,7 +73,7 @@ export class CampaignPlan {
     if (peer === leaderId || peer === awaitedLeaderId) this.onLeaderMissed('connection closed');
   }
 
-  /** The leader does not do what a leader should, or there is none. No-op on the leader itself. */
+  /** The leader has failed, or there is none. No-op on the leader itself. */
   onLeaderMissed(cause: SuspicionCause): void {
     const core = this.#core;
     const { leaderId } = core;
@@ -94,13 +94,13 @@ export class CampaignPlan {
     });
   }
 
-  /** The core's message is being sent. */
+  /** Called for each message that the core sends. */
   onSend(message: Message): void {
     this.#progress.onSend(message);
     if (message.type === 'RequestPreVoteResponse' && message.granted) this.#yield();
   }
 
-  /** After the core has taken a peer's message. */
+  /** Called after the core has handled a peer's message. */
   onMessage(message: PeerMessage): void {
     this.#progress.onMessage(message);
     const { type } = message;
@@ -109,7 +109,7 @@ export class CampaignPlan {
     const isGranted = core.vote === message.from && core.term === message.term;
     if (type === 'RequestVote' && isGranted && core.leaderId === NO_NODE) this.#joinElection();
     const last = { index: message.lastIndex, term: message.lastTerm };
-    // A node that has voted waits for the outcome, also when a node that can't win asks.
+    // A node that has voted waits for the outcome, even if a node that cannot win asks.
     if (this.#phaseNow() === 'follower' && !core.isUpToDate(last)) this.#campaign();
   }
 
@@ -132,7 +132,7 @@ export class CampaignPlan {
     return Math.floor(waitMs / this.#options.tickMs);
   }
 
-  /** An election that began without a suspicion here, as at a start, is paced like any other. */
+  /** An election that began without a suspicion here, as at startup, is paced like any other. */
   #joinElection(): void {
     if (this.#isActive) return;
     this.#isActive = true;
@@ -146,7 +146,7 @@ export class CampaignPlan {
     this.#progress.reset();
   }
 
-  /** This node would vote for a peer that asked: it lets that one try first. */
+  /** This node granted a peer's pre-vote, so it lets that peer try first. */
   #yield(): void {
     if (!this.#isActive || this.#core.role !== 'follower') return;
     this.#plan += 1;
@@ -154,7 +154,7 @@ export class CampaignPlan {
     this.#ticksLeft = this.#hasVoted ? Math.max(ticks, this.#ticksLeft) : ticks;
   }
 
-  /** Those who may campaign too, as far as they can be reached. */
+  /** The reachable nodes that may also campaign. */
   #rivals(leaderId: NodeId): readonly NodeId[] {
     const { voters } = this.#core.membership;
     return voters.filter((id) => id !== leaderId && this.#options.isConnected(id));

@@ -15,29 +15,29 @@ interface Owner {
   readonly repairs: { onStateLost(error: StorageError): void };
 }
 
-/** Rough cost of an entry besides its data, so that many empty ones are bounded too. */
+/** Approximate overhead of an entry, so that many empty ones are bounded too. */
 const ENTRY_OVERHEAD_BYTES = 64;
 
 const costOf = (entries: readonly Entry[]): number =>
   entries.reduce((sum, entry) => sum + entry.data.length + ENTRY_OVERHEAD_BYTES, 0);
 
 /**
- * Hands committed entries to the service, never more than `deliveredBytesMax` ahead of what
- * it has applied: a slow state machine makes entries wait in the log, not in a queue.
+ * Delivers committed entries to the service, at most `deliveredBytesMax` ahead of what it has
+ * applied. With a slow state machine, entries wait in the log instead of a queue.
  */
 export class Delivery {
   readonly #owner: Owner;
   readonly #service: ServicePort;
   readonly #observe: (entry: Entry) => void;
   readonly #batches: Batch[] = [];
-  /** Handed out by the core and not delivered yet; a gap is filled from the log. */
+  /** Received from the core but not yet delivered. Gaps are filled from the log. */
   #waiting: (readonly Entry[])[] = [];
   #bytes = 0;
   #isPaused = false;
   /** appliedIndex <= deliveredIndex <= committedIndex. */
   #deliveredIndex: LogIndex;
   #committedIndex: LogIndex;
-  /** What was committed before this start. */
+  /** The commit index at startup. */
   readonly recoveredIndex: LogIndex;
 
   /** `observe` sees every entry right before it is delivered. */
@@ -55,7 +55,7 @@ export class Delivery {
     this.#committedIndex = this.recoveredIndex;
   }
 
-  /** Everything up to here is on its way to the service, or there. */
+  /** Everything up to here has been sent to the service. */
   get deliveredIndex(): LogIndex {
     return this.#deliveredIndex;
   }
@@ -65,12 +65,12 @@ export class Delivery {
     return this.#committedIndex;
   }
 
-  /** The core hands out no entries up to `index`: they are read from the log. */
+  /** The core skips the entries up to `index`, so they are read from the log. */
   onSkipped(index: LogIndex): void {
     this.#committedIndex = index;
   }
 
-  /** Entries that the core hands out as committed and durable here. */
+  /** Receives entries that are committed and durable here. */
   onCommitted(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;
@@ -78,7 +78,7 @@ export class Delivery {
     this.#waiting.push(entries);
   }
 
-  /** Hands over what waits, as far as there is room. */
+  /** Delivers waiting entries, as far as flow control allows. */
   deliver(): void {
     for (const entries of this.#waiting) {
       const follows = entries[0]?.index === this.#deliveredIndex + 1;
@@ -98,7 +98,7 @@ export class Delivery {
     this.#catchUp();
   }
 
-  /** The service is being restored: what was delivered is void. */
+  /** The service is being restored, which voids earlier deliveries. */
   pause(): void {
     this.#isPaused = true;
     this.#waiting.length = 0;
@@ -106,7 +106,7 @@ export class Delivery {
     this.#bytes = 0;
   }
 
-  /** The service's state is that of `appliedIndex`. */
+  /** Resumes after a restore to `appliedIndex`. */
   resume(appliedIndex: LogIndex): void {
     this.#isPaused = false;
     this.#deliveredIndex = appliedIndex;

@@ -7,44 +7,44 @@ import type { OnEvent } from '../log-note.ts';
 import type { RepairLogOptions } from '../repair/repair-log.ts';
 import type { PeerAddress, Transport, TransportHandler } from '../transport/transport.ts';
 import type { WorkListener } from '../work/no-counts.ts';
-import type { DriverHealth, HealthOwner } from './health.ts';
+import type { DriverFailureDetector, FailureDetectorOwner } from './failure-detector.ts';
 import type { MembershipSettings } from './membership-duties.ts';
 import type { ServicePort } from './service-port.ts';
 import type { LogRetention } from './snapshot-taker.ts';
 
-/** A driver that has everything but its transport. */
+/** A driver that is complete except for its transport. */
 export interface ConnectingDriver extends TransportHandler {
   readonly core: RaftNode;
-  readonly health: DriverHealth;
+  readonly health: DriverFailureDetector;
   readonly history: History;
 }
 
-/** What a node's consensus is made of. */
+/** The dependencies and settings of a ConsensusDriver. */
 export interface DriverOptions extends MembershipSettings, RepairLogOptions {
   readonly config: RaftConfig;
   readonly log: Log;
   readonly service: ServicePort;
   readonly clock: Clock;
-  /** Has the work done that inputs have caused, never within the call; `clock.soon` when absent. */
+  /** Schedules the work that inputs cause, never synchronously. Default: `clock.soon`. */
   readonly planWork?: (work: () => void) => void;
   readonly random: Random;
-  /** A number that no earlier run of this node is likely to have had; below 2^32. */
+  /** A random number below 2^32 that distinguishes this run of the node from earlier ones. */
   readonly incarnation: number;
-  /** DEFAULT_RETENTION when absent. */
+  /** Default: DEFAULT_RETENTION. */
   readonly retention?: LogRetention | undefined;
-  /** False: the node stops instead of repairing itself. True when absent. */
+  /** If false, the node stops instead of repairing itself. Default: true. */
   readonly selfRepair?: boolean | undefined;
-  /** Identity, and the checks of an empty log; none when absent. */
+  /** Enables the cluster identity and the checks of an empty log. */
   readonly history?: HistoryOptions | undefined;
-  /** Where peers are by this node's own settings. */
+  /** Peer addresses from this node's own settings. */
   readonly seeds?: readonly PeerAddress[];
   readonly detection: DetectionTiming;
-  /** A line for the log. */
+  /** Receives log messages. */
   readonly onEvent?: OnEvent | undefined;
-  /** Its work is counted for its status when absent. */
+  /** Default: counts the work for the node's status. */
   readonly work?: WorkListener;
-  /** Makes the failure detection; one of its own when absent. */
-  readonly healthOf?: (owner: HealthOwner) => DriverHealth;
-  /** Makes the transport; it calls the driver from then on. */
+  /** Creates the failure detector. By default the driver has its own. */
+  readonly healthOf?: (owner: FailureDetectorOwner) => DriverFailureDetector;
+  /** Creates the transport, which then calls the driver. */
   readonly connect: (driver: ConnectingDriver) => Transport;
 }

@@ -2,7 +2,7 @@
 import type { NodeId } from '@bellwether/raft';
 import { commitAllowanceMs } from '../detection/stall.ts';
 import type { DriverOptions } from './driver-options.ts';
-import type { DriverHealth } from './health.ts';
+import type { DriverFailureDetector } from './failure-detector.ts';
 import { HoldRenewal, RENEWAL_REQUEST } from './hold-renewal.ts';
 import type { LocalNode } from './local-node.ts';
 import { MembershipDuties } from './membership-duties.ts';
@@ -10,10 +10,10 @@ import { PendingReads } from './pending-reads.ts';
 import { Transfers } from './transfers.ts';
 
 interface Owner extends LocalNode {
-  readonly health: DriverHealth;
+  readonly health: DriverFailureDetector;
 }
 
-/** The requests of the service that wait for a leader or a quorum, apart from commands. */
+/** The service's requests that wait for a leader or a quorum, other than commands. */
 export interface Waits {
   readonly holds: HoldRenewal;
   readonly reads: PendingReads;
@@ -24,7 +24,7 @@ type Driver = Owner &
   ConstructorParameters<typeof HoldRenewal>[0] &
   ConstructorParameters<typeof Transfers>[0];
 
-/** @param priorities the core's */
+/** @param priorities the core's map, which is updated in place */
 export function membershipDutiesOf(
   owner: Owner,
   options: DriverOptions,

@@ -1,10 +1,17 @@
-import type { InstallSnapshot, Message, NodeId, Ready } from '@bellwether/raft';
-import { campaign, NO_NODE, RaftNode } from '@bellwether/raft';
+import {
+  campaign,
+  type InstallSnapshot,
+  type Message,
+  NO_NODE,
+  type NodeId,
+  RaftNode,
+  type Ready,
+} from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
-import { History, withFoundingIdentity } from '../history/history.ts';
+import { History, withBootstrapIdentity } from '../history/history.ts';
 import { Repairs } from '../repair/repairs.ts';
 import type { Leadership, Recovered } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
@@ -18,7 +25,7 @@ import { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
 import { membershipDutiesOf, waitsOf, type Waits } from './driver-parts.ts';
 import { observeEntry } from './entry-observers.ts';
-import { Health, type DriverHealth } from './health.ts';
+import { FailureDetector, type DriverFailureDetector } from './failure-detector.ts';
 import { timelineOf, watchLeadership, type LeadershipWatch } from './leadership.ts';
 import type { MembershipDuties } from './membership-duties.ts';
 import { Persister } from './persister.ts';
@@ -30,17 +37,17 @@ import { DEFAULT_RETENTION, SnapshotTaker } from './snapshot-taker.ts';
 import { takeMessage } from './take-message.ts';
 
 /**
- * Drives one node's core: inputs from the peers, the service and the clock go in, and the
- * core's work is done through the log, the transport and the service port. Inputs only mark that
- * there is work; it is done once all inputs that are already waiting have been taken, so whatever
- * comes together goes out together. The same class runs in production and in the simulator.
+ * Drives one node's Raft core. Inputs come from the peers, the service and the clock; the core's
+ * work is done through the log, the transport and the service port. Inputs only schedule the work,
+ * which runs after all pending input has been read, so that it is batched. The same class runs in
+ * production and in the simulator.
  */
 export class ConsensusDriver implements TransportHandler {
   readonly core: RaftNode;
   readonly log: Log;
   readonly transport: Transport;
   readonly membership: MembershipDuties;
-  readonly health: DriverHealth;
+  readonly health: DriverFailureDetector;
   readonly history: History;
   readonly work: WorkListener;
   readonly #options: DriverOptions;
@@ -57,11 +64,11 @@ export class ConsensusDriver implements TransportHandler {
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
   readonly repairs: Repairs;
-  readonly mayBeMember = (stranger: NodeId): boolean => this.membership.mayBeMember(stranger);
+  readonly mayBeMember = (peer: NodeId): boolean => this.membership.mayBeMember(peer);
   #isWorkScheduled = false;
-  /** Until then inputs only accumulate: nothing is written, sent or delivered, and no time passes. */
+  /** Before the start, inputs only accumulate: nothing is written, sent, delivered or ticked. */
   #isStarted = false;
-  /** Nothing is begun any more. */
+  /** If true, no new work is started. */
   isStopped = false;
 
   constructor(options: DriverOptions) {
@@ -70,7 +77,7 @@ export class ConsensusDriver implements TransportHandler {
     this.#clock = options.clock;
     this.log = options.log;
     const priorities = new Map(options.config.priorities);
-    const config = withFoundingIdentity({ ...options.config, priorities }, options);
+    const config = withBootstrapIdentity({ ...options.config, priorities }, options);
     this.core = new RaftNode(config, options.log, options.random);
     this.history = new History(this, options);
     this.membership = membershipDutiesOf(this, options, priorities);
@@ -81,7 +88,7 @@ export class ConsensusDriver implements TransportHandler {
     this.#commands = new PendingCommands(start, (to, term, seenIndex, batch) => {
       this.#forward({ type: 'ForwardCommands', from: this.id, to, term, seenIndex, batch });
     });
-    this.health = options.healthOf?.(this) ?? new Health(this, options);
+    this.health = options.healthOf?.(this) ?? new FailureDetector(this, options);
     this.delivery = new Delivery(this, this.#service, start.index, (entry) => {
       observeEntry(entry, options.incarnation, this, parts);
       if (entry.kind === 'noop') this.#schedule();
@@ -92,7 +99,7 @@ export class ConsensusDriver implements TransportHandler {
     });
     const retention = options.retention ?? DEFAULT_RETENTION;
     this.snapshots = new SnapshotTaker(this, retention, this.#service, (error) => {
-      options.onEvent?.(`no snapshot: ${error.message}`, { event: 'snapshotFailed' });
+      options.onEvent?.(`snapshot failed: ${error.message}`, { event: 'snapshotFailed' });
     });
     this.repairs = new Repairs(this, options);
     this.restorer = new Restorer(this, this.#service, this.#onRestored);
@@ -109,7 +116,7 @@ export class ConsensusDriver implements TransportHandler {
     this.#requests = new ServiceRequests(this, parts);
     this.#leadership = watchLeadership(this, parts);
     this.transport = options.connect(this);
-    this.membership.look();
+    this.membership.poll();
   }
 
   get id(): NodeId {
@@ -120,7 +127,7 @@ export class ConsensusDriver implements TransportHandler {
     return this.#leadership.current;
   }
 
-  /** Changes of leadership seen since the start. */
+  /** Leader changes seen since the start. */
   get elections(): number {
     return this.#leadership.changes;
   }
@@ -129,16 +136,16 @@ export class ConsensusDriver implements TransportHandler {
     return this.#commands.bytes;
   }
 
-  /** What the service's requests, and what it is yet to be told, depend on. */
+  /** The event that pending requests and notifications are waiting for. */
   get waitsFor(): 'time' | 'peers' | 'nothing' {
-    if (this.#waits.transfers.isWaiting || this.#leadership.isUntold) return 'time';
+    if (this.#waits.transfers.isWaiting || this.#leadership.isUnreported) return 'time';
     const { membership, history, repairs } = this;
     if (membership.isReporting || history.needsTicks || repairs.needsTicks) return 'time';
     const isAsking = this.#waits.reads.isWaiting || membership.isWaiting;
     return isAsking || this.#commands.bytes > 0 ? 'peers' : 'nothing';
   }
 
-  /** Brings the service to the newest snapshot, and begins. */
+  /** Restores the newest snapshot and starts working. */
   start(): Recovered {
     const lastIndex = this.log.lastIndex();
     const { isOnlyVoter } = this.membership;
@@ -151,7 +158,7 @@ export class ConsensusDriver implements TransportHandler {
     return { replayIndex, lastIndex, lastTerm: this.log.term(lastIndex) };
   }
 
-  /** Ends all work; what is being flushed may still be flushed. */
+  /** Ends all work. A flush in progress may still complete. */
   stop(): void {
     this.isStopped = true;
     this.#waits.holds.stop();
@@ -181,14 +188,14 @@ export class ConsensusDriver implements TransportHandler {
     this.#schedule();
   }
 
-  /** The service is gone, and this node goes as soon as another one leads, or none can. */
+  /** The service is gone. Calls `onDone` once another node leads, or none can. */
   leave(onDone: () => void): void {
     this.health.leave();
     this.#waits.transfers.add({ target: undefined, whenUnfit: 'answer', onOutcome: onDone });
     this.#schedule();
   }
 
-  /** Has `successor` lead next, if this node leads now; who that is to be is decided by `Succession`. */
+  /** Transfers leadership, if this node leads. `Succession` chooses the successor. */
   handOverTo(successor: NodeId): void {
     this.core.transferLeadership(successor);
     if (this.core.transferTarget !== NO_NODE) this.#timeline.onSuspected('transfer');
@@ -231,13 +238,11 @@ export class ConsensusDriver implements TransportHandler {
 
   // --- inputs: the failure detector ---
 
-  /** The leader is suspected from now on. */
   onSuspected(cause: SuspicionCause): void {
     this.#timeline.onSuspected(cause);
     this.#schedule();
   }
 
-  /** This node has begun a campaign. */
   onCampaign(): void {
     this.#timeline.onCampaign();
     this.#schedule();
@@ -248,12 +253,12 @@ export class ConsensusDriver implements TransportHandler {
     return this.repairs.onOffer(offer, () => receiveSnapshot(this, offer, () => this.#schedule()));
   }
 
-  /** The persister's flush is done: there may be work again. */
+  /** A flush has completed, which may enable more work. */
   onPersisted(): void {
     this.#schedule();
   }
 
-  /** A message of the core, as soon as it may leave. What waits here goes along with a vote. */
+  /** Sends a message of the core. Pending commands are piggybacked on a granted vote. */
   send(message: Message): void {
     this.transport.send(message);
     this.health.onSend(message);
@@ -269,28 +274,28 @@ export class ConsensusDriver implements TransportHandler {
   }
 
   /**
-   * In the order of what is waited for: the disk begins, which takes no time; the peers' messages leave, so that their
-   * disks work beside this one's; the service comes last, because whoever waits on another node is further away.
-   * Where there are few processors, whom a message wakes may go on in this one's place.
+   * Ordered by urgency. The flush starts first, which takes no time. Then messages go to the peers,
+   * so that their disks work in parallel. The service comes last, because clients of other nodes
+   * are further away. With few CPUs, a process that a message wakes may preempt this one.
    */
   readonly #work = (): void => {
     this.#isWorkScheduled = false;
     if (this.isStopped) return;
     this.#admission.retry();
-    this.history.look();
+    this.history.poll();
     if (!this.repairs.forEachReady(this.#handle)) return;
     // A delivery or a restore may have made this node ready to serve.
-    this.#leadership.look();
+    this.#leadership.poll();
     this.#timeline.afterWork(this.core);
     this.persister.flush();
     this.transport.flush();
-    this.#leadership.tell();
+    this.#leadership.notify();
     this.delivery.deliver();
     this.transport.flush();
     this.log.release(Math.min(this.delivery.deliveredIndex, this.core.sentIndex));
   };
 
-  /** Does the work of one Ready, in the order that its contract demands. */
+  /** Handles one Ready, in the order that its contract requires. */
   readonly #handle = (ready: Ready): void => {
     this.#waits.holds.checkRole();
     if (ready.snapshot !== undefined) {
@@ -307,8 +312,8 @@ export class ConsensusDriver implements TransportHandler {
     this.work.onReady(ready);
     this.delivery.onCommitted(ready.committedEntries);
     for (const state of ready.readStates) this.#waits.reads.onReadState(state);
-    this.membership.look();
-    this.#leadership.look();
+    this.membership.poll();
+    this.#leadership.poll();
   };
 
   #forward(commands: ForwardCommands): void {
@@ -321,7 +326,7 @@ export class ConsensusDriver implements TransportHandler {
   /** Restores the service from the log's newest snapshot, which came from a peer. */
   replaceState(): void {
     const sequence = this.#commands.onStateReplaced(this.log.snapshot());
-    // First, since later commands may be delivered within the restore.
+    // Posted first, because later commands may be delivered during the restore.
     if (sequence !== undefined) this.#service.post({ type: 'outcomesUnknown', sequence });
     this.#restore();
   }

@@ -4,9 +4,9 @@ import { commandIncarnation, commandOrigin, commandSequence, commandTimeMs } fro
 import { LIMITS } from '../limits.ts';
 
 /**
- * What a new leader finds in its own log of the terms before: all that will ever be committed of
- * them. Only the end of the log is looked at; what would take longer is left to the usual way,
- * which waits until the term's first entry is committed.
+ * Searches a new leader's log of earlier terms, which holds everything of those terms that will
+ * ever commit. Only the tail is searched. If that is not enough, the commands take the normal path
+ * and wait for the term's first entry to commit.
  */
 export class EarlierCommands {
   readonly #log: LogReader;
@@ -16,8 +16,8 @@ export class EarlierCommands {
   }
 
   /**
-   * The newest sequence of this origin's incarnation between the two indexes, both exclusive; 0
-   * when there is none, undefined when too much lies between them or the log does not reach back.
+   * Returns the newest sequence of this origin and incarnation between the indexes, both exclusive:
+   * 0 if there is none, undefined if the range is too long or has been compacted.
    */
   newestSequence(
     whose: { readonly origin: NodeId; readonly incarnation: number },
@@ -32,7 +32,7 @@ export class EarlierCommands {
     return isRead ? newest : undefined;
   }
 
-  /** The latest time among them, ms since 1970: 0 without any, undefined as above. */
+  /** Returns the latest timestamp in the range, in ms since 1970; 0 and undefined as above. */
   newestTimeMs(after: LogIndex, before: LogIndex): number | undefined {
     let newest = 0;
     const isRead = this.#forEach(after, before, (data) => (newest = commandTimeMs(data)));
@@ -56,7 +56,7 @@ export class EarlierCommands {
     return bytesLeft >= 0;
   }
 
-  /** Undefined for damaged entries, which the delivery will meet too. */
+  /** Returns undefined for damaged entries. The delivery will report them. */
   #read(from: LogIndex, to: LogIndex): readonly Entry[] | undefined {
     try {
       return this.#log.entries(from, to, LIMITS.committedBytesMax);

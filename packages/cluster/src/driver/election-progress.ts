@@ -22,7 +22,7 @@ export interface ElectionEvidence {
 export class ElectionProgress {
   readonly #evidence: ElectionEvidence;
   readonly #isConnected: (peer: NodeId) => boolean;
-  /** When the oldest unanswered pre-vote request was sent to each peer. */
+  /** Send time of the oldest unanswered pre-vote request to each peer. */
   readonly #askedMs = new Map<NodeId, number>();
   readonly #roundTripsMs = new Map<NodeId, number>();
   /** The longest flush that each node has reported since the wait began. */
@@ -81,8 +81,8 @@ export class ElectionProgress {
   }
 
   /**
-   * Whether votes that the election needs may still be on their way to a disk: this node's own, or
-   * those of a majority. A slow disk outside the majority delays no retry. Call it every tick.
+   * True if votes that the election needs may still be being flushed: this node's own, or those of
+   * a majority. A slow disk outside the majority delays no retry. Call it every tick.
    */
   awaitsFlush(): boolean {
     const { id, core } = this.#evidence;

@@ -24,8 +24,8 @@ interface Renewing {
 }
 
 /**
- * Has a majority confirm this leader again and again while the program is inside `lead()`, and
- * renews the SharedHold. It runs on the consensus thread, so a busy program delays nothing.
+ * Repeatedly confirms leadership with a majority while the program is inside `lead()`, and renews
+ * the SharedHold. Runs on the consensus thread, so a busy program cannot delay it.
  */
 export class HoldRenewal {
   readonly #owner: Owner;
@@ -59,7 +59,7 @@ export class HoldRenewal {
     this.#ask();
   }
 
-  /** Call this before the core's messages leave: one of them may let another node lead. */
+  /** Call this before the core's messages are sent: one of them may let another node lead. */
   checkRole(): void {
     const { role, term } = this.#owner.core;
     const ledTerm = role === 'leader' ? term : 0;
@@ -70,7 +70,7 @@ export class HoldRenewal {
     this.#ask();
   }
 
-  /** Followers whose connection has closed do not wait for the hold to expire. */
+  /** Ends the hold if a majority is gone: disconnected followers do not wait for it to expire. */
   onDisconnected(peer: NodeId): void {
     const holdMs = this.#renewing?.holdMs;
     if (holdMs === undefined || this.#term === 0) return;

@@ -9,18 +9,18 @@ import type { PeerVitals, Vitals } from '../detection/vitals.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import type { SuspicionCause } from './campaign-plan.ts';
 
-/** What a leader is judged by. */
+/** The observations by which a leader is judged. */
 interface Evidence {
   readonly core: RaftNode;
-  /** How this node itself is. */
+  /** This node's own health. */
   readonly vitals: Vitals;
   readonly time: RunningClock;
   vitalsOf(peer: NodeId): PeerVitals | undefined;
 }
 
 /**
- * A follower's eye on its leader: is it heard, and does it say that it can lead? Both are judged
- * here; CampaignPlan decides what follows from it. Times in running time.
+ * A follower's monitor of its leader: detects silence and self-reported stalls. CampaignPlan acts
+ * on the result. All times are running time.
  */
 export class LeaderWatch {
   readonly #evidence: Evidence;
@@ -35,17 +35,17 @@ export class LeaderWatch {
     this.#sinceMs = nowMs;
   }
 
-  /** Since the leader was heard, in ms. */
+  /** Time since the leader was last heard, in ms. */
   silenceMs(nowMs: number): number {
     return this.#detector.silenceMs(nowMs);
   }
 
-  /** The silence after which it would be suspected, in ms. */
+  /** The silence after which the leader is suspected, in ms. */
   boundMs(nowMs: number): number {
     return this.#detector.boundMs(nowMs, this.#evidence.time.lateMsMax);
   }
 
-  /** A message was taken by the core. */
+  /** Called after the core has handled a message. */
   onMessage(message: PeerMessage, nowMs: number): void {
     const { leaderId } = this.#evidence.core;
     if (message.from !== leaderId) return;
@@ -54,26 +54,26 @@ export class LeaderWatch {
     else this.#detector.onHeard(nowMs);
   }
 
-  /** Part of a message has come: whoever sends it is not silent. */
+  /** Part of a message has arrived, so its sender is not silent. */
   onPart(from: NodeId, nowMs: number): void {
     if (from === this.#evidence.core.leaderId) this.#detector.onHeard(nowMs);
   }
 
   /**
-   * A peer asks for this node's vote: it misses the leader, or finds it stuck. Whether this node is
-   * in doubt itself, so that it should vouch for the leader no longer.
+   * Called when a peer requests a vote. True if this node also doubts the leader, and should forget
+   * it so that it can grant the vote.
    */
   isInDoubt(nowMs: number): boolean {
     const { core } = this.#evidence;
     if (core.leaderId === NO_NODE || core.role !== 'follower') return false;
     const { lateMsMax } = this.#evidence.time;
     const isDoubtful = this.#detector.judge(nowMs, lateMsMax) !== 'heard';
-    return isDoubtful || this.#isStuck(nowMs, STALL_LIMITS.doubtPatience);
+    return isDoubtful || this.#isStuck(nowMs, STALL_LIMITS.doubtTolerance);
   }
 
   /**
-   * Why the leader, or the lack of one, is reason to ask for an election; undefined when there is
-   * none. To be called when all that had arrived by the last tick was read.
+   * Returns the reason to start an election, if any. Call it after all input that had arrived by
+   * the last tick has been read.
    */
   judge(nowMs: number): SuspicionCause | undefined {
     this.#follow(nowMs);
@@ -81,24 +81,22 @@ export class LeaderWatch {
     if (core.role !== 'follower') return undefined;
     if (this.#detector.judge(nowMs, time.lateMsMax) === 'silent') return 'silence';
     if (core.leaderId === NO_NODE) return undefined;
-    const isStuck = this.#isStuck(nowMs, STALL_LIMITS.replacePatience);
+    const isStuck = this.#isStuck(nowMs, STALL_LIMITS.replaceTolerance);
     return isStuck && isFit(this.#evidence.vitals, 0) ? 'stall' : undefined;
   }
 
-  /**
-   * The leader says that it is stuck, for `patience` times as long as it should have waited itself.
-   */
-  #isStuck(nowMs: number, patience: number): boolean {
+  /** True if the leader reports a stall of `tolerance` times its own threshold. */
+  #isStuck(nowMs: number, tolerance: number): boolean {
     const received = this.#evidence.vitalsOf(this.#leaderId);
     if (received === undefined || nowMs - this.#sinceMs < STALL_LIMITS.graceMs) return false;
     const { vitals, ageMs } = received;
     if (ageMs > STALL_LIMITS.vitalsMsMax) return false;
     const isLeading = vitals.role === 'leader' && vitals.term === this.#term;
-    return isLeading && stallOf(vitals, patience) !== undefined;
+    return isLeading && stallOf(vitals, tolerance) !== undefined;
   }
 
   /**
-   * A leader that is doubted and heard again is the same one; in a new term there may be none yet.
+   * A leader that is doubted and then heard again is not new. A new term may have no leader yet.
    */
   #follow(nowMs: number): void {
     const { leaderId, term } = this.#evidence.core;

@@ -6,7 +6,7 @@ import type { Leadership, Outage } from '../service.ts';
 import type { AdmissionQueue } from './admission-queue.ts';
 import type { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
-import type { DriverHealth } from './health.ts';
+import type { DriverFailureDetector } from './failure-detector.ts';
 import type { PendingReads } from './pending-reads.ts';
 import type { Restorer } from './restorer.ts';
 import type { ServicePort } from './service-port.ts';
@@ -15,47 +15,46 @@ import type { Transfers } from './transfers.ts';
 export interface LeadershipEvents {
   /** This node was elected. */
   onElected(term: Term): void;
-  /** This node leads no longer. */
+  /** This node is no longer the leader. */
   onDeposed(): void;
-  /** Another leader, none, or the same one in another term. */
+  /** The leader or the term has changed. There may be no leader. */
   onLeaderChanged(leaderId: number, term: Term): void;
-  /** What was seen, whenever it is something else. */
+  /** Called for every change. */
   onSeen(leadership: Leadership): void;
-  /** To be told to the service. */
+  /** Called for the changes that the service should see. */
   onTold(leadership: Leadership): void;
 }
 
 /**
- * Follows who leads, as the core sees it. It compares with what it saw last, not with the core's
- * soft state: a leader that is deposed and elected again between two looks is the same one in
- * another term.
+ * Tracks the core's view of the leader. Compares with its own last observation instead of the
+ * core's soft state, which misses a leader that is deposed and re-elected between two polls.
  */
 export class LeadershipWatch {
   readonly #core: RaftNode;
   readonly #isServing: () => boolean;
   readonly #events: LeadershipEvents;
   #current: Leadership;
-  #told: Leadership;
-  #ticksUntold = 0;
+  #reported: Leadership;
+  #ticksUnreported = 0;
   #changes = 0;
 
-  /** `isServing`: whether the leader's first entry of the term is applied here. */
+  /** @param isServing returns true if the leader's first entry of the term is applied here */
   constructor(core: RaftNode, isServing: () => boolean, events: LeadershipEvents) {
     this.#core = core;
     this.#isServing = isServing;
     this.#events = events;
     const { role, term, leaderId } = core;
     this.#current = { role, term, leaderId, isServing: false };
-    this.#told = this.#current;
+    this.#reported = this.#current;
   }
 
   get current(): Leadership {
     return this.#current;
   }
 
-  /** The service is yet to hear of `current`. */
-  get isUntold(): boolean {
-    return this.#current !== this.#told;
+  /** True if `current` has not been reported to the service. */
+  get isUnreported(): boolean {
+    return this.#current !== this.#reported;
   }
 
   /** Leaders seen since the start. */
@@ -63,8 +62,8 @@ export class LeadershipWatch {
     return this.#changes;
   }
 
-  /** Looks again. Whoever acts upon what has changed is told at once, all but the service. */
-  look(): void {
+  /** Checks for changes, and notifies everything except the service at once. */
+  poll(): void {
     const { role, term, leaderId } = this.#core;
     const was = this.#current;
     const isSame = role === was.role && term === was.term && leaderId === was.leaderId;
@@ -76,26 +75,25 @@ export class LeadershipWatch {
   }
 
   tick(): void {
-    if (this.#current !== this.#told) this.#ticksUntold += 1;
+    if (this.#current !== this.#reported) this.#ticksUnreported += 1;
   }
 
   /**
-   * Tells the service what has been seen since it was told last, once: when another leader serves.
-   * Each word to it takes processor time just when others wait for what this node does. That this
-   * node leads, or no longer, it is told at once, and of a change that takes longer it hears in the
-   * midst of it.
+   * Reports the latest state to the service. A fast leader change is reported once, when the new
+   * leader serves, because each message takes CPU time while others wait for this node. Changes of
+   * this node's own leadership are reported at once, and a slow change while it is in progress.
    */
-  tell(): void {
-    if (this.#current === this.#told || !this.#isDue()) return;
-    this.#ticksUntold = 0;
-    this.#told = this.#current;
-    this.#events.onTold(this.#told);
+  notify(): void {
+    if (this.#current === this.#reported || !this.#isDue()) return;
+    this.#ticksUnreported = 0;
+    this.#reported = this.#current;
+    this.#events.onTold(this.#reported);
   }
 
   #isDue(): boolean {
     const { isServing, role } = this.#current;
-    if (isServing || role === 'leader' || this.#told.role === 'leader') return true;
-    return this.#ticksUntold >= LIMITS.changeTicks;
+    if (isServing || role === 'leader' || this.#reported.role === 'leader') return true;
+    return this.#ticksUnreported >= LIMITS.changeTicks;
   }
 
   #onChanged(formerRole: Role): void {
@@ -111,12 +109,12 @@ interface Owner {
   readonly core: RaftNode;
   readonly restorer: Restorer;
   readonly repairs: { readonly outage: Outage | undefined };
-  readonly health: DriverHealth;
-  /** Bytes of own commands that are not in the committed log yet. */
+  readonly health: DriverFailureDetector;
+  /** Bytes of this node's commands that are not committed yet. */
   readonly loadBytes: number;
 }
 
-/** Notes the changes of leadership, and tells the service of each. */
+/** Creates the timeline that records leader changes and reports them to the service. */
 export function timelineOf(owner: Owner, options: DriverOptions): FailoverTimeline {
   const { clock, config, detection, service } = options;
   return new FailoverTimeline({
@@ -129,7 +127,7 @@ export function timelineOf(owner: Owner, options: DriverOptions): FailoverTimeli
   });
 }
 
-/** A watch of the core's leadership; all of these are told when it changes. */
+/** Creates a LeadershipWatch that notifies all these parts. */
 export function watchLeadership(
   { core, restorer, repairs }: Owner,
   parts: {
@@ -154,7 +152,8 @@ export function watchLeadership(
     },
     onDeposed: () => admission.onDeposed(),
     onLeaderChanged: (leaderId, term) => {
-      // An appointed node leads once it knows. A command that comes a moment too early comes again.
+      // An appointed successor leads as soon as it learns of it. Commands that arrive earlier are
+      // resent.
       commands.onLeader(leaderId === NO_NODE ? core.awaitedLeaderId : leaderId, term);
       reads.onLeaderChanged();
     },

@@ -1,43 +1,39 @@
 import type { Clock } from '../clock.ts';
 
-/**
- * The replicated time runs faster or slower by this part while the wall clock says something else.
- */
+/** Rate at which the replicated time is slewed towards the wall clock. */
 const CORRECTION = 0.01;
-const LOOK_MS = 1000;
-/** Less than that is how exactly a machine knows for how long it has run. */
+const CHECK_MS = 1000;
+/** Shorter gaps are within the precision of the system's uptime. */
 const SLEEP_MS_MIN = 2000;
 
 /**
- * The time by which commands are stamped, and by which znodes live: ms since 1970, one for the
- * whole cluster. It goes on with the time that passes, whoever leads, and whatever becomes of a
- * wall clock. One that is set, or was wrong on the machine that leads now, moves it by a hundredth
- * of the time that passes until they agree: nothing that lives for an hour goes half a minute
- * early. Only where nobody knows the time, since all nodes have just started, is it taken from a
- * wall clock.
+ * The cluster-wide time that stamps commands and expires znodes, in ms since 1970. It advances with
+ * elapsed time, across leader changes and wall clock jumps. If the leader's wall clock differs, the
+ * time is slewed towards it by 1%, so a TTL of an hour is off by at most 36 seconds. It is set from
+ * a wall clock only if no node knows it, because all have just started.
  */
 export class LogTime {
   readonly #clock: Clock;
-  /** What has to be added to the machine's monotonic clock. */
+  /** Offset from the machine's monotonic clock. */
   #offsetMs: number;
-  /** It is that of the cluster, not only of this node. */
+  /** True once this is the cluster's time, not only this node's. */
   #isShared = false;
-  #lookedMs: number;
+  #checkedMs: number;
   #upMs: number;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#lookedMs = clock.nowMs();
+    this.#checkedMs = clock.nowMs();
     this.#upMs = this.#up();
-    this.#offsetMs = clock.wallMs() - this.#lookedMs;
+    this.#offsetMs = clock.wallMs() - this.#checkedMs;
   }
 
-  /** What time it is; undefined as long as this node has nobody's word for it but its own. */
+  /** The cluster time; undefined while this node has only its own clock. */
   get sharedMs(): number | undefined {
     return this.#isShared ? Math.floor(this.#nowMs) : undefined;
   }
 
-  /** The time for a stamp. It goes on from `newestMs`, the latest in the log, if that is later. */
+  /** Returns a timestamp. Jumps forward to `newestMs`, the latest in the log, if that is later. */
   after(newestMs: number): number {
     const nowMs = this.#nowMs;
     if (newestMs > nowMs) this.#offsetMs += newestMs - nowMs;
@@ -45,7 +41,7 @@ export class LogTime {
   }
 
   /**
-   * Another node says what time it is: the leader is right, anybody else if this one does not know.
+   * Adopts the leader's time always, and another peer's only if this node does not know the time.
    */
   onHeard(timeMs: number | undefined, from: 'leader' | 'peer'): void {
     if (timeMs === undefined || (from === 'peer' && this.#isShared)) return;
@@ -53,13 +49,12 @@ export class LogTime {
     this.#isShared = true;
   }
 
-  /** With every tick. */
   tick(role: 'leader' | 'other'): void {
     if (role === 'leader') this.#isShared = true;
     const nowMs = this.#clock.nowMs();
-    const passedMs = nowMs - this.#lookedMs;
-    if (passedMs < LOOK_MS) return;
-    this.#lookedMs = nowMs;
+    const passedMs = nowMs - this.#checkedMs;
+    if (passedMs < CHECK_MS) return;
+    this.#checkedMs = nowMs;
     this.#addSleep(passedMs);
     if (role === 'leader') this.#correct(passedMs * CORRECTION);
   }
@@ -68,7 +63,7 @@ export class LogTime {
     return this.#clock.nowMs() + this.#offsetMs;
   }
 
-  /** The monotonic clock stands still while a machine sleeps. */
+  /** The monotonic clock stands still while a machine is suspended. */
   #addSleep(passedMs: number): void {
     const upMs = this.#up();
     const sleptMs = upMs - this.#upMs - passedMs;

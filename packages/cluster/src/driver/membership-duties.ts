@@ -17,16 +17,16 @@ import { PendingChanges } from './pending-changes.ts';
 import { SelfReports } from './self-reports.ts';
 import type { LocalNode } from './local-node.ts';
 
-/** What a node's own settings say about membership. */
+/** A node's own settings for membership. */
 export interface MembershipSettings extends DeadVoterRules, SelfReport {}
 
-export interface MembershipSurroundings {
+export interface MembershipDutiesOptions {
   readonly seeds: readonly PeerAddress[];
-  /** The core's, kept up to date. */
+  /** The core's map, which is updated in place. */
   readonly priorities: Map<NodeId, number>;
   readonly incarnation: number;
   readonly clock: Clock;
-  /** What time it is by the log, in which the latest is `newestMs`. */
+  /** Returns the log time, given the latest timestamp in the log. */
   readonly logTimeMs: (newestMs: number) => number;
   /** The time to add to a timeout that spans a commit. */
   readonly commitAllowanceMs: () => number;
@@ -35,30 +35,32 @@ export interface MembershipSurroundings {
   readonly onOutcome: (requestId: RequestId, outcome: MembersOutcome) => void;
 }
 
-/** All that a node does about who its members are: follow, ask, and, as the leader, decide. */
+/**
+ * A node's membership logic: tracks the members, requests changes and, as the leader, decides them.
+ */
 export class MembershipDuties {
   readonly reports: SelfReports;
   readonly #owner: LocalNode;
   readonly #onEvent: OnEvent;
-  readonly #onOutcome: MembershipSurroundings['onOutcome'];
+  readonly #onOutcome: MembershipDutiesOptions['onOutcome'];
   readonly #view: MembershipView;
   readonly #pending: PendingChanges;
   readonly #leader: MembershipLeader;
   #ticksToCheck: number = LIMITS.membershipCheckTicks;
 
-  constructor(owner: LocalNode, surroundings: MembershipSurroundings) {
-    const { seeds, priorities, incarnation, onOutcome, onEvent } = surroundings;
+  constructor(owner: LocalNode, options: MembershipDutiesOptions) {
+    const { seeds, priorities, incarnation, onOutcome, onEvent } = options;
     const send = (to: NodeId, message: MembersMessage): void => this.#send(to, message);
     this.#owner = owner;
     this.#onEvent = onEvent;
     this.#onOutcome = onOutcome;
     this.#view = new MembershipView(owner, seeds, priorities, send);
     this.#pending = new PendingChanges(owner.core, `${owner.id}.${incarnation}`, send, onOutcome);
-    this.#leader = new MembershipLeader(owner, () => this.members, send, surroundings);
-    this.reports = new SelfReports(owner, surroundings.settings, onEvent);
+    this.#leader = new MembershipLeader(owner, () => this.members, send, options);
+    this.reports = new SelfReports(owner, options.settings, onEvent);
   }
 
-  /** As the newest entry says; undefined while nothing is known of addresses. */
+  /** The members in the latest entry; undefined while no addresses are known. */
   get members(): Members | undefined {
     return this.#view.members;
   }
@@ -71,35 +73,34 @@ export class MembershipDuties {
     return this.#view.isMember;
   }
 
-  /** A wish of this node has no answer yet. */
+  /** True if a change requested by this node is unanswered. */
   get isWaiting(): boolean {
     return this.#pending.isWaiting;
   }
 
-  /** A zone or a version is yet to be recorded, which takes ticks. */
+  /** True if a zone or a version still has to be recorded, which needs ticks. */
   get isReporting(): boolean {
     return this.reports.isDue(this.members);
   }
 
-  /** Nobody else has to be asked. */
   get isOnlyVoter(): boolean {
     const { voters, votersOutgoing } = this.#owner.core.membership;
     return voters.length === 1 && voters[0] === this.#owner.id && votersOutgoing.length === 0;
   }
 
   /**
-   * A node without a leader may have an outdated member list: the leader may have joined since. What a
-   * stranger says can do no harm that a member's words can't: a majority of the members decides.
+   * A node without a leader may have an outdated member list: the leader may have joined since. A
+   * non-member can do no more harm than a member, because only a majority of the members decides.
    */
-  mayBeMember(stranger: NodeId): boolean {
+  mayBeMember(peer: NodeId): boolean {
     const { leaderId } = this.#owner.core;
-    return leaderId === NO_NODE || leaderId === stranger;
+    return leaderId === NO_NODE || leaderId === peer;
   }
 
-  /** After all that may have changed the membership or committed it. */
-  look(): void {
-    this.#view.look();
-    this.#leader.look();
+  /** Call this after anything that may have changed or committed the membership. */
+  poll(): void {
+    this.#view.poll();
+    this.#leader.poll();
   }
 
   tick(): void {
@@ -111,8 +112,8 @@ export class MembershipDuties {
     this.reports.check(this.members);
   }
 
-  /** A wish of this node's service. What can't be is refused here, and not brought before the leader. */
-  onWanted(requestId: RequestId, change: MembersChange): void {
+  /** Handles a change requested by this node's service. An invalid one is refused locally. */
+  onChangeRequest(requestId: RequestId, change: MembersChange): void {
     const { members } = this;
     const message = mistakesIn(change.members).join('; ');
     if (message === '' || members === undefined) return this.#pending.add(requestId, change);
@@ -122,7 +123,7 @@ export class MembershipDuties {
   onMessage(from: NodeId, bytes: Uint8Array): void {
     const message = decodeMembersMessage(bytes);
     if (message === undefined) {
-      const text = `node ${from} says what is not understood here`;
+      const text = `node ${from} sent a message that this node does not understand`;
       return this.#onEvent(text, { event: 'peerMisunderstood', peer: from });
     }
     this.#on(from, message);
@@ -136,7 +137,7 @@ export class MembershipDuties {
         return this.#pending.onAnswer(message.requestId, message.outcome);
       case 'dismissal':
         this.#onEvent(
-          `node ${from} says: this node is no member since version ${versionText(message.version)}`,
+          `node ${from} reports that this node was removed in version ${versionText(message.version)}`,
           { event: 'membersChanged' },
         );
         return this.#view.onDismissed(message.version);

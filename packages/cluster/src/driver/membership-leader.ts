@@ -18,19 +18,19 @@ import { isReached, nextStep, stepTo } from '../membership/next-step.ts';
 import { withCurrentReports } from '../membership/self-report.ts';
 import type { LocalNode } from './local-node.ts';
 
-type Wish = Pick<ChangeRequest, 'changeId' | 'members'>;
+type Change = Pick<ChangeRequest, 'changeId' | 'members'>;
 
 interface Waiter {
   readonly to: NodeId;
   readonly requestId: RequestId;
-  /** It waits for the entry of their version: in this term its leader keeps it. */
+  /** Waits for the entry with this version, which the leader keeps as long as `term` lasts. */
   readonly members: Members;
   readonly term: Term;
 }
 
 /**
- * The leader's part in changes of the membership: it decides on wishes, and takes the steps that lead
- * to what was decided, whoever decided it.
+ * The leader's side of membership changes: decides requests, and takes the steps towards the target
+ * membership, even if an earlier leader decided it.
  */
 export class MembershipLeader {
   readonly #owner: LocalNode;
@@ -43,14 +43,14 @@ export class MembershipLeader {
   readonly #deadVoters: DeadVoterWatch;
   readonly #catchUp = new CatchUpWatch();
   #waiters: Waiter[] = [];
-  /** Whether the last change that was decided here is done, and that was said. */
-  #isArrived = true;
+  /** True once the last change decided here is complete and has been logged. */
+  #isComplete = true;
 
   constructor(
     owner: LocalNode,
     members: () => Members | undefined,
     send: SendMembersMessage,
-    surroundings: {
+    options: {
       readonly clock: Clock;
       readonly logTimeMs: (newestMs: number) => number;
       readonly commitAllowanceMs: () => number;
@@ -61,14 +61,14 @@ export class MembershipLeader {
     this.#owner = owner;
     this.#members = members;
     this.#send = send;
-    this.#clock = surroundings.clock;
-    this.#logTimeMs = surroundings.logTimeMs;
-    this.#commitAllowanceMs = surroundings.commitAllowanceMs;
-    this.#deadVoters = new DeadVoterWatch(surroundings.settings);
-    this.#onEvent = surroundings.onEvent;
+    this.#clock = options.clock;
+    this.#logTimeMs = options.logTimeMs;
+    this.#commitAllowanceMs = options.commitAllowanceMs;
+    this.#deadVoters = new DeadVoterWatch(options.settings);
+    this.#onEvent = options.onEvent;
   }
 
-  /** Somebody's wish. Without an answer it is said again. */
+  /** Handles a change request. The sender repeats it until it is answered. */
   onRequest(from: NodeId, request: ChangeRequest): void {
     const members = this.#members();
     if (this.#owner.core.role !== 'leader' || members === undefined) return;
@@ -76,14 +76,16 @@ export class MembershipLeader {
     const { requestId, changeId } = request;
     if (changeId === members.changeId) {
       this.#await(from, requestId, members);
-      return this.look();
+      return this.poll();
     }
     const refusal = this.#refusalOf(request, members) ?? this.#begin(from, request, members);
     if (refusal !== undefined) this.#answer(from, requestId, refusal);
   }
 
-  /** Answers those whose wish is committed; one whose entry may be gone will be said again. */
-  look(): void {
+  /**
+   * Answers committed requests. Requests whose entry may be lost are dropped, and will be resent.
+   */
+  poll(): void {
     if (this.#waiters.length === 0) return;
     const { core } = this.#owner;
     const waiters = this.#waiters;
@@ -96,7 +98,7 @@ export class MembershipLeader {
     }
   }
 
-  /** Takes the next step, if its time has come. Called every `LIMITS.membershipCheckTicks`. */
+  /** Takes the next step, if it is due. Called every `LIMITS.membershipCheckTicks`. */
   tick(): void {
     const { core } = this.#owner;
     const members = this.#members();
@@ -107,13 +109,13 @@ export class MembershipLeader {
     this.#deadVoters.check(core.membership.voters, this.#livenessOfVoters(), this.#clock.nowMs());
     const step = nextStep(core.membership, members.members, hasKeptUp);
     if (step === undefined) {
-      this.#reportArrival(members);
+      this.#reportCompletion(members);
       return this.#remedyDead(members);
     }
     if (!this.#hasCurrentQuorum(step)) return;
     const { outcome } = core.changeMembership(step);
     const who = `voters ${step.voters.join(', ')}, learners ${step.learners.join(', ') || 'none'}`;
-    if (outcome === 'accepted') this.#tell(`the membership goes on to ${who}`);
+    if (outcome === 'accepted') this.#log(`the membership advances to ${who}`);
   }
 
   #reset(): void {
@@ -121,7 +123,7 @@ export class MembershipLeader {
     this.#deadVoters.reset();
   }
 
-  /** Where the configuration says so: as if somebody had asked for it. */
+  /** Removes or replaces a dead voter if so configured, like a requested change. */
   #remedyDead(current: Members): void {
     const { membership } = this.#owner.core;
     if (!isReached(membership, current.members)) return;
@@ -130,44 +132,44 @@ export class MembershipLeader {
     const remedy = this.#deadVoters.remedy(current.members, isReady, this.#clock.nowMs());
     if (remedy === undefined || mistakesIn(remedy.members).length > 0) return;
     const { dead, members } = remedy;
-    // In one step: a standby that failed between two would be waited for, and no other one taken.
+    // Swap in one step: a standby that failed between two steps would block the choice of another.
     const step = stepTo(membership, members, isReady);
     if (!this.#hasCurrentQuorum(step)) return;
-    const wish = { changeId: `dead.${dead}.${current.version}`, members };
-    if (this.#decide(wish, step, current) !== undefined) this.#reportRemedy(remedy);
+    const change = { changeId: `dead.${dead}.${current.version}`, members };
+    if (this.#decide(change, step, current) !== undefined) this.#reportRemedy(remedy);
   }
 
   #reportRemedy({ dead, standby }: Remedy): void {
     const what = standby === undefined ? 'removed' : `replaced by its standby, node ${standby}`;
     const event = standby === undefined ? 'deadNodeRemoved' : 'deadNodeReplaced';
-    this.#onEvent(`node ${dead} is ${what}: it has been dead for too long`, { event });
+    this.#onEvent(`node ${dead} is ${what}: it has been down for too long`, { event });
   }
 
-  #reportArrival({ version, members }: Members): void {
+  #reportCompletion({ version, members }: Members): void {
     const { core } = this.#owner;
-    if (this.#isArrived || core.membershipIndex > core.commitIndex) return;
+    if (this.#isComplete || core.membershipIndex > core.commitIndex) return;
     if (!isReached(core.membership, members)) return;
-    this.#isArrived = true;
-    this.#tell(`the members are as decided in version ${versionText(version)}`);
+    this.#isComplete = true;
+    this.#log(`the membership has reached version ${versionText(version)}`);
   }
 
   #refusalOf(request: ChangeRequest, current: Members): MembersOutcome | undefined {
     if (request.ifVersion !== current.version) {
       const [newest, asked] = [current.version, request.ifVersion].map(versionText);
-      const text = `the members are those of version ${newest}, not ${asked}`;
+      const text = `the membership version is ${newest}, not ${asked}`;
       return refused('versionMismatch', text, current);
     }
-    const mistakes = mistakesIn(request.members);
-    return mistakes.length > 0 ? refused('badMembers', mistakes.join('; '), current) : undefined;
+    const problems = mistakesIn(request.members);
+    return problems.length > 0 ? refused('badMembers', problems.join('; '), current) : undefined;
   }
 
   #begin(from: NodeId, request: ChangeRequest, current: Members): MembersOutcome | undefined {
     const { core } = this.#owner;
-    // One change at a time: without an answer the wish is said again.
+    // One change at a time. The unanswered request will be resent.
     if (core.membership.votersOutgoing.length > 0) return undefined;
     const step = stepTo(core.membership, request.members, () => false);
     if (!this.#hasQuorum(step)) {
-      const text = `of the voters ${step.voters.join(', ')} no majority is alive`;
+      const text = `no majority of the voters ${step.voters.join(', ')} is alive`;
       return refused('noQuorum', text, current);
     }
     if (!this.#hasCurrentQuorum(step)) return undefined;
@@ -176,15 +178,15 @@ export class MembershipLeader {
     return undefined;
   }
 
-  /** @returns the members that are in the log with it; undefined when the core can't take it now */
-  #decide(wish: Wish, step: MembershipStep, current: Members): Members | undefined {
+  /** @returns the members as logged; undefined if the core cannot accept the change now */
+  #decide(change: Change, step: MembershipStep, current: Members): Members | undefined {
     const { core } = this.#owner;
-    const next = this.#nextMembers(wish, current, core.lastIndex + 1);
+    const next = this.#nextMembers(change, current, core.lastIndex + 1);
     const context = encodeMembers(next, core.membership.context);
     const result = core.changeMembership({ ...step, context });
     if (result.outcome !== 'accepted') return undefined;
-    this.#isArrived = false;
-    this.#tell(`members as of version ${versionText(next.version)}: ${listed(next.members)}`);
+    this.#isComplete = false;
+    this.#log(`members as of version ${versionText(next.version)}: ${listed(next.members)}`);
     return next;
   }
 
@@ -192,7 +194,7 @@ export class MembershipLeader {
     this.#waiters.push({ to, requestId, members, term: this.#owner.core.term });
   }
 
-  #nextMembers(request: Wish, current: Members, version: LogIndex): Members {
+  #nextMembers(request: Change, current: Members, version: LogIndex): Members {
     const ids = new Set(request.members.map(({ id }) => id));
     const taking = participants(this.#owner.core.membership);
     const former = [...current.members, ...current.leaving];
@@ -205,13 +207,13 @@ export class MembershipLeader {
     };
   }
 
-  /** Whether a majority of those who would vote is alive: without it, nothing would be decided again. */
+  /** True if a majority of the new voters is alive. Otherwise nothing could ever commit again. */
   #hasQuorum({ voters }: MembershipStep): boolean {
     return voters.filter(this.#livenessOfVoters()).length * 2 > voters.length;
   }
 
   /**
-   * Whether that majority also has an entry of this term. A voter with an empty log is alive, but
+   * True if that majority also has an entry of this term. A voter with an empty log is alive but
    * does not vote, and a quorum that needs it could never elect the leader to copy from.
    */
   #hasCurrentQuorum({ voters }: MembershipStep): boolean {
@@ -231,7 +233,7 @@ export class MembershipLeader {
       (transport.isConnected(voter) && active.some(({ nodeId }) => nodeId === voter));
   }
 
-  #tell(text: string): void {
+  #log(text: string): void {
     this.#onEvent(text, { event: 'membersChanged' });
   }
 

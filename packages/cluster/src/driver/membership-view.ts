@@ -7,9 +7,9 @@ import type { PeerAddress } from '../transport/transport.ts';
 import type { LocalNode } from './local-node.ts';
 
 /**
- * Follows the membership that is in force: with whom this node talks and where they are, and who comes
- * first in elections. Connections to newcomers are made as soon as the log names them; those to nodes
- * that left are kept until that is committed, for it may take them to commit it.
+ * Tracks the effective membership: the peers, their addresses and their election priorities. New
+ * members are connected as soon as the log names them. Removed ones stay connected until the
+ * removal is committed, because their votes may be needed for that.
  */
 export class MembershipView {
   readonly #owner: LocalNode;
@@ -22,9 +22,9 @@ export class MembershipView {
   #linked: ReadonlySet<NodeId> = new Set();
 
   /**
-   * @param seeds where peers are by this node's own settings: whom a newcomer asks, and a second
-   *   address to try for a member that is not where the log says
-   * @param priorities the core's; kept up to date here
+   * @param seeds peer addresses from this node's own settings: the nodes that a joining node
+   *   contacts, and fallback addresses for members
+   * @param priorities the core's map, which is updated in place
    */
   constructor(
     owner: LocalNode,
@@ -38,20 +38,20 @@ export class MembershipView {
     this.#send = send;
   }
 
-  /** As the newest entry says, committed or not; undefined while nothing is known of addresses. */
+  /** The members in the latest entry, committed or not; undefined while no addresses are known. */
   get members(): Members | undefined {
     return this.#members;
   }
 
-  /** False once the node was removed, as far as it knows; a node that has yet to join isn't either. */
+  /** False before the node has joined, and once it knows that it was removed. */
   get isMember(): boolean {
     const { core, id } = this.#owner;
-    // Of that very version it may have only the joint entry, in which it still votes.
+    // For that same version it may have only the joint entry, in which it still votes.
     const isDismissed = (this.#members?.version ?? 0) <= this.#dismissedVersion;
     return !isDismissed && participants(core.membership).has(id);
   }
 
-  /** The others, and where they are; one may be there twice. */
+  /** The peers' addresses. A peer may appear twice, with different addresses. */
   get peers(): readonly PeerAddress[] {
     const { id: ownId } = this.#owner;
     const members = this.#members;
@@ -67,8 +67,8 @@ export class MembershipView {
     });
   }
 
-  /** Looks whether another membership is in force. */
-  look(): void {
+  /** Applies a change of the effective membership. */
+  poll(): void {
     const { membership } = this.#owner.core;
     if (membership === this.#membership) return;
     this.#membership = membership;
@@ -80,7 +80,7 @@ export class MembershipView {
     for (const { id, priority } of this.#members.members) this.#priorities.set(id, priority);
   }
 
-  /** Parts from nodes that left, once that is committed. */
+  /** Disconnects removed nodes, once their removal is committed. */
   prune(): void {
     const { core, transport } = this.#owner;
     const { membership } = core;
@@ -96,7 +96,7 @@ export class MembershipView {
     transport.setPeers(this.peers);
   }
 
-  /** A peer says that this node is no member as of `version`. */
+  /** A peer reports that this node was removed in `version`. */
   onDismissed(version: LogIndex): void {
     this.#dismissedVersion = Math.max(this.#dismissedVersion, version);
   }

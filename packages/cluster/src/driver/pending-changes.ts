@@ -5,15 +5,14 @@ import type { ChangeRequest, SendMembersMessage } from '../membership/members-me
 import type { MembersChange, MembersOutcome } from '../membership/members.ts';
 
 /**
- * Wishes for other members that were uttered at this node and not answered. They are held while
- * there is no leader, and said again until there is an answer: a change has a name, so the leader
- * does each once.
+ * Unanswered membership changes requested through this node. They are held while there is no
+ * leader, and resent until they are answered. Each has an id, so the leader applies it only once.
  */
 export class PendingChanges {
   readonly #core: RaftNode;
   readonly #send: SendMembersMessage;
   readonly #onOutcome: (requestId: RequestId, outcome: MembersOutcome) => void;
-  /** Makes names of changes different between the runs of a node, and between nodes. */
+  /** Makes change ids unique across nodes and restarts. */
   readonly #namePrefix: string;
   readonly #waiting = new Map<RequestId, ChangeRequest>();
   #ticksToRetry = 0;

@@ -5,25 +5,23 @@ import { LIMITS } from '../limits.ts';
 /** Incarnations are below 2^32, so that numbers stay exact. */
 const REQUESTS_PER_INCARNATION = 2 ** 20;
 
-/** What the service asked for. */
+/** A read index request of the service. */
 export interface WantedRead {
   readonly requestId: RequestId;
   readonly basis: ReadBasis;
 }
 
 /**
- * Read indexes that were asked for and not answered. The core drops a request when it knows no
- * leader or when a message is lost, so they are asked for again: an answer to a repeated question
- * is as good as one to the first, since it is a later index.
+ * Unanswered read index requests. The core drops a request if it knows no leader, and messages get
+ * lost, so requests are repeated. The answer to a repeat is as good: it is only a later index.
  *
- * To the peers a request goes under a number that no earlier run of this node is likely to have
- * used: an answer that was on its way when the node stopped is older than the questions of the next
- * run.
+ * Peers see a request under a number that is unique to this run of the node. A response in flight
+ * during a restart would be too old for the next run's requests.
  */
 export class PendingReads {
   readonly #core: RaftNode;
   readonly #onIndex: (requestId: RequestId, index: LogIndex) => void;
-  /** Behind each number that was given to the core. */
+  /** By the number that was given to the core. */
   readonly #waiting = new Map<RequestId, WantedRead>();
   #number: RequestId;
   #ticksToRetry = 0;

@@ -11,7 +11,7 @@ interface Owner {
   readonly health: { readonly disk: AnswerTimer };
   readonly core: RaftNode;
   readonly log: Log;
-  /** A message that waited for the disk. */
+  /** Sends a message that was waiting for the disk. */
   send(message: Message): void;
   onPersisted(): void;
 }
@@ -30,14 +30,14 @@ const joined = (older: Waiting, newer: Waiting): Waiting => ({
 });
 
 export interface PersisterEvents {
-  /** The node can't go on. */
+  /** The node cannot continue. */
   readonly onFailed: (error: Error) => void;
   readonly onEvent: OnEvent | undefined;
 }
 
 /**
- * Holds back what may leave the node only once the work before it is durable. One flush is under
- * way at a time; everything that comes meanwhile waits for the next one, together (group commit).
+ * Holds back messages until the work before them is durable. One flush runs at a time; everything
+ * that arrives meanwhile shares the next one (group commit).
  */
 export class Persister {
   readonly #owner: Owner;
@@ -45,10 +45,10 @@ export class Persister {
   readonly #on: PersisterEvents;
   #waiting: Waiting[] = [];
   #isFlushing = false;
-  /** How many of `#waiting` the last flush was begun for. */
+  /** The number of `#waiting` batches that the last flush covers. */
   #flushing = 0;
   #ticksIdle = 0;
-  /** Since when something waits for the next flush; undefined: nothing does. */
+  /** Time since which something has been waiting for the next flush, if anything is. */
   #queuedSinceMs: number | undefined;
   readonly #statistics = { flushes: 0, msTotal: 0, msMax: 0 };
 
@@ -58,7 +58,7 @@ export class Persister {
     this.#on = on;
   }
 
-  /** Flushes so far, their total and longest time in ms. */
+  /** The number of flushes, and their total and longest time in ms. */
   get statistics(): { readonly flushes: number; readonly msTotal: number; readonly msMax: number } {
     return this.#statistics;
   }
@@ -75,17 +75,17 @@ export class Persister {
     return this.#waiting.length > this.#flushing ? this.#waiting.pop() : undefined;
   }
 
-  /** After a while without a write, what was written last is confirmed on the disk. */
+  /** Confirms the last write on disk after a period without writes. */
   tick(): void {
     this.#ticksIdle = this.#isFlushing ? 0 : this.#ticksIdle + 1;
     if (this.#ticksIdle === LIMITS.confirmTicks) this.#owner.log.confirm();
-    // A flush that waits shows in the vitals, so that peers do not take this node for fit.
+    // A pending flush shows in the vitals, so that peers do not consider this node fit.
     if (!this.#isFlushing && this.#owner.log.upkeep.fullDisk !== undefined) {
       this.#queuedSinceMs ??= this.#clock.nowMs();
     }
   }
 
-  /** Starts the next flush unless one is under way; batches with nothing to flush pass at once. */
+  /** Starts the next flush unless one is running. Batches with nothing to flush pass at once. */
   flush(): void {
     if (this.#isFlushing) return;
     if (this.#queuedSinceMs === undefined) return this.#passAtOnce();
@@ -120,11 +120,10 @@ export class Persister {
     this.#statistics.flushes += 1;
     this.#statistics.msTotal += ms;
     if (ms > this.#statistics.msMax) this.#statistics.msMax = ms;
-    if (ms >= LIMITS.slowFlushMs) this.#sayHowSlow(Math.round(ms));
+    if (ms >= LIMITS.slowFlushMs) this.#logSlowFlush(Math.round(ms));
   }
 
-  /** Clients have noticed it. */
-  #sayHowSlow(ms: number): void {
+  #logSlowFlush(ms: number): void {
     const { logBytes: bytes } = this.#owner.log;
     this.#on.onEvent?.(`a flush of the log took ${ms} ms`, { event: 'slowFlush', ms, bytes });
   }

@@ -12,7 +12,7 @@ import type { ServicePort } from './service-port.ts';
 
 type Early = Omit<Extract<ToConsensus, { type: 'earlyRestore' }>, 'type'>;
 
-/** `tookMs` is given where the service has read the snapshot by itself. */
+/** `tookMs` is set if the service read the snapshot directly. */
 type OnDone = (appliedIndex: LogIndex, timeMs: number, tookMs?: number) => void;
 
 interface Owner {
@@ -26,18 +26,16 @@ export class Restorer {
   readonly #service: ServicePort;
   readonly #onDone: OnDone;
   #reader: SnapshotReader | undefined;
-  /** The service has no usable state, and there is no snapshot to give it one yet. */
+  /** True while the service has no usable state and there is no snapshot to restore. */
   #isSuspended = false;
   #timeMs = 0;
-  /** Chunks given to the service and not yet restored, also those of a run that was cut short. */
+  /** Chunks sent to the service but not yet restored, including those of an abandoned restore. */
   #inFlight = 0;
-  /** What the service reads by itself at a start. It can stand in for the first restore only. */
+  /** The service's direct read of a snapshot at startup. It can replace only the first restore. */
   #early: Early | undefined;
   #hasBegun = false;
 
-  /**
-   * `onDone` gets the snapshot's index, and a time that is not before any command's up to there.
-   */
+  /** `onDone` receives the snapshot's index, and an upper bound of its commands' timestamps. */
   constructor(owner: Owner, service: ServicePort, onDone: OnDone) {
     this.#owner = owner;
     this.#service = service;
@@ -48,7 +46,7 @@ export class Restorer {
     return this.#reader !== undefined || this.#isSuspended;
   }
 
-  /** Starts anew with the log's newest snapshot. */
+  /** Starts a restore from the log's newest snapshot, abandoning any earlier one. */
   begin(): void {
     this.abandon();
     this.#isSuspended = false;
@@ -58,7 +56,7 @@ export class Restorer {
       this.#reader = this.#owner.log.openSnapshot();
       this.#timeMs = decodePreamble(this.#reader?.readChunk()).timeMs;
     });
-    if (!this.#isSuspended) this.#goOn();
+    if (!this.#isSuspended) this.#proceed();
   }
 
   /** Counts as restoring until the next `begin` has ended. */
@@ -67,7 +65,9 @@ export class Restorer {
     this.#isSuspended = true;
   }
 
-  /** At a start without a snapshot. What the service has read by itself is from a damaged directory. */
+  /**
+   * Starts without a snapshot. Anything that the service read early came from a damaged directory.
+   */
   beginEmpty(): void {
     this.#hasBegun = true;
     if (this.#early === undefined) return;
@@ -76,14 +76,14 @@ export class Restorer {
     this.#service.post({ type: 'restoreEnd', appliedIndex: 0 });
   }
 
-  /** The service has begun to read a snapshot by itself, or has come to an end. */
+  /** The service has started or finished reading a snapshot directly. */
   onEarly(early: Early): void {
     if (this.#hasBegun && this.#early === undefined) return;
     this.#early = early;
-    if (this.#reader !== undefined) this.#goOn();
+    if (this.#reader !== undefined) this.#proceed();
   }
 
-  #goOn(): void {
+  #proceed(): void {
     const reader = this.#reader;
     const early = this.#early?.index === reader?.metadata.index ? this.#early : undefined;
     if (early?.state === 'begun') return;
@@ -93,7 +93,7 @@ export class Restorer {
     this.#feed();
   }
 
-  /** The service is gone. */
+  /** Stops feeding the service. */
   abandon(): void {
     this.#reader?.close();
     this.#reader = undefined;

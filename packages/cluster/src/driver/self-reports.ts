@@ -31,7 +31,7 @@ export class SelfReports {
     this.#onEvent = onEvent;
   }
 
-  /** Whether the next check has something to send or to record. */
+  /** True if the next check has something to send or to record. */
   isDue(current: Members | undefined): boolean {
     return this.#received.size > 0 || this.#isUnrecorded(current);
   }
@@ -62,7 +62,7 @@ export class SelfReports {
     transport.send({ type: 'Zone', from, to, zone, stateMachineVersion });
   }
 
-  /** The core refuses unless it leads and no other change is in progress; the node repeats it. */
+  /** The core refuses unless it leads and no other change is in progress. The node then resends. */
   #record(current: Members): void {
     if (this.#received.size === 0) return;
     const before = current.members;

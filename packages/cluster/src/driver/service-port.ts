@@ -3,8 +3,10 @@ import type { ToService } from '../messages.ts';
 
 /** The service as the driver sees it. Everything arrives in the order of the calls. */
 export interface ServicePort {
-  /** Committed entries, without a gap. Answered by `applied` with the index of the last. */
+  /** Delivers consecutive committed entries. Answered by `applied` with the last index. */
   deliver(entries: readonly Entry[]): void;
-  /** Anything else. What it holds is not changed any more, nor is it a view of a larger buffer. */
+  /**
+   * Sends any other message. It must not be modified afterwards, or hold a view of a larger buffer.
+   */
   post(message: ToService): void;
 }

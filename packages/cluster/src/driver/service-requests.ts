@@ -1,24 +1,24 @@
-import type { LogIndex } from '@bellwether/raft';
+import { type LogIndex, NO_NODE, type NodeId } from '@bellwether/raft';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import type { ServiceRequest } from '../messages.ts';
 import type { Repairs } from '../repair/repairs.ts';
 import type { TransferOutcome } from '../service.ts';
 import type { AdmissionQueue } from './admission-queue.ts';
 import type { Delivery } from './delivery.ts';
-import type { DriverHealth } from './health.ts';
+import type { DriverFailureDetector } from './failure-detector.ts';
 import type { HoldRenewal } from './hold-renewal.ts';
 import type { MembershipDuties } from './membership-duties.ts';
 import type { PendingReads } from './pending-reads.ts';
 import type { Restorer } from './restorer.ts';
-import { sendServiceMessage } from './service-messages.ts';
 import type { ServicePort } from './service-port.ts';
 import type { SnapshotTaker } from './snapshot-taker.ts';
 import type { Transfers } from './transfers.ts';
 import type { LocalNode } from './local-node.ts';
+import { participants } from '../membership/members.ts';
 
 interface Owner extends LocalNode {
   readonly membership: MembershipDuties;
-  readonly health: DriverHealth;
+  readonly health: DriverFailureDetector;
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
   readonly repairs: Repairs;
@@ -36,7 +36,7 @@ interface Parts {
 
 type TransferRequest = Extract<ServiceRequest, { readonly type: 'transferLeadership' }>;
 
-/** Brings what the service asks for, and what it answers, to those who deal with it. */
+/** Dispatches the service's requests and replies to the parts of the driver. */
 export class ServiceRequests {
   readonly #owner: Owner;
   readonly #parts: Parts;
@@ -61,7 +61,7 @@ export class ServiceRequests {
       case 'transferLeadership':
         return this.#transfer(request);
       case 'changeMembers':
-        return membership.onWanted(request.requestId, request.change);
+        return membership.onChangeRequest(request.requestId, request.change);
       case 'answer':
         return health.onServiceAnswer();
       case 'snapshotBegan':
@@ -94,4 +94,29 @@ export class ServiceRequests {
     this.#parts.delivery.onApplied(index);
     this.#owner.snapshots.onProgress();
   }
+}
+
+/**
+ * Sends a service's message to the leader, all peers or one node. Dropped if there is no leader.
+ */
+function sendServiceMessage(
+  owner: LocalNode,
+  service: ServicePort,
+  whom: 'leader' | 'peers' | NodeId,
+  bytes: Uint8Array,
+): void {
+  const { leaderId, membership } = owner.core;
+  if (whom !== 'peers') {
+    const to = whom === 'leader' ? leaderId : whom;
+    if (to === owner.id) service.post({ type: 'message', from: to, bytes: new Uint8Array(bytes) });
+    else if (to !== NO_NODE) send(owner, to, bytes);
+    return;
+  }
+  for (const to of participants(membership)) {
+    if (to !== owner.id) send(owner, to, bytes);
+  }
+}
+
+function send({ id: from, transport }: LocalNode, to: NodeId, bytes: Uint8Array): void {
+  transport.send({ type: 'ServiceMessage', from, to, bytes });
 }

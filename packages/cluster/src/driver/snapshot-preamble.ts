@@ -1,7 +1,7 @@
 /*
- * The first chunk of every snapshot is the runtime's own, the others are the state machine's:
+ * The first chunk of every snapshot belongs to the runtime, the others to the state machine:
  *
- *   timeMs f64    no command that the snapshot covers was stamped later than this
+ *     timeMs f64    upper bound of the timestamps of the commands that the snapshot covers
  */
 import { readFloat64, writeFloat64 } from '../command.ts';
 

@@ -8,19 +8,19 @@ import { encodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
 import type { WorkCounts } from '../work/work-counts.ts';
 
-/** When a snapshot is taken, and how much of the log is kept behind it. */
+/** Snapshot frequency and log retention. */
 export interface LogRetention {
   /** Bytes of entries since the last snapshot after which the next is taken. */
   readonly snapshotAfterBytes: number;
-  /** Entries kept behind a snapshot, so that a node that was away briefly needs no snapshot. */
+  /** Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot. */
   readonly entriesKept: number;
-  /** Size of a segment of the log; the log is let go of by whole segments. */
+  /** Size of a log segment. The log is released in whole segments. */
   readonly segmentBytes: number;
 }
 
 export const DEFAULT_RETENTION: LogRetention = {
   snapshotAfterBytes: LIMITS.snapshotAfterBytes,
-  entriesKept: LIMITS.entriesKeptBehindSnapshot,
+  entriesKept: LIMITS.entriesKeptBeforeSnapshot,
   segmentBytes: STORAGE_LIMITS.segmentBytes,
 };
 
@@ -34,9 +34,9 @@ interface Owner {
 }
 
 /**
- * Takes a snapshot when the log has grown enough since the last one: asks the service for
- * chunk after chunk (so never more than one is in memory), makes it durable, and lets go of the log
- * behind it, but for a tail that saves a node that was away briefly from needing the snapshot.
+ * Takes a snapshot when the log has grown enough since the last one. Requests the chunks from the
+ * service one at a time, so only one is in memory, and makes them durable. Then releases the log
+ * that the snapshot covers, except for `entriesKept`.
  */
 export class SnapshotTaker {
   readonly #owner: Owner;
@@ -47,7 +47,7 @@ export class SnapshotTaker {
   readonly #onFailed: (error: Error) => void;
   #isAsked = false;
   #writer: SnapshotWriter | undefined;
-  /** Set while the snapshot under way is not for the log. */
+  /** Set while the snapshot in progress is not for the log. */
   #elsewhere: MakeWriter | undefined;
   #bytes = 0;
 
@@ -69,8 +69,8 @@ export class SnapshotTaker {
     return this.#isAsked;
   }
 
-  /** Of the entries that were delivered since the last snapshot was begun. */
-  get bytesBehind(): number {
+  /** Bytes of entries delivered since the last snapshot began. */
+  get bytesSinceSnapshot(): number {
     return this.#bytes;
   }
 
@@ -84,8 +84,8 @@ export class SnapshotTaker {
   }
 
   /**
-   * Asks for a snapshot now; nothing happens when one is under way, or while the service is being
-   * restored: what it says of what it had applied before may come late.
+   * Requests a snapshot now, unless one is in progress or the service is being restored. During a
+   * restore, late progress reports may still describe the old state.
    */
   begin(): void {
     if (this.#isAsked || this.#owner.restorer.isRestoring) return;
@@ -95,16 +95,14 @@ export class SnapshotTaker {
     this.#service.post({ type: 'beginSnapshot' });
   }
 
-  /** Takes a snapshot that the log never sees. None may be under way. */
+  /** Takes a snapshot that the log never sees. No other may be in progress. */
   beginElsewhere(makeWriter: MakeWriter): void {
     this.#isAsked = true;
     this.#elsewhere = makeWriter;
     this.#service.post({ type: 'beginSnapshot' });
   }
 
-  /**
-   * The service's state is kept as it is at `index`; no command up to there is later than `timeMs`.
-   */
+  /** The service has captured its state at `index`. No command in it is later than `timeMs`. */
   onBegan(index: LogIndex, timeMs: number): void {
     const mayRepeat = this.#elsewhere !== undefined || this.#log.upkeep.damage?.isOfSnapshot;
     const indexMin = Math.max(1, this.#log.snapshot().index + (mayRepeat === true ? 0 : 1));
@@ -132,9 +130,7 @@ export class SnapshotTaker {
     });
   }
 
-  /**
-   * The log goes on without a snapshot that can't be written, say on a full disk; the next one may.
-   */
+  /** A failed write, for example on a full disk, is not fatal: the next snapshot may succeed. */
   #attempt(write: () => void): void {
     try {
       write();
@@ -150,7 +146,7 @@ export class SnapshotTaker {
     this.#onFailed(error);
   }
 
-  /** The service is being restored from elsewhere: what was under way is void. */
+  /** Abandons the snapshot in progress, for example because the service is being restored. */
   abandon(): void {
     this.#writer?.abort();
     this.#giveUp();
@@ -162,7 +158,7 @@ export class SnapshotTaker {
     this.#isAsked = false;
   }
 
-  /** A newer snapshot may have come from a peer meanwhile; it is not installed yet. */
+  /** A newer snapshot may have arrived from a peer meanwhile, but is not installed yet. */
   #onDurable(snapshotIndex: LogIndex): void {
     const isForLog = this.#elsewhere === undefined;
     this.#giveUp();

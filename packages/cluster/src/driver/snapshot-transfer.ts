@@ -27,7 +27,7 @@ export function streamSnapshot(
   });
 }
 
-/** Fails at once while that snapshot is known to be damaged: its repair is under way. */
+/** Fails at once while the newest snapshot is known to be damaged and is being repaired. */
 export function sendNewestSnapshot(
   owner: SnapshotSender,
   offer: InstallSnapshot,
@@ -68,35 +68,35 @@ function reportingDamage<Result>({ repairs }: SnapshotSender, read: () => Result
 }
 
 /**
- * Takes a snapshot that a peer streams. The core hears of it only once it is durable here, and
- * decides then whether it is still news. One that is not beyond what is committed here, or that
- * comes from a leader of the past, is refused, and the core says at once how far this node is: a leader
- * that does not know, because the answers were lost, would offer the same for ever.
+ * Receives a snapshot from a peer. The core sees it only once it is durable, and then decides
+ * whether it is still needed. A snapshot that is not beyond the local commit index, or comes from
+ * an old leader, is refused, and the core reports this node's position at once. Otherwise a leader
+ * whose responses were lost would offer the same snapshot forever.
  *
- * A newer one may be here already, if its leader was replaced just before it was durable and the core
- * turned it down. It is as good as this one, since only what is committed gets into snapshots, and it
- * is the one that the log can be restarted behind.
+ * A newer snapshot may already be on disk, if its leader was replaced just before it became durable
+ * and the core rejected it. That one is used instead: snapshots hold only committed entries, and
+ * the log can be restarted only after the newest.
  */
 export function receiveSnapshot(
   owner: Owner,
   offer: InstallSnapshot,
   onDone: () => void,
 ): SnapshotSink | undefined {
-  const isNews = (): boolean =>
+  const isNeeded = (): boolean =>
     offer.snapshot.index > owner.core.commitIndex && offer.term >= owner.core.term;
-  const onNoNews = (): undefined => {
+  const onNotNeeded = (): undefined => {
     owner.core.step(offer);
     onDone();
   };
-  if (!isNews()) return onNoNews();
+  if (!isNeeded()) return onNotNeeded();
   const writer = owner.log.beginSnapshot(offer.snapshot);
   return {
     write: (chunk) => writer.write(chunk),
     abort: () => writer.abort(),
     commit: (onCommitted) => {
-      if (!isNews()) {
+      if (!isNeeded()) {
         writer.abort();
-        onNoNews();
+        onNotNeeded();
         return onCommitted(new Error('the snapshot is no longer needed'));
       }
       writer.commit((error) => {

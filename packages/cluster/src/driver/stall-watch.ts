@@ -6,7 +6,7 @@ import { isFit, stallOf } from '../detection/stall.ts';
 import type { Vitals } from '../detection/vitals.ts';
 import type { Succession } from './succession.ts';
 
-/** What a node judges itself by. */
+/** The observations by which a node judges itself. */
 interface Evidence {
   readonly core: RaftNode;
   readonly vitals: Vitals;
@@ -14,16 +14,16 @@ interface Evidence {
   readonly isRebuilding?: boolean;
 }
 
-/** This node leads and can't go on for that reason: `successor` is to lead. */
+/** A decision of a stalled leader to hand over to `successor`. */
 export interface Resignation {
   readonly successor: NodeId;
   readonly stall: Stall;
 }
 
 /**
- * A node's eye on itself. A leader that is stuck hands over to the best of the voters that are not;
- * a node that is stuck does not campaign while there is such a voter. When all are stuck alike,
- * nothing changes: a change of leader would help nobody. Times in running time.
+ * A node's monitor of its own health. A stalled leader hands over to the best healthy voter, and a
+ * stalled node does not campaign while such a voter exists. If all are stalled alike, nothing
+ * changes, because a new leader would not help. All times are running time.
  */
 export class StallWatch {
   readonly #evidence: Evidence;
@@ -34,7 +34,7 @@ export class StallWatch {
   #term: Term = 0;
   #sinceMs = 0;
   #nextHandOverMs = 0;
-  /** When a leader was known last. */
+  /** The last time at which a leader was known. */
   #ledMs = 0;
 
   constructor(evidence: Evidence, succession: Succession) {
@@ -42,7 +42,7 @@ export class StallWatch {
     this.#succession = succession;
   }
 
-  /** To be called when all that had arrived by the last tick was read. Undefined: go on. */
+  /** Call this after all input that had arrived by the last tick has been read. */
   judge(nowMs: number): Resignation | undefined {
     const { core, vitals, isRebuilding } = this.#evidence;
     this.#noteTerm(nowMs);
@@ -50,15 +50,15 @@ export class StallWatch {
     const stall = isRebuilding === true ? 'service' : stallOf(vitals);
     const isLeaderless = this.#isLongWithoutLeader(nowMs);
     if (stall === undefined) {
-      // Held back until clearly well again, so that it does not go back and forth.
+      // Stay held back until clearly healthy, to avoid flapping.
       if (isLeaderless || isFit(vitals, 0)) this.#hold(false);
       return undefined;
     }
-    this.#hold(this.#succession.well.length > 0 && !isLeaderless);
+    this.#hold(this.#succession.healthy.length > 0 && !isLeaderless);
     return core.role === 'leader' ? this.#resign(stall, nowMs) : undefined;
   }
 
-  /** This node ends soon: it does not campaign any more. */
+  /** This node is about to stop, so it no longer campaigns. */
   leave(): void {
     this.#isLeaving = true;
     this.#hold(true);

@@ -2,7 +2,7 @@ import type { NodeId } from '@bellwether/raft';
 import type { NodeStatus } from '../service.ts';
 import type { ConsensusDriver } from './driver.ts';
 
-/** A report on the node, for its service thread, its metrics and its operators. */
+/** Builds the node's status report, for its service, metrics and operators. */
 export function statusOf(driver: ConsensusDriver): NodeStatus {
   const { flushes, msTotal, msMax } = driver.persister.statistics;
   const { membership } = driver;

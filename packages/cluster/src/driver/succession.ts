@@ -2,21 +2,21 @@ import type { NodeId, RaftNode } from '@bellwether/raft';
 import { isFit } from '../detection/stall.ts';
 import type { PeerVitals } from '../detection/vitals.ts';
 
-/** What a node knows of the others. */
+/** A node's knowledge of its peers. */
 export interface Evidence {
   readonly id: NodeId;
   readonly core: RaftNode;
-  /** Undefined when the peer has said nothing of itself. */
+  /** Returns undefined if the peer has sent no vitals. */
   vitalsOf(peer: NodeId): PeerVitals | undefined;
-  /** Whether it votes, and leads where it is elected. */
+  /** True if the peer is a voter that would accept leadership. */
   mayLead(peer: NodeId): boolean;
-  /** Among equally complete logs the highest goes first; all are equal when absent. */
+  /** Breaks ties between equally complete logs. If absent, all are equal. */
   priorityOf?(peer: NodeId): number;
 }
 
 /**
- * Who may lead next, for whatever reason this leader hands over: a voter that says that it is well
- * and that this node hears. One that has said nothing is not known to be well.
+ * Chooses the successor for every kind of handover: a reachable voter that reports being healthy. A
+ * voter that has sent no vitals does not qualify.
  */
 export class Succession {
   readonly #evidence: Evidence;
@@ -25,7 +25,7 @@ export class Succession {
     this.#evidence = evidence;
   }
 
-  /** Whether no other voter is connected: nobody will lead but this node. */
+  /** True if no other voter is connected. */
   get isAlone(): boolean {
     const { id, core } = this.#evidence;
     return !core.membership.voters.some(
@@ -33,8 +33,8 @@ export class Succession {
     );
   }
 
-  /** The other voters that say that they are well. */
-  get well(): readonly NodeId[] {
+  /** The other voters that report being healthy. */
+  get healthy(): readonly NodeId[] {
     const { id, core } = this.#evidence;
     return core.membership.voters.filter((peer) => {
       const received = peer === id ? undefined : this.#evidence.vitalsOf(peer);
@@ -47,8 +47,8 @@ export class Succession {
   }
 
   /**
-   * Those to whom this leader can hand over now, by how much of the log they have, then by priority.
-   * None when too few voters are there for any leader.
+   * The voters that can take over now, sorted by log position, then by priority. Empty if too few
+   * voters are alive to elect any leader.
    */
   get fit(): readonly NodeId[] {
     const { id, core } = this.#evidence;
@@ -56,10 +56,10 @@ export class Succession {
     const alive = [id, ...heard.map(({ nodeId }) => nodeId)];
     const { voters, votersOutgoing } = core.membership;
     if (!isQuorum(alive, voters) || !isQuorum(alive, votersOutgoing)) return [];
-    const { well } = this;
+    const { healthy } = this;
     const priorityOf = (peer: NodeId): number => this.#evidence.priorityOf?.(peer) ?? 0;
     return heard
-      .filter(({ nodeId }) => well.includes(nodeId))
+      .filter(({ nodeId }) => healthy.includes(nodeId))
       .sort(
         (one, other) =>
           other.match - one.match || priorityOf(other.nodeId) - priorityOf(one.nodeId),
@@ -68,7 +68,7 @@ export class Succession {
   }
 }
 
-/** An empty half of a configuration asks for nobody. */
+/** The empty half of a joint configuration needs no votes. */
 export function isQuorum(alive: readonly NodeId[], voters: readonly NodeId[]): boolean {
   return (
     voters.length === 0 || voters.filter((id) => alive.includes(id)).length > voters.length / 2

@@ -12,7 +12,7 @@ interface Owner {
   readonly repairs: Repairs;
 }
 
-/** Brings a peer's message to the part that it is for. */
+/** Dispatches a peer's message to the part of the driver that handles it. */
 export function takeMessage(
   { core, log, membership, repairs }: Owner,
   service: ServicePort,
@@ -27,11 +27,11 @@ export function takeMessage(
     case 'SnapshotRequest':
       return repairs.onSnapshotRequest(message);
     case 'AppendEntries':
-      // On a full disk they would pile up in memory. The leader sends them again.
+      // On a full disk, entries would pile up in memory. The leader resends them.
       return log.upkeep.fullDisk === undefined ? core.step(message) : undefined;
     case 'Zone':
       return membership.reports.onMessage(message);
-    // Other parts have seen these.
+    // Other parts have already handled these.
     case 'History':
     case 'Vitals':
     case 'Groups':

@@ -3,30 +3,27 @@ import { LIMITS } from '../limits.ts';
 import type { Leadership, TransferOutcome } from '../service.ts';
 import type { Succession } from './succession.ts';
 
-/** Somebody wants another node to lead. */
-export interface TransferWish {
-  /** Undefined: the best of the others. */
+/** A request to transfer leadership. */
+export interface TransferAttempt {
+  /** If undefined, the best follower is chosen. */
   readonly target: NodeId | undefined;
-  /**
-   * What comes of it when nobody can take over just now: the answer at once, or when it took too
-   * long.
-   */
+  /** If no node can take over now: 'answer' at once, or 'wait' until the timeout. */
   readonly whenUnfit: 'answer' | 'wait';
   readonly onOutcome: (outcome: TransferOutcome) => void;
 }
 
 interface Pending {
-  readonly wish: TransferWish;
+  readonly request: TransferAttempt;
   ticksLeft: number;
 }
 
 interface Owner {
   readonly core: RaftNode;
-  /** It leads, and `successor` is to lead next. */
+  /** Transfers leadership from this node to `successor`. */
   handOverTo(successor: NodeId): void;
 }
 
-/** Wishes that another node lead, from the first word to the moment at which it serves. */
+/** Tracks leadership transfers from the request until the new leader serves. */
 export class Transfers {
   readonly #owner: Owner;
   readonly #succession: Succession;
@@ -44,23 +41,23 @@ export class Transfers {
     return this.#pending.length > 0;
   }
 
-  add(wish: TransferWish): void {
-    const outcome = this.#refusalOf(wish) ?? this.#pursue(wish);
-    if (outcome !== undefined) return wish.onOutcome(outcome);
-    this.#pending = [...this.#pending, { wish, ticksLeft: LIMITS.transferTicksMax }];
+  add(request: TransferAttempt): void {
+    const outcome = this.#refusalOf(request) ?? this.#pursue(request);
+    if (outcome !== undefined) return request.onOutcome(outcome);
+    this.#pending = [...this.#pending, { request, ticksLeft: LIMITS.transferTicksMax }];
   }
 
-  /** A successor that does not take over in time, or is gone, may be followed by another one. */
+  /** Retries with another successor if the first is gone or too slow. */
   tick(): void {
     if (this.#pending.length === 0) return;
     this.#settle((pending) => {
       pending.ticksLeft -= 1;
       const isLate = pending.ticksLeft + this.#allowanceTicks() <= 0;
-      return isLate ? 'tookTooLong' : this.#pursue(pending.wish);
+      return isLate ? 'tookTooLong' : this.#pursue(pending.request);
     });
   }
 
-  /** The service has been told of it. */
+  /** Called after the change has been reported to the service. */
   onLeadership({ role, leaderId, isServing }: Leadership): void {
     if (role === 'leader' || leaderId === NO_NODE || !isServing) return;
     this.#settle(() => 'transferred');
@@ -71,14 +68,14 @@ export class Transfers {
     this.#pending = [];
     const left = pending.filter((one) => {
       const outcome = outcomeOf(one);
-      if (outcome !== undefined) one.wish.onOutcome(outcome);
+      if (outcome !== undefined) one.request.onOutcome(outcome);
       return outcome === undefined;
     });
     this.#pending = [...left, ...this.#pending];
   }
 
-  /** What is wrong with it, whoever is well. */
-  #refusalOf({ target }: TransferWish): TransferOutcome | undefined {
+  /** Checks the request itself, regardless of the nodes' health. */
+  #refusalOf({ target }: TransferAttempt): TransferOutcome | undefined {
     const { core } = this.#owner;
     if (target !== undefined && target === core.leaderId) return 'leadsAlready';
     if (core.role !== 'leader') return 'notLeading';
@@ -87,10 +84,10 @@ export class Transfers {
     return [...votersOutgoing, ...learners].includes(target) ? 'noVoter' : 'unknownNode';
   }
 
-  /** Undefined while it is under way. */
-  #pursue({ target, whenUnfit }: TransferWish): TransferOutcome | undefined {
+  /** Returns undefined while the transfer is in progress. */
+  #pursue({ target, whenUnfit }: TransferAttempt): TransferOutcome | undefined {
     const { core } = this.#owner;
-    // It has handed over, or was deposed: somebody will lead, if anybody is left.
+    // This node has handed over or was deposed. Another will lead, if any is left.
     if (core.role !== 'leader') return this.#succession.isAlone ? 'nobodyFit' : undefined;
     const fit = this.#succession.fit.filter((id) => target === undefined || id === target);
     if (fit.includes(core.transferTarget)) return undefined;

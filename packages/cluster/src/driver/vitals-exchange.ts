@@ -7,23 +7,23 @@ import type { VitalsMessage } from '../wire/peer-message.ts';
 import type { LocalNode } from './local-node.ts';
 
 interface Owner extends LocalNode {
-  /** How this node is now. */
+  /** This node's current health. */
   readonly vitals: Vitals;
-  /** What time it is in the cluster, as far as it knows. */
+  /** Cluster time, if known. */
   readonly timeMs: number | undefined;
 }
 
 /**
- * Tells the peers how this node is, and knows of each the newest that it said. Vitals go beside heartbeats
- * and their answers, in the same write, so that they wake nobody up; to peers with whom none are
- * exchanged, now and then. Times in running time.
+ * Sends this node's vitals to the peers, and keeps the latest from each. Vitals share a write with
+ * heartbeats and their responses, so they cause no extra wake-ups. Peers without heartbeats get
+ * them periodically. All times are running time.
  */
 export class VitalsExchange {
   readonly #owner: Owner;
   readonly #beatTicks: number;
   readonly #sentTick = new Map<NodeId, number>();
   readonly #received = new Map<NodeId, { readonly vitals: Vitals; readonly atMs: number }>();
-  /** When those were heard last whose connection is gone. */
+  /** The last time at which each disconnected peer was heard. */
   readonly #lastHeardMs = new Map<NodeId, number>();
   #tick = 0;
 
@@ -35,7 +35,7 @@ export class VitalsExchange {
   tick(): void {
     this.#tick += 1;
     const { id, core } = this.#owner;
-    // A candidate reads in them whether the votes are still being flushed.
+    // A candidate uses them to see whether votes are still being flushed.
     const ticks = core.leaderId === NO_NODE ? this.#beatTicks : DETECTOR_LIMITS.vitalsTicks;
     if (this.#tick % ticks !== 0) return;
     for (const peer of participants(core.membership)) if (peer !== id) this.#send(peer, ticks);
@@ -50,12 +50,12 @@ export class VitalsExchange {
     return fastestMs;
   }
 
-  /** Says at once how this node is. */
-  tell(peer: NodeId): void {
+  /** Sends vitals immediately. */
+  notify(peer: NodeId): void {
     this.#send(peer, 0);
   }
 
-  /** `message` is being sent. Rounds of heartbeats may come more often than beats: reads make them. */
+  /** Adds vitals to an outgoing heartbeat. Rate-limited, because reads cause extra heartbeats. */
   beside(message: Message): void {
     const isBeat = message.type === 'Heartbeat' || message.type === 'HeartbeatResponse';
     if (isBeat) this.#send(message.to, this.#beatTicks - 1);
@@ -65,20 +65,20 @@ export class VitalsExchange {
     this.#received.set(from, { vitals, atMs: nowMs });
   }
 
-  /** What a process said does not hold for the next one. */
+  /** Forgets the vitals, because the peer may come back as a new process. */
   onDisconnected(peer: NodeId): void {
     const received = this.#received.get(peer);
     if (received !== undefined) this.#lastHeardMs.set(peer, received.atMs);
     this.#received.delete(peer);
   }
 
-  /** Undefined when it has said nothing. */
+  /** Returns undefined if the peer has sent no vitals. */
   of(peer: NodeId, nowMs: number): PeerVitals | undefined {
     const received = this.#received.get(peer);
     return received && { vitals: received.vitals, ageMs: nowMs - received.atMs };
   }
 
-  /** Since it last said how it is, over whichever connection; undefined when it never has. */
+  /** Time since the peer's last vitals on any connection; undefined if there never were any. */
   silentMs(peer: NodeId, nowMs: number): number | undefined {
     const heardMs = this.#received.get(peer)?.atMs ?? this.#lastHeardMs.get(peer);
     return heardMs === undefined ? undefined : nowMs - heardMs;

@@ -16,9 +16,9 @@ import { declaredVersion } from './machine.ts';
 import { MemberChanges } from './member-changes.ts';
 import { ReplicaComparison } from './replica-comparison.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
-import { Told } from '../transport/told.ts';
+import { LoggedOnce } from '../transport/logged-once.ts';
 
-/** What an embedded node is made of. */
+/** The components of an embedded node. */
 export interface ClusterParts<Command, Result, Query, Answer> {
   readonly service: StateMachineService<Command, Result, Query, Answer>;
   readonly consensus: ConsensusClient;
@@ -34,10 +34,12 @@ interface Hooks {
   readonly onFatal: (error: ClusterError) => void;
 }
 
-/** Makes a consensus that is yet to be started. */
+/** Returns a consensus that has not been started. */
 export type MakeConsensus = (options: ConsensusOptions, onEvent: OnEvent) => ConsensusClient;
 
 const ownConsensus: MakeConsensus = (options, onEvent) => new ConsensusClient(options, onEvent);
+export const consensusFor = (options: object): MakeConsensus => makers.get(options) ?? ownConsensus;
+
 const makers = new WeakMap<object, MakeConsensus>();
 
 /** A cluster that is started with these very options shares the consensus thread of a host. */
@@ -49,45 +51,45 @@ export function withConsensus<Options extends object>(
   return options;
 }
 
-/** A number that no earlier run of the node is likely to have had. */
+/** Returns a random number that distinguishes this run of the node from earlier ones. */
 export const newIncarnation = (): number => randomInt(1, 2 ** 32 - 1);
 
 const warn = (text: string): void => process.emitWarning(text, 'SnapshotWarning');
 const warnOfData = (text: string): void => process.emitWarning(text, 'ClusterDataWarning');
 
-/** A program without `onEvent` would otherwise only see its calls time out. */
+/** Emitted as warnings if there is no `onEvent`: otherwise calls would only time out. */
 const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
   'damageFound',
   'historyConflict',
   'repairBlocked',
 ]);
 
-/** A peer that is away is told of as long as it is: here that is a line, once. */
-function toldOnce(onEvent: ClusterOptions['onEvent']): OnEvent {
-  const told = new Told();
+/** Suppresses repeated messages, such as those about a peer that stays unreachable. */
+function withoutRepeats(onEvent: ClusterOptions['onEvent']): OnEvent {
+  const logged = new LoggedOnce();
   return (text, { event, peer }) => {
     if (NEEDS_OPERATOR.has(event)) return (onEvent ?? warnOfData)(text);
     const name = String(peer);
     // A peer with a full disk refuses its snapshot at every heartbeat.
-    if (event === 'snapshotFailed' && peer !== undefined && !told.isNew(name, text)) return;
+    if (event === 'snapshotFailed' && peer !== undefined && !logged.isNew(name, text)) return;
     if (event === 'snapshotFailed') return (onEvent ?? warn)(text);
-    if (event === 'peerConnected') told.forget(name);
-    if (event !== 'peerUnreachable' || told.isNew(name, text)) onEvent?.(text);
+    if (event === 'peerConnected') logged.forget(name);
+    if (event !== 'peerUnreachable' || logged.isNew(name, text)) onEvent?.(text);
   };
 }
 
 /**
- * Puts an embedded node together. Its consensus is yet to be started.
+ * Assembles an embedded node, without starting its consensus.
  *
- * @throws ClusterError STATE_MACHINE_FAILED when the empty state machine fails the snapshot check
+ * @throws ClusterError STATE_MACHINE_FAILED if the empty state machine fails the snapshot check
  */
 export function assemble<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
+  makeConsensus: MakeConsensus,
   { onLeadership, onRepair, onFatal }: Hooks,
 ): ClusterParts<Command, Result, Query, Answer> {
   const snapshotCheck = snapshotCheckFor(options);
-  const make = makers.get(options) ?? ownConsensus;
-  const consensus = make(consensusOptions(options), toldOnce(options.onEvent));
+  const consensus = makeConsensus(consensusOptions(options), withoutRepeats(options.onEvent));
   const comparison = comparisonFor(options, () => consensus.status.raft.membership.voters);
   const { heartbeatTicks, tickMs } = completeTiming(options.timing);
   const terms = new LeaderTermKeeper({
@@ -112,8 +114,8 @@ export function assemble<Command, Result, Query, Answer>(
   const calls = callsWith(options.requestTimeoutMs);
   const members = new MemberChanges({
     consensus,
-    wish: (change, waiter) => service.changeMembers(change, waiter),
-    asked: calls.members,
+    request: (change, waiter) => service.changeMembers(change, waiter),
+    kind: calls.members,
   });
   return { service, consensus, terms, members, comparison, calls };
 }
@@ -137,7 +139,7 @@ function consensusOptions<Command, Result, Query, Answer>(
     clusterId: options.clusterId ?? 'bellwether',
     members: peers,
     start: options.start ?? 'founds',
-    // Without a port it has no peers, and never will have.
+    // Port 0 means a single node that never has peers.
     listenOn: peers.find((peer) => peer.id === id && peer.port > 0),
     dataDirectory: dataDir,
     logDirectory: options.dataLogDir,

@@ -2,11 +2,11 @@ import type { KnownOptions } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import type { ReadConsistency } from '../state-machine-service.ts';
 import { EMBEDDING_LIMITS } from './limits.ts';
-import type { Asked, CallOptions } from './patience.ts';
+import type { CallKind, CallOptions } from './call-timeout.ts';
 
-/** How a read is asked for. */
+/** Options of `read` and `readBarrier`. */
 export interface ReadOptions extends CallOptions {
-  /** 'linearizable' when absent. */
+  /** Default: 'linearizable'. */
   readonly consistency?: ReadConsistency;
 }
 
@@ -16,9 +16,11 @@ const READ_OPTIONS: KnownOptions<ReadOptions> = {
   consistency: ['linearizable', 'lease', 'stale'],
 };
 
-/** The calls of a cluster that wait. */
-export interface Calls extends Readonly<Record<'proposal' | 'read' | 'room' | 'members', Asked>> {
-  transfer(target: NodeId): Asked;
+/** Describes each kind of call that can time out or be aborted. */
+export interface Calls extends Readonly<
+  Record<'proposal' | 'read' | 'room' | 'members', CallKind>
+> {
+  transfer(target: NodeId): CallKind;
 }
 
 /** @param timeoutMs the cluster's `requestTimeoutMs` */
@@ -27,7 +29,7 @@ export function callsWith(timeoutMs: number | undefined): Calls {
     proposal: { what: 'the proposal', afterwards: 'mayHappen', timeoutMs },
     read: { what: 'the read', afterwards: 'nothingHappens', known: READ_OPTIONS, timeoutMs },
     room: { what: 'waiting for room', afterwards: 'nothingHappens', timeoutMs },
-    members: { what: 'the change of members', afterwards: 'mayHappen', timeoutMs },
+    members: { what: 'the membership change', afterwards: 'mayHappen', timeoutMs },
     transfer: (target) => ({
       what: `the transfer to node ${target}`,
       afterwards: 'mayHappen',

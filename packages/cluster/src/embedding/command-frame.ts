@@ -1,12 +1,11 @@
 /*
- * An embedded state machine's command in the log, after the header that every command has
- * (command.ts):
+ * Layout of an embedded state machine's command, after the common header (command.ts):
  *
- *   flags u8 | [term f64] | [version u32] | command
+ *     flags u8 | [term f64] | [version u32] | command
  *
- *   flag 1: it is executed only if it is ordered in this term
- *   flag 2: it needs this version of the state machine. Written only after every member has
- *           reported a version, so a release that does not know the flag never receives it
+ * - flag 1: execute the command only if it is ordered in this term.
+ * - flag 2: the command needs this version of the state machine. Written only after every member
+ *   has reported a version, so a release that does not know the flag never receives it.
  */
 import type { Term } from '@bellwether/raft';
 import { readFloat64, readUint32, writeFloat64, writeUint32 } from '../command.ts';
@@ -16,11 +15,11 @@ const HAS_TERM = 1;
 const HAS_VERSION = 2;
 
 export interface FramedCommand {
-  /** The only term in which it may be executed; undefined: any. */
+  /** If set, the only term in which the command may be executed. */
   readonly onlyInTerm: Term | undefined;
   /** The lowest version of the state machine that can execute it. */
   readonly version: number;
-  /** A view. */
+  /** A view into the framed bytes. */
   readonly command: Uint8Array;
 }
 
@@ -42,7 +41,7 @@ export function frameCommand(
   return bytes;
 }
 
-/** Undefined when it is not a command of an embedded state machine. */
+/** Returns undefined if the bytes are not a command of an embedded state machine. */
 export function readFramedCommand(bytes: Uint8Array): FramedCommand | undefined {
   const flags = bytes[0] ?? Infinity;
   if (flags > (HAS_TERM | HAS_VERSION) || bytes.length < headerBytes(flags)) return undefined;

@@ -1,14 +1,14 @@
 /*
- * What a node tells the others of what its state machine came to:
+ * Layout of the message in which a node reports its state machine's hashes to its peers:
  *
- *   'BWRC' | { index f64 | kind u8 | hash u32 }*
+ *     'BWRC' | { index f64 | kind u8 | hash u32 }*
  *
- * kind 0: of a command's result; 1: of the whole state behind it.
+ * Kind 0 is the hash of a command's result, kind 1 that of the whole state after it.
  */
 import type { LogIndex } from '@bellwether/raft';
 import { readFloat64, readUint32, writeFloat64, writeUint32 } from '../command.ts';
 
-/** What a state machine came to at one index. */
+/** The hash of a result or of the state at one index. */
 export interface Finding {
   readonly index: LogIndex;
   readonly kind: 'result' | 'state';
@@ -31,7 +31,7 @@ export function encodeReport(findings: readonly Finding[]): Uint8Array {
   return bytes;
 }
 
-/** None when it is something else: nodes may be of different builds. */
+/** Returns no findings for any other message: peers may run different versions. */
 export function decodeReport(bytes: Uint8Array): readonly Finding[] {
   if (bytes.length < HEADER_BYTES || readUint32(bytes, 0) !== MAGIC) return [];
   const findings: Finding[] = [];

@@ -1,32 +1,31 @@
-import { NO_OPTIONS } from '@bellwether/basics';
+import { NO_OPTIONS, onceAborted } from '@bellwether/basics';
 import { ClusterError } from '../errors.ts';
-import { onceAborted } from './abort-listeners.ts';
 import type { HeldTerm, LeaderTerm, LeaderTermKeeper } from './leader-term.ts';
-import type { CallOptions } from './patience.ts';
+import type { CallOptions } from './call-timeout.ts';
 
 interface Leading<Command, Result> {
   readonly keeper: LeaderTermKeeper;
-  /** No more terms: the caller aborted, or the node stopped. */
+  /** Aborts when the caller aborts or the node stops. */
   readonly until: AbortSignal;
   readonly work: (term: LeaderTerm<Command, Result>) => unknown;
   readonly propose: (command: Command, term: number, options: CallOptions) => Promise<Result>;
 }
 
 /**
- * Runs `work` whenever this node leads, one run after the other.
+ * Runs `work` each time this node becomes the leader. Runs never overlap.
  *
- * @throws what `work` throws while its signal has not aborted
+ * @throws any error that `work` throws before its signal aborts
  */
 export async function lead<Command, Result>(options: Leading<Command, Result>): Promise<void> {
   const { keeper, until } = options;
-  const unwant = keeper.want();
+  const release = keeper.want();
   try {
     while (!until.aborted) {
       const held = await nextHeld(keeper, until);
       if (held !== undefined) await runWhile(held, options);
     }
   } finally {
-    unwant();
+    release();
   }
 }
 
@@ -58,7 +57,7 @@ async function runWhile<Command, Result>(
     },
     propose: (command, options = NO_OPTIONS) => {
       if (!signal.aborted) return propose(command, term, options);
-      const message = `term ${term} is over: nothing is proposed in it any more`;
+      const message = `term ${term} has ended: the command was not proposed`;
       return Promise.reject(new ClusterError('LEADERSHIP_LOST', message, { cause: signal.reason }));
     },
   };

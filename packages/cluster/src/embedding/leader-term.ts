@@ -3,49 +3,54 @@ import type { Term } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import type { HoldRequest } from '../messages.ts';
 import { processNowMs, SharedHold, termOfToken, type HoldEnd } from '../leader-hold.ts';
-import type { CallOptions } from './patience.ts';
+import type { CallOptions } from './call-timeout.ts';
 import { forgotten, type Forget } from './waiter.ts';
 
 /**
- * A time in which this node leads.
+ * A period during which this node is the leader.
  *
- * No process can know at every moment that it leads: it may stand still, or be cut off. Therefore
- * it stops when `signal` aborts, looks at `isHeld` before each step that matters, changes what is
- * replicated by `propose`, and hands `fencingToken` to whatever else it changes, which refuses a
- * token lower than the highest it has seen. Only the last two are safe against a process that
- * stands still between looking and acting.
+ * No process can be sure at every moment that it is the leader: it may be paused or partitioned.
+ * Leader work should therefore:
+ *
+ * 1. stop when `signal` aborts;
+ * 2. check `isHeld` before each critical step;
+ * 3. change replicated state only through `propose`;
+ * 4. pass `fencingToken` to external systems, which must reject a token lower than the highest they
+ *    have seen.
+ *
+ * Only the last two are safe if the process pauses between checking and acting.
  */
 export interface LeaderTerm<Command, Result> {
   readonly term: Term;
   /** Higher than that of every earlier leader, and of every earlier run in the same term. */
   readonly fencingToken: number;
   /**
-   * Aborts as soon as this node may lead no longer: it was deposed, another term began, it stopped,
-   * or no majority has confirmed it for `timing.silenceMsMin`. When it turns out that it still
-   * leads, the work is begun again in the same term, with a higher token. A busy event loop does
+   * Aborts as soon as leadership is in doubt: this node was deposed or stopped, a new term began,
+   * or no majority has confirmed it for `timing.silenceMsMin`. If the node turns out to be the
+   * leader still, the work restarts in the same term with a higher token. A blocked event loop does
    * not abort it, up to `eventLoopBlockMsMax`.
    */
   readonly signal: AbortSignal;
   /**
-   * Current even in the middle of synchronous code, where the signal cannot abort. Once it is
-   * false, it stays false and the signal aborts.
+   * Up to date even inside synchronous code, where the signal cannot abort. Once false, it stays
+   * false and the signal aborts.
    */
   readonly isHeld: boolean;
   /**
-   * Like the cluster's, but executed only if it is ordered in this term.
+   * Like `Cluster.propose`, but the command is executed only if it is ordered in this term.
    *
-   * @throws ClusterError LEADERSHIP_LOST when it was not executed because another leader ordered it
+   * @throws ClusterError LEADERSHIP_LOST if it was not executed because the term has ended
    */
   propose(command: Command, options?: CallOptions): Promise<Result>;
 }
 
 export interface LeaderTermOptions extends Omit<HoldRequest, 'memory'> {
   readonly renewHold: (request: HoldRequest | undefined) => void;
-  /** The clock of the hold's writer; `processNowMs` when absent. */
+  /** The clock of the hold's writer. Default: `processNowMs`. */
   readonly nowMs?: () => number;
 }
 
-/** One stretch of a term in which this node is known to lead. */
+/** A part of a term during which this node is known to be the leader. */
 export class HeldTerm {
   readonly term: Term;
   readonly fencingToken: number;
@@ -87,7 +92,7 @@ export class LeaderTermKeeper {
     this.#options = options;
   }
 
-  /** This node leads in `term`, or does not. */
+  /** @param term the term in which this node is the leader, or undefined */
   onLeadership(term: Term | undefined): void {
     if (term === this.#ledTerm) return;
     this.#ledTerm = term;
@@ -128,7 +133,7 @@ export class LeaderTermKeeper {
     };
   }
 
-  /** Calls back as soon as this node is known to lead, at once if it is; until taken back. */
+  /** Calls back once this node is known to be the leader, which may be immediately. */
   onHeld(callback: (held: HeldTerm) => void): Forget {
     if (this.#held !== undefined) {
       callback(this.#held);
@@ -138,7 +143,6 @@ export class LeaderTermKeeper {
     return () => this.#waiting.delete(callback);
   }
 
-  /** The node stops. */
   stop(): void {
     this.#ledTerm = undefined;
     this.#end('this node was stopped');

@@ -1,18 +1,18 @@
 import { assert } from '../assert.ts';
 import { LIMITS } from '../limits.ts';
 
-/** Bounds of an embedded state machine and of those who use it. */
+/** Limits of an embedded state machine and its callers. */
 export const EMBEDDING_LIMITS = {
-  /** One command: others wait behind it, also in the state machine. */
+  /** Largest command. It delays all later commands, also in the state machine. */
   commandBytesMax: 4 * 1024 * 1024,
-  /** Commands under way at once through one node, and their bytes; `limits` of `Cluster.start`. */
+  /** Pending commands per node, and their size. Defaults of the `limits` option. */
   proposalsMax: 65_536,
   proposalBytesMax: 64 * 1024 * 1024,
-  /** Reads under way at once through one node; `limits` of `Cluster.start`. */
+  /** Pending reads per node. Default of the `limits` option. */
   readsMax: 65_536,
-  /** For a hand-over of leadership. */
+  /** Default timeout of a leadership transfer. */
   transferMsMax: 5_000,
-  /** What state machines came to: kept for comparison, told the others, looked at. */
+  /** Hashes kept for replica comparison, and the interval at which they are exchanged. */
   findingsKept: 4_096,
   comparisonMs: 250,
   /** Entries between two comparisons of whole states. */
@@ -25,7 +25,7 @@ export const EMBEDDING_LIMITS = {
   /** `checkSnapshots` ends after this many commands, or at a snapshot of this size. */
   checkedCommandsMax: 1_024,
   checkedBytesMax: 1024 * 1024,
-  /** Queries that it asks again. */
+  /** Queries that the snapshot check repeats. */
   checkedQueriesMax: 8,
 } as const;
 
@@ -35,6 +35,6 @@ const FINDING = 13;
 assert(EMBEDDING_LIMITS.commandBytesMax <= LIMITS.proposalBytesMax, 'a command is a proposal');
 assert(
   LIMITS.proposalBytesMax < EMBEDDING_LIMITS.proposalBytesMax / 2,
-  'there is room for a proposal when there is room',
+  'the largest proposal fits once untilRoom() resolves',
 );
 assert(EMBEDDING_LIMITS.findingsKept * FINDING < LIMITS.peerFrameBytesMax, 'findings fit a frame');

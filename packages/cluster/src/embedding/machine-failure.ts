@@ -5,7 +5,7 @@ import type { CommittedBatch } from '../service.ts';
 import { readFramedCommand } from './command-frame.ts';
 import { VersionTooLow } from './machine.ts';
 
-/** Where a state machine threw, and what its author can do. */
+/** The place where a state machine threw, and the remedy. */
 export interface FailureSite {
   readonly where: string;
   readonly remedy?: string;
@@ -15,13 +15,13 @@ export interface FailureSite {
 /** The form of `FailedEntry.id`. */
 export const ENTRY_ID = /^\d{1,16}-[\da-f]{8}$/;
 
-/** The checksum keeps an id that is left in the options from matching another log's entry. */
+/** The checksum prevents a stale id in the options from matching an entry of another log. */
 export function entryId({ index, timeMs, payload }: CommittedBatch): string {
   const checksum = createHash('sha256').update(`${timeMs} `).update(payload).digest('hex');
   return `${index}-${checksum.slice(0, 8)}`;
 }
 
-/** Names the batch's current entry, and the ways past it. */
+/** Describes a failure at the batch's current entry. */
 export function siteOfEntry(batch: CommittedBatch): FailureSite {
   const { index, term, origin, payload } = batch;
   const id = entryId(batch);
@@ -38,7 +38,7 @@ export function siteOfEntry(batch: CommittedBatch): FailureSite {
 
 export const SNAPSHOT_CHECK: FailureSite = {
   where: 'the check of snapshot() and restore()',
-  remedy: 'Fix the pair, or turn the check off with checkSnapshots: false',
+  remedy: 'Fix these methods, or disable the check with checkSnapshots: false',
 };
 
 export function machineFailure(nodeId: NodeId, site: FailureSite, cause: unknown): ClusterError {

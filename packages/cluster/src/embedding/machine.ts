@@ -6,7 +6,7 @@ import type { CommandContext, RestoreSink, StateMachine } from '../state-machine
 import { frameSnapshot, SnapshotPieces } from './snapshot-frames.ts';
 import { hashOfChunks, hashOfText } from './structural-hash.ts';
 
-/** What became of a command that was given to a state machine. */
+/** The outcome of applying a command. */
 export type Applied<Result> =
   | { readonly outcome: 'done'; readonly result: Result }
   | { readonly outcome: 'rejected'; readonly error: Error };
@@ -14,14 +14,14 @@ export type Applied<Result> =
 /** The log or a snapshot needs a newer state machine than this node has. */
 export class VersionTooLow extends Error {}
 
-/** Without `requiredVersion`, a field named `version` is the program's own business. */
+/** Without `requiredVersion`, a field named `version` belongs to the program and is ignored. */
 export function declaredVersion(
   machine: Pick<StateMachine<never>, 'version' | 'requiredVersion'>,
 ): number {
   return machine.requiredVersion === undefined ? FIRST_VERSION : (machine.version ?? FIRST_VERSION);
 }
 
-/** The user's state machine, with what every one of them needs: codec, and snapshots in pieces. */
+/** Wraps the user's state machine with its codec, version checks and snapshot framing. */
 export class Machine<Command, Result, Query, Answer> {
   readonly version: number;
   readonly #machine: StateMachine<Command, Result, Query, Answer>;
@@ -34,7 +34,7 @@ export class Machine<Command, Result, Query, Answer> {
     this.version = declaredVersion(machine);
   }
 
-  /** The state is being replaced, and there is none meanwhile. */
+  /** True while the state is being replaced and must not be read. */
   get isRestoring(): boolean {
     return this.#restoring !== undefined;
   }
@@ -43,26 +43,26 @@ export class Machine<Command, Result, Query, Answer> {
     return this.#machine.query !== undefined;
   }
 
-  /** @throws whatever the codec throws; a TypeError for what are no bytes: no node could read it */
+  /** @throws the codec's errors; TypeError if the result is not a Uint8Array */
   encode(command: Command): Uint8Array {
     const { codec } = this.#machine;
     const bytes: unknown = codec === undefined ? command : codec.encode(command);
     if (isUint8Array(bytes)) return bytes;
-    if (codec !== undefined) throw new TypeError('the codec made something else than a Uint8Array');
-    throw new TypeError('a state machine without a codec takes commands that are Uint8Arrays');
+    if (codec !== undefined) throw new TypeError('codec.encode() must return a Uint8Array');
+    throw new TypeError('commands must be Uint8Arrays if the state machine has no codec');
   }
 
-  /** @throws whatever `requiredVersion` throws; a RangeError for a version that this node lacks */
+  /** @throws the errors of `requiredVersion`; RangeError for a version that this node lacks */
   requiredVersion(command: Command): number {
     const version = this.#machine.requiredVersion?.(command) ?? FIRST_VERSION;
     if (Number.isInteger(version) && version >= FIRST_VERSION && version <= this.version) {
       return version;
     }
-    const range = `a whole number from 1 to the state machine's version, ${this.version}`;
+    const range = `an integer from 1 to the state machine's version, ${this.version}`;
     throw new RangeError(`requiredVersion() returned ${version}, and must return ${range}`);
   }
 
-  /** A command or a snapshot that needs `version` follows. Throws VersionTooLow. */
+  /** Records that the next command or snapshot needs `version`. Throws VersionTooLow. */
   require(version: number): void {
     if (version > this.version) {
       const message = `version ${version} of the state machine is needed, and this is version ${this.version}`;
@@ -71,12 +71,10 @@ export class Machine<Command, Result, Query, Answer> {
     if (version > this.#versionUsed) this.#versionUsed = version;
   }
 
-  /**
-   * @throws what ends the node: whatever comes from the state machine, but for a CommandRejected
-   */
+  /** @throws any error of the state machine except CommandRejected; it stops the node */
   apply(bytes: Uint8Array, context: CommandContext): Applied<Result> {
     const { codec } = this.#machine;
-    // A copy: code that keeps a part of it should not find another command's bytes there later.
+    // Copy, because the state machine may keep a view and the batch's buffer is reused.
     const own = new Uint8Array(bytes);
     const command = codec === undefined ? (own as Command) : codec.decode(own);
     try {
@@ -86,10 +84,10 @@ export class Machine<Command, Result, Query, Answer> {
       if (isClusterError(error, 'COMMAND_REJECTED')) return { outcome: 'rejected', error };
       throw error;
     }
-    throw new TypeError('apply() returned a promise: it has to be done when it returns');
+    throw new TypeError('apply() returned a promise: it must be synchronous');
   }
 
-  /** @throws whatever the state machine does */
+  /** @throws the state machine's errors */
   query(query: Query): Answer {
     return this.#machine.query?.(query) as Answer;
   }
@@ -112,14 +110,16 @@ export class Machine<Command, Result, Query, Answer> {
     this.#restoring = undefined;
   }
 
-  /** Equal where states are. Looks at all of it, unless the state machine knows better. */
+  /** Hashes `digest()` if there is one, else a full snapshot. */
   hashState(): number {
     if (this.#machine.digest !== undefined) return hashOfText(this.#machine.digest());
     return hashOfChunks(chunksOf(this.#machine));
   }
 }
 
-/** Calls `snapshot()` at the first pull. Throws a TypeError unless it gives bytes synchronously. */
+/**
+ * Calls `snapshot()` at the first pull. Throws a TypeError unless it yields bytes synchronously.
+ */
 export function* chunksOf(machine: Pick<StateMachine, 'snapshot'>): Generator<Uint8Array, void> {
   const chunks: unknown = machine.snapshot();
   const rule = 'it must synchronously return an array or a generator of Uint8Arrays';

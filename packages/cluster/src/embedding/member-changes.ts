@@ -1,26 +1,26 @@
 import { ClusterError } from '../errors.ts';
 import type { Member, Members, MembersChange, MembersOutcome } from '../membership/members.ts';
 import type { Consensus } from '../service.ts';
-import { patiently, type Asked, type CallOptions } from './patience.ts';
+import { withTimeout, type CallKind, type CallOptions } from './call-timeout.ts';
 import type { Forget, Waiter } from './waiter.ts';
 
 interface MemberChangesOptions {
   readonly consensus: Pick<Consensus, 'status'>;
-  readonly wish: (change: MembersChange, waiter: Waiter<MembersOutcome>) => Forget;
-  readonly asked: Asked;
+  readonly request: (change: MembersChange, waiter: Waiter<MembersOutcome>) => Forget;
+  readonly kind: CallKind;
 }
 
-/** Changes of the members that are about one node, whatever others change meanwhile. */
+/** Changes one member at a time, retrying if the membership changes concurrently. */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
-  /** As the last answer said, which may be ahead of the status. */
+  /** The members in the last answer, which may be newer than the status. */
   #newest: Members | undefined;
 
   constructor(options: MemberChangesOptions) {
     this.#options = options;
   }
 
-  /** The newest that is known; undefined on a node that has yet to join. */
+  /** The latest known members; undefined until this node has joined. */
   get current(): Members | undefined {
     const { members } = this.#options.consensus.status;
     const newest = this.#newest;
@@ -34,16 +34,22 @@ export class MemberChanges {
   ): Promise<Members> {
     let { current } = this;
     if (current === undefined) {
-      throw new ClusterError('MEMBERS_REFUSED', 'this node is no member yet: ask one that is');
+      throw new ClusterError(
+        'MEMBERS_REFUSED',
+        'this node is not a member yet: call this on a member',
+      );
     }
     for (;;) {
-      const wish: MembersChange = { ifVersion: current.version, members: change(current.members) };
-      const outcome: MembersOutcome = await patiently(this.#options.asked, options, (waiter) =>
-        this.#options.wish(wish, waiter),
+      const request: MembersChange = {
+        ifVersion: current.version,
+        members: change(current.members),
+      };
+      const outcome: MembersOutcome = await withTimeout(this.#options.kind, options, (waiter) =>
+        this.#options.request(request, waiter),
       );
       current = this.#newest = outcome.members;
       if (outcome.outcome === 'changed') return current;
-      // Others were faster.
+      // A concurrent change won; retry on top of it.
       if (outcome.reason === 'versionMismatch') continue;
       throw new ClusterError('MEMBERS_REFUSED', outcome.message);
     }

@@ -6,15 +6,15 @@ import type { ClusterOptions } from '../options.ts';
 import type { Leadership } from '../service.ts';
 import type { Divergence } from './replica-comparison.ts';
 
-/** What a cluster emits. */
+/** The events that a Cluster emits. */
 export interface ClusterEvents {
-  /** Another node leads, or none, or leadership begins to serve. */
+  /** The leader has changed, was lost, or has started serving. */
   leadership: [leadership: Leadership];
-  /** Replicas were found to differ. */
+  /** Replicas differ. */
   divergence: [divergence: Divergence];
-  /** A repair has begun, or entered another phase; undefined when it has ended. */
+  /** A repair has started or changed phase; undefined when it has ended. */
   repair: [repair: RepairStatus | undefined];
-  /** The node can't go on: it has stopped, its promises are rejected. */
+  /** A fatal error has stopped the node and rejected its promises. */
   error: [error: ClusterError];
 }
 
@@ -24,7 +24,7 @@ type Callbacks = Pick<ClusterOptions, 'onLeadership' | 'onDivergence' | 'onFatal
 export class Notifier {
   readonly #emitter: EventEmitter<ClusterEvents>;
   readonly #callbacks: Callbacks;
-  /** False until the caller of `start` has the cluster and can listen to it. */
+  /** False until the caller of `start` has the cluster and can add listeners. */
   #isStarted = false;
   #unannounced: Leadership | undefined;
   #repair: RepairStatus | undefined;
@@ -34,7 +34,7 @@ export class Notifier {
     this.#callbacks = callbacks;
   }
 
-  /** `start` is about to resolve. The latest change of leadership during the replay follows it. */
+  /** `start` is about to resolve. The latest leader change of the replay is emitted afterwards. */
   onStarted(): void {
     this.#isStarted = true;
     realTime.setImmediate(() => this.#announce());
@@ -47,8 +47,8 @@ export class Notifier {
 
   onDivergence(divergence: Divergence, message: string): void {
     const { onDivergence } = this.#callbacks;
-    const isHeard = onDivergence !== undefined || this.#emitter.listenerCount('divergence') > 0;
-    if (!isHeard) process.emitWarning(message, 'ReplicaDivergenceWarning');
+    const hasListener = onDivergence !== undefined || this.#emitter.listenerCount('divergence') > 0;
+    if (!hasListener) process.emitWarning(message, 'ReplicaDivergenceWarning');
     onDivergence?.(divergence);
     this.#emitter.emit('divergence', divergence);
   }
@@ -61,7 +61,7 @@ export class Notifier {
     this.#emitter.emit('repair', repair);
   }
 
-  /** During the start, `start` rejects with the error instead. */
+  /** During startup, `start` rejects with the error instead. */
   onFatal(error: ClusterError): void {
     if (!this.#isStarted) return;
     const { onFatal } = this.#callbacks;

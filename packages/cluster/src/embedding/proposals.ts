@@ -6,16 +6,16 @@ import { forgotten, type Forget, type Waiter } from './waiter.ts';
 
 export type ProposalLimits = Pick<EmbeddingLimits, 'proposalsMax' | 'proposalBytesMax'>;
 
-/** Proposes bytes; returns their sequence. */
+/** Proposes bytes and returns their sequence. */
 export interface Proposer {
   readonly pendingBytes: number;
   propose(bytes: Uint8Array): number;
 }
 
-/** Room is there again below this part of a limit: not one by one. */
+/** `untilRoom` resolves below this share of the limits, so that callers resume in bulk. */
 const ROOM_SHARE = 0.5;
 
-/** Those who wait for what they proposed, by sequence, and how many they may be. */
+/** The waiters of pending proposals, by sequence. Enforces the limits on them. */
 export class Proposals<Result> {
   readonly #limits: ProposalLimits;
   readonly #proposer: Proposer;
@@ -33,18 +33,18 @@ export class Proposals<Result> {
     return this.#waiting.size + this.#reserved;
   }
 
-  /** Rejects with OVERLOADED where there is no room, and with PROPOSAL_TOO_LARGE. */
+  /** Rejects with OVERLOADED or PROPOSAL_TOO_LARGE if a limit is exceeded. */
   add(bytes: Uint8Array, waiter: Waiter<Result>): Forget {
     if (!this.#admit(bytes, waiter)) return forgotten;
     const sequence = this.#proposer.propose(bytes);
     this.#waiting.set(sequence, waiter);
     return () => {
       this.#waiting.delete(sequence);
-      this.#tellOfRoomSoon();
+      this.#notifyRoomSoon();
     };
   }
 
-  /** Counts a command that waits elsewhere until `release`. False when it is rejected as by `add`. */
+  /** Counts a command that is queued elsewhere until `release`. Returns false if it is rejected. */
   reserve(bytes: Uint8Array, waiter: Waiter<Result>): boolean {
     if (!this.#admit(bytes, waiter)) return false;
     this.#reserved += 1;
@@ -55,7 +55,7 @@ export class Proposals<Result> {
   release(bytes: Uint8Array): void {
     this.#reserved -= 1;
     this.#reservedBytes -= bytes.length;
-    this.#tellOfRoomSoon();
+    this.#notifyRoomSoon();
   }
 
   take(sequence: number): Waiter<Result> | undefined {
@@ -64,13 +64,13 @@ export class Proposals<Result> {
     return waiter;
   }
 
-  /** Rejects all up to `sequence`. */
+  /** Rejects all proposals up to `sequenceMax`. */
   giveUp(sequenceMax: number, error: Error): void {
     this.#reject(sequenceMax, error);
-    this.#tellOfRoomSoon();
+    this.#notifyRoomSoon();
   }
 
-  /** Resolves as soon as there is room for many. */
+  /** Resolves once there is room for many proposals. */
   addForRoom(waiter: Waiter<void>): Forget {
     if (this.#hasRoom(ROOM_SHARE)) {
       waiter.resolve();
@@ -80,9 +80,9 @@ export class Proposals<Result> {
     return () => this.#forRoom.delete(waiter);
   }
 
-  /** Commands have come back. */
+  /** Called after commands have been applied. */
   onSettled(): void {
-    this.#tellOfRoomSoon();
+    this.#notifyRoomSoon();
   }
 
   rejectAll(error: Error, ofRoom: Error): void {
@@ -99,12 +99,12 @@ export class Proposals<Result> {
     }
   }
 
-  /** The bytes of commands that have come back count until this turn of the event loop is over. */
-  #tellOfRoomSoon(): void {
-    if (this.#forRoom.size > 0) realTime.queueMicrotask(() => this.#tellOfRoom());
+  /** Deferred, because applied commands count as pending until the current call returns. */
+  #notifyRoomSoon(): void {
+    if (this.#forRoom.size > 0) realTime.queueMicrotask(() => this.#notifyRoom());
   }
 
-  #tellOfRoom(): void {
+  #notifyRoom(): void {
     if (!this.#hasRoom(ROOM_SHARE)) return;
     for (const waiter of this.#forRoom) waiter.resolve();
     this.#forRoom.clear();
@@ -129,8 +129,8 @@ export class Proposals<Result> {
     const { proposalsMax, proposalBytesMax } = this.#limits;
     return new ClusterError(
       'OVERLOADED',
-      `${this.count} commands of ${this.#bytes} bytes are under way, at most ${proposalsMax} ` +
-        `and ${proposalBytesMax} may be: await what was proposed, or untilRoom()`,
+      `${this.count} commands of ${this.#bytes} bytes are pending; the limits are ${proposalsMax} ` +
+        `commands and ${proposalBytesMax} bytes: await earlier proposals or untilRoom()`,
     );
   }
 }
@@ -143,7 +143,7 @@ function tooLarge({ length }: Uint8Array): ClusterError | undefined {
 }
 
 const UNKNOWN_OUTCOMES = {
-  snapshot: 'this node was brought up by a snapshot, which may contain the command',
+  snapshot: 'this node caught up from a snapshot, which may contain the command',
   rebuild:
     "the command was executed, but this node's state is being rebuilt: its result is unknown",
 };

@@ -2,7 +2,7 @@ import type { LogIndex, ReadBasis, RequestId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { forgotten, type Forget, type Waiter } from './waiter.ts';
 
-/** Asks for a read index; the answer comes by `onReadIndex`. */
+/** Requests a read index, which is answered through `onReadIndex`. */
 export interface ReadIndexer {
   readIndex(basis: ReadBasis): RequestId;
 }
@@ -11,19 +11,16 @@ interface Reader extends Waiter<void> {
   readonly index: LogIndex;
 }
 
-/** Waits for an answer to which nobody listens any more. */
-const NOBODY: Waiter<LogIndex> = { resolve: () => undefined, reject: () => undefined };
+/** Takes the place of a waiter that has timed out or aborted. */
+const ABANDONED: Waiter<LogIndex> = { resolve: () => undefined, reject: () => undefined };
 
-/**
- * Those who wait until what they read is new enough: first for an index, then for its being
- * applied.
- */
+/** Pending reads. Each waits first for its read index, then for that index to be applied. */
 export class Reads {
   readonly #readsMax: number;
   readonly #indexer: ReadIndexer;
-  /** Wait for their index. */
+  /** Reads waiting for their index. */
   readonly #asked = new Map<RequestId, Waiter<LogIndex>>();
-  /** Wait until their index is applied. */
+  /** Reads waiting for their index to be applied. */
   readonly #readers = new Set<Reader>();
 
   constructor(readsMax: number, indexer: ReadIndexer) {
@@ -31,23 +28,21 @@ export class Reads {
     this.#indexer = indexer;
   }
 
-  /**
-   * What nobody waits for any more counts until it is answered: below, it is held for this long.
-   */
+  /** Includes abandoned reads until they are answered, because the consensus still holds them. */
   get count(): number {
     return this.#asked.size + this.#readers.size;
   }
 
-  /** Resolves with a read index, at once when it is known, applied or not. */
+  /** Resolves with a read index as soon as it is known, whether applied or not. */
   ask(basis: ReadBasis, waiter: Waiter<LogIndex>): Forget {
     if (this.count >= this.#readsMax) {
-      waiter.reject(new ClusterError('OVERLOADED', `${this.count} reads are under way`));
+      waiter.reject(new ClusterError('OVERLOADED', `${this.count} reads are pending`));
       return forgotten;
     }
     const requestId = this.#indexer.readIndex(basis);
     this.#asked.set(requestId, waiter);
     return () => {
-      if (this.#asked.has(requestId)) this.#asked.set(requestId, NOBODY);
+      if (this.#asked.has(requestId)) this.#asked.set(requestId, ABANDONED);
     };
   }
 

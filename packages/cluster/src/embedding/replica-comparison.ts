@@ -4,55 +4,53 @@ import { decodeReport, encodeReport, type Finding } from './comparison-report.ts
 import type { Applied } from './machine.ts';
 import { hashOf } from './structural-hash.ts';
 
-/** State machines that were given the same did not do the same. */
+/** Describes replicas that applied the same commands but got different results or states. */
 export interface Divergence {
-  /** The first command after which they are known to differ. */
+  /** The first command after which the replicas are known to differ. */
   readonly index: LogIndex;
-  /** Whether its results differ, or the states behind it. */
+  /** Whether the command's results differ, or the states after it. */
   readonly kind: Finding['kind'];
-  /** Nodes that came to something else than this one. */
+  /** The nodes that differ from this one. */
   readonly differing: readonly NodeId[];
   /**
-   * outvoted: a majority of the voters came to the same, and this node to something else. outvotes:
-   * this node came to the same as that majority. undecided: nobody has a majority.
+   * - outvoted: a majority of the voters agrees, and this node differs.
+   * - outvotes: this node agrees with the majority.
+   * - undecided: there is no majority.
    */
   readonly verdict: 'outvoted' | 'outvotes' | 'undecided';
 }
 
 export interface ComparisonOptions {
-  /** The id of this node. */
   readonly nodeId: NodeId;
-  /** results: what commands return. state: the whole state too, every so many entries. */
+  /** results: command results. state: also the whole state, every `stateEvery` entries. */
   readonly what: 'results' | 'state';
   readonly stateEvery: number;
-  /** Ids of the nodes that vote at the moment, this one among them if it does. */
+  /** The current voters, including this node if it is one. */
   readonly voters: () => readonly NodeId[];
 }
 
-/** One number for each index and kind. */
+/** A unique number for each index and kind. */
 const keyOf = ({ index, kind }: Pick<Finding, 'index' | 'kind'>): number =>
   index * 2 + (kind === 'state' ? 1 : 0);
 
 /**
- * Compares what this node's state machine came to with what the others' did. It is for development:
- * it hashes every result. All nodes compare with all, so nobody decides for anybody else.
+ * Compares this node's state machine with its peers'. Meant for development, because it hashes
+ * every result. Every node compares itself with all others and decides only for itself.
  */
 export class ReplicaComparison {
   readonly #options: ComparisonOptions;
   /** This node's own findings by key, oldest first. */
   readonly #own = new Map<number, Finding>();
   #unreported: Finding[] = [];
-  /** Hashes of others, by key, oldest first. */
+  /** The peers' hashes by key, oldest first. */
   readonly #others = new Map<NodeId, Map<number, number>>();
-  /** The first of this node's that is not another's, behind `#settledIndex`. */
+  /** This node's first finding after `#settledIndex` that differs from a peer's. */
   #first: Finding | undefined;
-  /**
-   * Where the newest difference lies in which this node was right: others may come, and count anew.
-   */
+  /** Index of the latest difference in which this node was right. Later ones are judged afresh. */
   #settledIndex: LogIndex = 0;
-  /** It was judged, and not decided: others may be heard yet. */
-  #isSecondLook = false;
-  #toldVerdict: Divergence['verdict'] | undefined;
+  /** True after one check without a majority. More peers may report before the next. */
+  #isSecondCheck = false;
+  #reportedVerdict: Divergence['verdict'] | undefined;
 
   /** The majority of the last verdict. */
   majority: readonly NodeId[] = [];
@@ -66,7 +64,7 @@ export class ReplicaComparison {
     this.#add({ index, kind: 'result', hash });
   }
 
-  /** Whether `onState` is to be called for this index. */
+  /** True if `onState` must be called for this index. */
   isStateDue(index: LogIndex): boolean {
     return this.#options.what === 'state' && index % this.#options.stateEvery === 0;
   }
@@ -75,16 +73,16 @@ export class ReplicaComparison {
     this.#add({ index, kind: 'state', hash });
   }
 
-  /** The state was replaced by a snapshot: what this node came to before is not about it. */
+  /** A snapshot has replaced the state, so this node's earlier findings are obsolete. */
   onRestored(): void {
     this.#own.clear();
     this.#unreported = [];
     this.#first = undefined;
-    this.#isSecondLook = false;
-    this.#toldVerdict = undefined;
+    this.#isSecondCheck = false;
+    this.#reportedVerdict = undefined;
   }
 
-  /** What to tell the others since the last time; undefined when there is nothing. */
+  /** Encodes the findings since the last call; undefined if there are none. */
   report(): Uint8Array | undefined {
     if (this.#unreported.length === 0) return undefined;
     const report = encodeReport(this.#unreported);
@@ -104,25 +102,25 @@ export class ReplicaComparison {
     }
   }
 
-  /** What is new about the first difference that was found; called now and then. */
+  /** Returns the verdict on the first difference, if it has changed. Called periodically. */
   judge(): Divergence | undefined {
     const divergence = this.#first === undefined ? undefined : this.#judge(this.#first);
-    if (divergence === undefined || divergence.verdict === this.#toldVerdict) return undefined;
-    this.#toldVerdict = divergence.verdict;
+    if (divergence === undefined || divergence.verdict === this.#reportedVerdict) return undefined;
+    this.#reportedVerdict = divergence.verdict;
     if (divergence.verdict === 'outvotes') this.#settle(divergence);
     return divergence;
   }
 
   #settle({ index, differing }: Divergence): void {
     this.#settledIndex = index;
-    this.#toldVerdict = undefined;
-    this.#lookFurther(differing);
+    this.#reportedVerdict = undefined;
+    this.#findNextDifference(differing);
   }
 
-  /** Looks for the next difference, to others than those who were found to be wrong just now. */
-  #lookFurther(wrong: readonly NodeId[]): void {
+  /** Finds the next difference, ignoring the nodes that were just found to be wrong. */
+  #findNextDifference(wrong: readonly NodeId[]): void {
     this.#first = undefined;
-    this.#isSecondLook = false;
+    this.#isSecondCheck = false;
     for (const [id, theirs] of this.#others) {
       if (wrong.includes(id)) continue;
       for (const [key, hash] of theirs) {
@@ -157,20 +155,20 @@ export class ReplicaComparison {
       if (hash !== undefined) opinions.set(id, hash);
     }
     const differing = [...opinions].filter(([, hash]) => hash !== first.hash).map(([id]) => id);
-    // Too long ago: what they came to there is not kept any more.
+    // The peers' hashes for that index have been evicted.
     if (differing.length === 0) {
-      this.#lookFurther([]);
+      this.#findNextDifference([]);
       return undefined;
     }
     const { index, kind } = first;
     const verdict = this.#verdict(first.hash, opinions);
     if (verdict !== undefined) return { index, kind, differing, verdict };
-    if (this.#isSecondLook) return { index, kind, differing, verdict: 'undecided' };
-    this.#isSecondLook = true;
+    if (this.#isSecondCheck) return { index, kind, differing, verdict: 'undecided' };
+    this.#isSecondCheck = true;
     return undefined;
   }
 
-  /** Undefined as long as nobody has a majority. */
+  /** Returns undefined while there is no majority. */
   #verdict(
     own: number,
     opinions: ReadonlyMap<NodeId, number>,

@@ -8,17 +8,16 @@ interface GuardOptions {
   readonly comparison: ReplicaComparison;
   readonly consensus: Pick<ConsensusClient, 'nodeId' | 'sendToPeers' | 'every' | 'rebuild'>;
   readonly onDivergence: (divergence: Divergence, message: string) => void;
-  /** This node is wrong, and gets the majority's state. */
+  /** This node has diverged and will receive the majority's state. */
   readonly onRebuild: () => void;
-  /** This node is wrong, and has to stop. */
+  /** This node has diverged and must stop. */
   readonly onOutvoted: (error: ClusterError) => void;
 }
 
 /**
- * Tells the others what this node's state machine came to, again and again, and acts on what it
- * hears.
+ * Periodically sends this node's hashes to its peers, and acts on any divergence.
  *
- * @returns ends it
+ * @returns a function that stops it
  */
 export function guardReplicas(options: GuardOptions): () => void {
   const { comparison, consensus, onDivergence, onRebuild, onOutvoted } = options;
@@ -41,19 +40,19 @@ function describe(nodeId: NodeId, { index, kind, differing }: Divergence): strin
   const others = `node${differing.length === 1 ? '' : 's'} ${differing.join(', ')}`;
   const what =
     kind === 'result'
-      ? `the command at index ${index} had another result on node ${nodeId} than on ${others}`
-      : `the state behind index ${index} is another on node ${nodeId} than on ${others}`;
+      ? `the command at index ${index} had a different result on node ${nodeId} than on ${others}`
+      : `the state after index ${index} differs between node ${nodeId} and ${others}`;
   return (
-    `${what}: the state machine is not deterministic (a clock, chance, something local, or what ` +
-    `snapshot() left out), or the nodes run different versions of it`
+    `${what}: the state machine is not deterministic (it uses a clock, randomness, local state, or data that ` +
+    `snapshot() omits), or the nodes run different versions of it`
   );
 }
 
 const CONSEQUENCES: Readonly<Record<Divergence['verdict'] | 'rebuilt', string>> = {
-  rebuilt: 'A majority agrees on another one, so this node rebuilds its state from theirs',
+  rebuilt: 'This node differs from the majority, so it rebuilds its state from theirs',
   outvoted:
-    'A majority agrees on another one, so this node has stopped. Move its data directory away when the ' +
-    'state machine is repaired: its state is then built from the others',
-  outvotes: 'A majority agrees with this node: the other will rebuild its state, or stop',
-  undecided: 'Nobody has a majority, so all go on, with states that differ',
+    'This node differs from the majority, so it has stopped. Move its data directory away once the ' +
+    'state machine is fixed: the node then copies its state from the others',
+  outvotes: 'A majority agrees with this node: the other node will rebuild its state or stop',
+  undecided: 'There is no majority, so all nodes continue with different states',
 };

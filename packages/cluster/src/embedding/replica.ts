@@ -12,10 +12,10 @@ import type { SnapshotCheck } from './snapshot-check.ts';
 export interface ReplicaOptions<Query> {
   readonly comparison?: ReplicaComparison | undefined;
   readonly snapshotCheck?: SnapshotCheck<Query> | undefined;
-  /** Ids of entries that are not given to the state machine. */
+  /** Ids of entries to skip. */
   readonly skipEntries?: readonly string[] | undefined;
   readonly onEvent?: ((text: string) => void) | undefined;
-  /** Sees what `snapshot` throws, before the consensus reports it. */
+  /** Receives errors of `snapshot` before the consensus reports them. */
   readonly onSnapshotError?: (error: SnapshotFailure) => void;
 }
 
@@ -26,8 +26,8 @@ interface Node {
 }
 
 /**
- * Runs entries, snapshots and restores on this node's state machine, and the checks that are turned
- * on. Whatever the state machine throws goes no further than this node.
+ * Applies entries, snapshots and restores to this node's state machine, and runs the enabled
+ * checks. Exceptions of the state machine affect only this node.
  */
 export class Replica<Command, Result, Query, Answer> {
   readonly #machine: Machine<Command, Result, Query, Answer>;
@@ -47,7 +47,7 @@ export class Replica<Command, Result, Query, Answer> {
     this.#skippedIndexes = new Set(options.skipEntries?.map((id) => Number.parseInt(id, 10)));
   }
 
-  /** Applies the batch's current command. Undefined when that has stopped the node. */
+  /** Applies the batch's current command. Returns undefined if that stopped the node. */
   apply(batch: CommittedBatch): Applied<Result> | undefined {
     const { comparison, snapshotCheck } = this.#options;
     let applied: Applied<Result>;
@@ -70,7 +70,7 @@ export class Replica<Command, Result, Query, Answer> {
     this.#guard({ where: 'digest()' }, () => comparison.onState(index, this.#machine.hashState()));
   }
 
-  /** The check waits for a real snapshot to end, whose generator does not expect a restore. */
+  /** The check waits for any real snapshot to finish, whose generator does not expect a restore. */
   afterBatch(): void {
     const { snapshotCheck } = this.#options;
     if (snapshotCheck?.isDue !== true || this.#snapshots.isOpen) return;
@@ -100,6 +100,7 @@ export class Replica<Command, Result, Query, Answer> {
     this.#options.comparison?.onRestored();
   }
 
+  /** Replicas compare the messages of these rejections, so they must not change between releases. */
   #execute(batch: CommittedBatch): Applied<Result> {
     const { index, term, origin, timeMs } = batch;
     if (this.#skippedIndexes.has(index) && this.#options.skipEntries?.includes(entryId(batch))) {
@@ -118,7 +119,7 @@ export class Replica<Command, Result, Query, Answer> {
     return this.#machine.apply(command, { index, term, origin, timeMs });
   }
 
-  /** A snapshot changes nothing, so the node outlives its failure. */
+  /** A snapshot changes no state, so its failure does not stop the node. */
   #snapshotStep<T>(step: () => T): T {
     if (this.#node.hasFailed()) throw new SnapshotFailure('the node has stopped');
     try {

@@ -4,8 +4,7 @@ import type { Forget, Waiter } from './waiter.ts';
 
 /**
  * Holds back stale reads after a restart until the state has every entry that the previous run may
- * have applied. After a crash the last entries of the log may or may not have been committed, and
- * only a leader can tell.
+ * have applied. After a crash, only a leader knows whether the last entries were committed.
  */
 export class RestartBarrier {
   #recovered: Recovered | undefined;
@@ -30,7 +29,7 @@ export class RestartBarrier {
     this.#waiting.clear();
   }
 
-  /** For a barrier that is not open yet. */
+  /** Call only while the barrier is closed. */
   wait(waiter: Waiter<void>): Forget {
     this.#waiting.add(waiter);
     return () => this.#waiting.delete(waiter);

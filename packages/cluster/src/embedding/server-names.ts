@@ -1,4 +1,4 @@
-/* The names that a server's YAML and the command line have for what the library has too. */
+/* Alternative names that match the server's YAML and command line. */
 import type { NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { versionText, type Members } from '../membership/members.ts';
@@ -11,7 +11,7 @@ export interface NodeOptions<
   Query = never,
   Answer = unknown,
 > extends Omit<ClusterOptions<Command, Result, Query, Answer>, 'id' | 'start'> {
-  /** This node; one of `peers`. */
+  /** This node's id. Must be in `peers`. */
   readonly nodeId: NodeId;
   /** True on a new node of a running cluster: it waits until `addNode` is called for it. */
   readonly join?: boolean;
@@ -25,7 +25,7 @@ export interface ReportedMembers extends Members {
 
 const reports = new WeakMap<Members, ReportedMembers>();
 
-/** The same object for the same list, so that callers can compare with `===`. */
+/** Returns the same object for the same members, so that callers can compare with `===`. */
 export function reported(members: Members): ReportedMembers {
   const report = reports.get(members) ?? { ...members, versionText: versionText(members.version) };
   reports.set(members, report);
@@ -40,7 +40,7 @@ export function asClusterOptions<Command, Result, Query, Answer>(
   if (typeof given !== 'object' || given === null || !('nodeId' in given)) return given;
   const { nodeId, join = false, ...rest } = given;
   if ('id' in rest || 'start' in rest) {
-    throw new ClusterError('BAD_OPTIONS', 'give nodeId and join, or id and start, not a mix');
+    throw new ClusterError('BAD_OPTIONS', 'use either nodeId and join, or id and start, not a mix');
   }
   if (typeof join !== 'boolean')
     throw new ClusterError('BAD_OPTIONS', 'join must be true or false');

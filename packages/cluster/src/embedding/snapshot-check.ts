@@ -18,16 +18,17 @@ type Checked<Query> = Pick<
 >;
 
 /**
- * Tries a state machine's `snapshot` and `restore` long before the log is large enough to need them.
+ * Tests a state machine's `snapshot` and `restore` long before the log is large enough to need
+ * them.
  *
- * There is only one instance, so it is restored in place. A broken pair may damage the state in
- * memory that way, which is why only the empty state and the first commands of a new log are tried.
- * The methods throw what is wrong.
+ * There is only one instance, so it is restored in place. A bug in these methods may therefore
+ * damage the state in memory, which is why only the empty state and the first commands of a new log
+ * are tested. The methods throw if a test fails.
  */
 export class SnapshotCheck<Query> {
   readonly #machine: Checked<Query>;
   readonly #warn: (message: string) => void;
-  /** The snapshot of the new state machine; undefined when no further check follows. */
+  /** The snapshot of the empty state; undefined once checking has ended. */
   #empty: Chunks | undefined;
   #commands = 0;
   #dueAt = 1;
@@ -89,7 +90,7 @@ export class SnapshotCheck<Query> {
     const fields = fieldHashes(this.#machine);
     this.#restore(empty);
     if (fingerprint(this.#take() ?? []) === fingerprint(chunks)) {
-      throw new Error('restore() does not replace the state: it keeps what was there');
+      throw new Error('restore() does not replace the state: it keeps the old contents');
     }
     this.#restore(chunks);
     const changed = stable.find(({ read, before }) => read() !== before);
@@ -99,7 +100,7 @@ export class SnapshotCheck<Query> {
     this.#compareFields(fields);
   }
 
-  /** Ways to observe the state. The caller leaves out those that vary by themselves. */
+  /** Ways to observe the state. The caller skips those whose values are unstable. */
   #probes(): readonly { readonly name: string; readonly read: () => unknown }[] {
     const machine = this.#machine;
     const whole =
@@ -125,7 +126,7 @@ export class SnapshotCheck<Query> {
     this.end();
   }
 
-  /** Undefined for a state that is too large to check. */
+  /** Returns undefined if the state is too large to check. */
   #take(): Chunks | undefined {
     const chunks: Uint8Array[] = [];
     let bytes = 0;
@@ -139,13 +140,13 @@ export class SnapshotCheck<Query> {
 
   #restore(chunks: Chunks): void {
     const sink = this.#machine.restore();
-    demandDone('restore()', sink);
-    for (const chunk of chunks) demandDone('restore().write()', sink.write(chunk.slice()));
-    demandDone('restore().end()', sink.end());
+    checkSynchronous('restore()', sink);
+    for (const chunk of chunks) checkSynchronous('restore().write()', sink.write(chunk.slice()));
+    checkSynchronous('restore().end()', sink.end());
   }
 }
 
-function demandDone(call: string, result: unknown): void {
+function checkSynchronous(call: string, result: unknown): void {
   if (isThenable(result)) throw new TypeError(`${call} returned a promise: it must be synchronous`);
 }
 
@@ -167,7 +168,7 @@ function answerHash<Query>(machine: Checked<Query>, query: Query): number {
   }
 }
 
-/** Of the public fields that hold objects. A number is more often a counter than lost state. */
+/** Hashes the public fields that hold objects. A number is more often a counter than state. */
 function fieldHashes(machine: object): ReadonlyMap<string, number> {
   const fields = Object.entries(machine).filter(([, value]) => typeof value === 'object');
   return new Map(fields.map(([name, value]) => [name, hashOf(value)]));

@@ -1,11 +1,11 @@
 /*
- * The snapshot of an embedded state machine, as chunks that are small enough for the log:
+ * Splits an embedded state machine's snapshot into pieces that are small enough to store:
  *
- *   first:  'BWSM' | format u8 = 1
- *           'BWSM' | format u8 = 2 | version u32     after a command that needed version 2 or higher
- *   others: kind u8 | bytes       kind 1: more of the state machine's chunk follows; 0: its end
+ *     first:  'BWSM' | format u8 = 1
+ *             'BWSM' | format u8 = 2 | version u32   after a command that needed version 2 or higher
+ *     others: kind u8 | bytes                        kind 1: the chunk continues; 0: it ends
  *
- * So a state machine gets its own chunks back, whatever their size.
+ * The state machine gets its original chunks back, whatever their size.
  */
 import { assert } from '../assert.ts';
 import { readUint32, writeUint32 } from '../command.ts';
@@ -19,8 +19,8 @@ const MORE = 1;
 const PIECE_BYTES_MAX = LIMITS.snapshotChunkBytesMax - 1;
 
 /**
- * Pulls the first chunk at once, so that a generator that copies its state first does that at the
- * moment of the snapshot, and each further one only when all pieces of the last are taken.
+ * Pulls the first chunk at once, so that a generator copies its state at the moment of the
+ * snapshot. Each later chunk is pulled only when all pieces of the previous one are consumed.
  *
  * @param version the lowest version of the state machine that can restore it
  */
@@ -67,14 +67,14 @@ function* piecesOf(
   }
 }
 
-/** Takes the pieces, and gives the sink the chunks. */
+/** Reassembles pieces into chunks for the sink. */
 export class SnapshotPieces {
   readonly #sink: RestoreSink;
   readonly #onVersion: (version: number) => void;
   #hasHeader = false;
   #pieces: Uint8Array[] = [];
 
-  /** @param onVersion gets the version that the snapshot needs, before the sink gets a chunk */
+  /** @param onVersion receives the version that the snapshot needs, before the first chunk */
   constructor(sink: RestoreSink, onVersion: (version: number) => void = () => undefined) {
     this.#onVersion = onVersion;
     this.#sink = sink;

@@ -1,12 +1,9 @@
 import { isDate, isMap, isSet } from 'node:util/types';
 import { isError } from '../traits.ts';
 
-/** Deeper than that nothing is looked at: a value may hold itself. */
+/** Limits recursion, because a value may contain itself. */
 const DEPTH_MAX = 32;
-/**
- * No more values are looked at: those that hold each other, or one many times over, unfold without
- * end.
- */
+/** Limits the work for values with circular or heavily shared references. */
 const VALUES_MAX = 10_000;
 const FNV_PRIME = 0x01000193;
 const FNV_START = 0x811c9dc5;
@@ -14,11 +11,10 @@ const FNV_START = 0x811c9dc5;
 const scratch = new DataView(new ArrayBuffer(8));
 
 /**
- * A 32-bit hash of whatever a state machine returns (FNV-1a): equal for values that are built
- * alike, in whatever order the fields of objects were set. Of a value with very many parts, only
- * the first count.
+ * Computes a 32-bit structural hash (FNV-1a) of any value, ignoring the order of object keys. Only
+ * the first parts of a very large value count.
  *
- * @throws whatever a getter in it does
+ * @throws the errors of the value's getters
  */
 export function hashOf(value: unknown): number {
   const hash = new StructuralHash();
@@ -26,14 +22,14 @@ export function hashOf(value: unknown): number {
   return hash.sum;
 }
 
-/** The same of a text. */
+/** Hashes a string. */
 export function hashOfText(text: string): number {
   const hash = new StructuralHash();
   hash.addText(text);
   return hash.sum;
 }
 
-/** The same of the chunks' bytes as a Latin-1 text, without joining them. */
+/** Hashes the chunks as one Latin-1 string, without concatenating them. */
 export function hashOfChunks(chunks: Iterable<Uint8Array>): number {
   const hash = new StructuralHash();
   for (const chunk of chunks) for (const byte of chunk) hash.addUnit(byte);

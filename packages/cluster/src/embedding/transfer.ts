@@ -11,9 +11,7 @@ interface Transfer {
   };
 }
 
-/**
- * Has the leader, which this node has to be, hand over to `target`; resolves when that one leads.
- */
+/** Transfers leadership from this node to `target`. Resolves when `target` is the leader. */
 export function transferTo(target: NodeId, transfer: Transfer, waiter: Waiter<void>): Forget {
   const { service } = transfer;
   let forget = forgotten;
@@ -22,7 +20,7 @@ export function transferTo(target: NodeId, transfer: Transfer, waiter: Waiter<vo
     forget = service.transferLeadership(target, { resolve: onOutcome, reject });
   };
   const onOutcome = (outcome: TransferOutcome): void => {
-    // How long it may take is for the caller to say.
+    // Retry: the caller's timeout decides when to give up.
     if (outcome === 'tookTooLong') return ask();
     const error = errorOf(outcome, target, transfer);
     if (error === undefined) waiter.resolve();
@@ -32,7 +30,7 @@ export function transferTo(target: NodeId, transfer: Transfer, waiter: Waiter<vo
   return () => forget();
 }
 
-/** Undefined when `target` leads. */
+/** Returns undefined if `target` is the leader. */
 function errorOf(
   outcome: TransferOutcome,
   target: NodeId,
@@ -45,10 +43,10 @@ function errorOf(
     return new ClusterError('TRANSFER_FAILED', message);
   }
   if (outcome === 'notLeading') {
-    const who = leaderId === NO_NODE ? 'nobody leads' : `node ${leaderId} leads: ask it`;
-    return new ClusterError('NOT_LEADER', `leadership is not node ${consensus.nodeId}'s: ${who}`);
+    const who = leaderId === NO_NODE ? 'there is no leader' : `the leader is node ${leaderId}`;
+    return new ClusterError('NOT_LEADER', `node ${consensus.nodeId} is not the leader: ${who}`);
   }
   const { voters } = consensus.status.raft.membership;
-  const message = `node ${target} is none of the voters ${voters.join(', ')}`;
+  const message = `node ${target} is not one of the voters ${voters.join(', ')}`;
   return new ClusterError('TRANSFER_FAILED', message);
 }

@@ -14,7 +14,7 @@ function replicasOf({ members, raft }: NodeStatus): readonly Member[] {
   return [...members.members, ...members.leaving.filter(({ id }) => replicating.has(id))];
 }
 
-/** The lowest version of the state machine among the members; 1 on a node that has yet to join. */
+/** The lowest state machine version among the members; 1 until this node has joined. */
 export function lowestVersion(status: NodeStatus): number {
   const versions = replicasOf(status).map(versionOf);
   return versions.length === 0 ? FIRST_VERSION : Math.min(...versions);
@@ -28,10 +28,10 @@ interface Queued<Result> {
 }
 
 /**
- * Refuses a command that some member's state machine is too old for.
+ * Rejects commands that some member's state machine is too old for.
  *
- * Nodes that have just started have yet to report their versions. Until they have had the time, such
- * a command waits instead, and so do the commands after it, which keeps their order.
+ * Nodes that have just started need time to report their versions. Until then such a command is
+ * queued instead, as are the commands after it, to preserve their order.
  */
 export class VersionGate<Result> {
   readonly #consensus: Pick<Consensus, 'status'>;
@@ -40,7 +40,7 @@ export class VersionGate<Result> {
   #phase: 'leaderless' | 'reporting' | 'reported';
   #timer: Timer;
 
-  /** @param ownVersion no command of this node needs a higher one */
+  /** @param ownVersion the highest version that this node's commands can need */
   constructor(
     ownVersion: number,
     consensus: Pick<Consensus, 'status'>,
@@ -61,7 +61,7 @@ export class VersionGate<Result> {
     return () => queued.forget();
   }
 
-  /** A leader serves, so the members can report. */
+  /** A leader is serving, so the members can report their versions. */
   onServing(): void {
     if (this.#phase !== 'leaderless') return;
     this.#phase = 'reporting';
@@ -79,7 +79,7 @@ export class VersionGate<Result> {
     }
   }
 
-  /** The queued commands were never proposed. */
+  /** Rejects the queued commands, which were never proposed. */
   end(failure: ClusterError): void {
     clearTimer(this.#timer);
     this.#phase = 'reported';

@@ -1,20 +1,20 @@
-/** Upper bounds of the buckets in ms, inclusive; one more bucket holds what is longer. */
+/** Inclusive upper bounds of the buckets in ms. One more bucket holds longer durations. */
 export const DURATION_BOUNDS_MS = [
   1, 2, 3, 5, 7, 10, 15, 20, 30, 50, 75, 100, 200, 300, 500, 1_000, 2_000, 5_000, 10_000,
 ] as const;
 
-/** What was counted: as Prometheus has it, but for the buckets, which are not cumulative. */
+/** Like a Prometheus histogram, except that the buckets are not cumulative. */
 export interface DurationCounts {
-  /** One more than DURATION_BOUNDS_MS has. */
+  /** One more element than DURATION_BOUNDS_MS. */
   readonly buckets: readonly number[];
   readonly count: number;
   readonly sumMs: number;
-  /** 0 while nothing was counted. */
+  /** 0 if `count` is 0. */
   readonly minMs: number;
   readonly maxMs: number;
 }
 
-/** Counts durations by fixed buckets. */
+/** Counts durations in fixed buckets. */
 export class DurationHistogram {
   readonly #buckets: number[] = new Array<number>(DURATION_BOUNDS_MS.length + 1).fill(0);
   #count = 0;

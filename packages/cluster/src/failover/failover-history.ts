@@ -4,14 +4,14 @@ import { DurationHistogram } from './duration-histogram.ts';
 import type { Failover, FailoverCause, FailoverPhase } from './failover.ts';
 import { FAILOVER_CAUSES, FAILOVER_PHASES } from './failover.ts';
 
-/** What one node has seen of changes of leadership since it started; a restart forgets it. */
+/** The leader changes that one node has seen since it started. */
 export interface FailoverReport {
-  /** The newest LIMITS.failoversKept, oldest first; the node's own start is the first of all. */
+  /** The last 100, oldest first. The node's own start counts as the first. */
   readonly recent: readonly Failover[];
-  /** Durations of all since the start, without the start itself. */
+  /** Durations of all changes, excluding the node's own start. */
   readonly totalMs: DurationCounts;
   readonly phasesMs: Readonly<Record<FailoverPhase, DurationCounts>>;
-  /** The durations again, by cause; those that never came up are there too. */
+  /** The same durations by cause, including causes that never occurred. */
   readonly byCauseMs: ReadonlyMap<FailoverCause, DurationCounts>;
 }
 
@@ -26,7 +26,7 @@ export class FailoverHistory {
     catchUp: new DurationHistogram(),
     serve: new DurationHistogram(),
   };
-  /** A start is none of them. */
+  /** 'start' is not among these causes. */
   readonly #byCause: ReadonlyMap<FailoverCause, DurationHistogram> = new Map(
     FAILOVER_CAUSES.map((cause) => [cause, new DurationHistogram()]),
   );
@@ -44,7 +44,7 @@ export class FailoverHistory {
     for (const phase of FAILOVER_PHASES) this.#phases[phase].add(failover.phasesMs[phase]);
   }
 
-  /** The same one until there is a new failover. */
+  /** Returns the same object until there is a new failover. */
   report(): FailoverReport {
     return (this.#report ??= this.#makeReport());
   }

@@ -7,7 +7,7 @@ import type { PeerMessage } from '../wire/peer-message.ts';
 import type { Failover, FailoverCause, FailoverPhase } from './failover.ts';
 import { FAILOVER_PHASES } from './failover.ts';
 
-/** A change that is under way, and when each of its phases ended, so far. */
+/** A leader change in progress, with the end times of its phases so far. */
 interface Change {
   readonly cause: FailoverCause;
   readonly beganMs: number;
@@ -21,19 +21,19 @@ export interface TimelineOptions {
   readonly clock: Clock;
   /** The newest term that this node knew when it started. */
   readonly term: Term;
-  /** Between two heartbeats of a leader. */
+  /** The heartbeat interval. */
   readonly beatMs: number;
-  /** Whether writes wait at this node. */
+  /** Returns true if writes are waiting at this node. */
   readonly hasWaiting: () => boolean;
-  /** Since that node was heard; undefined when that is not known. */
+  /** Time since that node was last heard, if known. */
   readonly silentMsOf: (peer: NodeId) => number | undefined;
-  /** A change has come to its end. */
+  /** Called when a leader change has completed. */
   readonly onFailover: (failover: Failover) => void;
 }
 
 /**
- * Watches one node's changes of leadership and notes how long each of their phases took. What is
- * suspected and comes to nothing (the same leader is heard again in the same term) leaves no trace.
+ * Records the duration of each phase of the leader changes that a node sees. A suspicion that ends
+ * with the same leader in the same term is not recorded.
  */
 export class FailoverTimeline {
   readonly #options: TimelineOptions;
@@ -52,7 +52,7 @@ export class FailoverTimeline {
     this.#begin('start', this.#heardMs);
   }
 
-  /** A peer's message, before it is acted upon. */
+  /** Called before a peer's message is handled. */
   onMessage(message: PeerMessage): void {
     if (message.from === this.#leaderId) this.#heardMs = this.#options.clock.nowMs();
     if (message.type === 'RequestVote' && message.isTransfer) this.onSuspected('transfer');
@@ -62,27 +62,27 @@ export class FailoverTimeline {
     this.onCampaign();
   }
 
-  /** This node suspects its leader from now on; as leader, it is about to hand over. */
+  /** This node has started suspecting its leader or, as the leader, is about to hand over. */
   onSuspected(cause: FailoverCause): void {
     if (this.#change !== undefined) return;
     this.#begin(cause, cause === 'silence' ? this.#silentSinceMs() : this.#options.clock.nowMs());
   }
 
   /**
-   * What has left the leader in its place has come to nothing: a hand-over that was given up, the
-   * late word of an earlier one, a suspicion that the next message ended.
+   * Discards a change that left the leader in place: an abandoned handover, a late message of an
+   * earlier one, or a suspicion that the next message ended.
    */
   afterWork(core: Pick<RaftNode, 'leaderId' | 'term' | 'transferTarget'>): void {
     if (this.#change === undefined || core.transferTarget !== NO_NODE) return;
     this.#forgetIfStill(core.leaderId, core.term);
   }
 
-  /** Somebody campaigns: this node, or another one that asks for its vote. */
+  /** This node has started a campaign, or received a vote request. */
   onCampaign(): void {
     this.#end('suspect');
   }
 
-  /** Another leader or none, another term or role, or it begins to serve here. */
+  /** The leader, term, role or serving state has changed. */
   onLeadership(leadership: Leadership): void {
     const { role, term, leaderId } = leadership;
     const isSame = leaderId === this.#leaderId && term === this.#term;
@@ -97,26 +97,26 @@ export class FailoverTimeline {
     if (this.#change?.endedMs.catchUp !== undefined) this.#finish(this.#change);
   }
 
-  /** A peer may miss the leader sooner than this node does, whose writes have waited as long. */
+  /** A peer may suspect the leader before this node does, although writes here waited as long. */
   #isLeaderSilent(): boolean {
     const { clock, beatMs } = this.#options;
     const silentMs = clock.nowMs() - this.#silentSinceMs();
     return this.#role !== 'leader' && silentMs > LIMITS.reportedSilenceBeats * beatMs;
   }
 
-  /** The leader of a group at rest sends it nothing: its node is heard instead. */
+  /** The leader of a quiescent group sends nothing, so messages from its node count instead. */
   #silentSinceMs(): number {
     const { clock, silentMsOf } = this.#options;
     return Math.max(this.#heardMs, clock.nowMs() - (silentMsOf(this.#leaderId) ?? Infinity));
   }
 
-  /** The cause of a change that nothing announced. */
+  /** Infers the cause of a change that began without a suspicion here. */
   #causeOf(role: Role, term: Term): FailoverCause {
     if (role === 'preCandidate' || this.#isLeaderSilent()) return 'silence';
     return this.#role === 'leader' && term === this.#term ? 'lost quorum' : 'campaign';
   }
 
-  /** There is no change if this leader is the one that was suspected, in the same term. */
+  /** Discards the change if the suspected leader still leads the same term. */
   #forgetIfStill(leaderId: NodeId, term: Term): void {
     const change = this.#change;
     if (change === undefined || leaderId === NO_NODE) return;
@@ -141,7 +141,7 @@ export class FailoverTimeline {
       this.#end('confirm');
     }
     if (leaderId !== this.#leaderId || term !== this.#term) {
-      // Another leader than the one that was known, or that one is lost again before it served.
+      // The leader has changed, or was lost again before it served.
       const { suspect, confirm } = change.endedMs;
       change.endedMs = {
         ...(suspect !== undefined && { suspect }),
@@ -183,7 +183,7 @@ export class FailoverTimeline {
   }
 }
 
-/** A phase that was not seen took no time: the next one began with it. */
+/** A phase that was not observed has zero duration. */
 function durationsOf({ beganMs, endedMs }: Change): Record<FailoverPhase, number> {
   const durations = { suspect: 0, confirm: 0, elect: 0, catchUp: 0, serve: 0 };
   let fromMs = beganMs;

@@ -1,10 +1,10 @@
 import type { NodeId, Term } from '@bellwether/raft';
 
-/** What a failover goes through, in this order (see docs/reference/glossary.md). */
+/** The phases of a failover, in order (see docs/reference/glossary.md). */
 export const FAILOVER_PHASES = ['suspect', 'confirm', 'elect', 'catchUp', 'serve'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
 
-/** The causes of real changes of leadership: see FailoverCause. */
+/** The causes of real leader changes: see FailoverCause. */
 export const FAILOVER_CAUSES = [
   'connection closed',
   'silence',
@@ -15,38 +15,37 @@ export const FAILOVER_CAUSES = [
 ] as const;
 
 /**
- * Why the leadership changed, as far as this node knows:
+ * The cause of a leader change, as far as this node knows.
  *
- * - start: it did not; this node began and found a leader, or elected one.
- * - connection closed: the leader's process ended, or the way to it.
- * - silence: nothing was heard of the leader for too long.
- * - stall: the leader could not write or not serve.
- * - transfer: the leader handed over, because it was told to or was stopped.
- * - lost quorum: this node led, and heard from no majority any more.
- * - campaign: another node had a reason; this one had noticed nothing.
+ * - start: not a change; this node started and found or elected a leader.
+ * - connection closed: the leader's process exited, or the connection to it broke.
+ * - silence: the leader was silent for too long.
+ * - stall: the leader could not write or serve.
+ * - transfer: the leader handed over, on request or because it was stopping.
+ * - lost quorum: this node was the leader and lost contact with the majority.
+ * - campaign: another node started an election; this one had noticed nothing.
  */
 export type FailoverCause = 'start' | (typeof FAILOVER_CAUSES)[number];
 
-/** One change of leadership as one node saw it. Times in ms, with fractions. */
+/** One leader change, as one node saw it. Times are in fractional ms. */
 export interface Failover {
   /** Counts this node's failovers since it started, from 1. */
   readonly number: number;
-  /** When it began, since 1970. */
+  /** Start time, in ms since 1970. */
   readonly beganAtMs: number;
   readonly cause: FailoverCause;
-  /** NO_NODE when none was known. */
+  /** 0 if no leader was known. */
   readonly oldLeaderId: NodeId;
   readonly oldTerm: Term;
   readonly newLeaderId: NodeId;
-  /**
-   * The one behind the old one was handed on; more than the next term with an election: the first
-   * was won by nobody.
-   */
+  /** Normally `oldTerm + 1`. Higher if an election had no winner. */
   readonly newTerm: Term;
   /**
-   * suspect: until somebody here or elsewhere campaigned; confirm: until the others had agreed, so
-   * that the term moved; elect: until a leader was known; catchUp: until all of earlier terms was
-   * applied here; serve: until the first write that had waited here was committed (0: none waited).
+   * - suspect: until some node campaigned.
+   * - confirm: until a majority agreed and the term advanced.
+   * - elect: until a leader was known.
+   * - catchUp: until all entries of earlier terms were applied here.
+   * - serve: until the first write that had waited here was committed; 0 if none waited.
    */
   readonly phasesMs: Readonly<Record<FailoverPhase, number>>;
   /** The sum of the phases. */

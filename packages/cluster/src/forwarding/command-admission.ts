@@ -3,14 +3,14 @@ import { commandIncarnation, commandOrigin, commandSequence } from '../command.t
 
 interface Origin {
   readonly incarnation: number;
-  /** The newest sequence taken in this term; they arrive in order. */
+  /** The newest sequence accepted in this term. Commands arrive in order. */
   sequence: number;
 }
 
 /**
- * The leader's side of forwarding: decides which of the commands that arrive are new. It remembers
- * within one term only. Of the terms before, an origin has seen everything by the time it sends, or
- * the leader has looked for itself (see `PendingCommands`).
+ * The leader's side of forwarding: deduplicates arriving commands. It remembers only the current
+ * term. For earlier terms, either the origin has seen all entries before it sends, or the leader
+ * has searched its log (see `PendingCommands`).
  */
 export class CommandAdmission {
   readonly #origins = new Map<NodeId, Origin>();
@@ -22,24 +22,24 @@ export class CommandAdmission {
     this.#origins.clear();
   }
 
-  /** Whether commands that were sent for `term` may be taken at all. */
+  /** True if commands sent for `term` may be accepted. */
   isFor(term: Term): boolean {
     return term === this.#term;
   }
 
-  /** Whether something of this origin was taken or met in this term. */
-  hasMet(id: NodeId, incarnation: number): boolean {
+  /** True if this origin's last sequence is known in this term. */
+  isKnownOrigin(id: NodeId, incarnation: number): boolean {
     return this.#origins.get(id)?.incarnation === incarnation;
   }
 
   /**
-   * The log of earlier terms holds everything of this origin up to `sequence`, and nothing else.
+   * Records that the log of earlier terms holds exactly this origin's commands up to `sequence`.
    */
   meet(id: NodeId, incarnation: number, sequence: number): void {
     this.#origins.set(id, { incarnation, sequence });
   }
 
-  /** Whether this command is new; if so it counts as taken. */
+  /** Returns true if the command is new, and records it. */
   take(data: Uint8Array): boolean {
     const id = commandOrigin(data);
     const incarnation = commandIncarnation(data);

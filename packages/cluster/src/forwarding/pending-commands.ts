@@ -12,8 +12,8 @@ interface PendingBatch {
 }
 
 /**
- * Sends commands to the leader of a term; on the leader's own node that is the core itself. None of
- * them is in the committed log up to `seenIndex`.
+ * Sends commands to the leader of a term, which may be this node. None of them is in the committed
+ * log up to `seenIndex`.
  */
 export type SendCommands = (
   leaderId: NodeId,
@@ -23,33 +23,32 @@ export type SendCommands = (
 ) => void;
 
 /**
- * The commands that were proposed through this node and have not been seen in the committed log,
- * in the order of their sequences. They are held while there is no leader, and resent when they may
- * have been lost, so that each is ordered exactly once:
+ * The commands proposed through this node that have not appeared in the committed log, in sequence
+ * order. They are held while there is no leader and resent when they may have been lost, so that
+ * each is ordered exactly once:
  *
- * - They are sent in a term after that term's first entry was committed here. By then every
- *   entry of earlier terms that will ever be committed has been seen, so what is still pending was
- *   lost with the old leader, and sending it again cannot double it.
- * - The oldest of them are sent as soon as the new leader is known: that saves a round of its log.
- *   They come with how much of the log was seen here. The leader's own log holds whatever else will
- *   ever be committed of earlier terms, so it finds there which of them it has, and takes the
- *   others; or none of them, if looking takes too long. They are all sent again as above, in case
- *   that they were not taken.
- * - And they go along with this node's vote already, to a candidate who takes them if it is
- *   elected: that saves the way there and back in which it would tell that it was, and a round of
- *   its log.
- * - A leader takes commands only for its own term (`CommandAdmission`), so a late copy of an
- *   earlier sending is refused.
- * - A snapshot from a peer may contain what was sent and hide its entries: whether those commands
- *   were executed can't be known any more, so they are given up, not sent again.
- * - Within a term a broken connection may have swallowed the newest ones: all are sent again, and
- *   the leader drops those that it has by their sequence.
+ * - They are sent in a term once that term's first entry is committed here. By then every entry of
+ *   earlier terms that will ever commit has been seen. So whatever is still pending was lost with
+ *   the old leader, and resending cannot duplicate it.
+ * - The oldest are sent as soon as the new leader is known, which saves one commit round. They
+ *   carry the index up to which the log was seen here. The leader's log holds everything else of
+ *   earlier terms that will ever commit, so it finds the ones that it has and accepts the rest, or
+ *   accepts none if the search would take too long. All are resent as above, in case they were not
+ *   accepted.
+ * - They are even piggybacked on this node's vote, and the candidate accepts them if it wins. That
+ *   saves the round trip of announcing the result, plus one commit round.
+ * - A leader accepts commands only for its own term (`CommandAdmission`), so a delayed copy from an
+ *   earlier term is refused.
+ * - A peer's snapshot may contain commands that were sent, and hide their entries. Their outcome is
+ *   unknown, so they are given up instead of resent.
+ * - Within a term, a broken connection may have lost the newest ones. All are resent, and the
+ *   leader drops duplicates by their sequence.
  */
 export class PendingCommands {
   readonly #send: SendCommands;
   readonly #batches: PendingBatch[] = [];
   #bytes = 0;
-  /** Or the candidate that this node voted for. */
+  /** The leader, or the candidate that this node voted for. */
   #leaderId: NodeId = NO_NODE;
   #term: Term = 0;
   /**
@@ -58,29 +57,29 @@ export class PendingCommands {
   #openTerm: Term;
   /** The committed log was seen up to here. */
   #seenIndex: LogIndex;
-  /** Commands up to here were given up; they may still come out of the log. */
+  /** Commands up to here were given up, but may still appear in the log. */
   #forgottenSequence = 0;
-  /** What may still be sent in this term before it is open. */
+  /** Bytes that may still be sent in this term before it is open. */
   #earlyBytesLeft = 0;
 
-  /** `start`: the snapshot from which this node starts, or zeros. */
+  /** @param start the snapshot from which this node starts, or zeros */
   constructor(start: EntryId, send: SendCommands) {
     this.#openTerm = start.term;
     this.#seenIndex = start.index;
     this.#send = send;
   }
 
-  /** Bytes that wait here. */
+  /** Bytes of pending commands. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Whether commands flow: a leader is known and the first entry of its term is committed here. */
+  /** True if a leader is known and the first entry of its term is committed here. */
   get isOpen(): boolean {
     return this.#leaderId !== NO_NODE && this.#openTerm === this.#term;
   }
 
-  /** Takes a batch from the service thread. */
+  /** Adds a batch from the service. */
   add(bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     const batch = { bytes, at: 0, isSent: false };
@@ -90,7 +89,7 @@ export class PendingCommands {
     else this.#sendEarly(batch);
   }
 
-  /** The core names another leader or term. */
+  /** The leader or the term has changed. */
   onLeader(leaderId: NodeId, term: Term): void {
     if (leaderId === this.#leaderId && term === this.#term) return;
     this.#leaderId = leaderId;
@@ -98,15 +97,12 @@ export class PendingCommands {
     this.#resend();
   }
 
-  /**
-   * This node's vote has just left. It waited for the disk: its term may be over, or decided, by
-   * now.
-   */
+  /** This node's vote was just sent. It waited for the disk, so its term may be over or decided. */
   onVoted(candidateId: NodeId, term: Term): void {
     if (term === this.#term && this.#leaderId === NO_NODE) this.onLeader(candidateId, term);
   }
 
-  /** The entry at `index` came out of the committed log; what is in it is told right behind. */
+  /** The entry at `index` is committed. The calls for its content follow directly. */
   onSeen(index: LogIndex): void {
     this.#seenIndex = index;
   }
@@ -119,7 +115,7 @@ export class PendingCommands {
     if (this.isOpen) this.#resend();
   }
 
-  /** The connection to `peer` is there again. */
+  /** The connection to `peer` has been re-established. */
   onConnected(peer: NodeId): void {
     if (peer === this.#leaderId) this.#resend();
   }
@@ -134,10 +130,10 @@ export class PendingCommands {
   }
 
   /**
-   * The state is replaced by a peer's snapshot, whose last entry is `last`. What was sent may be in
-   * it: it is given up. What was only held is not affected, and is in nobody's log.
+   * A peer's snapshot that ends at `last` replaces the state. Commands that were sent may be in it,
+   * so they are given up. Commands that were only held are in no log, and are unaffected.
    *
-   * @returns the newest sequence that was given up; undefined when there is none
+   * @returns the newest sequence that was given up, if any
    */
   onStateReplaced(last: EntryId): number | undefined {
     const before = this.#forgottenSequence;
@@ -151,7 +147,7 @@ export class PendingCommands {
     return this.#forgottenSequence > before ? this.#forgottenSequence : undefined;
   }
 
-  /** Goes on behind the first command of the first batch. */
+  /** Moves past the first command of the first batch. */
   #advance(batch: PendingBatch): void {
     batch.at += BATCH_ITEM_HEADER_BYTES + readUint32(batch.bytes, batch.at);
     if (batch.at < batch.bytes.length) return;
@@ -167,7 +163,7 @@ export class PendingCommands {
     }
   }
 
-  /** In order: behind one that does not go, none does. */
+  /** Preserves order: once a batch exceeds the budget, no later one is sent. */
   #sendEarly(batch: PendingBatch): void {
     this.#earlyBytesLeft -= batch.bytes.length;
     if (this.#earlyBytesLeft >= 0) this.#sendBatch(batch);

@@ -1,7 +1,7 @@
 /*
- * What several groups have to say in one turn, to a peer or across the channel:
+ * A bundle holds the messages of several groups from one turn, for a peer or the channel:
  *
- *   { group u32 | length u32 | body }*
+ *     { group u32 | length u32 | body }*
  *
  * Group 0 stands for the node itself.
  */
@@ -11,15 +11,15 @@ import { GROUP_LIMITS } from './limits.ts';
 
 export const THE_NODE: GroupId = 0;
 
-/** Collects items, and sends them when it is told to or is full. */
+/** Collects items, and sends them on `flush` or when it is full. */
 export class Bundle {
   readonly #send: (bytes: Uint8Array) => void;
   readonly #onFirst: () => void;
   #writer: ByteWriter | undefined;
 
   /**
-   * @param send gets a view that is valid until it returns
-   * @param onFirst there is something to flush
+   * @param send receives a view that is valid until it returns
+   * @param onFirst called when the bundle becomes non-empty
    */
   constructor(send: (bytes: Uint8Array) => void, onFirst: () => void) {
     this.#send = send;

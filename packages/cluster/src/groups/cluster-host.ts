@@ -5,8 +5,8 @@ import type { BackupInfo, HostBackupOptions } from '../backup/backup-options.ts'
 import { HostBackups } from '../backup/running-node.ts';
 import { Cluster } from '../cluster.ts';
 import type { ConsensusMember } from '../consensus-options.ts';
-import { withConsensus, type MakeConsensus } from '../embedding/assembly.ts';
-import { checkCall, patiently, type CallOptions } from '../embedding/patience.ts';
+import type { MakeConsensus } from '../embedding/assembly.ts';
+import { checkCall, withTimeout, type CallOptions } from '../embedding/call-timeout.ts';
 import type { ReportedMembers } from '../embedding/server-names.ts';
 import { ClusterError, isClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
@@ -15,8 +15,14 @@ import { checkOptions } from '../options-check.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { NodeStatus } from '../service.ts';
 import type { StateMachine } from '../state-machine.ts';
-import { GROUP_OPTIONS, HOST_OPTIONS } from './host-options.ts';
-import type { GroupInfo, GroupOptions, HostEvents, HostOptions } from './host-options.ts';
+import {
+  GROUP_OPTIONS,
+  type GroupInfo,
+  type GroupOptions,
+  HOST_OPTIONS,
+  type HostEvents,
+  type HostOptions,
+} from './host-options.ts';
 import { startCatalogue, type CatalogueCluster } from './service/catalogue-cluster.ts';
 import { Catalogue, livesOn, type GroupRecord } from './service/catalogue.ts';
 import { GroupKeeper } from './service/group-keeper.ts';
@@ -32,9 +38,9 @@ type AnyGroup = Cluster<unknown, unknown, unknown>;
 type NodeSettings = Omit<ClusterOptions, 'stateMachine'>;
 
 /**
- * One node that carries many groups. Each group is a `Cluster` with its own leader, log and state
- * machine; together they have one consensus thread, one connection to each peer and one flush.
- * Groups are created, opened, moved and removed while a majority of the hosts is there.
+ * A node that hosts many groups. Each group is a `Cluster` with its own leader, log and state
+ * machine. The groups share one consensus thread, one connection per peer and one flush. Creating,
+ * opening, moving or removing a group requires a majority of the hosts.
  */
 export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #options: HostOptions;
@@ -75,7 +81,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     const { stateMachineFor, placement: _placement, onFatal: _onFatal, ...node } = options;
     checkOptions({ ...node, stateMachine: new Catalogue() });
     if (stateMachineFor !== undefined && typeof stateMachineFor !== 'function') {
-      throw new ClusterError('BAD_OPTIONS', 'stateMachineFor: it must be a function');
+      throw new ClusterError('BAD_OPTIONS', 'stateMachineFor: must be a function');
     }
     return new ClusterHost(options, node, await startCatalogue(node));
   }
@@ -85,28 +91,29 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     return this.#cluster.id;
   }
 
-  /** This node and its connections. */
+  /** The status of this node and its connections. */
   get status(): NodeStatus {
     return this.#cluster.status;
   }
 
-  /** The hosts; undefined on a node that has yet to join. */
+  /** The hosts; undefined until this node has joined. */
   get members(): ReportedMembers | undefined {
     return this.#cluster.members;
   }
 
-  /** All groups of the cluster, as far as this node has heard. */
+  /** All groups of the cluster that this node knows of. */
   get groups(): readonly GroupInfo[] {
     return [...this.#catalogue.groups.values()].map((group) => this.#infoOf(group));
   }
 
   /**
-   * This node's replica of a group, which is created if there is none. The group elects a leader
-   * once a majority of its nodes has opened it.
+   * Opens this node's replica of a group, creating the group if it does not exist. The group elects
+   * a leader once a majority of its nodes has opened it.
    *
-   * @param stateMachine a new one; left out where the host has `stateMachineFor`
-   * @param options `nodes` counts only when the group is created
-   * @throws ClusterError NO_GROUP when it lives on other nodes; as `createGroup` and `Cluster.start`
+   * @param stateMachine a new instance; omit it if the host has `stateMachineFor`
+   * @param options `nodes` applies only if the group is created
+   * @throws ClusterError NO_GROUP if the group is placed on other nodes; as `createGroup` and
+   *   `Cluster.start`
    */
   async group<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     name: string,
@@ -115,7 +122,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   ): Promise<Cluster<Command, Result, Query, Answer>> {
     const { stateMachineFor } = this.#options;
     if ((stateMachine === undefined) === (stateMachineFor === undefined)) {
-      const message = 'give group() a state machine, or the host stateMachineFor: one of the two';
+      const message =
+        'pass either a state machine to group() or stateMachineFor to the host, not both';
       throw new ClusterError('BAD_OPTIONS', message);
     }
     if (stateMachine !== undefined) checkOptions({ ...this.#node, stateMachine });
@@ -134,7 +142,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     return replica as Cluster<Command, Result, Query, Answer>;
   }
 
-  /** This node's replica of a group; undefined unless it is open here. Asks nobody. */
+  /** Returns this node's replica of a group if it is open here. Contacts no other node. */
   find<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     name: string,
   ): Cluster<Command, Result, Query, Answer> | undefined {
@@ -143,10 +151,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   }
 
   /**
-   * Creates a group, also one that does not live on this node. One that exists stays as it is.
+   * Creates a group, which need not be placed on this node. An existing group is left unchanged.
    *
    * @throws ClusterError BAD_OPTIONS, MEMBERS_REFUSED, COMMAND_REJECTED for too many groups.
-   *   Indeterminate: ABORTED, TIMED_OUT, or why this node has stopped
+   *   Indeterminate: ABORTED, TIMED_OUT, or the error that stopped this node
    */
   createGroup(name: string, options: GroupOptions = NO_OPTIONS): Promise<GroupInfo> {
     return this.#change(name, options, async (signal) => {
@@ -156,9 +164,9 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   }
 
   /**
-   * Has a group live on other nodes. It serves meanwhile: the new ones catch up before old ones go.
+   * Moves a group to other nodes. It keeps serving: new replicas catch up before old ones leave.
    *
-   * @returns resolves when it has arrived
+   * @returns a promise that resolves when the move is complete
    * @throws ClusterError NO_GROUP; as `createGroup`
    */
   moveGroup(name: string, options: GroupOptions): Promise<GroupInfo> {
@@ -175,10 +183,11 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   }
 
   /**
-   * Removes a group with its data on all nodes; one that is down erases it when it is back.
+   * Removes a group and its data on all nodes. A node that is down erases it when it returns.
    *
-   * @returns whether there was such a group
-   * @throws ClusterError BAD_OPTIONS. Indeterminate: ABORTED, TIMED_OUT, or why this node has stopped
+   * @returns true if the group existed
+   * @throws ClusterError BAD_OPTIONS. Indeterminate: ABORTED, TIMED_OUT, or the error that stopped
+   *   this node
    */
   removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
     return this.#change(name, options, async (signal) => {
@@ -188,15 +197,15 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     });
   }
 
-  /** As on `Cluster`. The groups that live on all nodes take the new one in by themselves. */
+  /** Like `Cluster.addNode`. Groups placed on all nodes add the new node automatically. */
   addNode(node: ConsensusMember, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
     const add: Steps<ReportedMembers> = (signal) => this.#cluster.addNode(node, { signal });
-    return this.#inSteps('the change of members', options, add);
+    return this.#inSteps('the membership change', options, add);
   }
 
   /**
-   * As on `Cluster`, and waits until the groups that are open here have let the node go. Ask
-   * another node than the one that goes, and stop that one afterwards.
+   * Like `Cluster.removeNode`, but also waits until the groups that are open here have removed the
+   * node. Call it on another node than the one that leaves, and stop that one afterwards.
    */
   removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
     const isIn = ({ status, failure }: AnyGroup): boolean =>
@@ -209,17 +218,17 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     });
   }
 
-  /** As on `Cluster`. */
+  /** Like `Cluster.renewCertificates`. */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#cluster.renewCertificates(material);
   }
 
-  /** As on `Cluster`, for all groups, also those that live on other nodes. */
+  /** Like `Cluster.backup`, for all groups, including those placed on other nodes. */
   backup(file: string, options: HostBackupOptions = NO_OPTIONS): Promise<BackupInfo> {
     return this.#backups.write(file, options);
   }
 
-  /** Hands over the groups that this node leads, and stops all of them; the data stays. */
+  /** Transfers the leadership of this node's groups, then stops them. The data is kept. */
   stop(): Promise<void> {
     return (this.#stopped ??= this.#stop());
   }
@@ -239,21 +248,21 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     return this.#inSteps(`group ${name}`, options, steps);
   }
 
-  /** Several steps within one timeout. */
+  /** Runs several steps under one timeout. */
   #inSteps<T>(what: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
     const { requestTimeoutMs: timeoutMs } = this.#options;
-    const asked = { what, afterwards: 'mayHappen', known: GROUP_OPTIONS, timeoutMs } as const;
-    return patiently(asked, options, (waiter) => {
-      const givenUp = new AbortController();
-      steps(givenUp.signal).then(
+    const kind = { what, afterwards: 'mayHappen', known: GROUP_OPTIONS, timeoutMs } as const;
+    return withTimeout(kind, options, (waiter) => {
+      const controller = new AbortController();
+      steps(controller.signal).then(
         (value) => waiter.resolve(value),
         (error: Error) => waiter.reject(error),
       );
-      return () => givenUp.abort();
+      return () => controller.abort();
     });
   }
 
-  /** Behind it the catalogue is current too. */
+  /** The catalogue is up to date afterwards, too. */
   async #currentMembers(signal: AbortSignal): Promise<readonly Member[]> {
     await this.#cluster.readBarrier({ signal });
     this.#keeper.begin();
@@ -273,7 +282,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   #replicaOf(name: string, given: AnyMachine | undefined): Promise<AnyGroup> {
     const group = this.#recordOf(name);
     if (!livesOn(group, this.id)) {
-      const where = `lives on nodes ${group.nodes?.join(', ')}, and not on node ${this.id}`;
+      const where = `is placed on nodes ${group.nodes?.join(', ')}, not on node ${this.id}`;
       throw new ClusterError('NO_GROUP', `group ${name} ${where}`);
     }
     const start = async (consensusOf: MakeConsensus): Promise<AnyGroup> => {
@@ -282,7 +291,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       const onEvent = log && ((text: string): void => log(`group ${name}: ${text}`));
       const onFatal = (error: ClusterError): void => this.#onFatal(error, name);
       const options = { ...this.#node, tls: undefined, stateMachine, onEvent, onFatal };
-      const replica = await Cluster.start(withConsensus(options, consensusOf));
+      const replica = await Cluster.startWithConsensus(options, consensusOf);
       this.#machines.set(replica, stateMachine);
       if (this.#catalogue.groups.get(name)?.id === group.id) this.#open.set(name, replica);
       return replica;
@@ -320,7 +329,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     this.#onFatal(isClusterError(cause) ? cause : thrown, name);
   }
 
-  /** When the node fails, all of its groups do: that is told once. */
+  /** A node failure fails all its groups, but is reported only once. */
   #onFatal(error: ClusterError, name: string | undefined): void {
     if (name === undefined) void this.#keeper.stop();
     else if (this.#cluster.failure !== undefined) return;
@@ -333,11 +342,11 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     });
   }
 
-  /** For what shows in reports, which come at this pace. */
-  async #until(isSo: () => boolean, signal: AbortSignal): Promise<void> {
-    while (!isSo()) {
+  /** Polls for a condition that shows in status reports. */
+  async #until(condition: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!condition()) {
       if (this.#cluster.failure !== undefined) throw this.#cluster.failure;
-      await sleep(LIMITS.newsMs);
+      await sleep(LIMITS.reportDelayMs);
       signal.throwIfAborted();
     }
   }
@@ -345,5 +354,5 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
 type Steps<T> = (signal: AbortSignal) => Promise<T>;
 
-/** The node has stopped, which is told elsewhere. */
+/** For errors that mean that the node has stopped, which is reported elsewhere. */
 const ignore = (): void => {};

@@ -3,46 +3,46 @@ import type { NodeId } from '@bellwether/raft';
 import type { ClusterError } from '../errors.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { StateMachine } from '../state-machine.ts';
-import type { Placement } from './orders.ts';
+import type { Placement } from './control-messages.ts';
 
 type OfOneGroup = 'stateMachine' | 'leaseReads' | 'onLeadership' | 'onDivergence' | 'onFatal';
 
 /**
- * How a node that carries groups is started. The options for state machines, calls and the log apply
- * to each of its groups. `clusterId` is 'bellwether-host' when absent.
+ * Options for starting a ClusterHost. The options for state machines, calls and the log apply to
+ * each of its groups. `clusterId` defaults to 'bellwether-host'.
  */
 export interface HostOptions extends Omit<ClusterOptions, OfOneGroup> {
   /**
-   * Makes a new state machine for a group. With it this node opens every group that lives here,
-   * whoever created it; without it, only those for which `group` is called.
+   * Creates the state machine of a group. If set, this node opens every group placed on it, no
+   * matter which node created it. Otherwise it opens only those for which `group` is called.
    */
   readonly stateMachineFor?: (name: string) => StateMachine<unknown, unknown, unknown>;
-  /** 'manual': this node hands over no leadership to even out the load. 'spread' when absent. */
+  /** With 'manual', this node never transfers leadership to balance load. Default: 'spread'. */
   readonly placement?: Placement;
   /**
-   * The group of that name can't go on here; without a name, the whole node. Absent, and without a
-   * listener for `error`: an uncaught exception.
+   * Called when a group, or without a name the whole node, has stopped with a fatal error. Without
+   * this callback or an `error` listener, the error is an uncaught exception.
    */
   readonly onFatal?: (error: ClusterError, group: string | undefined) => void;
 }
 
-/** How a group is created or moved. */
+/** Options for creating or moving a group. */
 export interface GroupOptions extends CallOptions {
-  /** The nodes on which it lives; all members of the cluster, future ones too, when absent. */
+  /** The nodes that hold its replicas. Default: all members, including future ones. */
   readonly nodes?: readonly NodeId[] | undefined;
 }
 
-/** A group as every node knows it. */
+/** A group's entry in the catalogue. */
 export interface GroupInfo {
   readonly name: string;
-  /** The nodes on which it lives, or to which it is moving. */
+  /** The nodes that hold its replicas, or to which it is moving. */
   readonly nodes: readonly NodeId[];
   readonly isMoving: boolean;
 }
 
-/** What a host emits. */
+/** The events that a ClusterHost emits. */
 export interface HostEvents {
-  /** This node has learned of a group: a new one, or one that it finds when it starts. */
+  /** This node has learned of a group: a new one, or an existing one at startup. */
   group: [group: GroupInfo];
   groupRemoved: [name: string];
   /** As `onFatal`. */
@@ -51,7 +51,7 @@ export interface HostEvents {
 
 export const GROUP_OPTIONS: KnownOptions<GroupOptions> = { ...CALL_OPTIONS, nodes: true };
 
-/** The values of those that a cluster has too are checked there. */
+/** Values of the options shared with Cluster are validated there. */
 export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   id: true,
   peers: true,

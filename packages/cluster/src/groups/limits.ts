@@ -3,40 +3,42 @@ import { LIMITS } from '../limits.ts';
 
 const MIB = 1024 * 1024;
 
-/** The bounds of many groups on one node. */
+/** Limits of the groups on one node. */
 export const GROUP_LIMITS = {
   groupsMax: 10_000,
   nameCharactersMax: 64,
-  /** Groups that are being opened at a time, so that heartbeats go out in between. */
+  /** Groups opened concurrently. Limited so that heartbeats go out in between. */
   openingMax: 16,
-  /** Messages of groups for one peer, or for the service, that travel together. */
+  /** Largest bundle of group messages, for a peer or for the service. */
   bundleBytesMax: MIB,
-  /** With so much unsent for a peer, entries for it are dropped; their leaders send them again. */
+  /** Above this send backlog, entries for a peer are dropped. Their leaders resend them. */
   backlogBytesMax: 16 * MIB,
-  /** Snapshots of groups that a node sends at a time. */
+  /** Group snapshots that a node sends concurrently. */
   snapshotStreamsMax: 4,
-  /** A group with unfinished work that commits nothing for so long gets every tick. */
+  /** A group with unfinished work that commits nothing for this long receives every tick. */
   stuckTicks: 10,
-  /** A refused change of a group's members is asked for again after so long. */
+  /** A refused change of a group's members is retried after this long. */
   placeRetryTicks: 50,
-  /** Between two looks whether the shared log can win back room. */
+  /** Interval between checks whether the shared log can be compacted. */
   compactionTicks: 20,
   /** Groups that report their status in one tick. */
   statusesPerTick: 2,
-  /** The nodes take turns of this length at handing over leaders. */
+  /** Length of each node's turn at transferring leaders. */
   balanceTurnTicks: 20,
-  /** All nodes must have been well for so many turns before a leader is moved. */
+  /** All nodes must have been healthy for this many turns before a leader is moved. */
   steadyTurns: 5,
   movesPerTurnMax: 32,
-  /** Writes in a second that weigh as much as leading one more group. */
+  /** Writes per second that weigh as much as leading one more group. */
   writesPerLoad: 100,
-  /** With so many more groups awake, a campaign is waited for once more as long, up to a limit. */
+  /** Campaign delays grow by one multiple for every this many awake groups, up to the maximum. */
   awakePerStep: 16,
   slownessMax: 6,
-  /** A node with so many groups plays out the loss of a node so often: see group-rehearsal.ts. */
+  /**
+   * A node with this many groups simulates this many node failures, to warm up the JIT compiler.
+   */
   rehearsedFromGroups: 32,
   rehearsedLosses: 120,
-  /** Of each tick. */
+  /** Time that the warm-up may use in each tick. */
   rehearsalStepMs: 4,
 } as const;
 

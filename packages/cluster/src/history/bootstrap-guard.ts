@@ -1,7 +1,7 @@
 import type { NodeId } from '@bellwether/raft';
 import { hasCommitted, type Claim } from './claims.ts';
 
-export const awaitsFounderText = (peer: NodeId): string =>
+export const awaitsInitialMemberText = (peer: NodeId): string =>
   `the first election waits for node ${peer}, which may have data`;
 
 /**

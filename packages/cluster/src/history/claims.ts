@@ -2,7 +2,7 @@ import { identityIn, type Identity } from '@bellwether/storage';
 import { isRecord } from '../membership/json.ts';
 
 /**
- * What a node says of its data in the handshake, and again when that changes.
+ * A node's description of its data, sent in the handshake and whenever it changes.
  *
  * - empty: it has no data, and may become part of any history.
  * - initial: it has an initial snapshot, on which no cluster was bootstrapped as far as it knows.
@@ -17,13 +17,13 @@ export interface Claim {
 
 const STATES = ['empty', 'initial', 'proposed', 'unnamed', 'named'] as const;
 
-/** A node without an identity cannot be told from a member of the history that was replaced. */
+/** A node without an identity is indistinguishable from a member of the replaced history. */
 export const replacesAnother = (identity: Identity | undefined): boolean =>
   identity?.origin === 'restore' || identity?.origin === 'recovery';
 
 export const encodeClaim = (claim: Claim): string => JSON.stringify(claim);
 
-/** Undefined when the peer said nothing, or nothing that this release understands. */
+/** Returns undefined if the peer sent no claim that this release understands. */
 export function decodeClaim(text: string | undefined): Claim | undefined {
   try {
     return text === undefined ? undefined : claimIn(JSON.parse(text));
@@ -41,7 +41,7 @@ export function claimIn(value: unknown): Claim | undefined {
 export const hasCommitted = ({ state }: Claim): boolean => state === 'named' || state === 'unnamed';
 
 /**
- * Whether two nodes hold different histories, and so must not talk.
+ * True if two nodes hold different histories, and so must not communicate.
  *
  * @param other undefined for a node of a release without identities
  */
@@ -73,7 +73,7 @@ function haveSameBase(one: Identity | undefined, other: Identity | undefined): b
   return one?.base === undefined || other?.base === undefined || one.base === other.base;
 }
 
-/** For people: `history 3f2a9c01d4e7 (restore)`. */
+/** Formats a claim for messages: `history 3f2a9c01d4e7 (restore)`. */
 export function describeClaim(claim: Claim | undefined): string {
   if (claim === undefined) return 'data of a release without cluster identities';
   const { state, identity } = claim;

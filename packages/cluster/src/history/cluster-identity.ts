@@ -7,24 +7,24 @@ import { identityInContext, withIdentity } from '../membership/members-codec.ts'
 import { participants } from '../membership/members.ts';
 import type { PeerHistories } from '../transport/transport.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
-import { awaitsFounderText, BootstrapGuard } from './bootstrap-guard.ts';
+import { awaitsInitialMemberText, BootstrapGuard } from './bootstrap-guard.ts';
 import { areForeign, decodeClaim, describeClaim, encodeClaim, hasCommitted } from './claims.ts';
 import { replacesAnother, type Claim } from './claims.ts';
 import { ForeignPeers } from './foreign-peers.ts';
-import { encodeHistoryWord } from './history-message.ts';
+import { encodeHistoryPayload } from './history-message.ts';
 import type { HistoryStatus } from './history-status.ts';
 
 /** The identity file of a node. */
 export interface IdentityStore {
-  /** What it had at the start. */
+  /** The identity on disk at startup. */
   readonly stored: Identity | undefined;
-  /** Durable when it returns. Throws the system's error. */
+  /** Writes durably. Throws system errors. */
   write(identity: Identity): void;
   /** Returns a unique id. */
   newId(): string;
 }
 
-/** The messages with which a node leads, or asks to. */
+/** The messages with which a node leads or campaigns. */
 const LEADING: ReadonlySet<PeerMessage['type']> = new Set([
   'AppendEntries',
   'Heartbeat',
@@ -35,8 +35,8 @@ const LEADING: ReadonlySet<PeerMessage['type']> = new Set([
 ]);
 
 /**
- * Knows which history this node holds, and which its peers do. The identity is decided like any
- * other value: it is in the context of a membership entry, and counts once that is committed.
+ * Tracks the history that this node and each peer holds. The identity is agreed like any other
+ * value: it is stored in the context of a membership entry, and counts once that is committed.
  */
 export class ClusterIdentity implements PeerHistories {
   readonly #node: LocalNode;
@@ -44,11 +44,14 @@ export class ClusterIdentity implements PeerHistories {
   readonly #onEvent: OnEvent;
   readonly #foreign: ForeignPeers;
   readonly #guard: BootstrapGuard;
-  /** Of the connected peers; undefined for one of an older release. */
+  /** The claims of the connected peers; undefined for a peer of an older release. */
   readonly #claims = new Map<NodeId, Claim | undefined>();
-  /** Connected peers with a first entry other than this node's, or with another history. */
+  /** Connected peers whose first entry or whole history differs from this node's. */
   readonly #differing = new Map<NodeId, 'entry' | 'history'>();
-  /** Without `id` until the cluster has one. Undefined for data of older releases, and for none. */
+  /**
+   * Has no `id` until the cluster has one. Undefined for an empty node and for older releases'
+   * data.
+   */
   #identity: Identity | undefined;
   #isStored = true;
   #awaited: NodeId | undefined;
@@ -91,8 +94,8 @@ export class ClusterIdentity implements PeerHistories {
     return encodeClaim(this.#claim);
   }
 
-  refusalOf(peer: NodeId, said: string | undefined): string | undefined {
-    const claim = decodeClaim(said);
+  refusalOf(peer: NodeId, claimText: string | undefined): string | undefined {
+    const claim = decodeClaim(claimText);
     if (!areForeign(this.#claim, claim)) {
       this.#foreign.delete(peer);
       return undefined;
@@ -102,10 +105,10 @@ export class ClusterIdentity implements PeerHistories {
     return `${own}, and node ${peer} has ${describeClaim(claim)}`;
   }
 
-  onConnected(peer: NodeId, said: string | undefined): void {
+  onConnected(peer: NodeId, claimText: string | undefined): void {
     // The claim may have changed since the hello was sent.
     this.#announceTo(peer);
-    this.onAnnouncement(peer, decodeClaim(said));
+    this.onAnnouncement(peer, decodeClaim(claimText));
   }
 
   onDisconnected(peer: NodeId): void {
@@ -119,7 +122,7 @@ export class ClusterIdentity implements PeerHistories {
     this.#compare(peer);
   }
 
-  /** Whether the peer is connected, and runs a release that neither has an identity nor reports. */
+  /** True if the peer is connected and runs a release without identities and reports. */
   isLegacy(peer: NodeId): boolean {
     return this.#claims.has(peer) && this.#claims.get(peer) === undefined;
   }
@@ -129,35 +132,35 @@ export class ClusterIdentity implements PeerHistories {
   }
 
   /**
-   * Drops a first entry if a peer has committed another. That may be an older history, in which this
-   * node has lost promises.
+   * Drops this node's first entry if a peer has committed a different one. That may be an older
+   * history, in which this node has lost promises.
    *
-   * @returns whether it did
+   * @returns true if the entry was dropped
    */
   dropIfSuperseded(): boolean {
     if (this.#differing.size === 0) return false;
-    this.look();
+    this.poll();
     const supersedes = ([peer, difference]: [NodeId, string]): boolean => {
       const claim = this.#claims.get(peer);
       return difference === 'entry' && claim !== undefined && hasCommitted(claim);
     };
     if (this.#seen.hasCommitted === true || ![...this.#differing].some(supersedes)) return false;
     dropUncommitted(this.#node.core);
-    this.look();
+    this.poll();
     return true;
   }
 
   // --- messages ---
 
   /**
-   * Whether the message may be taken. Two first entries can have the same index and term, if the
-   * voters lost their disks in between, so Raft's own comparison of logs is not relied on.
+   * True if the message may be handled. Two first entries can have the same index and term, if the
+   * voters lost their disks in between, so Raft's own log comparison is not enough.
    */
   admits(message: PeerMessage): boolean {
     const isCampaign = message.type === 'RequestPreVote' || message.type === 'RequestVote';
     if (isCampaign && !this.#mayElect(message.from)) return false;
     if (this.#differing.size === 0) return true;
-    this.look();
+    this.poll();
     const difference = this.#differing.get(message.from);
     if (difference === undefined) return true;
     if (difference === 'history') return false;
@@ -166,7 +169,7 @@ export class ClusterIdentity implements PeerHistories {
     if (this.#seen.hasCommitted === true) return false;
     const isFromLeader = message.type === 'AppendEntries' || message.type === 'Heartbeat';
     if (isFromLeader && message.term >= core.term) dropUncommitted(core);
-    this.look();
+    this.poll();
     return true;
   }
 
@@ -176,25 +179,29 @@ export class ClusterIdentity implements PeerHistories {
     if (claim.identity?.id === this.#claim.identity?.id) return true;
     const peer = this.#guard.possibleHolder(candidate);
     if (peer !== undefined && peer !== this.#awaited) {
-      this.#onEvent(awaitsFounderText(peer), { event: 'founderAwaited', peer });
+      this.#onEvent(awaitsInitialMemberText(peer), { event: 'founderAwaited', peer });
     }
     this.#awaited = peer;
     return peer === undefined;
   }
 
-  /** This empty node is about to copy from these peers. False when their histories differ. */
+  /**
+   * Called before this empty node copies from these peers. Returns false if their histories differ.
+   */
   adoptFrom(peers: readonly NodeId[]): boolean {
     const claims = peers.flatMap((peer) => this.#claims.get(peer) ?? []);
     if (claims.some((one) => claims.some((other) => areForeign(one, other)))) return false;
     const named = claims.find(({ state }) => state === 'named')?.identity;
-    // A peer that proposes another identity may have lost its disk too, and not know it.
+    // A peer that proposes a different identity may have lost its disk too, without knowing it.
     const ids = claims.flatMap(({ identity }) => identity?.id ?? []);
     if (named !== undefined && ids.some((id) => id !== named.id)) return false;
     if (!this.isNamed && named !== undefined) this.#adopt(named);
     return true;
   }
 
-  /** The snapshot that this node is about to take may be the initial one, which has no identity. */
+  /**
+   * The snapshot that this node is about to receive may be the initial one, which has no identity.
+   */
   onSnapshot(peer: NodeId): void {
     const identity = this.#claims.get(peer)?.identity;
     if (this.#claim.state !== 'empty' || identity?.baseIndex === undefined) return;
@@ -208,8 +215,8 @@ export class ClusterIdentity implements PeerHistories {
 
   // --- the log ---
 
-  /** Called before the core's messages leave, so that peers and file learn of a change first. */
-  look(): void {
+  /** Called before the core's messages are sent, so that peers and file learn of a change first. */
+  poll(): void {
     const { core } = this.#node;
     const { membership: current, commitIndex } = core;
     const isSettled = core.membershipIndex <= commitIndex;
@@ -257,7 +264,7 @@ export class ClusterIdentity implements PeerHistories {
   #onCommitted(recorded: Identity | undefined): void {
     const own = this.#identity;
     if (recorded !== undefined && recorded.id !== own?.id) return this.#set(recorded);
-    // An older release has dropped it, so a member that only ever ran that release has none.
+    // An older release has dropped the identity, so a member that only ran that release has none.
     const isDropped = recorded === undefined && own?.id !== undefined;
     if (isDropped && own.origin !== 'upgrade' && !replacesAnother(own)) {
       this.#set({ ...own, origin: 'upgrade' });
@@ -265,10 +272,10 @@ export class ClusterIdentity implements PeerHistories {
   }
 
   #set(identity: Identity): void {
-    const isNews = identity.id !== undefined && identity.id !== this.#identity?.id;
+    const isNew = identity.id !== undefined && identity.id !== this.#identity?.id;
     this.#identity = identity;
     this.#write();
-    if (!isNews) return;
+    if (!isNew) return;
     const text = `this node holds ${describeClaim({ state: 'named', identity })}`;
     this.#onEvent(text, { event: 'identityStored' });
   }
@@ -287,9 +294,9 @@ export class ClusterIdentity implements PeerHistories {
   #update(): void {
     const before = this.claim();
     this.#claim = this.#currentClaim();
-    const isNews = this.claim() !== before;
+    const isNew = this.claim() !== before;
     for (const peer of this.#claims.keys()) {
-      if (isNews) this.#announceTo(peer);
+      if (isNew) this.#announceTo(peer);
       this.#compare(peer);
     }
   }
@@ -308,7 +315,7 @@ export class ClusterIdentity implements PeerHistories {
   #announceTo(to: NodeId): void {
     if (this.isLegacy(to)) return;
     const { id: from, transport } = this.#node;
-    const bytes = encodeHistoryWord({ kind: 'claim', claim: this.#claim });
+    const bytes = encodeHistoryPayload({ kind: 'claim', claim: this.#claim });
     transport.send({ type: 'History', from, to, bytes });
   }
 

@@ -4,7 +4,7 @@ import type { OnEvent } from '../log-note.ts';
 import { describeClaim, type Claim } from './claims.ts';
 import type { ForeignPeer } from './history-status.ts';
 
-/** The nodes that were refused lately because they hold another history. */
+/** The nodes that were recently refused because they hold a different history. */
 export class ForeignPeers {
   readonly #refused = new Map<NodeId, { readonly peer: ForeignPeer; readonly atMs: number }>();
   readonly #nowMs: () => number;
@@ -20,7 +20,7 @@ export class ForeignPeers {
     this.#expire();
     const description = describeClaim(theirs);
     const before = this.#refused.get(nodeId)?.peer;
-    if (before === undefined && this.#refused.size >= LIMITS.strangersMax) return;
+    if (before === undefined && this.#refused.size >= LIMITS.unidentifiedConnectionsMax) return;
     const id = theirs?.state === 'named' ? theirs.identity?.id : undefined;
     this.#refused.set(nodeId, { peer: { nodeId, id, description }, atMs: this.#nowMs() });
     if (before?.description === description) return;
@@ -37,7 +37,7 @@ export class ForeignPeers {
     return peers.flatMap((id) => this.#refused.get(id)?.peer ?? []);
   }
 
-  /** A refused node that runs keeps trying. */
+  /** Entries can expire, because a refused node that is still running keeps retrying. */
   #expire(): void {
     const oldestMs = this.#nowMs() - LIMITS.foreignPeerMs;
     for (const [id, { atMs }] of this.#refused) if (atMs < oldestMs) this.#refused.delete(id);

@@ -1,4 +1,4 @@
-/* What nodes say to each other about their data, beside the log: JSON in UTF-8, rare and small. */
+/* Messages about the nodes' data, exchanged outside the log. Rare and small, so they are JSON. */
 import type { EntryId, LogIndex, NodeId, Term } from '@bellwether/raft';
 import { MEMBERS_MAX, TERM_MAX } from '@bellwether/raft';
 import { isCount, isRecord, parseJson, writeJson } from '../membership/json.ts';
@@ -10,12 +10,12 @@ export interface Announcement {
   readonly claim: Claim;
 }
 
-/** From a node with an empty disk. Repeated until it knows enough. */
+/** Sent by a node with an empty disk, and repeated until it knows enough. */
 export interface Inquiry {
   readonly kind: 'inquiry';
-  /** Returned in the report. Names the asker's run and round. */
+  /** Identifies the sender's run and round. Echoed in the report. */
   readonly round: string;
-  /** The leader of that term is to append an entry, unless it has one after that index. */
+  /** Asks the leader of that term to append an entry, unless it has one after that index. */
   readonly fence?: EntryId | undefined;
 }
 
@@ -29,21 +29,21 @@ export interface Report {
   readonly commit: LogIndex;
   /** The sender has entries, or has had some. */
   readonly hasHistory: boolean;
-  /** It also knows that the first of them is committed. */
+  /** The sender also knows that the first of them is committed. */
   readonly isEstablished: boolean;
-  /** The sender may lack what it has promised. */
+  /** The sender may have lost votes or entries that it acknowledged. */
   readonly hasAmnesia: boolean;
   readonly voters: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
 }
 
-export type HistoryWord = Announcement | Inquiry | Report;
+export type HistoryPayload = Announcement | Inquiry | Report;
 
-export const encodeHistoryWord = (word: HistoryWord): Uint8Array => writeJson(word);
+export const encodeHistoryPayload = (payload: HistoryPayload): Uint8Array => writeJson(payload);
 
-/** Undefined when these bytes are not such a message. */
-export function decodeHistoryWord(bytes: Uint8Array): HistoryWord | undefined {
+/** Returns undefined for a malformed message. */
+export function decodeHistoryPayload(bytes: Uint8Array): HistoryPayload | undefined {
   const value = parseJson(bytes);
   if (!isRecord(value)) return undefined;
   const { kind, round, fence } = value;

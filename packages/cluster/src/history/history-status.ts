@@ -6,9 +6,9 @@ export interface HistoryStatus {
   /** The cluster's identity. Undefined before the first commit, and until an upgrade is complete. */
   readonly id: string | undefined;
   readonly origin: IdentityOrigin | undefined;
-  /** For people: `history 3f2a9c01d4e7b655 (bootstrap)`. */
+  /** A readable form: `history 3f2a9c01d4e7b655 (bootstrap)`. */
   readonly description: string;
-  /** The peers that are refused because they hold another history. */
+  /** The peers that are refused because they hold a different history. */
   readonly foreign: readonly ForeignPeer[];
 }
 
@@ -18,18 +18,18 @@ export interface ForeignPeer {
   readonly description: string;
 }
 
-/** A repair that a node is doing by itself. */
+/** An automatic repair in progress. */
 export interface RepairStatus {
   readonly cause: 'emptyDisk' | 'damage' | 'diverged' | 'diskFull';
   /**
    * - waiting: for its peers, or for space on its disk.
    * - copying: from a peer.
-   * - rewriting: a damaged file, from the state in memory. The node serves meanwhile.
+   * - rewriting: a damaged file, from the state in memory. The node keeps serving.
    * - blocked: no safe repair exists, and an operator has to act.
    */
   readonly phase: 'waiting' | 'copying' | 'rewriting' | 'blocked';
-  /** What the node is doing, or what the operator can do. */
+  /** Describes the current step, or the operator's options. */
   readonly message: string;
-  /** While it copies: the node is repaired when its log reaches this index. */
+  /** While copying: the repair is complete when the log reaches this index. */
   readonly targetIndex?: LogIndex | undefined;
 }

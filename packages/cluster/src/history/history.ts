@@ -7,30 +7,30 @@ import type { OnEvent } from '../log-note.ts';
 import { withIdentity } from '../membership/members-codec.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import { ClusterIdentity, type IdentityStore } from './cluster-identity.ts';
-import { decodeHistoryWord, encodeHistoryWord, type Inquiry } from './history-message.ts';
+import { decodeHistoryPayload, encodeHistoryPayload, type Inquiry } from './history-message.ts';
 import type { RepairStatus } from './history-status.ts';
 import { Rejoin, type RejoinOptions } from './rejoin.ts';
 
 export interface HistoryOptions extends Pick<RejoinOptions, 'isJoining' | 'damage'> {
-  /** What a node with an empty log does. 'unchecked': it takes part at once. */
+  /** The bootstrap rule for a node with an empty log. With 'unchecked' it participates at once. */
   readonly bootstrap: RejoinOptions['bootstrap'] | 'unchecked';
-  /** Of the default group. The named groups belong to its history. */
+  /** Only for the default group. Named groups share its history. */
   readonly identity?: IdentityStore | undefined;
   /** For a named group: see ClusterIdentity.isLegacy. */
   readonly isLegacy?: ((peer: NodeId) => boolean) | undefined;
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly log: Log;
   readonly incarnation: number;
   readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>;
   readonly onEvent?: OnEvent | undefined;
-  /** A node without it takes its log as it is, and answers no inquiry. */
+  /** If absent, the node accepts its log as it is, and answers no inquiries. */
   readonly history?: HistoryOptions | undefined;
 }
 
 /** The identity that a node starts with. An initial snapshot of an older release has no file. */
-function startingIdentity({ log, history }: Surroundings): Identity | undefined {
+function startingIdentity({ log, history }: Dependencies): Identity | undefined {
   const stored = history?.identity?.stored;
   const { index, membership } = log.snapshot();
   if (stored?.id !== undefined || membership.voters.length > 0) return stored;
@@ -39,41 +39,45 @@ function startingIdentity({ log, history }: Surroundings): Identity | undefined 
   return (stored ?? isUnused) ? { origin: 'import', ...stored, baseIndex: index } : undefined;
 }
 
-/** The core's settings, with the identity that this node proposes if it becomes the first leader. */
-export function withFoundingIdentity(config: RaftConfig, surroundings: Surroundings): RaftConfig {
-  const store = surroundings.history?.identity;
+/**
+ * Adds the identity that this node proposes if it becomes the first leader to the core's settings.
+ */
+export function withBootstrapIdentity(config: RaftConfig, dependencies: Dependencies): RaftConfig {
+  const store = dependencies.history?.identity;
   const { context } = config.initialMembership;
   if (store === undefined || context === undefined) return config;
-  const identity = { origin: 'bootstrap', ...startingIdentity(surroundings) } as const;
-  const foundingContext = withIdentity(context, { ...identity, id: identity.id ?? store.newId() });
-  return { ...config, foundingContext };
+  const identity = { origin: 'bootstrap', ...startingIdentity(dependencies) } as const;
+  const bootstrapContext = withIdentity(context, { ...identity, id: identity.id ?? store.newId() });
+  return { ...config, bootstrapContext };
 }
 
-/** Keeps a node within one history: its identity, and its return after the loss of its disk. */
+/**
+ * Keeps a node within one history: manages its identity, and its return after the loss of its disk.
+ */
 export class History {
   readonly identity: ClusterIdentity | undefined;
   readonly #node: LocalNode;
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: Dependencies;
   readonly #connected = new Set<NodeId>();
   readonly #isDamaged: boolean;
   #rejoin: Rejoin | undefined;
   #ticks = 0;
 
-  /** To be made before the core does any work. */
-  constructor(node: LocalNode, surroundings: Surroundings) {
-    const { history: options, log, clock, onEvent = () => {} } = surroundings;
+  /** Must be constructed before the core does any work. */
+  constructor(node: LocalNode, dependencies: Dependencies) {
+    const { history: options, log, clock, onEvent = () => {} } = dependencies;
     const store = options?.identity;
     const parts = store && { store, onEvent, nowMs: () => clock.nowMs() };
-    const identity = parts && new ClusterIdentity(node, startingIdentity(surroundings), parts);
+    const identity = parts && new ClusterIdentity(node, startingIdentity(dependencies), parts);
     this.#node = node;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.identity = identity;
-    identity?.look();
+    identity?.poll();
     this.#isDamaged = options?.damage !== undefined;
     if (options === undefined) return;
     const given = this.#hadData ? 'never' : options.bootstrap;
     const hasTerm = log.hardState().term > 0;
-    const isEmpty = log.lastIndex() === node.core.state.foundingIndex;
+    const isEmpty = log.lastIndex() === node.core.state.bootstrapIndex;
     if (hasTerm && !(isEmpty && given === 'majority' && options.isJoining !== true)) return;
     if (given === 'unchecked') return;
     const bootstrap = options.isJoining === true ? 'never' : given;
@@ -84,12 +88,12 @@ export class History {
     return this.#rejoin?.status;
   }
 
-  /** Whether the node is finding out what it may have promised, which takes ticks. */
+  /** True while the node is finding out what it may have promised, which needs ticks. */
   get needsTicks(): boolean {
     return this.#rejoin?.needsTicks === true;
   }
 
-  /** Whether a snapshot may be taken from that peer. */
+  /** Returns true if a snapshot may be accepted from that peer. */
   onSnapshot(peer: NodeId): boolean {
     if (this.#rejoin?.isAsking === true || this.#rejoin?.admits(peer) === false) return false;
     if (this.identity?.isForeign(peer) === true) return false;
@@ -97,7 +101,7 @@ export class History {
     return true;
   }
 
-  /** Takes the messages that are for it. Returns whether the driver is to take this one. */
+  /** Handles History messages. Returns true if the driver should handle the message. */
   onMessage(message: PeerMessage): boolean {
     if (message.type === 'History') {
       this.#take(message.from, message.bytes);
@@ -126,15 +130,15 @@ export class History {
     if ((this.#ticks += 1) % LIMITS.membershipCheckTicks === 0) this.identity?.check();
   }
 
-  /** Before the core's work is done. */
-  look(): void {
-    this.identity?.look();
-    this.#rejoin?.look();
+  /** Called before the core's work is done. */
+  poll(): void {
+    this.identity?.poll();
+    this.#rejoin?.poll();
     if (this.#rejoin?.isDone === true) this.#rejoin = undefined;
   }
 
   #beginRejoin(options: HistoryOptions, how: Pick<RejoinOptions, 'bootstrap' | 'hasTerm'>): void {
-    const { incarnation, clock, onEvent = () => {} } = this.#surroundings;
+    const { incarnation, clock, onEvent = () => {} } = this.#dependencies;
     const { identity } = this;
     this.#rejoin = new Rejoin(this.#node, {
       ...options,
@@ -149,44 +153,44 @@ export class History {
   }
 
   #checkSuperseded(): void {
-    const options = this.#surroundings.history;
+    const options = this.#dependencies.history;
     if (options === undefined || this.identity?.dropIfSuperseded() !== true) return;
     if (options.bootstrap === 'unchecked') return;
     this.#beginRejoin({ ...options, damage: undefined }, { bootstrap: 'never', hasTerm: false });
   }
 
-  /** The log may be empty, but the cluster is not new. */
+  /** True if the cluster is not new, although the log may be empty. */
   get #hadData(): boolean {
     return this.#isDamaged || this.identity?.isNamed === true;
   }
 
   #take(from: NodeId, bytes: Uint8Array): void {
-    const word = this.#surroundings.history && decodeHistoryWord(bytes);
-    if (word?.kind === 'claim') {
-      this.identity?.onAnnouncement(from, word.claim);
+    const payload = this.#dependencies.history && decodeHistoryPayload(bytes);
+    if (payload?.kind === 'claim') {
+      this.identity?.onAnnouncement(from, payload.claim);
       this.#rejoin?.onClaimChanged(from);
     } else if (this.identity?.isForeign(from) === true) return;
-    else if (word?.kind === 'report') this.#rejoin?.onReport(from, word);
-    else if (word?.kind === 'inquiry') this.#answer(from, word);
+    else if (payload?.kind === 'report') this.#rejoin?.onReport(from, payload);
+    else if (payload?.kind === 'inquiry') this.#answer(from, payload);
   }
 
   #answer(to: NodeId, { round, fence }: Inquiry): void {
     const { id: from, core, transport } = this.#node;
     const { voters, votersOutgoing, learners } = core.membership;
-    const { log, foundingIndex, amnesia } = core.state;
-    // A change to the same members is an entry that every release applies without an effect.
+    const { log, bootstrapIndex, amnesia } = core.state;
+    // A change to the same members is an entry that every release applies without effect.
     if (fence?.term === core.term && core.lastIndex <= fence.index) {
       core.changeMembership({ voters, learners });
     }
-    const bytes = encodeHistoryWord({
+    const bytes = encodeHistoryPayload({
       kind: 'report',
       round,
       term: core.term,
       isLeader: core.role === 'leader',
       last: { index: log.lastIndex, term: log.lastTerm },
       commit: core.commitIndex,
-      hasHistory: log.lastIndex > foundingIndex || this.#hadData,
-      isEstablished: core.commitIndex > foundingIndex || this.#hadData,
+      hasHistory: log.lastIndex > bootstrapIndex || this.#hadData,
+      isEstablished: core.commitIndex > bootstrapIndex || this.#hadData,
       hasAmnesia: amnesia !== undefined || this.#rejoin?.isDone === false,
       voters,
       votersOutgoing,

@@ -21,12 +21,12 @@ export function identityStoreOf(
   };
 }
 
-/** Whether damage that is found at a start is repaired from peers. A node that is alone has none. */
+/** True if damage found at startup is repaired from peers. A single node has none. */
 export function mayRepair({ selfRepair, members, start }: ConsensusOptions): boolean {
   return selfRepair !== false && (members.length > 1 || start === 'joins');
 }
 
-/** Those of the default group. */
+/** The options for the default group. */
 export function historyOptionsOf(
   { start, firstElection = 'majority', emptyVoter }: ConsensusOptions,
   identity: IdentityStore,

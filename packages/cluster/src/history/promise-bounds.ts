@@ -1,4 +1,7 @@
-/* What a node with an empty disk concludes from its peers' reports. See docs/internals/identity.md. */
+/*
+ * The conclusions that a node with an empty disk draws from its peers' reports. See
+ * docs/internals/identity.md.
+ */
 import type { EntryId, NodeId, Promises } from '@bellwether/raft';
 import type { Report } from './history-message.ts';
 
@@ -14,10 +17,10 @@ function bestOf(reports: Iterable<Report>): Report | undefined {
   return [...reports].sort(order)[0];
 }
 
-/** The members by the most complete log; the initial voters where no report names any. */
-export function membersIn(round: Round, founders: readonly NodeId[]): readonly NodeId[] {
+/** The members according to the most complete log, or the initial voters if no report names any. */
+export function membersIn(round: Round, initialVoters: readonly NodeId[]): readonly NodeId[] {
   const best = bestOf([...round.values()].filter(({ hasHistory }) => hasHistory));
-  if (best === undefined || best.voters.length === 0) return founders;
+  if (best === undefined || best.voters.length === 0) return initialVoters;
   return [...new Set([...best.voters, ...best.votersOutgoing, ...best.learners])];
 }
 
@@ -28,13 +31,13 @@ export function membersIn(round: Round, founders: readonly NodeId[]): readonly N
 export function lostQuorum(
   rounds: readonly Round[],
   self: NodeId,
-  founders: readonly NodeId[],
+  initialVoters: readonly NodeId[],
 ): NodeId[] {
   const best = bestOf(rounds.flatMap((round) => [...round.values()]).filter((it) => it.hasHistory));
   const hasAmnesia = (id: NodeId): boolean =>
     id === self || rounds.some((round) => round.get(id)?.hasAmnesia === true);
   const isKnown = best !== undefined && best.voters.length > 0;
-  for (const voters of isKnown ? [best.voters, best.votersOutgoing] : [founders]) {
+  for (const voters of isKnown ? [best.voters, best.votersOutgoing] : [initialVoters]) {
     const lost = voters.filter(hasAmnesia);
     if (lost.length > voters.length / 2) return lost;
   }
@@ -44,7 +47,7 @@ export function lostQuorum(
 /** The highest term and the most complete log in the rounds. */
 export function boundsOf(rounds: readonly Round[]): Promises {
   const reports = rounds.flatMap((round) => [...round.values()]);
-  // The term of an initial snapshot is not one in which a vote was asked for.
+  // No vote was requested in the term of an initial snapshot.
   const terms = reports.map((it) => (it.hasHistory || it.term > it.last.term ? it.term : 0));
   const floor = bestOf(reports.filter(({ hasHistory }) => hasHistory))?.last ?? NOTHING;
   return { term: Math.max(0, ...terms), floor };

@@ -4,15 +4,15 @@ import { findingOf, type DeferredRepair } from '@bellwether/storage';
 import type { LocalNode } from '../driver/local-node.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
-import { awaitsFounderText } from './bootstrap-guard.ts';
-import { encodeHistoryWord, type Report } from './history-message.ts';
+import { awaitsInitialMemberText } from './bootstrap-guard.ts';
+import { encodeHistoryPayload, type Report } from './history-message.ts';
 import type { RepairStatus } from './history-status.ts';
 import { boundsOf, lostQuorum, membersIn, type Round } from './promise-bounds.ts';
 
 export interface RejoinOptions {
   /**
-   * Whether empty nodes may bootstrap: when a majority of the initial voters has no data and the
-   * others have had time to answer, when all of them have no data, or never.
+   * The condition under which empty nodes may bootstrap. 'majority': a majority of the initial
+   * voters has no data, and the others have had time to answer. 'all': none of them has data.
    */
   readonly bootstrap: 'majority' | 'all' | 'never';
   /** The log is empty, but the node has taken part in a first election on this disk. */
@@ -23,7 +23,7 @@ export interface RejoinOptions {
   readonly incarnation: number;
   readonly wallMs: () => number;
   readonly isLegacy: (peer: NodeId) => boolean;
-  /** Called before the node takes anything from these peers. False: it must not. */
+  /** Called before the node accepts anything from these peers. If it returns false, it must not. */
   readonly adoptFrom: (peers: readonly NodeId[]) => boolean;
   readonly onEvent: OnEvent;
 }
@@ -31,40 +31,42 @@ export interface RejoinOptions {
 const NO_PROMISES: Promises = { term: 0, floor: { index: 0, term: 0 } };
 
 /**
- * Lets a node with an empty disk take part without losing a write or voting twice. It asks its
- * peers, in rounds, until one of these holds (docs/internals/identity.md has the reasons):
+ * Lets a node with an empty disk participate without losing a write or voting twice. It queries its
+ * peers in rounds until one of these holds (docs/internals/identity.md has the reasons):
  *
- * - None has any data: the cluster is new.
- * - All members have answered twice, and those with amnesia are no quorum.
+ * - No peer has any data: the cluster is new.
+ * - All members have answered twice, and those with amnesia are not a quorum.
  * - The leader has committed a new entry without this node.
  */
 export class Rejoin {
   readonly #node: LocalNode;
   readonly #options: RejoinOptions;
-  readonly #founders: readonly NodeId[];
+  readonly #initialVoters: readonly NodeId[];
   readonly #connected = new Set<NodeId>();
-  /** bootstrapping: it takes part in a first election, with the peers that have answered. */
+  /**
+   * While bootstrapping, the node takes part in a first election with the peers that have answered.
+   */
   #phase: 'asking' | 'bootstrapping' | 'copying' | 'done' = 'asking';
   #hasSeenHistory: boolean;
   #roundNumber = 0;
   #round = new Map<NodeId, Report>();
   /** The last round in which all members answered. */
   #complete: Round | undefined;
-  /** The end of a leader's log, as it reported after this start. */
+  /** The end of a leader's log, as reported after this node started. */
   #fence: (EntryId & { readonly leaderId: NodeId }) | undefined;
   #floor: EntryId | undefined;
   #obstacle: string | undefined;
   #ticks = 0;
-  /** Ticks in a row in which it was to copy, and had no leader. */
+  /** Consecutive ticks in the copying phase without a leader. */
   #leaderlessTicks = 0;
   #logged = '';
 
   constructor(node: LocalNode, options: RejoinOptions) {
     this.#node = node;
     this.#options = options;
-    this.#founders = node.core.state.config.initialMembership.voters;
+    this.#initialVoters = node.core.state.config.initialMembership.voters;
     const { lastIndex, state } = node.core;
-    const hasEntries = lastIndex > state.foundingIndex;
+    const hasEntries = lastIndex > state.bootstrapIndex;
     this.#hasSeenHistory = hasEntries || options.bootstrap === 'never';
     if (options.damage !== undefined)
       options.onEvent(damageText(options.damage), { event: 'damageFound' });
@@ -77,7 +79,7 @@ export class Rejoin {
     return this.#phase === 'done';
   }
 
-  /** Whether the node takes nothing from its peers yet. */
+  /** True while the node accepts nothing from its peers. */
   get isAsking(): boolean {
     return this.#phase === 'asking';
   }
@@ -104,7 +106,7 @@ export class Rejoin {
     return { cause, phase: 'waiting', message };
   }
 
-  /** A peer that has not answered may have data, so it has no say in a bootstrap. */
+  /** A peer that has not answered may have data, so it is excluded from a bootstrap. */
   admits(peer: NodeId): boolean {
     return (
       this.#phase !== 'bootstrapping' || this.#round.has(peer) || this.#complete?.has(peer) === true
@@ -125,13 +127,13 @@ export class Rejoin {
     this.#obstacle = undefined;
   }
 
-  /** The peer's answer is outdated: it may have dropped its log, and found its disk lost. */
+  /** The peer's answer is outdated: it may have dropped its log and found that it lost its disk. */
   onClaimChanged(peer: NodeId): void {
     if (this.isAsking) this.#round.delete(peer);
   }
 
   onReport(peer: NodeId, report: Report): void {
-    this.look();
+    this.poll();
     if (!this.needsTicks || report.round !== this.#roundName) return;
     this.#round.set(peer, report);
     // A first entry that is not committed may be the result of this node's own vote.
@@ -141,7 +143,7 @@ export class Rejoin {
       this.#phase = 'asking';
     }
     if (report.isLeader && this.#passesFence(peer, report)) return;
-    // While nothing can be concluded, rounds follow the ticks.
+    // While the repair is blocked, new rounds start only on ticks.
     if (this.#obstacle !== undefined) return;
     const round = this.#roundNumber;
     this.#decide();
@@ -150,7 +152,7 @@ export class Rejoin {
 
   tick(): void {
     this.#ticks += 1;
-    this.look();
+    this.poll();
     const isLeaderless = this.#phase === 'copying' && this.#node.core.leaderId === NO_NODE;
     this.#leaderlessTicks = isLeaderless ? this.#leaderlessTicks + 1 : 0;
     if (this.#leaderlessTicks === LIMITS.repairLeaderlessTicks) this.#log();
@@ -160,16 +162,16 @@ export class Rejoin {
     if (this.#ticks >= this.#node.core.state.config.electionTicksMin) this.#log();
   }
 
-  /** After the core has worked. */
-  look(): void {
+  /** Called after the core has worked. */
+  poll(): void {
     const { core } = this.#node;
     if (this.#phase === 'bootstrapping') {
-      if (core.lastIndex > core.state.foundingIndex) this.#phase = 'done';
+      if (core.lastIndex > core.state.bootstrapIndex) this.#phase = 'done';
     } else if (this.#phase === 'copying' && core.state.amnesia === undefined) {
       const isReported = this.status !== undefined;
       this.#phase = 'done';
       if (!isReported) return;
-      const text = `this node has caught up to entry ${core.lastIndex}, and takes part fully`;
+      const text = `this node has caught up to entry ${core.lastIndex} and participates fully`;
       this.#options.onEvent(text, { event: 'repairDone' });
     }
   }
@@ -185,7 +187,7 @@ export class Rejoin {
   }
 
   get #missing(): NodeId[] {
-    const members = membersIn(this.#round, this.#founders);
+    const members = membersIn(this.#round, this.#initialVoters);
     return members.filter((id) => id !== this.#node.id && !this.#round.has(id));
   }
 
@@ -195,10 +197,10 @@ export class Rejoin {
 
   #ask(to: NodeId): void {
     const { id: from, transport, core } = this.#node;
-    // An entry is only asked for when the members have had time to answer.
+    // Request an entry only after the members have had time to answer.
     const isDue = 2 * this.#ticks >= core.state.config.electionTicksMin;
     const fence = isDue && this.#fence?.leaderId === to ? this.#fence : undefined;
-    const bytes = encodeHistoryWord({ kind: 'inquiry', round: this.#roundName, fence });
+    const bytes = encodeHistoryPayload({ kind: 'inquiry', round: this.#roundName, fence });
     transport.send({ type: 'History', from, to, bytes });
   }
 
@@ -216,9 +218,9 @@ export class Rejoin {
       if (this.#missing.length === 0) this.#phase = 'done';
       return;
     }
-    const isAlone = this.#founders.every((id) => id === this.#node.id);
+    const isAlone = this.#initialVoters.every((id) => id === this.#node.id);
     if (isAlone && !this.#hasSeenHistory) return this.#assume(NO_PROMISES, 'done');
-    const members = membersIn(this.#round, this.#founders);
+    const members = membersIn(this.#round, this.#initialVoters);
     if (members.length === 0 || this.#missing.length > 0) {
       if (this.#mayBootstrapWithoutAll()) this.#assume(boundsOf([this.#round]), 'bootstrapping');
       return;
@@ -235,7 +237,7 @@ export class Rejoin {
     const hasImport =
       core.lastIndex > 0 || [...this.#round.values()].some((it) => it.last.index > 0);
     if (this.#options.bootstrap === 'all' && !hasImport) return false;
-    // Just before the first election timeout. Every node that runs has connected by then.
+    // Just before the first election timeout. Every running node has connected by then.
     return this.#ticks + LIMITS.inquiryTicks >= core.state.config.electionTicksMin;
   }
 
@@ -247,10 +249,11 @@ export class Rejoin {
       hastenElection(this.#node.core, 2 * LIMITS.inquiryTicks);
       return true;
     }
-    const lostIn = (...some: Round[]): NodeId[] => lostQuorum(some, this.#node.id, this.#founders);
+    const lostIn = (...some: Round[]): NodeId[] =>
+      lostQuorum(some, this.#node.id, this.#initialVoters);
     const lost = lostIn(...rounds);
     if (lost.length === 0) return this.#copy(boundsOf(rounds), [...rounds[1].keys()]);
-    // In one round alone it may be the end of a bootstrap, or of another node's repair.
+    // A single round may have caught the end of a bootstrap, or of another node's repair.
     return rounds.every((round) => lostIn(round).length > 0) && this.#block(lostQuorumText(lost));
   }
 
@@ -284,25 +287,25 @@ export class Rejoin {
   #log(): void {
     const { status } = this;
     const [peer] = this.#missing;
-    const awaitsFounder = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
+    const awaitsInitialMember = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
     const fault = this.#options.damage ? 'data is damaged' : 'data directory is empty';
-    const text = awaitsFounder
-      ? awaitsFounderText(peer)
+    const text = awaitsInitialMember
+      ? awaitsInitialMemberText(peer)
       : status && `this node's ${fault}: ${status.message}`;
     if (text === undefined || text === this.#logged) return;
     this.#logged = text;
     const { onEvent } = this.#options;
-    if (awaitsFounder) onEvent(text, { event: 'founderAwaited', peer });
+    if (awaitsInitialMember) onEvent(text, { event: 'founderAwaited', peer });
     else onEvent(text, { event: status?.phase === 'blocked' ? 'repairBlocked' : 'repairProgress' });
   }
 }
 
 const NO_LEADER =
-  'no node is elected that has every write which this one may have acknowledged. Start the other ' +
+  'no leader was elected that has every write which this node may have acknowledged. Start the other ' +
   'members. If all are running, stop them and run `bellwether recover` (docs/operating/recovery.md)';
 
 const TWO_HISTORIES =
-  'the other nodes hold different histories. `bellwether health` says how to keep one of them';
+  'the other nodes hold different histories. `bellwether health` explains how to keep one of them';
 
 const lostQuorumText = (lost: readonly NodeId[]): string =>
   `a majority of the voters (${lost.join(', ')}) has no intact data, so acknowledged writes may be lost. ` +

@@ -2,7 +2,7 @@ import type { LogIndex, NodeId, ProgressStatus } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
 
 /**
- * The leader's view of which members keep up: at check after check, they have everything that was
+ * The leader's view of which members keep up: at consecutive checks, they have everything that was
  * committed a round trip and a few flushes earlier.
  */
 export class CatchUpWatch {
@@ -13,7 +13,7 @@ export class CatchUpWatch {
   /**
    * Called every `LIMITS.membershipCheckTicks`.
    *
-   * @param lagMs how long a healthy member may take to acknowledge an entry
+   * @param lagMs the time that a healthy member may take to acknowledge an entry
    */
   check(progress: readonly ProgressStatus[], index: LogIndex, atMs: number, lagMs: number): void {
     const commits = this.#commits;
@@ -29,12 +29,12 @@ export class CatchUpWatch {
     for (const nodeId of gone) this.#checksInStep.delete(nodeId);
   }
 
-  /** Whether it has kept up for the whole stabilisation period. */
+  /** True if the member has kept up for the whole stabilisation period. */
   hasKeptUp(nodeId: NodeId): boolean {
     return (this.#checksInStep.get(nodeId) ?? 0) >= LIMITS.promotionChecks;
   }
 
-  /** What was seen as the leader of another term says nothing. */
+  /** Discards observations from an earlier term. */
   reset(): void {
     this.#checksInStep.clear();
     this.#commits = [];

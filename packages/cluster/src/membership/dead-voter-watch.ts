@@ -1,27 +1,27 @@
 import type { NodeId } from '@bellwether/raft';
 import type { Member } from './members.ts';
 
-/** With fewer voters than this, nobody is removed for being dead: there would be none to spare. */
+/** A dead voter is not removed if fewer would remain: the cluster could tolerate no failure. */
 const VOTERS_LEFT_MIN = 3;
 
-/** What becomes of a voter that is away, and after how long; never when absent. */
+/** Automatic actions on a voter that is down. Each is off if absent. */
 export interface DeadVoterRules {
-  /** It is removed, if all other voters live and they are three at least. */
+  /** Removes it after this long, if at least three other voters exist and all are up. */
   readonly removeDeadAfterMs?: number | undefined;
-  /** It changes roles with a standby. */
+  /** Swaps its role with a standby's after this long. */
   readonly replaceDeadAfterMs?: number | undefined;
 }
 
-/** What is to be done about a dead voter. */
+/** An action on a dead voter. */
 export interface Remedy {
   readonly dead: NodeId;
-  /** Who votes instead; undefined: nobody, the dead one is removed. */
+  /** The standby that votes instead; undefined if the dead voter is removed. */
   readonly standby: NodeId | undefined;
   /** The members afterwards. */
   readonly members: readonly Member[];
 }
 
-/** The leader's view of voters that are gone. */
+/** The leader's view of the voters that are down. */
 export class DeadVoterWatch {
   readonly #removeAfterMs: number;
   readonly #replaceAfterMs: number;
@@ -32,17 +32,17 @@ export class DeadVoterWatch {
     this.#replaceAfterMs = replaceDeadAfterMs ?? Infinity;
   }
 
-  /** Looks who is there; also while nothing can be done, so that no return is overlooked. */
+  /** Updates liveness. Call it even while no action is possible, so that no return is missed. */
   check(voters: readonly NodeId[], isAlive: (id: NodeId) => boolean, nowMs: number): void {
     const missing = voters.filter((id) => !isAlive(id));
     this.#missedSinceMs = new Map(missing.map((id) => [id, this.#missedSinceMs.get(id) ?? nowMs]));
   }
 
   /**
-   * One voter at a time. One that has a standby waits for that, and is not removed meanwhile.
+   * Handles one voter at a time. A voter with a standby is never removed, only replaced.
    *
-   * @param isReady whether a learner is there and keeps up
-   * @returns undefined as a rule
+   * @param isReady returns true if a learner is up and keeps up
+   * @returns undefined if nothing is due
    */
   remedy(
     members: readonly Member[],
@@ -63,20 +63,20 @@ export class DeadVoterWatch {
     return undefined;
   }
 
-  /** What was seen as the leader of another term says nothing. */
+  /** Discards observations from an earlier term. */
   reset(): void {
     this.#missedSinceMs.clear();
   }
 }
 
-/** Only of the same zone, so that the voters stay spread as the operator has spread them. */
+/** Only learners in the same zone qualify, which preserves the operator's spread of voters. */
 function standbyAmong(members: readonly Member[], zone: string | undefined): NodeId | undefined {
   return members
     .filter((one) => one.role === 'learner' && one.zone === zone && one.priority > 0)
     .sort((a, b) => b.priority - a.priority)[0]?.id;
 }
 
-/** The dead one stays a member: when it is back, it is the standby. */
+/** The dead voter stays a member, and becomes the standby when it returns. */
 function replacement(before: readonly Member[], dead: NodeId, standby: NodeId): Remedy {
   const members = before.map((member): Member => {
     if (member.id === dead) return { ...member, role: 'learner' };
@@ -85,7 +85,7 @@ function replacement(before: readonly Member[], dead: NodeId, standby: NodeId): 
   return { dead, standby, members };
 }
 
-/** Only of one that leaves a whole cluster behind, which survives as many further losses as before. */
+/** Only if the remaining cluster tolerates as many further failures as before. */
 function removal(before: readonly Member[], dead: NodeId): Remedy | undefined {
   const members = before.filter(({ id }) => id !== dead);
   const voters = members.filter(({ role }) => role === 'voter');

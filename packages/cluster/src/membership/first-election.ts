@@ -3,22 +3,22 @@ import type { ConsensusOptions } from '../consensus-options.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 
-/** A founder's log has the list of members at most, until there is a leader. */
+/** Before the first leader, an initial member's log holds at most the member list. */
 const EMPTY_INDEX_MAX = 1;
-/** An imported state begins in a later epoch of ZooKeeper than the first. */
+/** An imported state starts in a ZooKeeper epoch after the first. */
 const IMPORTED_INDEX_MIN = 2 ** 32;
 
 /**
- * Keeps founders with empty logs from electing one of themselves while another founder has an
- * imported state, or may have. Their pre-votes are dropped, which Raft takes for lost messages; the
- * founder with the state is elected as usual.
+ * Keeps initial members with empty logs from electing one of themselves while another has, or may
+ * have, an imported state. Their pre-votes are dropped, which Raft treats as message loss. The
+ * member with the import is elected as usual.
  */
 export class FirstElection {
-  /** By founder; `undefined` until it has said how far its log is. */
+  /** By initial member; undefined until it has reported its commit index. */
   readonly #hasImport = new Map<NodeId, boolean | undefined>();
   readonly #awaitsAll: boolean;
   readonly #onEvent: OnEvent;
-  #toldOf: NodeId | undefined;
+  #loggedPeer: NodeId | undefined;
 
   constructor(
     options: Pick<ConsensusOptions, 'id' | 'members' | 'firstElection'>,
@@ -31,7 +31,7 @@ export class FirstElection {
     this.#onEvent = onEvent;
   }
 
-  /** Sees every message. @param lastIndex of this node's log */
+  /** Call this for every message. @param lastIndex the end of this node's log */
   holdsBack(message: PeerMessage, lastIndex: LogIndex): boolean {
     if (lastIndex > EMPTY_INDEX_MAX) return false;
     if (message.type === 'Vitals' && this.#hasImport.has(message.from)) {
@@ -40,17 +40,17 @@ export class FirstElection {
     const isForEmpty =
       (message.type === 'RequestPreVote' && message.lastIndex <= EMPTY_INDEX_MAX) ||
       (message.type === 'RequestPreVoteResponse' && message.granted);
-    return isForEmpty && this.#awaitsSomebody();
+    return isForEmpty && this.#awaitsPeer();
   }
 
-  #awaitsSomebody(): boolean {
+  #awaitsPeer(): boolean {
     const [peer] = [...this.#hasImport].find(([, hasImport]) => hasImport ?? this.#awaitsAll) ?? [];
     if (peer === undefined) return false;
-    if (peer !== this.#toldOf) {
+    if (peer !== this.#loggedPeer) {
       const text = `the first election waits for node ${peer}, which may have imported data`;
       this.#onEvent(text, { event: 'founderAwaited', peer });
     }
-    this.#toldOf = peer;
+    this.#loggedPeer = peer;
     return true;
   }
 }

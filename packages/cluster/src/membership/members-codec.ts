@@ -1,6 +1,6 @@
 /*
- * Members as the context of a membership entry: JSON in UTF-8, the fields of `Members`, and the
- * cluster's `identity`. It is small, seldom read, and readable by a person who looks at the log.
+ * Encodes members as the context of a membership entry: JSON with the fields of `Members` and the
+ * cluster's `identity`. It is small and rarely parsed, and can be read in a raw log.
  */
 import { decodeMembership } from '@bellwether/raft';
 import { identityIn, type Identity } from '@bellwether/storage';
@@ -23,12 +23,12 @@ export function withIdentity(context: Uint8Array, identity: Identity): Uint8Arra
   return writeJson({ ...decodeMembers(context), identity });
 }
 
-/** The members in a context; undefined when there is none, or one that was not written by us. */
+/** Returns undefined if the context is missing or was not written by Bellwether. */
 export function decodeMembers(context: Uint8Array | undefined): Members | undefined {
   return context === undefined ? undefined : readMembers(parseJson(context));
 }
 
-/** Members in parsed JSON; undefined when they are none, or can't be. */
+/** Validates parsed JSON as members. Returns undefined if it is invalid. */
 export function readMembers(value: unknown): Members | undefined {
   if (!isRecord(value)) return undefined;
   const { version, timeMs, changeId, members, leaving } = value;
@@ -38,7 +38,7 @@ export function readMembers(value: unknown): Members | undefined {
   return { version, timeMs, changeId, members, leaving };
 }
 
-/** The members that an entry of kind membership brings; undefined when it names none. */
+/** The members that a membership entry names, if any. */
 export function membersInEntry(data: Uint8Array): Members | undefined {
   const decoding = decodeMembership(data);
   return decoding.outcome === 'decoded' ? decodeMembers(decoding.membership.context) : undefined;

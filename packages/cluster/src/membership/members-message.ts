@@ -1,12 +1,10 @@
-/*
- * What nodes say to each other about their membership, beside the log: JSON in UTF-8, rare and small.
- */
+/* Membership messages, exchanged outside the log. Rare and small, so they are JSON. */
 import type { LogIndex, NodeId, RequestId } from '@bellwether/raft';
 import { isCount, isMembers, isRecord, parseJson, writeJson } from './json.ts';
 import { readMembers } from './members-codec.ts';
 import type { Member, MembersOutcome, MembersRefusal } from './members.ts';
 
-/** "Bring this about": from the node where it was asked for to the leader. */
+/** A change request, from the node that received it to the leader. */
 export interface ChangeRequest {
   readonly kind: 'change';
   readonly requestId: RequestId;
@@ -15,14 +13,14 @@ export interface ChangeRequest {
   readonly members: readonly Member[];
 }
 
-/** What became of it. */
+/** The leader's answer. */
 export interface ChangeAnswer {
   readonly kind: 'answer';
   readonly requestId: RequestId;
   readonly outcome: MembersOutcome;
 }
 
-/** "You are no member any more", from a node that knows so to one that may have been away. */
+/** Informs a removed node, which may have missed the entry, that it is no longer a member. */
 export interface Dismissal {
   readonly kind: 'dismissal';
   readonly version: LogIndex;
@@ -30,14 +28,14 @@ export interface Dismissal {
 
 export type MembersMessage = ChangeRequest | ChangeAnswer | Dismissal;
 
-/** Sends a message to another node's consensus thread, or to this one's. */
+/** Sends a message to the consensus of any node, including this one. */
 export type SendMembersMessage = (to: NodeId, message: MembersMessage) => void;
 
 export function encodeMembersMessage(message: MembersMessage): Uint8Array {
   return writeJson(message);
 }
 
-/** undefined when these bytes are no such message. */
+/** Returns undefined for a malformed message. */
 export function decodeMembersMessage(bytes: Uint8Array): MembersMessage | undefined {
   const value = parseJson(bytes);
   if (!isRecord(value)) return undefined;

@@ -1,76 +1,76 @@
 import type { LogIndex, Membership, NodeId } from '@bellwether/raft';
 
-/** A member of the cluster, as every node knows it. */
+/** A member of the cluster. */
 export interface Member {
   readonly id: NodeId;
-  /** Where it listens for its peers. */
+  /** The address on which it listens for peers. */
   readonly host: string;
   readonly port: number;
   /**
-   * A learner receives the log and never votes. One that joins to vote begins as a learner too, and
-   * votes once it has kept up for a while.
+   * A learner receives the log but never votes. A new voter also starts as a learner, and is
+   * promoted once it has kept up for a while.
    */
   readonly role: 'voter' | 'learner';
-  /** Higher campaigns earlier; 0 never leads of its own accord. */
+  /** Election priority: a higher one campaigns earlier, and 0 never seeks leadership. */
   readonly priority: number;
-  /** What its service wants the others to know, for instance where clients reach it. */
+  /** Free text that its service shares with the other nodes, such as its client address. */
   readonly note: string;
-  /** What it fails together with, as it has said last: a rack, an availability zone. */
+  /** Its failure domain as last reported, such as a rack or an availability zone. */
   readonly zone?: string | undefined;
-  /** The `version` of its state machine, as it last reported; 1 when absent. */
+  /** The `version` of its state machine as last reported. Absent means 1. */
   readonly stateMachineVersion?: number | undefined;
 }
 
 /**
- * Who the members are to be. It is decided by one entry of the log; the leader goes from there, step by
- * step, until the membership of the core is what it says.
+ * The target membership. One log entry decides it, and the leader then changes Raft's membership
+ * step by step until it matches.
  */
 export interface Members {
-  /** Index of the entry that decided it; 0: those with which the cluster was founded. */
+  /** Index of the entry that decided it; 0 for the initial members. */
   readonly version: LogIndex;
-  /** When it was decided, ms since 1970; 0 at the founding. */
+  /** Time of the decision in ms since 1970; 0 for the initial members. */
   readonly timeMs: number;
-  /** Names the request for it, so that one that is repeated is done once. */
+  /** The id of the request, so that a repeated request is applied only once. */
   readonly changeId: string;
-  /** Ascending by id. */
+  /** Sorted by id. */
   readonly members: readonly Member[];
-  /** Those who may still take part until the last step is done. Disjoint from `members`. */
+  /** Former members that may participate until the last step. Disjoint from `members`. */
   readonly leaving: readonly Member[];
 }
 
-/** A wish for other members. */
+/** A request to change the members. */
 export interface MembersChange {
-  /** The version that the wish is based on: with another one in force it is refused. */
+  /** The change is refused unless this is the current version. */
   readonly ifVersion: LogIndex;
   readonly members: readonly Member[];
 }
 
 /**
- * - versionMismatch: the members were changed since; by this very wish, if its answer was lost and
- *   others followed it.
- * - noQuorum: too few of those who would vote are alive.
- * - badMembers: `message` says what is wrong with them.
+ * - versionMismatch: the members have changed since. This very request may have changed them, if
+ *   its answer was lost and other changes followed.
+ * - noQuorum: too few of the new voters are alive.
+ * - badMembers: the list is invalid; see `message`.
  */
 export type MembersRefusal = 'versionMismatch' | 'noQuorum' | 'badMembers';
 
-/** What became of a wish. */
+/** The outcome of a membership change. */
 export type MembersOutcome =
   | { readonly outcome: 'changed'; readonly members: Members }
   | {
       readonly outcome: 'refused';
       readonly reason: MembersRefusal;
       readonly message: string;
-      /** Those that are in force instead. */
+      /** The current members. */
       readonly members: Members;
     };
 
-/** Everybody who takes part in `membership`, once each. */
+/** All voters and learners of `membership`. */
 export function participants(membership: Membership): ReadonlySet<NodeId> {
   const { voters, votersOutgoing, learners } = membership;
   return new Set([...voters, ...votersOutgoing, ...learners]);
 }
 
-/** A version for people: hexadecimal, as ZooKeeper's clients see it in /zookeeper/config. */
+/** Formats a version in hexadecimal, as ZooKeeper's clients see it in /zookeeper/config. */
 export function versionText(version: LogIndex): string {
   return version.toString(16);
 }

@@ -7,14 +7,14 @@ export interface MembershipStep {
 }
 
 /**
- * What the membership should be next, on the way to `target`:
+ * Computes the next membership on the way to `target`:
  *
- * - Whoever joins to vote is a learner until `hasKeptUp` says that it has kept up with the leader: a new
- *   voter with an empty log would only make the quorum harder to reach.
- * - Voters that are to leave, or to be learners, stay until all who join can vote, so that a
- *   replacement never leaves the cluster with fewer voters that work.
+ * - A new voter is a learner until `hasKeptUp` is true: with an empty log it would only make the
+ *   quorum harder to reach.
+ * - Voters that leave or become learners stay until all new voters can vote, so that a replacement
+ *   never reduces the number of working voters.
  *
- * @returns the step; undefined while another is under way (joint), and when there is nothing to do
+ * @returns undefined during a joint configuration, or if there is nothing to do
  */
 export function nextStep(
   membership: Membership,
@@ -27,7 +27,7 @@ export function nextStep(
   return isSame && sameIds(step.learners, membership.learners) ? undefined : step;
 }
 
-/** Whether nothing is left to be done, nor to be waited for. */
+/** True if the membership matches the target, and no promotion is pending. */
 export function isReached(membership: Membership, target: readonly Member[]): boolean {
   const isJoint = membership.votersOutgoing.length > 0;
   const votes = (id: NodeId): boolean => membership.voters.includes(id);
@@ -35,7 +35,9 @@ export function isReached(membership: Membership, target: readonly Member[]): bo
   return !isJoint && areVoting && nextStep(membership, target, () => false) === undefined;
 }
 
-/** The same, also when it changes nothing; `membership` is not joint. */
+/**
+ * Like `nextStep`, but also returns a step that changes nothing. `membership` must not be joint.
+ */
 export function stepTo(
   membership: Membership,
   target: readonly Member[],

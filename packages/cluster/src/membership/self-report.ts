@@ -13,7 +13,7 @@ export function hasReport(member: Member, report: SelfReport): boolean {
   return member.zone === report.zone && versionOf(member) === versionOf(report);
 }
 
-/** The same object when nothing changes. Defaults are left out. */
+/** Returns the same object if nothing changes. Omits default values. */
 export function withReport(member: Member, report: SelfReport): Member {
   if (hasReport(member, report)) return member;
   const { zone: _zone, stateMachineVersion: _version, ...rest } = member;
@@ -25,8 +25,8 @@ export function withReport(member: Member, report: SelfReport): Member {
 }
 
 /**
- * The requested members with what the current ones have reported; a request may be outdated. Until
- * a new member reports, it counts as the lowest current version: the log may need that one already.
+ * Merges the current members' reports into a request, which may be outdated. Until a new member
+ * reports, it counts as having the lowest current version, which the log may already need.
  */
 export function withCurrentReports(
   requested: readonly Member[],

@@ -4,8 +4,8 @@ import { writeToConsensus } from '../channel/channel-frames.ts';
 import { Bundle, THE_NODE } from '../groups/bundle.ts';
 import { RunningGroups } from '../groups/consensus/running-groups.ts';
 import { GROUP_LIMITS } from '../groups/limits.ts';
-import { writeWord, type Order } from '../groups/orders.ts';
-import { memberOf } from '../membership/founding.ts';
+import { writeControl, type GroupControl } from '../groups/control-messages.ts';
+import { memberOf } from '../membership/initial-membership.ts';
 import { batchOf, LOG_BYTES, RehearsedNode, TIMING } from './rehearsed-node.ts';
 import { Stage } from './stage.ts';
 
@@ -103,8 +103,8 @@ class RehearsedHost {
     this.#toGroups.flush();
   }
 
-  #order(order: Order): void {
-    this.#toGroups.add(THE_NODE, writeWord, order);
+  #order(order: GroupControl): void {
+    this.#toGroups.add(THE_NODE, writeControl, order);
   }
 }
 

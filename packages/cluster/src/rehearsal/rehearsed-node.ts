@@ -62,7 +62,7 @@ export class RehearsedNode {
           const { index } = entries.at(-1)!;
           stage.later(() => this.driver.onRequest({ type: 'applied', index, buffers: [] }));
         },
-        post: (message) => this.#tell(message),
+        post: (message) => this.#notify(message),
       },
       clock: stage.newClock(),
       // So that every rehearsal is the same.
@@ -110,7 +110,7 @@ export class RehearsedNode {
   }
 
   /** What a running consensus and its service do about it. */
-  #tell(message: ToService): void {
+  #notify(message: ToService): void {
     this.#say(message);
     if (message.type === 'leadership') this.#say({ type: 'status', status: statusOf(this.driver) });
     if (message.type !== 'askForAnswer') return;

@@ -16,7 +16,7 @@ export function fullDiskStatus(error: Error): RepairStatus {
   return { cause: 'diskFull', phase: 'waiting', message };
 }
 
-/** Follows the files of one log: retries on a full disk, and logs when trouble begins and ends. */
+/** Monitors the files of one log: retries on a full disk, and logs faults and their repair. */
 export class FileWatch {
   readonly #log: { readonly upkeep: LogUpkeep };
   readonly #record: RepairLog;
@@ -32,7 +32,7 @@ export class FileWatch {
     this.#ownsDisk = owner === 'node';
   }
 
-  /** The end of some trouble is yet to be logged. */
+  /** True while a completed repair still has to be logged. */
   get needsTicks(): boolean {
     return this.#damagedFile !== undefined;
   }
@@ -42,7 +42,7 @@ export class FileWatch {
     const repaired = this.#damagedFile;
     this.#damagedFile = upkeep.damage?.error.file;
     if (repaired !== undefined && this.#damagedFile === undefined) {
-      this.#record.say('fileRepaired', `the damage in ${repaired} is repaired`);
+      this.#record.log('fileRepaired', `the damage in ${repaired} is repaired`);
     }
     if (this.#ownsDisk) this.#watchSpace(upkeep, nowMs);
   }
@@ -50,10 +50,10 @@ export class FileWatch {
   #watchSpace(upkeep: LogUpkeep, nowMs: number): void {
     const { fullDisk } = upkeep;
     if (fullDisk === undefined) {
-      if (this.#isFull) this.#record.say('diskHasSpace', 'the disk has space again');
+      if (this.#isFull) this.#record.log('diskHasSpace', 'the disk has space again');
     } else if (!this.#isFull) {
       this.#record.counts.diskFull += 1;
-      this.#record.say('diskFull', fullDiskStatus(fullDisk).message);
+      this.#record.log('diskFull', fullDiskStatus(fullDisk).message);
     } else if (nowMs >= this.#retryMs) {
       this.#retryMs = nowMs + REPAIR_LIMITS.spaceRetryMs;
       upkeep.retry();

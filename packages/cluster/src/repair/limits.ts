@@ -1,24 +1,27 @@
 import type { ScrubPace } from '@bellwether/storage';
 import { assert } from '../assert.ts';
 
-/** Bounds of the repairs of a running node. */
+/** Limits of the repairs of a running node. */
 export const REPAIR_LIMITS = {
-  /** Between two attempts to write to a full disk, or to start on one. */
+  /** Interval between attempts to write to a full disk, or to start on one. */
   spaceRetryMs: 500,
-  /** Between two requests for a peer's snapshot. */
+  /** Interval between requests for a peer's snapshot. */
   askMs: 200,
   /** The next peer is asked when one has sent nothing for this long. */
   donorMs: 3_000,
   /** A rebuild that has waited this long for a snapshot is reported as blocked. */
   blockedMs: 30_000,
-  /** Between two attempts to replace a damaged file by a snapshot, or to store one on a full disk. */
+  /**
+   * Interval between attempts to replace a damaged file with a snapshot, or to store one on a full
+   * disk.
+   */
   snapshotRetryMs: 2_000,
   /** A leader stops when an unreadable entry has kept it from committing for this long. */
   uncommittedMsMax: 10_000,
   /** A node that diverges more often than this within `divergenceWindowMs` stops. */
   divergencesMax: 3,
   divergenceWindowMs: 3_600_000,
-  /** Between two checks of the size of `damaged/`. */
+  /** Interval between checks of the size of `damaged/`. */
   pruneMs: 60_000,
 } as const;
 

@@ -7,14 +7,14 @@ import type { GroupHost } from '../groups/consensus/group-host.ts';
 import type { NodeStatus } from '../service.ts';
 import { DEFAULT_SCRUB, REPAIR_LIMITS } from './limits.ts';
 
-/** The care of a node's files in production, once for all of its groups. */
+/** Maintains a node's files in production, for all its groups: scrubbing and pruning. */
 export class NodeFiles {
   readonly damagedFiles: DamagedFiles;
   readonly #groups: () => GroupHost;
   readonly #scrubber: Scrubber | undefined;
   #pruneMs = 0;
 
-  /** @param log of the default group */
+  /** @param log the default group's log */
   constructor(options: ConsensusOptions, log: Log, groups: () => GroupHost) {
     const { dataDirectory: directory, logDirectory, clusterId, scrub = {} } = options;
     const wallMs = (): number => systemClock.wallMs();
@@ -32,7 +32,7 @@ export class NodeFiles {
     this.#scrubber = new Scrubber(targets, withDefaults(DEFAULT_SCRUB, scrub), systemClock.nowMs());
   }
 
-  /** @param core of the default group */
+  /** @param core the default group's core */
   tick(nowMs: number, core: RaftNode): void {
     if (this.#scrubber === undefined) return;
     this.#scrubber.tick(nowMs);

@@ -5,18 +5,18 @@ import type { SnapshotSink } from '../transport/transport.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import type { RepairedNode } from './repaired-node.ts';
 
-/** Why a node's state has to be replaced, and whose state may replace it. */
+/** The reason why a node's state must be replaced, and the peers that may provide it. */
 export interface RebuildReason {
   readonly cause: 'damage' | 'diverged';
   readonly reason: string;
-  /** Any peer when absent. */
+  /** Default: any peer. */
   readonly donors?: readonly NodeId[] | undefined;
 }
 
 /**
  * Fetches a peer's snapshot for a node whose state is lost or wrong. Its log and votes are intact,
- * so it goes on replicating, and the snapshot must lie within what it knows to be committed: the
- * core never hears of it.
+ * so it keeps replicating. The snapshot must lie within the range that it knows to be committed,
+ * because the core is never informed.
  */
 export class Rebuild {
   readonly cause: RebuildReason['cause'];
@@ -31,7 +31,7 @@ export class Rebuild {
   /** The peer whose snapshot is arriving, or being restored. */
   #source: NodeId | undefined;
 
-  /** @param onStored a peer's snapshot is the log's newest */
+  /** @param onStored called when a peer's snapshot has become the log's newest */
   constructor(node: RepairedNode, why: RebuildReason, nowMs: number, onStored: () => void) {
     this.cause = why.cause;
     this.#node = node;
@@ -58,11 +58,11 @@ export class Rebuild {
     return { cause, phase: 'blocked', message };
   }
 
-  /** Asks one peer after the other, again and again: peers keep nothing of a request. */
+  /** Asks the peers in turn, and repeats the request because they do not remember it. */
   tick(nowMs: number): void {
     const { id: from, transport, delivery, snapshots } = this.#node;
     this.#nowMs = nowMs;
-    // The snapshot under way may be the evidence.
+    // The snapshot in progress may be the copy of the diverged state that is kept as evidence.
     if (this.#source !== undefined || snapshots.isUnderWay) return;
     if (nowMs - this.#askedMs < REPAIR_LIMITS.askMs) return;
     const donors = this.#donors.filter((id) => transport.isConnected(id));
@@ -74,7 +74,7 @@ export class Rebuild {
     transport.send({ type: 'SnapshotRequest', from, to, ...range });
   }
 
-  /** @returns undefined if the snapshot is of no use */
+  /** @returns undefined if the snapshot is unsuitable */
   onOffer({ from, snapshot }: InstallSnapshot): SnapshotSink | undefined {
     const { log, delivery } = this.#node;
     const fits = snapshot.index >= this.#lowestIndex && snapshot.index <= delivery.committedIndex;

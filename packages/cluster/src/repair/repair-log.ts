@@ -8,16 +8,19 @@ export type RepairCounts = Readonly<Record<RepairStatus['cause'], number>>;
 
 export interface RepairLogOptions {
   readonly onEvent?: OnEvent | undefined;
-  /** Without it no evidence is kept. */
+  /** If absent, no evidence is kept. */
   readonly damagedFiles?: DamagedFiles | undefined;
   /** Absent for the default group, and for the groups' journal. */
   readonly group?: GroupId | undefined;
 }
 
-/** The first sentence of the error: the rest is advice for a node that stops. */
+/** The error's first sentence. The rest is advice for a node that stops. */
 export const faultOf = (error: Error): string => error.message.split(/\.(?: |$)/, 1)[0] ?? '';
 
-/** Records repairs: lines for the log, counts, and evidence. A repair goes on without evidence. */
+/**
+ * Records repairs: log messages, counts and evidence. A repair continues if evidence cannot be
+ * kept.
+ */
 export class RepairLog {
   readonly counts = { emptyDisk: 0, damage: 0, diverged: 0, diskFull: 0 };
   readonly #options: RepairLogOptions;
@@ -26,7 +29,7 @@ export class RepairLog {
     this.#options = options;
   }
 
-  say(event: LogNoteEvent, text: string): void {
+  log(event: LogNoteEvent, text: string): void {
     this.#options.onEvent?.(text, { event });
   }
 
@@ -40,16 +43,19 @@ export class RepairLog {
     } catch (failure) {
       kept = `; the file could not be kept: ${(failure as Error).message}`;
     }
-    this.say('fileDamaged', `${fault}${kept}`);
+    this.log('fileDamaged', `${fault}${kept}`);
   }
 
-  /** Makes writers for a snapshot of the differing state; undefined when no evidence is kept. */
+  /**
+   * Returns a writer factory for a snapshot of the diverged state; undefined if no evidence is
+   * kept.
+   */
   stateKeeper(note: string): ((metadata: SnapshotMetadata) => SnapshotWriter) | undefined {
     const { damagedFiles, group } = this.#options;
     if (damagedFiles === undefined) return undefined;
     return (metadata) => {
       const { folder, writer } = damagedFiles.keepState(metadata, group, note);
-      this.say('rebuilding', `keeping the differing state in ${folder}`);
+      this.log('rebuilding', `keeping the differing state in ${folder}`);
       return writer;
     };
   }

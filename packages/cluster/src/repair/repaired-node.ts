@@ -19,6 +19,6 @@ export interface RepairedNode extends LocalNode {
   replaceState(): void;
   /** Stops the node. */
   fail(error: Error): void;
-  /** There may be work. */
+  /** Schedules the driver's work. */
   onPersisted(): void;
 }

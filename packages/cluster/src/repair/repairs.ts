@@ -18,7 +18,7 @@ import { UnreadableEntries } from './unreadable-entries.ts';
 
 /**
  * The repairs of one running group. While the state in memory is good, a new snapshot replaces a
- * damaged file. When it is lost or wrong, a peer's snapshot replaces it: see Rebuild.
+ * damaged file. If the state is lost or wrong, a peer's snapshot replaces it: see Rebuild.
  */
 export class Repairs {
   readonly #node: RepairedNode;
@@ -30,9 +30,9 @@ export class Repairs {
   readonly #unreadable: UnreadableEntries;
   #upkeep: LogUpkeep | undefined;
   #rebuild: Rebuild | undefined;
-  /** Takes the snapshot of a differing state, once no other is under way. */
+  /** Takes the snapshot of a diverged state, once no other is in progress. */
   #keepState: ReturnType<RepairLog['stateKeeper']>;
-  #toldOutage: Outage | undefined;
+  #reportedOutage: Outage | undefined;
   #hasRejoined = false;
   #snapshotDueMs = 0;
   #uncommittedSinceMs: number | undefined;
@@ -62,14 +62,14 @@ export class Repairs {
     return this.#rebuild !== undefined;
   }
 
-  /** Why the node cannot serve. */
+  /** The reason why the node cannot serve, if any. */
   get outage(): Outage | undefined {
     if (this.#rebuild !== undefined) return 'rebuild';
     return this.#node.log.upkeep.fullDisk === undefined ? undefined : 'diskFull';
   }
 
   get needsTicks(): boolean {
-    const isOut = (this.outage ?? this.#toldOutage) !== undefined;
+    const isOut = (this.outage ?? this.#reportedOutage) !== undefined;
     if (isOut || this.#files.needsTicks || this.#unreadable.hasPausedFollowers) return true;
     return (this.#node.log.upkeep.damage ?? this.#room.status) !== undefined;
   }
@@ -80,7 +80,7 @@ export class Repairs {
     this.#listen();
     this.#countRejoin();
     this.#files.tick(nowMs);
-    this.#tellOutage();
+    this.#reportOutage();
     if (this.#keepState !== undefined && !snapshots.isUnderWay) {
       snapshots.beginElsewhere(this.#keepState);
       this.#keepState = undefined;
@@ -92,7 +92,9 @@ export class Repairs {
     this.#watchCommit(damage, nowMs);
   }
 
-  /** Takes all work of the core, whose log may be damaged. @returns false if the node has stopped */
+  /**
+   * Handles every Ready of the core, despite damage in the log. @returns false if the node stopped
+   */
   forEachReady(handle: (ready: Ready) => void): boolean {
     const node = this.#node;
     while (!node.isStopped && node.core.hasReady()) {
@@ -114,7 +116,7 @@ export class Repairs {
     this.#begin({ cause: 'damage', reason: faultOf(error) });
   }
 
-  /** The service has found that a majority has another state. */
+  /** The service has found that its state differs from the majority's. */
   onOutvoted({ reason, donors }: Omit<RebuildReason, 'cause'>): void {
     if (this.#node.restorer.isRestoring) return;
     this.#record.counts.diverged += 1;
@@ -126,7 +128,7 @@ export class Repairs {
     if (this.#rebuild === undefined) this.#donor.onRequest(request);
   }
 
-  /** @param receive takes a snapshot that this node has not asked for */
+  /** @param receive accepts a snapshot that this node has not requested */
   onOffer(
     offer: InstallSnapshot,
     receive: () => SnapshotSink | undefined,
@@ -135,16 +137,16 @@ export class Repairs {
     return this.#room.admit(isRequested ? () => this.#rebuild?.onOffer(offer) : receive);
   }
 
-  /** The service has a state again, be it from the rebuild or from the leader's own initiative. */
+  /** The service has a state again, from the rebuild or from a snapshot that the leader sent. */
   onRestored(index: number): void {
     if (this.#rebuild === undefined) return;
     this.#rebuild = undefined;
     this.#keepState = undefined;
-    this.#record.say('rebuilt', `the state is rebuilt from a peer's snapshot at index ${index}`);
-    this.#tellOutage();
+    this.#record.log('rebuilt', `the state is rebuilt from a peer's snapshot at index ${index}`);
+    this.#reportOutage();
   }
 
-  /** A log that was damaged when it was opened gets another upkeep with its repair. */
+  /** A log that was damaged at startup gets a new maintenance object when it is repaired. */
   #listen(): void {
     const node = this.#node;
     if (this.#upkeep === node.log.upkeep) return;
@@ -156,7 +158,7 @@ export class Repairs {
     };
   }
 
-  /** The repair of a disk that was empty or damaged at the start is the history's work. */
+  /** `History` repairs a disk that was empty or damaged at startup; it is only counted here. */
   #countRejoin(): void {
     const cause = this.#hasRejoined ? undefined : this.#node.history.repair?.cause;
     if (cause === undefined) return;
@@ -181,15 +183,15 @@ export class Repairs {
       node.onPersisted();
     });
     this.#rebuild = rebuild;
-    this.#record.say('rebuilding', `rebuilding the state from a peer's snapshot: ${why.reason}`);
-    this.#tellOutage();
+    this.#record.log('rebuilding', `rebuilding the state from a peer's snapshot: ${why.reason}`);
+    this.#reportOutage();
     node.onPersisted();
   }
 
-  #tellOutage(): void {
+  #reportOutage(): void {
     const { outage } = this;
-    if (outage === this.#toldOutage) return;
-    this.#toldOutage = outage;
+    if (outage === this.#reportedOutage) return;
+    this.#reportedOutage = outage;
     this.#options.service.post({ type: 'outage', outage });
   }
 
@@ -203,7 +205,7 @@ export class Repairs {
     }
   }
 
-  /** @returns false if the core would meet the same damage again */
+  /** @returns false if the core would hit the same damage again */
   #avoid(error: StorageError): boolean {
     if (!this.#canRebuild) return false;
     const hasPaused = this.#unreadable.pauseFollowers();
@@ -222,7 +224,7 @@ export class Repairs {
     snapshots.begin();
   }
 
-  /** No snapshot can cover an entry that is not committed, and no follower can be sent it. */
+  /** No snapshot can cover an uncommitted entry, and a damaged one cannot be sent to followers. */
   #watchCommit(damage: Damage | undefined, nowMs: number): void {
     const { role, commitIndex } = this.#node.core;
     const isWaiting = role === 'leader' && this.#unreadable.hasPausedFollowers;

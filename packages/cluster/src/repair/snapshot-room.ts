@@ -17,14 +17,14 @@ export class SnapshotRoom {
     this.#record = record;
   }
 
-  /** Ends when a snapshot was stored, or none has been offered for a while. */
+  /** Cleared when a snapshot is stored, or none has been offered for a while. */
   get status(): RepairStatus | undefined {
     if (this.#failure === undefined) return undefined;
     const isRecent = this.#clock.nowMs() - this.#failure.atMs < REPAIR_LIMITS.blockedMs;
     return isRecent ? fullDiskStatus(this.#failure.error) : undefined;
   }
 
-  /** Refuses offers for a moment after a failure: each attempt fills the disk again. */
+  /** Refuses offers briefly after a failure, because each attempt fills the disk again. */
   admit(accept: () => SnapshotSink | undefined): SnapshotSink | undefined {
     const sinceMs = this.#clock.nowMs() - (this.#failure?.atMs ?? -Infinity);
     if (sinceMs < REPAIR_LIMITS.snapshotRetryMs) return undefined;
@@ -55,7 +55,7 @@ export class SnapshotRoom {
     if (!isDiskFull(error)) return;
     if (this.status === undefined) {
       this.#record.counts.diskFull += 1;
-      this.#record.say('diskFull', fullDiskStatus(error).message);
+      this.#record.log('diskFull', fullDiskStatus(error).message);
     }
     this.#failure = { error, atMs: this.#clock.nowMs() };
   }

@@ -4,8 +4,8 @@ import { isQuorum } from '../driver/succession.ts';
 import type { RepairedNode } from './repaired-node.ts';
 
 /**
- * Steers the core around entries that cannot be read. The core reads before it changes anything,
- * so after a read has thrown it can be asked for its work again.
+ * Steers the core around unreadable entries. The core reads before it changes anything, so
+ * `ready()` can be called again after a read has thrown.
  */
 export class UnreadableEntries {
   readonly #node: Pick<RepairedNode, 'core' | 'log' | 'delivery'>;
@@ -20,7 +20,7 @@ export class UnreadableEntries {
     return this.#paused.size > 0;
   }
 
-  /** Whether too few voters can still receive the entry to form a quorum. */
+  /** True if too few voters can still receive the entry to form a quorum. */
   blocksCommitOf(index: LogIndex): boolean {
     const { membership, state } = this.#node.core;
     const lacksIt = (id: NodeId): boolean =>
@@ -30,7 +30,7 @@ export class UnreadableEntries {
     return !isQuorum(able, membership.voters) || !isQuorum(able, membership.votersOutgoing);
   }
 
-  /** @returns whether a follower needed such an entry */
+  /** @returns true if a follower needed an unreadable entry */
   pauseFollowers(): boolean {
     const { state } = this.#node.core;
     if (!state.isLeader) return false;
@@ -43,7 +43,7 @@ export class UnreadableEntries {
       peer.becomeSnapshot(peer.next);
       this.#paused.add(peer.nodeId);
     }
-    // The followers after the one whose read has thrown got nothing.
+    // The followers after the one whose read threw have received nothing.
     state.appendsDue = true;
     return stuck.length > 0;
   }
@@ -53,7 +53,7 @@ export class UnreadableEntries {
     this.#paused.clear();
   }
 
-  /** @returns whether the next committed entries are unreadable; they are left to the delivery */
+  /** @returns true if the next committed entries are unreadable; they are left to the delivery */
   skipCommitted(): boolean {
     const { log, config } = this.#node.core.state;
     const from = log.deliveredIndex + 1;

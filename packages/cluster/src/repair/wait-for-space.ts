@@ -5,7 +5,7 @@ import type { OnEvent } from '../log-note.ts';
 import { fullDiskStatus } from './file-watch.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 
-/** Opens a log, which writes, and tries again for as long as the disk is full. */
+/** Opens a log, which needs to write, and retries for as long as the disk is full. */
 export async function openWhenSpace<Opened>(
   open: () => Opened,
   { selfRepair }: Pick<ConsensusOptions, 'selfRepair'>,

@@ -9,11 +9,13 @@ import { FrameSocket } from './frame-socket.ts';
 import type { OpenSockets } from './open-sockets.ts';
 import type { PeerLink } from './peer-link.ts';
 import type { PeerSecurity } from './peer-security.ts';
-import { speakerOf, type Self, type Speaker } from './speaker.ts';
+import { remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
 
 const CLOSED = 'connection closed';
 
-/** Pauses that grow so slowly stay near a tenth of the time for which the peer has been away. */
+/**
+ * With this growth factor, the pause stays near a tenth of the time that the peer has been down.
+ */
 const SLOW_GROWTH = 1.1;
 const SLOW_GROWTH_FROM_MS = 4 * LIMITS.reconnectMsMin;
 
@@ -23,10 +25,10 @@ function isClosedPort(error: NodeJS.ErrnoException): boolean {
   return ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(code ?? '') || message === CLOSED;
 }
 
-/** What becomes of one attempt to reach a peer; either is called once. */
+/** Callbacks for one attempt to reach a peer. Exactly one is called. */
 export interface OnOpened {
   /** The handshake is done. */
-  readonly onReady: (socket: FrameSocket, speaker: Speaker) => void;
+  readonly onReady: (socket: FrameSocket, remote: RemotePeer) => void;
   readonly onFailed: (error: Error) => void;
 }
 
@@ -34,16 +36,16 @@ export interface DiallerOptions {
   readonly self: Self;
   readonly sockets: OpenSockets;
   readonly security: PeerSecurity;
-  /** Asks the name servers; as the machine is set up to when absent. */
+  /** Resolves names. Default: the process's address book. */
   readonly lookup: Lookup | undefined;
-  /** Whether this node still wants to talk to that peer. */
+  /** Returns true while this node still needs that peer. */
   readonly isCurrent: (link: PeerLink) => boolean;
-  /** A connection that stood is gone. */
+  /** Called when an established connection is lost. */
   readonly onLost: (link: PeerLink, error: Error | undefined) => void;
   readonly onEvent: OnEvent;
 }
 
-/** Makes connections to peers: the lasting ones, and those that carry a snapshot. */
+/** Opens connections to peers: the long-lived ones, and those that carry a snapshot. */
 export class Dialler {
   readonly #options: DiallerOptions;
   readonly #names: AddressBook;
@@ -53,7 +55,7 @@ export class Dialler {
     this.#names = options.lookup === undefined ? names : new AddressBook(options.lookup);
   }
 
-  /** Keeps a connection up, with growing pauses between attempts. */
+  /** Maintains a connection, with backoff between attempts. */
   dial(link: PeerLink, pauseMs: number = LIMITS.reconnectMsMin): void {
     if (!this.#options.isCurrent(link)) return;
     const retry = (thisPauseMs: number, growth = 2): void => {
@@ -61,36 +63,38 @@ export class Dialler {
       setTimeout(() => this.dial(link, nextPauseMs), thisPauseMs * (0.5 + Math.random() / 2));
     };
     this.open(link, undefined, {
-      onReady: (socket, speaker) => {
+      onReady: (socket, remote) => {
         if (!this.#options.isCurrent(link)) return socket.destroy();
         this.#onConnected(link);
-        link.attach(socket, speaker, (error) => {
+        link.attach(socket, remote, (error) => {
           this.#options.onLost(link, error);
           retry(LIMITS.reconnectMsMin);
         });
       },
       onFailed: (error) => {
-        // A restart is over before the pauses are at their longest.
+        // A restart normally ends before the backoff reaches its maximum.
         this.#onFailed(link, error, pauseMs < LIMITS.reconnectMsMax ? 'briefly' : 'lastingly');
-        // Its machine answers, so it may be restarting, and it can't serve until it is dialled.
+        // Its host answers, so it may be restarting, and it cannot serve until it is dialled.
         retry(pauseMs, isClosedPort(error) && pauseMs >= SLOW_GROWTH_FROM_MS ? SLOW_GROWTH : 2);
       },
     });
   }
 
-  /** In the place of a peer that should dial and does not; once it knows this node, it does. */
+  /**
+   * Dials a peer that should dial this node but does not, probably because it does not know it yet.
+   */
   dialOnce(link: PeerLink): void {
     this.open(link, undefined, {
-      onReady: (socket, speaker) => {
+      onReady: (socket, remote) => {
         if (!this.#options.isCurrent(link) || link.isConnected) return socket.destroy();
         this.#onConnected(link);
-        link.attach(socket, speaker, (error) => this.#options.onLost(link, error));
+        link.attach(socket, remote, (error) => this.#options.onLost(link, error));
       },
       onFailed: (error) => this.#onFailed(link, error, 'lastingly'),
     });
   }
 
-  /** @param offer the snapshot that the connection is to carry; undefined for one of messages */
+  /** @param offer the snapshot to carry; undefined for a connection of messages */
   open(link: PeerLink, offer: InstallSnapshot | undefined, then: OnOpened): void {
     const { self, sockets, security } = this.#options;
     const { host, port } = link.address;
@@ -103,7 +107,7 @@ export class Dialler {
     const socket: Socket = isSecure
       ? security.connect(to, { onReady: introduce, onFailed: then.onFailed })
       : connect(to);
-    const onIntroduced = sockets.addCalled(socket, host);
+    const onIntroduced = sockets.addOutgoing(socket, host);
     if (!isSecure) introduce();
   }
 
@@ -118,7 +122,7 @@ export class Dialler {
         if (refusal !== undefined) throw new ClusterError('PEER_PROTOCOL', refusal);
         onIntroduced();
         frames.onIntroduced();
-        then.onReady(frames, speakerOf(socket, answer));
+        then.onReady(frames, remotePeerOf(socket, answer));
       },
       onClose: (error) => then.onFailed(error ?? new Error(CLOSED)),
     });
@@ -129,9 +133,9 @@ export class Dialler {
     this.#options.onEvent(`connected to node ${peer}`, { event: 'peerConnected', peer });
   }
 
-  /** The peer's own reason is worth a line, once. That it isn't there is told as long as it is so. */
+  /** Logs a peer's refusal once, and an unreachable peer on every attempt. */
   #onFailed(link: PeerLink, error: Error, away: 'briefly' | 'lastingly'): void {
-    // A peer that was removed meanwhile has none any more.
+    // A peer that was removed meanwhile has no address.
     const tried = link.isGuest ? undefined : link.address;
     link.nextAddress();
     const { id: peer } = link;

@@ -7,9 +7,8 @@ import { asInput } from './input.ts';
 import { DirectOutput, readDirectly, readIntoLent } from './shortcuts.ts';
 
 /**
- * Buffers that were written out and may be written again, shared by all sockets of the thread. A
- * new buffer for every write would make the collector run several times a second under load, since
- * memory outside the heap counts.
+ * A pool of write buffers, shared by all sockets of the thread. A new buffer per write would
+ * trigger several collections per second under load, because V8 counts off-heap memory.
  */
 const idle: Writer[] = [];
 
@@ -19,9 +18,9 @@ function release(writer: Writer): void {
 }
 
 export interface FrameSocketHandler {
-  /** A frame's body; an error thrown from here ends the connection with that error. */
+  /** Receives a frame's body. If this throws, the connection ends with that error. */
   onFrame(body: Uint8Array): void;
-  /** Bytes have come that complete no frame. */
+  /** Bytes have arrived that do not complete a frame. */
   onPart?(): void;
   /** Called once, whatever ended the connection. */
   onClose(error: Error | undefined): void;
@@ -50,7 +49,7 @@ export class FrameSocket {
     const take = (chunk: Uint8Array): void => this.#take(chunk);
     this.#onChunk = (chunk) => asInput(take, chunk);
     socket.on('data', this.#onChunk);
-    // The other side is gone or going: nothing that is still to be sent would be heard.
+    // The other side has closed, so nothing still queued would be read.
     socket.on('end', () => {
       socket.destroy();
       this.#onClosed();
@@ -59,35 +58,30 @@ export class FrameSocket {
     socket.on('close', () => this.#onClosed());
   }
 
-  /** Whoever takes over after the handshake. */
+  /** Replaces the handler after the handshake. */
   set handler(handler: FrameSocketHandler) {
     this.#handler = handler;
   }
 
-  /** The other side is known: its frames may be long from now on. */
+  /** The handshake is complete, so long frames are allowed. */
   onIntroduced(): void {
     this.#splitter.bytesMax = LIMITS.peerFrameBytesMax;
-    this.#splitter.areChunksLent ||= readIntoLent(this.#socket, this.#onChunk);
+    this.#splitter.areChunksReused ||= readIntoLent(this.#socket, this.#onChunk);
   }
 
-  /**
-   * The other side is a process of the same node: what it says comes as it was sent, and needs no
-   * checksum.
-   */
+  /** The other side is a process of the same node, so frames need no checksum. */
   onInside(): void {
     this.onIntroduced();
     this.#isChecked = false;
     this.#splitter.isChecked = false;
   }
 
-  /** Bytes that were written and not yet taken by the kernel. */
+  /** Bytes written but not yet accepted by the kernel. */
   get queuedBytes(): number {
     return this.#socket.writableLength;
   }
 
-  /**
-   * Writes the frames that `writeFrames` makes, together; false when the kernel's buffer is full.
-   */
+  /** Writes the frames from `writeFrames` at once. Returns false if the kernel's buffer is full. */
   writeAll(writeFrames: (writer: ByteWriter) => void): boolean {
     const writer = idle.pop() ?? new Writer();
     writer.reset();
@@ -99,7 +93,7 @@ export class FrameSocket {
   }
 
   /**
-   * Writes a frame for each body, together; false when the kernel's buffer is full (see onDrain).
+   * Writes one frame per body, at once. Returns false if the kernel's buffer is full: see onDrain.
    */
   write(...bodies: readonly ((writer: ByteWriter) => void)[]): boolean {
     return this.writeAll((writer) => {
@@ -111,18 +105,18 @@ export class FrameSocket {
     this.#socket.once('drain', action);
   }
 
-  /** Ends after what was written has been sent. */
+  /** Closes after the written data has been sent. */
   end(): void {
     this.#socket.end();
   }
 
-  /** Ends at once. */
+  /** Closes immediately. */
   destroy(error?: Error): void {
     this.#error ??= error;
     this.#socket.destroy();
   }
 
-  /** The owner of a lost connection need not wait until it is closed on this side too. */
+  /** Reports the loss without waiting for the local side to close. */
   #onClosed(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -32,27 +32,27 @@ const TLS: KnownOptions<PeerTls> = {
 };
 const MATERIAL: KnownOptions<KeyMaterial> = { key: true, cert: true, ca: true, crl: true };
 
-type Mistakes = readonly string[];
+type Problems = readonly string[];
 
-/** What is wrong with the `tls` of a node, without any of its values. */
-export function mistakesInTls(tls: PeerTls): Mistakes {
-  const mistake = mistakeInOptions(tls, TLS);
-  if (mistake !== undefined) return [`tls: ${mistake}`];
+/** Validates a node's `tls` option. The messages contain none of its values. */
+export function problemsInTls(tls: PeerTls): Problems {
+  const problem = mistakeInOptions(tls, TLS);
+  if (problem !== undefined) return [`tls: ${problem}`];
   const { checkNames = true, peerNames = [] } = tls;
   const areNames = Array.isArray(peerNames) && peerNames.every((name) => typeof name === 'string');
   const isBoolean = typeof checkNames === 'boolean';
   return [
-    ...(isBoolean ? [] : [`tls.checkNames: it is ${kindOf(checkNames)}, not true or false`]),
-    ...(areNames ? [] : ["tls.peerNames: it must be a list of names, such as ['db*.example']"]),
-    ...mistakesInMaterial(tls.material, tls.ciphers).map((each) => `tls.${each}`),
+    ...(isBoolean ? [] : [`tls.checkNames: must be true or false, but is ${kindOf(checkNames)}`]),
+    ...(areNames ? [] : ["tls.peerNames: must be an array of names, such as ['db*.example']"]),
+    ...problemsInMaterial(tls.material, tls.ciphers).map((each) => `tls.${each}`),
   ];
 }
 
 /**
- * Refuses what would leave a node worse off than what it has.
+ * Rejects a renewal that would leave the node worse off.
  *
- * @param tls with which it was started
- * @throws ClusterError BAD_OPTIONS, which names every mistake
+ * @param tls the option with which the node was started
+ * @throws ClusterError BAD_OPTIONS, listing every problem
  */
 export function checkRenewal(tls: PeerTls | undefined, material: Given<KeyMaterial>): void {
   if (tls === undefined) throw badOptions(['this node was started without `tls`']);
@@ -65,16 +65,16 @@ export function checkRenewal(tls: PeerTls | undefined, material: Given<KeyMateri
   throw badOptions([`material.cert: its extendedKeyUsage lacks ${missing}, which peers require`]);
 }
 
-/** @throws ClusterError BAD_OPTIONS when no connection could be made with it */
+/** @throws ClusterError BAD_OPTIONS if no connection could be made with this material */
 export function checkMaterial(material: Given<KeyMaterial>, ciphers: string | undefined): void {
-  const mistakes = mistakesInMaterial(material, ciphers);
-  if (mistakes.length > 0) throw badOptions(mistakes);
+  const problems = problemsInMaterial(material, ciphers);
+  if (problems.length > 0) throw badOptions(problems);
 }
 
-const badOptions = (mistakes: Mistakes): ClusterError =>
-  new ClusterError('BAD_OPTIONS', mistakes.join('; '));
+const badOptions = (problems: Problems): ClusterError =>
+  new ClusterError('BAD_OPTIONS', problems.join('; '));
 
-/** A line for the log of a node that starts. */
+/** Describes the TLS settings for the startup log. */
 export function describeTls({ call = 'tls', accept = 'tls', material }: PeerTls): string {
   const endMs = expiryMsOf(material);
   const day = dayOf(endMs);
@@ -83,7 +83,7 @@ export function describeTls({ call = 'tls', accept = 'tls', material }: PeerTls)
   return `TLS between nodes: call=${call} accept=${accept}; the certificate of this node ${state}`;
 }
 
-/** When the node's own certificate ends, in ms since 1970. */
+/** Expiry of the node's own certificate, in ms since 1970. */
 const expiryMsOf = (material: Given<KeyMaterial>): number => endMsOf(ownCertificate(material));
 
 /** The certificates to present, from a `cert` in any order; none if `key` belongs to none of them. */
@@ -112,35 +112,35 @@ function readCertificates(text: string): void {
   if (certificatesIn(text).length === 0) throw new TypeError('there is no certificate');
 }
 
-/** What both calls and the port make their secure contexts from. */
+/** Options for the secure contexts of both outgoing and incoming connections. */
 export function peerContext(
   material: Given<KeyMaterial>,
   ciphers: string | undefined,
 ): SecureContextOptions {
-  // Without sessions to resume, each connection is judged by what is trusted then.
+  // Without session resumption, each connection is verified against the current trust settings.
   const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
   const cert = chainIn(material).join('');
   return { ...contextOptions({ ...material, cert }), ciphers, secureOptions };
 }
 
-function mistakesInMaterial(material: Given<KeyMaterial>, ciphers: string | undefined): Mistakes {
-  const mistake = mistakeInOptions(material, MATERIAL);
-  if (mistake !== undefined) return [`material: ${mistake}`];
+function problemsInMaterial(material: Given<KeyMaterial>, ciphers: string | undefined): Problems {
+  const problem = mistakeInOptions(material, MATERIAL);
+  if (problem !== undefined) return [`material: ${problem}`];
   const { key, cert, ca, crl } = material;
-  const mistakes = [
-    ...mistakesInText('key', key, 'private key', createPrivateKey),
-    ...mistakesInText('cert', cert, 'certificate', readCertificates),
-    ...mistakesInTexts('ca', ca, 'certificate', readCertificates),
-    ...mistakesInTexts('crl', crl ?? [], 'revocation list', (text) =>
+  const problems = [
+    ...problemsInText('key', key, 'private key', createPrivateKey),
+    ...problemsInText('cert', cert, 'certificate', readCertificates),
+    ...problemsInTexts('ca', ca, 'certificate', readCertificates),
+    ...problemsInTexts('crl', crl ?? [], 'revocation list', (text) =>
       createSecureContext({ crl: [...splitLists(text)] }),
     ),
   ];
-  if (ca?.length === 0) mistakes.push('material.ca: it is empty, so that no node could be trusted');
-  return mistakes.length > 0 ? mistakes : mistakesBetween(material, ciphers);
+  if (ca?.length === 0) problems.push('material.ca: it is empty, so no node could be trusted');
+  return problems.length > 0 ? problems : problemsBetweenParts(material, ciphers);
 }
 
-/** Each of them is what it should be. */
-function mistakesBetween(material: Given<KeyMaterial>, ciphers: string | undefined): Mistakes {
+/** Checks that the individually valid parts fit together. */
+function problemsBetweenParts(material: Given<KeyMaterial>, ciphers: string | undefined): Problems {
   if (chainIn(material).length === 0) {
     return ["material.cert: its first certificate, which is the node's, belongs to another key"];
   }
@@ -154,24 +154,24 @@ function mistakesBetween(material: Given<KeyMaterial>, ciphers: string | undefin
   }
 }
 
-function mistakesInTexts(
+function problemsInTexts(
   name: string,
   texts: unknown,
   what: string,
   read: (text: string) => unknown,
-): Mistakes {
+): Problems {
   if (!Array.isArray(texts))
-    return [`material.${name}: it is ${kindOf(texts)}, not a list of texts`];
-  return texts.flatMap((text, at) => mistakesInText(`${name}[${at}]`, text, what, read));
+    return [`material.${name}: it is ${kindOf(texts)}, not an array of strings`];
+  return texts.flatMap((text, at) => problemsInText(`${name}[${at}]`, text, what, read));
 }
 
-/** The words of OpenSSL are left out: a key must not get into a log. */
-function mistakesInText(
+/** Omits OpenSSL's message, so that no key material can reach a log. */
+function problemsInText(
   name: string,
   text: unknown,
   what: string,
   read: (text: string) => unknown,
-): Mistakes {
+): Problems {
   if (typeof text !== 'string') {
     return [
       `material.${name}: it is ${kindOf(text)}, not the text of a ${what}: read files as 'utf8'`,
@@ -183,7 +183,7 @@ function mistakesInText(
   } catch {
     const isEncrypted = text.includes('ENCRYPTED');
     return [
-      `material.${name}: it ${isEncrypted ? 'is encrypted: decrypt it first' : `is no ${what} in PEM`}`,
+      `material.${name}: it ${isEncrypted ? 'is encrypted: decrypt it first' : `is not a ${what} in PEM format`}`,
     ];
   }
 }

@@ -8,7 +8,9 @@ import { datesIn } from './key-material.ts';
 
 const ADVICE = 'pass a renewed one to renewCertificates';
 
-/** Announces what expires in the key material of an embedded node. A server watches its files. */
+/**
+ * Logs upcoming expiries in an embedded node's key material. A server watches its files instead.
+ */
 export class MaterialWatch {
   #dates: readonly DatedCertificate[];
   readonly close: () => void;

@@ -3,20 +3,20 @@ import { limitTime } from '@bellwether/basics';
 import { LIMITS } from '../limits.ts';
 
 /**
- * All sockets of a transport. Each begins with a handshake, for which the other side has a limited
- * time, however busy it looks: a caller that sends a byte a second is not silent.
+ * All sockets of a transport. The handshake has a fixed deadline instead of an idle timeout, so
+ * that a caller cannot hold a socket by sending one byte per second.
  */
 export class OpenSockets {
   readonly #all = new Set<Socket>();
-  /** Accepted, and not introduced yet. */
-  readonly #strangers = new Set<Socket>();
+  /** Accepted sockets that have not completed the handshake. */
+  readonly #unidentified = new Set<Socket>();
 
   /**
-   * A node is called.
+   * Adds an outgoing connection.
    *
-   * @returns ends the limit: it has answered
+   * @returns a function to call when the handshake is complete
    */
-  addCalled(socket: Socket, host: string): () => void {
+  addOutgoing(socket: Socket, host: string): () => void {
     return this.#add(
       socket,
       limitTime(socket, host, LIMITS.handshakeMsMax, () => giveUp(socket)),
@@ -24,21 +24,21 @@ export class OpenSockets {
   }
 
   /**
-   * Somebody calls. There are few places for them, and the oldest makes room.
+   * Adds an incoming connection. If there are too many, the oldest is closed.
    *
-   * @returns ends the limit: it has introduced itself
+   * @returns a function to call when the handshake is complete
    */
-  addStranger(socket: Socket): () => void {
-    if (this.#strangers.size >= LIMITS.strangersMax) {
-      const [oldest] = this.#strangers;
-      // A caller that has something to say has said it by then.
+  addIncoming(socket: Socket): () => void {
+    if (this.#unidentified.size >= LIMITS.unidentifiedConnectionsMax) {
+      const [oldest] = this.#unidentified;
+      // A real peer would have sent its hello by now.
       oldest?.destroy();
     }
-    this.#strangers.add(socket);
+    this.#unidentified.add(socket);
     const deadline = setTimeout(() => giveUp(socket), LIMITS.handshakeMsMax);
     return this.#add(socket, () => {
       clearTimeout(deadline);
-      this.#strangers.delete(socket);
+      this.#unidentified.delete(socket);
     });
   }
 

@@ -1,6 +1,6 @@
 /*
- * Tells a node's certificate from a client's. One CA often signs both, so its signature alone does
- * not make a caller a peer. docs/operating/security.md has the rules for operators.
+ * Distinguishes a node's certificate from a client's. One CA often signs both, so its signature
+ * alone does not make a caller a peer. docs/operating/security.md has the rules for operators.
  */
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -13,27 +13,27 @@ import {
   namesOf,
   refusalOfNames,
   subjectLine,
-  type Shower,
+  type CertificateOwner,
 } from '@bellwether/basics';
 import type { PeerTls } from './peer-tls.ts';
 
-/** The member list, as far as it concerns the other side of a connection. */
+/** The hosts against which a remote certificate is checked. */
 export interface KnownHosts {
-  /** Hosts of the member that it claims to be; none when its id is unknown here. */
+  /** Hosts of the member that it claims to be; empty if its id is unknown here. */
   readonly claimed: readonly string[];
   /** Hosts of all known peers. */
   readonly members: readonly string[];
 }
 
-/** What this node compares a certificate with. */
+/** This node's rules for peer certificates. */
 export interface PeerRules extends Pick<PeerTls, 'checkNames' | 'peerNames'> {
   readonly own: X509Certificate;
 }
 
-/** Why a trusted certificate is not that of a peer; undefined when it is. */
+/** Explains why a trusted certificate is not a peer's; undefined if it is. */
 export function refusalAsPeer(
   certificate: X509Certificate,
-  who: Shower,
+  who: CertificateOwner,
   { claimed, members }: KnownHosts,
   { own, checkNames = true, peerNames }: PeerRules,
 ): string | undefined {
@@ -56,7 +56,9 @@ export function refusalAsPeer(
   );
 }
 
-/** `db4.example` among `db1.example` and `db2.example`, with a subject like this node's own. */
+/**
+ * Matches `db4.example` among `db1.example` and `db2.example`, if the subject is like this node's.
+ */
 function isNumberedLike(
   certificate: X509Certificate,
   own: X509Certificate,

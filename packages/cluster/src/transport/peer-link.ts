@@ -6,19 +6,19 @@ import { readMessage } from '../wire/message-codec.ts';
 import type { PeerFrames } from '../wire/peer-frames.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import type { FrameSocket } from './frame-socket.ts';
-import type { Speaker } from './speaker.ts';
-import { Told } from './told.ts';
+import type { RemotePeer } from './remote-peer.ts';
+import { LoggedOnce } from './logged-once.ts';
 import type { PeerAddress, PeerHistories, TransportHandler } from './transport.ts';
-import { TwinWatch } from './twin-watch.ts';
+import { DuplicateIdWatch } from './duplicate-id-watch.ts';
 
-/** The messages to and from one peer, over whatever connection there is at the moment. */
+/** The messages to and from one peer, over its current connection. */
 export class PeerLink {
   readonly id: NodeId;
-  /** Where it may be; empty once this node has no more to do with it. */
+  /** The peer's possible addresses; empty if it is not a known member. */
   addresses: readonly PeerAddress[];
-  /** Why it could not be reached, as far as that was told since it was connected. */
-  readonly failures = new Told();
-  /** This node dials it, again and again. */
+  /** The failures that were logged since it was last connected. */
+  readonly failures = new LoggedOnce();
+  /** True if this node keeps dialling the peer. */
   isDialled = false;
   readonly #ownId: NodeId;
   readonly #handler: TransportHandler;
@@ -30,15 +30,15 @@ export class PeerLink {
   };
   #socket: FrameSocket | undefined;
   #attempt = 0;
-  /** The peer says how it is over this connection, so it never is silent for long. */
+  /** True once the peer has sent vitals on this connection, so it is never silent for long. */
   #isRegular = false;
-  /** Frames that came, and parts of them, over all connections; and how many there were at the last check. */
+  /** Frames and partial frames received on all connections, now and at the last check. */
   #heard = 0;
   #heardAtCheck = 0;
   #silentChecks = 0;
   #undialledChecks = 0;
-  #speaker: Speaker | undefined;
-  readonly #twins = new TwinWatch();
+  #remote: RemotePeer | undefined;
+  readonly #duplicates = new DuplicateIdWatch();
 
   constructor(
     id: NodeId,
@@ -60,55 +60,61 @@ export class PeerLink {
     return this.#socket !== undefined;
   }
 
-  /** The other side of the connection; undefined while there is none. */
-  get speaker(): Speaker | undefined {
-    return this.isConnected ? this.#speaker : undefined;
+  /** The other side of the current connection, if any. */
+  get remote(): RemotePeer | undefined {
+    return this.isConnected ? this.#remote : undefined;
   }
 
   get queuedBytes(): number {
     return this.#socket?.queuedBytes ?? 0;
   }
 
-  /** Whoever lies between could read what is said, and say something else. */
-  get isInClear(): boolean {
-    return this.isConnected && this.#speaker?.certificate === undefined;
+  /** True for a plaintext connection. */
+  get isPlaintext(): boolean {
+    return this.isConnected && this.#remote?.certificate === undefined;
   }
 
-  /** Let in without being a peer: nobody knows where it is. */
+  /** True for a node that was accepted without being a known member, so its address is unknown. */
   get isGuest(): boolean {
     return this.addresses.length === 0;
   }
 
-  /** Where to try it now. */
+  /** The address to try next. */
   get address(): PeerAddress {
     const address = this.addresses[this.#attempt % this.addresses.length];
     assert(address !== undefined, 'a peer has an address');
     return address;
   }
 
-  /** How often all of its addresses were tried in vain. */
+  /** The number of times that all its addresses have failed. */
   get rounds(): number {
     return Math.floor(this.#attempt / this.addresses.length);
   }
 
-  /** It was not there. */
+  /** Moves on after a failed attempt. */
   nextAddress(): void {
     this.#attempt += 1;
   }
 
-  /** Why `caller`, who says that it is this peer, is not let in; undefined: it is. */
-  refusalOf(caller: Speaker, nowMs: number): string | undefined {
-    const present = this.#speaker;
+  /**
+   * Explains why `caller`, which claims to be this peer, is refused; undefined if it is accepted.
+   */
+  refusalOf(caller: RemotePeer, nowMs: number): string | undefined {
+    const present = this.#remote;
     if (this.#socket === undefined || present === undefined) return undefined;
-    return this.#twins.refusalOf(this.id, { caller, present }, this.#heard, nowMs);
+    return this.#duplicates.refusalOf(this.id, { caller, present }, this.#heard, nowMs);
   }
 
-  /** Goes on over `socket`, whose handshake is done; an older connection is closed. */
-  attach(socket: FrameSocket, speaker: Speaker, onLost: (error: Error | undefined) => void): void {
+  /** Switches to `socket`, whose handshake is complete, and closes any older connection. */
+  attach(
+    socket: FrameSocket,
+    remote: RemotePeer,
+    onLost: (error: Error | undefined) => void,
+  ): void {
     this.detach();
     this.failures.clear();
     this.#socket = socket;
-    this.#speaker = speaker;
+    this.#remote = remote;
     this.#isRegular = false;
     this.#silentChecks = 0;
     socket.handler = {
@@ -125,31 +131,31 @@ export class PeerLink {
         onLost(error);
       },
     };
-    this.#histories?.onConnected(this.id, speaker.history);
+    this.#histories?.onConnected(this.id, remote.history);
     this.#handler.onConnected(this.id);
   }
 
   /**
-   * To be called every `linkCheckMs`. Gives up a connection over which nothing comes any more, although
-   * nobody closed it: after a long break the kernel would take as long again to find that it is mended.
+   * Call this every `linkCheckMs`. Closes a connection that has gone silent: after a long outage,
+   * TCP's backoff would take as long again to notice that the network has recovered.
    */
   checkSilence(): void {
     if (!this.#isRegular) return;
     this.#silentChecks = this.#heard > this.#heardAtCheck ? 0 : this.#silentChecks + 1;
     this.#heardAtCheck = this.#heard;
     if (this.#silentChecks < LIMITS.linkChecksSilentMax) return;
-    this.breakOff(new Error('nothing comes from it'));
+    this.breakOff(new Error('the connection is silent'));
   }
 
-  /** Closes the connection; the handler learns of it later, as of any other loss. */
+  /** Closes the connection. The handler is notified later, as for any other loss. */
   breakOff(reason: Error): void {
     this.#socket?.destroy(reason);
   }
 
   /**
-   * To be called every `linkCheckMs`.
+   * Call this every `linkCheckMs`.
    *
-   * @returns whether the peer, who is to dial, has left that undone for too long; then it counts anew
+   * @returns true if the peer should have dialled long ago; the count then restarts
    */
   checkUndialled(): boolean {
     this.#undialledChecks = this.isConnected ? 0 : this.#undialledChecks + 1;
@@ -158,7 +164,7 @@ export class PeerLink {
     return true;
   }
 
-  /** Parts from the peer for good, without a word to the handler; what was said is still sent. */
+  /** Closes permanently without notifying the handler. Queued messages are still sent. */
   end(): void {
     const socket = this.#socket;
     this.flush();
@@ -190,7 +196,7 @@ export class PeerLink {
   #onFrame(body: Uint8Array): void {
     const message = readMessage(body, this.id, this.#ownId);
     this.#heard += 1;
-    // A newer build says more than this one understands.
+    // A message type of a newer build.
     if (message === undefined) return;
     if (message.type === 'Vitals') this.#isRegular = true;
     this.#handler.onMessage(message);

@@ -16,19 +16,19 @@ import { FrameSocket } from './frame-socket.ts';
 import type { OpenSockets } from './open-sockets.ts';
 import type { PeerSecurity } from './peer-security.ts';
 import { takeSnapshot } from './snapshot-stream.ts';
-import { callerAddress, speakerOf, type Self, type Speaker } from './speaker.ts';
-import { Told } from './told.ts';
+import { callerAddress, remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
+import { LoggedOnce } from './logged-once.ts';
 import type { ListenAddress, SnapshotSink } from './transport.ts';
 
-const DEAF = { onFrame: () => undefined, onClose: () => undefined };
+const IGNORE_INPUT = { onFrame: () => undefined, onClose: () => undefined };
 
 const LOOKUP_PAUSE_MS = 200;
-/** The codes of name servers that fail or don't answer. */
+/** Error codes of a DNS server that fails or does not answer. */
 const OUTAGES = ['EAI_AGAIN', 'ESERVFAIL', 'ETIMEOUT', 'ECONNREFUSED'];
 
 export interface Refusal {
   readonly reason: string;
-  /** This node's, if the caller holds another. */
+  /** This node's history, if the caller holds a different one. */
   readonly history?: string | undefined;
 }
 
@@ -37,29 +37,29 @@ export interface PeerPortOptions {
   readonly self: Self;
   readonly sockets: OpenSockets;
   readonly security: PeerSecurity;
-  /** Why whoever introduces itself is not let in; undefined: it is. */
-  readonly refusalOf: (hello: Hello, speaker: Speaker) => Refusal | undefined;
-  /** It was let in, and messages follow. */
-  readonly onPeer: (from: NodeId, socket: FrameSocket, speaker: Speaker) => void;
-  /** A snapshot is offered; undefined refuses. */
+  /** Checks a caller's hello. Returns undefined to accept it. */
+  readonly refusalOf: (hello: Hello, remote: RemotePeer) => Refusal | undefined;
+  /** Called for an accepted connection of messages. */
+  readonly onPeer: (from: NodeId, socket: FrameSocket, remote: RemotePeer) => void;
+  /** Called when a snapshot is offered. Returns undefined to refuse it. */
   readonly onSnapshot: (offer: InstallSnapshot) => SnapshotSink | undefined;
   readonly onEvent: OnEvent;
 }
 
-/** Somebody who calls, and has not introduced itself. */
-interface Stranger {
+/** An incoming connection that has not completed the handshake. */
+interface Caller {
   readonly socket: Socket;
   /** `a caller at 10.0.0.3` */
   readonly name: string;
-  /** Ends what limits it. */
+  /** Lifts its handshake deadline. */
   readonly onIntroduced: () => void;
 }
 
-/** Where a node is called by its peers: lets them in, or says why not. */
+/** The listener for peers: accepts them, or sends the reason for a refusal. */
 export class PeerPort {
   readonly #options: PeerPortOptions;
   readonly #server: Server;
-  readonly #told = new Told();
+  readonly #logged = new LoggedOnce();
   #isClosed = false;
 
   constructor(options: PeerPortOptions) {
@@ -67,7 +67,7 @@ export class PeerPort {
     this.#server = createServer({ noDelay: true }, (socket) => this.#onAccepted(socket));
   }
 
-  /** Rejects with LISTEN_FAILED when the port is taken or not ours. */
+  /** Rejects with LISTEN_FAILED if the address is in use or not local. */
   async listen({ host, port }: ListenAddress): Promise<void> {
     try {
       const address = host === undefined ? {} : { host: await this.#addressOf(host) };
@@ -82,7 +82,7 @@ export class PeerPort {
     }
   }
 
-  /** Asks the name servers that peers ask. A start waits out a short outage of theirs. */
+  /** Resolves this node's name as its peers do. Waits out a short DNS outage. */
   async #addressOf(host: string): Promise<string> {
     if (isIP(host) !== 0) return host;
     const untilMs = performance.now() + LIMITS.ownLookupMsMax;
@@ -91,7 +91,7 @@ export class PeerPort {
         const [address = host] = await this.#options.lookup(host);
         return address;
       } catch (error) {
-        // With other name servers chosen, the hosts file may still have the name.
+        // With custom DNS servers, the hosts file may still have the name.
         if (isUnknownName(error)) return host;
         const { code = '' } = error as NodeJS.ErrnoException;
         if (!OUTAGES.includes(code) || performance.now() > untilMs || this.#isClosed) throw error;
@@ -109,24 +109,24 @@ export class PeerPort {
 
   #onAccepted(accepted: Socket): void {
     if (this.#isClosed) return void accepted.destroy();
-    const onIntroduced = this.#options.sockets.addStranger(accepted);
+    const onIntroduced = this.#options.sockets.addIncoming(accepted);
     const name = `a caller at ${callerAddress(accepted)}`;
     this.#options.security.accept(accepted, {
-      onReady: (socket) => this.#hear({ socket, name, onIntroduced }),
-      onRefused: (reason) => this.#tellOnce(name, `refused ${name}: ${reason}`),
+      onReady: (socket) => this.#readHandshake({ socket, name, onIntroduced }),
+      onRefused: (reason) => this.#logOnce(name, `refused ${name}: ${reason}`),
     });
   }
 
-  /** It may speak; its hello is next. */
-  #hear(stranger: Stranger): void {
-    const { socket, name } = stranger;
+  /** The connection has passed the TLS checks. Reads its hello. */
+  #readHandshake(caller: Caller): void {
+    const { socket, name } = caller;
     const frames = new FrameSocket(socket, {
       onFrame: (body) => {
-        const speaker = speakerOf(socket, {});
-        const why = speaker.certificate === undefined ? undefined : readRefusal(body);
-        if (why !== undefined) return this.#tellOnce(name, `${name} refuses this node: ${why}`);
+        const remote = remotePeerOf(socket, {});
+        const why = remote.certificate === undefined ? undefined : readRefusal(body);
+        if (why !== undefined) return this.#logOnce(name, `${name} refuses this node: ${why}`);
         const greeting = readHello(body, this.#options.self.protocol);
-        if (greeting.kind === 'hello') this.#onHello(frames, greeting.hello, stranger);
+        if (greeting.kind === 'hello') this.#onHello(frames, greeting.hello, caller);
         else this.#refuse(frames, 'node of another build', greeting);
       },
       onClose: (error) => {
@@ -136,19 +136,19 @@ export class PeerPort {
     });
   }
 
-  #onHello(frames: FrameSocket, hello: Hello, { socket, name, onIntroduced }: Stranger): void {
-    const speaker = speakerOf(socket, hello);
-    const refusal = this.#options.refusalOf(hello, speaker);
+  #onHello(frames: FrameSocket, hello: Hello, { socket, name, onIntroduced }: Caller): void {
+    const remote = remotePeerOf(socket, hello);
+    const refusal = this.#options.refusalOf(hello, remote);
     if (refusal !== undefined) return this.#refuse(frames, `node ${hello.from}`, refusal);
     onIntroduced();
     frames.onIntroduced();
-    this.#told.forget(name);
+    this.#logged.forget(name);
     if (hello.offer !== undefined) return this.#onOffer(frames, hello.offer);
     this.#accept(frames);
-    this.#told.forget(`node ${hello.from}`);
+    this.#logged.forget(`node ${hello.from}`);
     const { from: peer } = hello;
     this.#options.onEvent(`accepted node ${peer}`, { event: 'peerConnected', peer });
-    this.#options.onPeer(peer, frames, speaker);
+    this.#options.onPeer(peer, frames, remote);
   }
 
   #accept(socket: FrameSocket): void {
@@ -156,16 +156,16 @@ export class PeerPort {
     socket.write((writer) => writeAccept(writer, protocol, { run, history: histories?.claim() }));
   }
 
-  /** It stays a stranger until it has hung up, and is not heard any more. */
+  /** The connection keeps its handshake deadline, and further input is ignored. */
   #refuse(socket: FrameSocket, name: string, { reason, history }: Refusal): void {
-    socket.handler = DEAF;
+    socket.handler = IGNORE_INPUT;
     socket.write((writer) => writeRefusal(writer, reason, history));
     socket.end();
-    this.#tellOnce(name, `refused ${name}: ${reason}`);
+    this.#logOnce(name, `refused ${name}: ${reason}`);
   }
 
-  #tellOnce(name: string, text: string): void {
-    if (this.#told.isNew(name, text)) this.#options.onEvent(text, { event: 'peerRefused' });
+  #logOnce(name: string, text: string): void {
+    if (this.#logged.isNew(name, text)) this.#options.onEvent(text, { event: 'peerRefused' });
   }
 
   #onOffer(socket: FrameSocket, offer: InstallSnapshot): void {

@@ -1,7 +1,7 @@
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import {
-  callMistake,
+  describeDialFailure,
   certificateOf,
   handshakeMistake,
   listenForSpeech,
@@ -9,32 +9,34 @@ import {
   TlsAcceptor,
   type Given,
   type KeyMaterial,
-  type Speech,
+  type WireSecurity,
 } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
 import { ownCertificate, peerContext } from './key-material.ts';
 import { refusalAsPeer, type KnownHosts, type PeerRules } from './peer-identity.ts';
 import type { PeerTls } from './peer-tls.ts';
-import type { Speaker } from './speaker.ts';
-import { turnAway } from './turn-away.ts';
+import type { RemotePeer } from './remote-peer.ts';
+import { ByteWriter } from '../wire/bytes.ts';
+import { writeFrame } from '../wire/frame.ts';
+import { writeRefusal } from '../wire/handshake.ts';
 
-/** What becomes of a call of this node: one of them. */
+/** Callbacks for an outgoing connection. Exactly one is called. */
 export interface OnCalling {
-  /** The called node is the right one, and may be heard. */
+  /** The dialled node's certificate is valid. */
   readonly onReady: () => void;
   readonly onFailed: (error: Error) => void;
 }
 
-/** What becomes of somebody who calls: one of them, or nothing when it hangs up. */
+/** Callbacks for an incoming connection. One is called, or none if the caller hangs up. */
 export interface OnCalled {
-  /** It may be heard. */
+  /** The connection is accepted. */
   readonly onReady: (socket: Socket) => void;
-  /** It may not, and was told so if it can understand that. */
+  /** The connection is refused. The caller was sent the reason, if it can understand it. */
   readonly onRefused: (reason: string) => void;
 }
 
-/** What is made from one set of certificates. */
+/** The objects built from one set of certificates. */
 interface InUse {
   readonly context: SecureContext;
   readonly acceptor: TlsAcceptor;
@@ -42,28 +44,28 @@ interface InUse {
 }
 
 /**
- * TLS between this node and its peers, where it is set up. Node.js is told to let every certificate pass:
- * they are judged here, before anything is heard of what the other side says, so that it can be told in
- * words why it is refused.
+ * Optional TLS between this node and its peers. Node.js is configured to accept every certificate.
+ * They are verified here instead, before any data is read, so that the other side can be sent the
+ * reason for a refusal.
  */
 export class PeerSecurity {
   readonly #tls: PeerTls | undefined;
   #inUse: InUse | undefined;
 
-  /** @param tls undefined: all is said in clear. Else `use` comes before everything. */
+  /** @param tls undefined for plaintext. Otherwise call `use` first. */
   constructor(tls: PeerTls | undefined) {
     this.#tls = tls;
   }
 
-  /** How peers are called. */
+  /** The protocol of outgoing connections. */
   get calls(): 'tls' | 'plain' {
     return this.#tls === undefined ? 'plain' : (this.#tls.call ?? 'tls');
   }
 
   /**
-   * Uses these from now on; connections that stand keep what they have.
+   * Uses this material for new connections.
    *
-   * @param material that `checkMaterial` has nothing against: a long revocation list is read once here
+   * @param material must have passed `checkMaterial`; a long revocation list is parsed once here
    */
   use(material: Given<KeyMaterial>): void {
     const options = peerContext(material, this.#tls?.ciphers);
@@ -75,15 +77,15 @@ export class PeerSecurity {
     this.#inUse = { context, acceptor, rules: { own, checkNames, peerNames } };
   }
 
-  /** Calls a peer by TLS, and makes sure that it is the one at `host`. */
+  /** Dials a peer over TLS, and verifies that its certificate covers `host`. */
   connect(to: TcpNetConnectOpts & { readonly host: string }, then: OnCalling): TLSSocket {
-    assert(this.#inUse !== undefined, 'there are certificates before anybody is called');
+    assert(this.#inUse !== undefined, 'certificates are loaded before dialling');
     const secureContext = this.#inUse.context;
     const judgedHere = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     const socket = connect({ ...to, secureContext, ...judgedHere });
     let failure: Error | undefined;
     const onClose = (): void => then.onFailed(failure ?? new Error('connection closed'));
-    socket.on('error', (error) => (failure ??= withWords(error)));
+    socket.on('error', (error) => (failure ??= withExplanation(error)));
     socket.once('close', onClose);
     socket.once('secureConnect', () => {
       const refusal = this.#refusalOfCalled(socket, to.host);
@@ -92,29 +94,29 @@ export class PeerSecurity {
         return then.onReady();
       }
       failure = new ClusterError('PEER_PROTOCOL', `this node refuses it: ${refusal}`);
-      turnAway(socket, refusal);
+      rejectConnection(socket, refusal);
     });
     return socket;
   }
 
-  /** Somebody calls: finds out how it speaks, and whether it may. */
+  /** Detects whether an incoming connection uses TLS, and checks that this is allowed. */
   accept(socket: Socket, then: OnCalled): void {
     // A caller that hangs up without sending anything is not reported.
     socket.on('error', () => undefined);
-    // A peer in clear begins with the length of a short frame: with 0.
-    listenForSpeech(socket, (speech) => this.#acceptAs(speech, socket, then));
+    // A plaintext peer starts with the length of a short frame, whose first byte is 0.
+    listenForSpeech(socket, (security) => this.#acceptAs(security, socket, then));
   }
 
-  #acceptAs(speech: Speech, socket: Socket, then: OnCalled): void {
-    const refusal = this.#refusalOfSpeech(speech);
-    if (refusal === undefined && speech === 'tls') return this.#acceptTls(socket, then);
+  #acceptAs(security: WireSecurity, socket: Socket, then: OnCalled): void {
+    const refusal = this.#refusalOfProtocol(security);
+    if (refusal === undefined && security === 'tls') return this.#acceptTls(socket, then);
     if (refusal !== undefined) return refuse(socket, refusal, then);
     then.onReady(socket);
     socket.resume();
   }
 
   #acceptTls(socket: Socket, then: OnCalled): void {
-    assert(this.#inUse !== undefined, 'there are certificates before anybody calls');
+    assert(this.#inUse !== undefined, 'certificates are loaded before listening');
     this.#inUse.acceptor.accept(socket, {
       onSecure: (secure) => {
         const certificate = certificateOf(secure);
@@ -129,16 +131,16 @@ export class PeerSecurity {
     });
   }
 
-  #refusalOfSpeech(speech: Speech): string | undefined {
+  #refusalOfProtocol(security: WireSecurity): string | undefined {
     const accepted = this.#tls === undefined ? 'plain' : (this.#tls.accept ?? 'tls');
-    if (accepted === 'both' || accepted === speech) return undefined;
-    return speech === 'tls'
-      ? 'the caller speaks TLS, and this node takes calls in clear only: let it accept both first'
-      : 'the caller speaks in clear, and this node takes calls by TLS only: let the caller use TLS';
+    if (accepted === 'both' || accepted === security) return undefined;
+    return security === 'tls'
+      ? 'the caller uses TLS, but this node accepts only plaintext: make it accept both first'
+      : 'the caller uses plaintext, but this node accepts only TLS: enable TLS on the caller';
   }
 
-  /** Why a caller whose certificate is trusted is not the node that it claims to be. */
-  refusalOfCaller({ certificate }: Speaker, hosts: KnownHosts): string | undefined {
+  /** Explains why a caller with a trusted certificate is not the node that it claims to be. */
+  refusalOfCaller({ certificate }: RemotePeer, hosts: KnownHosts): string | undefined {
     return certificate && refusalAsPeer(certificate, 'the caller', hosts, this.#rules);
   }
 
@@ -157,11 +159,22 @@ export class PeerSecurity {
 }
 
 function refuse(socket: Socket, reason: string, { onRefused }: OnCalled): void {
-  turnAway(socket, reason);
+  rejectConnection(socket, reason);
   onRefused(reason);
 }
 
-function withWords(error: Error): Error {
-  const words = callMistake(error);
-  return words === undefined ? error : new ClusterError('PEER_PROTOCOL', words, { cause: error });
+function withExplanation(error: Error): Error {
+  const explanation = describeDialFailure(error);
+  return explanation === undefined
+    ? error
+    : new ClusterError('PEER_PROTOCOL', explanation, { cause: error });
+}
+
+/** Sends the reason for a refusal and closes, discarding all input. */
+function rejectConnection(socket: Socket, reason: string): void {
+  const writer = new ByteWriter();
+  writeFrame(writer, (body) => writeRefusal(body, reason));
+  socket.on('error', () => undefined);
+  socket.resume();
+  socket.end(writer.view());
 }

@@ -1,26 +1,24 @@
 import type { Given, KeyMaterial } from '@bellwether/basics';
 
-/** TLS between the nodes of a cluster. Whoever calls or is called shows a certificate. */
+/** Mutual TLS between the nodes of a cluster. */
 export interface PeerTls {
   /** This node's key and certificate, the trusted CAs, and revocation lists. */
   readonly material: Given<KeyMaterial>;
-  /** How this node calls the others; 'tls' when absent. */
+  /** The protocol of this node's outgoing connections. Default: 'tls'. */
   readonly call?: 'tls' | 'plain' | undefined;
   /**
-   * What it takes on its port; 'tls' when absent. 'both' is for the time in which a cluster moves
-   * to TLS: anybody may still come in clear.
+   * The protocols that its port accepts. Default: 'tls'. Use 'both' only while migrating a cluster
+   * to TLS: it lets anyone connect in plaintext.
    */
   readonly accept?: 'tls' | 'plain' | 'both' | undefined;
-  /**
-   * Whether a certificate must have the name by which the members know its node; true when absent.
-   */
+  /** Requires a certificate to cover its node's host in the member list. Default: true. */
   readonly checkNames?: boolean | undefined;
   /**
-   * The names that nodes have in their certificates, such as `db*.example`; a `*` stands for any
-   * text without a dot. They identify a node that joined while this one was away, and every node
-   * when `checkNames` is false. When absent, names that are numbered like the members' are accepted.
+   * Patterns for the names in node certificates, such as `db*.example`; a `*` matches any text
+   * without a dot. They identify a node that joined while this one was down, and every node if
+   * `checkNames` is false. By default, names that are numbered like the members' are accepted.
    */
   readonly peerNames?: readonly string[] | undefined;
-  /** For TLS 1.2 and 1.3, by OpenSSL's names; those of Node.js when absent. */
+  /** OpenSSL cipher names for TLS 1.2 and 1.3. Default: those of Node.js. */
   readonly ciphers?: string | undefined;
 }

@@ -1,7 +1,7 @@
 /*
- * A snapshot travels on a connection of its own, so that heartbeats never wait behind it: after the
- * handshake that offers it, the sender writes a frame for each chunk, 'C' | bytes, as fast as the
- * kernel takes them, and 'E' at the end; the receiver answers 'I' once the snapshot is durable.
+ * A snapshot uses its own connection, so that it never delays heartbeats. After the handshake that
+ * offers it, the sender writes one frame per chunk ('C' | bytes) as fast as the kernel accepts
+ * them, then 'E'. The receiver answers 'I' once the snapshot is durable.
  */
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';

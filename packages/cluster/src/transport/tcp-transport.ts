@@ -17,9 +17,8 @@ import { PeerLink } from './peer-link.ts';
 import { PeerPort, type Refusal } from './peer-port.ts';
 import { PeerSecurity } from './peer-security.ts';
 import type { PeerTls } from './peer-tls.ts';
-import type { SnapshotOutcome } from './snapshot-stream.ts';
-import { sendSnapshot } from './snapshot-stream.ts';
-import { nameRun, type Self, type Speaker } from './speaker.ts';
+import { sendSnapshot, type SnapshotOutcome } from './snapshot-stream.ts';
+import { nameRun, type Self, type RemotePeer } from './remote-peer.ts';
 import type {
   ListenAddress,
   PeerAddress,
@@ -34,25 +33,25 @@ const PARTITIONED = 'the test has partitioned the network';
 export interface TcpTransportOptions {
   readonly id: NodeId;
   readonly clusterId: string;
-  /** Where to listen; a node without peers doesn't. */
+  /** The listen address; undefined for a node without peers. */
   readonly listenOn: ListenAddress | undefined;
-  /** In clear when absent. */
+  /** Default: plaintext. */
   readonly tls?: PeerTls | undefined;
-  /** What it speaks: this build's versions when absent. */
+  /** The supported versions. Default: this build's. */
   readonly protocol?: PeerProtocol;
-  /** Asks the name servers; as the machine is set up to when absent. */
+  /** Resolves names. Default: the system's configuration. */
   readonly lookup?: Lookup;
   /** Only in tests of users' programs. */
   readonly partitionTable?: PartitionTable | undefined;
-  /** Without it every history is accepted. */
+  /** If absent, every history is accepted. */
   readonly histories?: PeerHistories | undefined;
-  /** A line for the log: what happened with which peer. */
+  /** Receives log messages about peers. */
   readonly onEvent: OnEvent;
 }
 
 /**
- * One TCP connection for each pair of nodes, both ways, dialled by the one with the higher id and
- * kept up with growing pauses between attempts; snapshots on connections of their own.
+ * One TCP connection for each pair of nodes, used in both directions. The node with the higher id
+ * dials, and redials with backoff. Snapshots use separate connections.
  */
 export class TcpTransport implements Transport {
   readonly #options: TcpTransportOptions;
@@ -78,8 +77,8 @@ export class TcpTransport implements Transport {
     this.#port = new PeerPort({
       ...shared,
       lookup: options.lookup ?? lookUpAddresses,
-      refusalOf: (hello, speaker) => this.#refusalOf(hello, speaker),
-      onPeer: (from, socket, speaker) => this.#onPeer(from, socket, speaker),
+      refusalOf: (hello, remote) => this.#refusalOf(hello, remote),
+      onPeer: (from, socket, remote) => this.#onPeer(from, socket, remote),
       onSnapshot: (offer) => handler.onSnapshot(offer),
     });
     this.#dialler = new Dialler({
@@ -91,8 +90,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * Listens, then dials. Rejects with LISTEN_FAILED when the port is taken or not ours, with
-   * BAD_OPTIONS when the certificates can't be used.
+   * Listens, then dials. Rejects with LISTEN_FAILED if the address cannot be bound, or BAD_OPTIONS
+   * if the certificates are unusable.
    */
   async listen(): Promise<void> {
     const { listenOn, tls } = this.#options;
@@ -112,9 +111,9 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * Uses these for new connections from now on; those that stand keep what they have.
+   * Uses this material for new connections.
    *
-   * @param material that `checkRenewal` lets pass
+   * @param material must have passed `checkRenewal`
    */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#security.use(material);
@@ -162,10 +161,10 @@ export class TcpTransport implements Transport {
     return this.#links.get(peer)?.queuedBytes ?? 0;
   }
 
-  /** The connected peers with whom this node speaks in clear; undefined when it has no TLS. */
+  /** The peers connected in plaintext; undefined if this node has no TLS. */
   peersInClear(): readonly NodeId[] | undefined {
     if (this.#options.tls === undefined) return undefined;
-    return [...this.#links.values()].filter((link) => link.isInClear).map(({ id }) => id);
+    return [...this.#links.values()].filter((link) => link.isPlaintext).map(({ id }) => id);
   }
 
   streamSnapshot(
@@ -184,9 +183,9 @@ export class TcpTransport implements Transport {
       source.close();
       onDone('failed');
     };
-    // Never from within this call.
+    // The callback must not run synchronously.
     if (link === undefined || link.isGuest)
-      return void setImmediate(onFailed, new Error('it is no peer any more'));
+      return void setImmediate(onFailed, new Error('it is no longer a peer'));
     this.#dialler.open(link, offer, {
       onReady: (socket) => {
         const text = `sending snapshot ${offer.snapshot.index} to node ${peer}`;
@@ -204,10 +203,10 @@ export class TcpTransport implements Transport {
     this.#sockets.destroy();
   }
 
-  /** Nobody has to reach a node that is alone. */
+  /** A single node can run without its peer port. */
   #doWithout({ need }: ListenAddress, error: ClusterError): void {
     if (need !== 'ifFree' || this.#links.size > 0) throw error;
-    const text = `${error.message}. This node is alone and goes on; nobody can join it`;
+    const text = `${error.message}. This node has no peers and continues, but no node can join it`;
     this.#options.onEvent(text, { event: 'aloneWithoutPort' });
   }
 
@@ -257,32 +256,32 @@ export class TcpTransport implements Transport {
     this.#options.onEvent(text, { event: 'peerLost', peer: link.id });
   }
 
-  // --- those who call ---
+  // --- incoming connections ---
 
-  /** The histories are compared only with a caller that has shown who it is. */
-  #refusalOf(hello: Hello, speaker: Speaker): Refusal | undefined {
+  /** Histories are compared only after the caller has been authenticated. */
+  #refusalOf(hello: Hello, remote: RemotePeer): Refusal | undefined {
     const { histories } = this.#options;
-    const wrong = this.#mistakeIn(hello, speaker);
-    if (wrong !== undefined) return { reason: wrong };
+    const problem = this.#problemIn(hello, remote);
+    if (problem !== undefined) return { reason: problem };
     const foreign = histories?.refusalOf(hello.from, hello.history);
     if (foreign !== undefined) return { reason: foreign, history: histories?.claim() };
-    const reason = this.#refusalOfNode(hello.from, speaker);
+    const reason = this.#refusalOfNode(hello.from, remote);
     return reason === undefined ? undefined : { reason };
   }
 
-  #mistakeIn(hello: Hello, speaker: Speaker): string | undefined {
+  #problemIn(hello: Hello, remote: RemotePeer): string | undefined {
     const { id, clusterId } = this.#options;
     if (hello.clusterId !== clusterId) {
       return `cluster '${hello.clusterId}', but this node belongs to '${clusterId}'`;
     }
     if (hello.to !== id) return `node ${hello.to} was meant, but this is node ${id}`;
     if (this.#isSeparatedFrom(hello.from)) return PARTITIONED;
-    return this.#security.refusalOfCaller(speaker, this.#hostsFor(this.#links.get(hello.from)));
+    return this.#security.refusalOfCaller(remote, this.#hostsFor(this.#links.get(hello.from)));
   }
 
-  #refusalOfNode(from: NodeId, speaker: Speaker): string | undefined {
+  #refusalOfNode(from: NodeId, remote: RemotePeer): string | undefined {
     const link = this.#links.get(from);
-    if (link !== undefined) return link.refusalOf(speaker, systemClock.nowMs());
+    if (link !== undefined) return link.refusalOf(remote, systemClock.nowMs());
     return this.#handler.mayBeMember(from) ? undefined : `node ${from} is not a member known here`;
   }
 
@@ -294,23 +293,23 @@ export class TcpTransport implements Transport {
     return { claimed: link === undefined ? [] : hostsOf(link), members };
   }
 
-  /** A guest has become a peer: its certificate can be compared with its host at last. */
+  /** A guest has become a known peer, so its certificate can now be checked against its host. */
   #onAdopted(link: PeerLink): void {
-    const { speaker } = link;
-    // One that is connected is dialled when that connection is lost.
-    if (speaker === undefined) return this.#dialIfOurs(link);
-    const refusal = this.#security.refusalOfCaller(speaker, this.#hostsFor(link));
+    const { remote } = link;
+    // A connected peer is dialled once that connection is lost.
+    if (remote === undefined) return this.#dialIfOurs(link);
+    const refusal = this.#security.refusalOfCaller(remote, this.#hostsFor(link));
     if (refusal !== undefined) link.breakOff(new Error(refusal));
   }
 
-  #onPeer(from: NodeId, socket: FrameSocket, speaker: Speaker): void {
+  #onPeer(from: NodeId, socket: FrameSocket, remote: RemotePeer): void {
     const link = this.#links.get(from) ?? this.#addLink(from, []);
-    // The two dialled each other at once. Both keep the connection that the higher id made.
-    const isSameRun = speaker.run !== undefined && link.speaker?.run === speaker.run;
+    // The two nodes dialled each other at once. Both keep the connection that the higher id opened.
+    const isSameRun = remote.run !== undefined && link.remote?.run === remote.run;
     if (link.isDialled && isSameRun) return socket.destroy();
-    link.attach(socket, speaker, (error) => {
+    link.attach(socket, remote, (error) => {
       this.#onLost(link, error);
-      // It was a guest, and is a peer now.
+      // The guest may have become a known peer meanwhile.
       if (this.#isCurrent(link)) this.#dialIfOurs(link);
     });
   }

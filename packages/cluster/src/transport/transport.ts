@@ -7,88 +7,86 @@ export interface PeerAddress {
   readonly port: number;
 }
 
-/** Where a node listens for its peers. */
+/** A node's listen address for peers. */
 export interface ListenAddress {
-  /** Undefined: every interface. */
+  /** Undefined means all interfaces. */
   readonly host: string | undefined;
   readonly port: number;
-  /** ifFree: a node without peers does without it when it can't be had. 'always' when absent. */
+  /** With 'ifFree', a node without peers runs even if it cannot bind. Default: 'always'. */
   readonly need?: 'always' | 'ifFree';
 }
 
-/** How a snapshot's chunks are read, in order; undefined at the end. May throw. */
+/** Reads a snapshot's chunks in order, and returns undefined at the end. May throw. */
 export interface SnapshotSource {
   readonly metadata: SnapshotMetadata;
   readChunk(): Uint8Array | undefined;
   close(): void;
 }
 
-/** Where a snapshot's chunks go at the receiver. */
+/** Receives a snapshot's chunks. */
 export interface SnapshotSink {
   write(chunk: Uint8Array): void;
-  /** All chunks have come: make it durable, then answer. */
+  /** Called after the last chunk. Makes the snapshot durable, then calls back. */
   commit(onDone: (error: Error | undefined) => void): void;
   abort(): void;
 }
 
-/**
- * What the transport tells the driver. Calls never overlap and never come from within a call of it.
- */
+/** The driver's callbacks. They never overlap, and are never called from inside a driver call. */
 export interface TransportHandler {
   onMessage(message: PeerMessage): void;
-  /** Part of a message has come, and the rest of it has not. */
+  /** Part of a message has arrived. */
   onPart?(peer: NodeId): void;
   onConnected(peer: NodeId): void;
   onDisconnected(peer: NodeId): void;
   /**
-   * Whether a node of this cluster that is no peer here, and has just introduced itself, is heard
-   * all the same: where this node is behind, it may not know its own leader.
+   * Returns true to accept a node of this cluster that is not a known peer. A node that has fallen
+   * behind may not know its own leader.
    */
-  mayBeMember(stranger: NodeId): boolean;
-  /** A peer wants to stream the snapshot that `offer` names; undefined refuses. */
+  mayBeMember(nonMember: NodeId): boolean;
+  /** A peer offers a snapshot. Returns undefined to refuse it. */
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined;
 }
 
 /** The node's side of the handshake's check that two nodes hold the same history. */
 export interface PeerHistories {
-  /** What this node says of its data. */
+  /** Returns this node's encoded claim. */
   claim(): string;
-  /** Why the peer must be refused; undefined when it need not. `claim` is absent from older builds. */
+  /** Returns the reason to refuse the peer, if any. Older builds send no `claim`. */
   refusalOf(peer: NodeId, claim: string | undefined): string | undefined;
   /** Called just before the handler's `onConnected`. */
   onConnected(peer: NodeId, claim: string | undefined): void;
 }
 
 /**
- * Carries messages to the peers, in order while a connection lasts, or not at all: loss is the
- * core's business. Nothing is sent before flush().
+ * Carries messages to the peers. They arrive in order while a connection lasts, or are lost, which
+ * the core handles. Nothing is sent before flush().
  */
 export interface Transport {
   /**
-   * With whom to talk from now on, and where they are. Connections to others are closed, without a
-   * word to the handler, but for those who were let in because they may be members, as long as they
-   * may. A node that is named more than once is tried at one address after the other.
+   * Sets the peers and their addresses. Other connections are closed without notifying the handler,
+   * except those of guests for which `mayBeMember` still holds. If a node is listed more than once,
+   * its addresses are tried in turn.
    */
   setPeers(peers: readonly PeerAddress[]): void;
   /**
-   * Queues a message. A full queue drops it; ForwardCommands and Groups are never dropped silently: the
-   * connection is.
+   * Queues a message, or drops it if the queue is full. ForwardCommands and Groups are never
+   * dropped silently: the connection is closed instead.
    */
   send(message: PeerMessage): void;
-  /** Sends what is queued, in one write for each peer. */
+  /** Sends the queued messages, in one write per peer. */
   flush(): void;
-  /** Streams a snapshot to `offer.to` on the side; `installed` once it is durable there. */
+  /** Streams a snapshot to `offer.to` separately. 'installed' means that it is durable there. */
   streamSnapshot(
     offer: InstallSnapshot,
     source: SnapshotSource,
     onDone: (outcome: 'installed' | 'failed') => void,
   ): void;
   isConnected(peer: NodeId): boolean;
-  /** Closes the connection. The handler learns of it later, as of any other loss. */
+  /** Closes the connection. The handler is notified later, as for any other loss. */
   breakOff?(peer: NodeId): void;
-  /** Bytes that were flushed for the peer and that the kernel has not taken. */
+  /** Bytes flushed for the peer but not yet accepted by the kernel. */
   queuedBytes?(peer: NodeId): number;
-  /** The connected peers with whom this node speaks in clear; undefined when it has no TLS. */
+  /** The peers connected in plaintext; undefined if this node has no TLS. */
   peersInClear?(): readonly NodeId[] | undefined;
   close(): void;
 }

@@ -5,7 +5,7 @@ const INITIAL_BYTES = 64 * 1024;
 const decoder = new TextDecoder('utf-8', { fatal: false });
 const encoder = new TextEncoder();
 
-/** Appends big-endian values to a buffer that grows and is used again. */
+/** Appends big-endian values to a growing, reusable buffer. */
 export class ByteWriter {
   #bytes = new Uint8Array(INITIAL_BYTES);
   #view = new DataView(this.#bytes.buffer);
@@ -15,12 +15,11 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Bytes that it holds without growing. */
   get capacity(): number {
     return this.#bytes.length;
   }
 
-  /** Its first `length` bytes are what was written; saves a view. */
+  /** The whole buffer, whose first `length` bytes are valid. Avoids creating a view. */
   get memory(): Uint8Array {
     return this.#bytes;
   }
@@ -29,7 +28,7 @@ export class ByteWriter {
     this.#length = 0;
   }
 
-  /** What was written, as a view that the next reset invalidates. */
+  /** A view of the written bytes, valid until the next reset. */
   view(from = 0): Uint8Array {
     return this.#bytes.subarray(from, this.#length);
   }
@@ -66,7 +65,7 @@ export class ByteWriter {
     this.bytes(encoder.encode(text));
   }
 
-  /** Leaves room for a u32 that is known later; returns where. */
+  /** Reserves room for a u32 that is known later, and returns its offset. */
   skipU32(): number {
     this.#reserve(4);
     this.#length += 4;
@@ -91,8 +90,8 @@ export class ByteWriter {
 }
 
 /**
- * Reads what ByteWriter wrote. Reading past the end throws a ClusterError with code PEER_PROTOCOL:
- * what a peer sends is never trusted.
+ * Reads what ByteWriter wrote. Peers are untrusted, so reading past the end throws ClusterError
+ * PEER_PROTOCOL.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
@@ -114,11 +113,11 @@ export class ByteReader {
     return readUint32(this.#bytes, this.#take(4));
   }
 
-  /** A whole number that can be a term or an index. */
+  /** Reads a non-negative safe integer, such as a term or an index. */
   count(): number {
     const value = this.f64();
     if (Number.isSafeInteger(value) && value >= 0) return value;
-    throw new ClusterError('PEER_PROTOCOL', `a frame holds ${value} where a count belongs`);
+    throw new ClusterError('PEER_PROTOCOL', `a frame holds ${value} where a count is expected`);
   }
 
   f64(): number {

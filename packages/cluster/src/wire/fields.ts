@@ -5,7 +5,7 @@ import { ClusterError } from '../errors.ts';
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { entryKindCode, entryKindOf, roleCode, roleOf } from './codes.ts';
 
-/* Parts of messages that are more than a number: each is written and read side by side. */
+/* Writers and readers of the compound fields of messages. */
 
 export function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
   writer.u32(entries.length);
@@ -16,7 +16,7 @@ export function writeEntries(writer: ByteWriter, entries: readonly Entry[]): voi
   }
 }
 
-/** The entries behind `prevIndex`. Their data are views of what is read. */
+/** Reads the entries after `prevIndex`. Their data are views into the frame. */
 export function readEntries(reader: ByteReader, prevIndex: LogIndex): Entry[] {
   const count = reader.u32();
   const entries: Entry[] = [];

@@ -1,8 +1,8 @@
 /*
  * A frame between peers:  length u32 | crc32 u32 | body
  *
- * The length is that of the body; the checksum is over the body. A frame whose checksum is wrong
- * ends the connection: TCP's own checksum is too weak to be the only guard of a replicated log.
+ * Length and checksum cover the body. A wrong checksum ends the connection: TCP's own checksum is
+ * too weak to be the only guard of a replicated log.
  */
 import { crcOfRange } from '@bellwether/storage';
 import { readUint32 } from '../command.ts';
@@ -23,7 +23,7 @@ export function writeFrame(
   endFrame(writer, frame, isChecked);
 }
 
-/** Begins a frame: its body is written next. Returns what `endFrame` has to be told. */
+/** Begins a frame, whose body is written next. Returns the offset to pass to `endFrame`. */
 export function beginFrame(writer: ByteWriter): number {
   const lengthAt = writer.skipU32();
   writer.skipU32();
@@ -31,9 +31,9 @@ export function beginFrame(writer: ByteWriter): number {
 }
 
 /**
- * The body is written: what could not be known before is filled in.
+ * Fills in the length and checksum.
  *
- * @param isChecked whether the frame has a checksum, which one that leaves the machine must have
+ * @param isChecked adds a checksum, which every frame that leaves the machine must have
  */
 export function endFrame(writer: ByteWriter, lengthAt: number, isChecked = true): void {
   const bodyAt = lengthAt + FRAME_HEADER_BYTES;
@@ -42,26 +42,26 @@ export function endFrame(writer: ByteWriter, lengthAt: number, isChecked = true)
 }
 
 /**
- * Cuts a byte stream into frames. A frame that lies within one chunk is copied only if the chunk
- * is lent; one that is spread over several is put together once, in a buffer of its own.
+ * Splits a byte stream into frames. A frame within one chunk is copied only if the chunk's buffer
+ * is reused. A frame that spans several chunks is assembled once, in its own buffer.
  */
 export class FrameSplitter {
   readonly #onBody: (body: Uint8Array) => void;
-  /** A frame, or only its header, of which the first #partialBytes have come. */
+  /** An incomplete frame or header, of which #partialBytes have arrived. */
   #partial: Uint8Array | undefined;
   #partialBytes = 0;
-  /** The longest body of a frame; a stranger is allowed less. */
+  /** The largest body. Lower before the handshake. */
   bytesMax: number = LIMITS.peerFrameBytesMax;
-  /** Frames have checksums. */
+  /** True if frames have checksums. */
   isChecked = true;
-  /** A chunk is overwritten after `push`, so every frame gets a buffer of its own. */
-  areChunksLent = false;
+  /** True if a chunk is overwritten after `push`, so that every frame needs its own buffer. */
+  areChunksReused = false;
 
   constructor(onBody: (body: Uint8Array) => void) {
     this.#onBody = onBody;
   }
 
-  /** The beginning of a frame is here. */
+  /** True if an incomplete frame is buffered. */
   get hasPart(): boolean {
     return this.#partial !== undefined;
   }
@@ -79,7 +79,7 @@ export class FrameSplitter {
       const size = this.#sizeAt(chunk, at);
       if (size > chunk.length - at) return this.#begin(chunk, at, size);
       const body = this.#bodyAt(chunk, at, size);
-      this.#onBody(this.areChunksLent ? new Uint8Array(body) : body);
+      this.#onBody(this.areChunksReused ? new Uint8Array(body) : body);
       at += size;
     }
     if (at < chunk.length) this.#begin(chunk, at, FRAME_HEADER_BYTES);
@@ -91,7 +91,7 @@ export class FrameSplitter {
     this.#partialBytes = chunk.length - at;
   }
 
-  /** Takes what belongs to the frame whose beginning is here; returns where that ends. */
+  /** Adds to the incomplete frame, and returns the offset after the consumed bytes. */
   #complete(chunk: Uint8Array, from: number): number {
     const partial = this.#partial as Uint8Array;
     const end = Math.min(chunk.length, from + partial.length - this.#partialBytes);
@@ -112,7 +112,7 @@ export class FrameSplitter {
   }
 
   #bodyAt(bytes: Uint8Array, at: number, size: number): Uint8Array {
-    // Not a Buffer, whose views are slower to make.
+    // Not a Buffer, whose views are slower to create.
     const start = bytes.byteOffset + at + FRAME_HEADER_BYTES;
     const body = new Uint8Array(bytes.buffer, start, size - FRAME_HEADER_BYTES);
     if (this.isChecked && crcOfRange(body, 0, body.length) !== readUint32(bytes, at + 4)) {

@@ -1,27 +1,25 @@
 /*
  * The first frame in each direction of a connection between peers.
  *
- * Dialer:   'H' | magic u32 | version u8 | oldest u8 | clusterId text | from u32 | to u32
- *           | the InstallSnapshot message that is offered, as bytes; none for a connection of messages
- *           | run text | history text
- * Acceptor: 'A' | version u8 | oldest u8 | run text | history text,
- *           or 'R' | reason text, and then it closes; after the reason comes its history text if that is the cause
+ *     Dialer:   'H' | magic u32 | version u8 | oldest u8 | clusterId text | from u32 | to u32
+ *               | the offered InstallSnapshot as bytes; empty for a connection of messages
+ *               | run text | history text
+ *     Acceptor: 'A' | version u8 | oldest u8 | run text | history text
+ *            or 'R' | reason text [| history text, if that is the cause], and then it closes
  *
- * The offer of a named group begins with 0xff | group u32. That is no type of message, so a build
- * without groups refuses it, and never takes the snapshot for its own.
+ * The offer of a named group begins with 0xff | group u32. That is not a message type, so a build
+ * without groups refuses it and never mistakes the snapshot for its own.
  *
- * Over TLS, a dialer that does not trust the acceptor says 'R' | reason text in place of its hello.
+ * Over TLS, a dialer that does not trust the acceptor sends 'R' | reason text instead of its hello.
  *
- * `run` is another each time a node starts, so that two with one id are told apart; older builds leave
- * it out. It is a name by chance, a space, and where the node listens for its peers: `host:port`, or
- * `:port` on every interface.
+ * `run` changes each time a node starts, which distinguishes two nodes with the same id. It is a
+ * random id, a space, and the node's peer address: `host:port`, or `:port` for all interfaces.
+ * `history` describes the node's data (see history/claims.ts). Older builds omit both.
  *
- * `history` says which data the node holds (see history/claims.ts); older builds leave it out.
- *
- * What either speaks is a range of versions; over the connection the newest is spoken that both know. Up
- * to the version this layout stays as it is for ever, and so does a refusal, so that any two builds can say
- * why they don't understand each other. Fields that are added come last: a node that does not know them passes
- * over them. docs/internals/membership.md says when a version is raised.
+ * Each side supports a range of versions, and the connection uses the newest common one. The layout
+ * up to the version is fixed forever, as is that of a refusal, so that any two builds can explain
+ * why they are incompatible. New fields are added at the end, and older nodes ignore them.
+ * docs/internals/membership.md says when a version is raised.
  */
 import type { NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
@@ -39,20 +37,20 @@ const OF_GROUP = 0xff;
 
 const TEXT_LENGTH_BYTES = 4;
 
-/** The versions of the peers' protocol that a build speaks, from `oldest` to `version`. */
+/** The range of peer protocol versions that a build supports, from `oldest` to `version`. */
 export interface PeerProtocol {
   readonly version: number;
   readonly oldest: number;
 }
 
-/** This build's. */
+/** The range of this build. */
 export const PEER_PROTOCOL: PeerProtocol = { version: 4, oldest: 4 };
 
-/** What either side says of itself. Older builds say less. */
+/** The self-description that both sides send. Older builds omit fields. */
 export interface Introduction {
-  /** Which run of that node it is, and where. */
+  /** Identifies this run of the node, and its address. */
   readonly run?: string | undefined;
-  /** Said only after `run`. */
+  /** Sent only together with `run`. */
   readonly history?: string | undefined;
 }
 
@@ -65,16 +63,16 @@ export interface Hello extends Introduction {
   readonly offer: SnapshotOffer | undefined;
 }
 
-/** The newest version that both speak; undefined when there is none. */
+/** The newest version that both support, if any. */
 export function commonVersion(own: PeerProtocol, other: PeerProtocol): number | undefined {
   const version = Math.min(own.version, other.version);
   return version >= Math.max(own.oldest, other.oldest) ? version : undefined;
 }
 
-/** What a node says to one that it does not understand. */
+/** The refusal sent to a peer without a common version. */
 function describeMismatch(own: PeerProtocol, other: PeerProtocol): string {
-  const both = `version ${rangeOf(other)} of the peers' protocol, but this node speaks ${rangeOf(own)}`;
-  return `${both}; builds of neighbouring releases understand each other`;
+  const both = `version ${rangeOf(other)} of the peer protocol, but this node supports ${rangeOf(own)}`;
+  return `${both}; only adjacent releases are sure to be compatible`;
 }
 
 const rangeOf = ({ version, oldest }: PeerProtocol): string =>
@@ -106,14 +104,14 @@ function writeIntroduction(writer: ByteWriter, { run, history }: Introduction): 
   if (history !== undefined) writer.text(history);
 }
 
-/** A hello, or the reason why one of another build can't be read further. */
+/** A hello, or the reason why that of an incompatible build cannot be read further. */
 export type Greeting =
   | { readonly kind: 'hello'; readonly hello: Hello }
   | { readonly kind: 'otherVersion'; readonly reason: string };
 
 /**
- * @param own what this node speaks
- * @throws ClusterError PEER_PROTOCOL when this is no hello, or a malformed one
+ * @param own the versions that this node supports
+ * @throws ClusterError PEER_PROTOCOL if this is not a well-formed hello
  */
 export function readHello(body: Uint8Array, own: PeerProtocol = PEER_PROTOCOL): Greeting {
   const reader = new ByteReader(body);
@@ -167,14 +165,14 @@ export function writeAccept(
   writeIntroduction(writer, own);
 }
 
-/** @param history of this node, if that is the cause */
+/** @param history this node's history, if that is the cause */
 export function writeRefusal(writer: ByteWriter, reason: string, history?: string): void {
   writer.u8(REFUSE);
   writer.text(reason);
   if (history !== undefined) writer.text(history);
 }
 
-/** The acceptor's history, if it has refused for that cause. */
+/** The acceptor's history, if that is why it refused. */
 export function readRefusedHistory(body: Uint8Array): string | undefined {
   const reader = new ByteReader(body);
   if (reader.u8() !== REFUSE) return undefined;
@@ -182,13 +180,13 @@ export function readRefusedHistory(body: Uint8Array): string | undefined {
   return readOptional(reader);
 }
 
-/** Why the other side does not want to talk; undefined when it says something else. */
+/** The reason in a refusal; undefined for any other frame. */
 export function readRefusal(body: Uint8Array): string | undefined {
   const reader = new ByteReader(body);
   return reader.u8() === REFUSE ? reader.text() : undefined;
 }
 
-/** @throws ClusterError PEER_PROTOCOL with the acceptor's reason when it refused. */
+/** @throws ClusterError PEER_PROTOCOL with the acceptor's reason if it refused */
 export function readAnswer(body: Uint8Array, own: PeerProtocol = PEER_PROTOCOL): Introduction {
   const reader = new ByteReader(body);
   const refusal = readRefusal(body);

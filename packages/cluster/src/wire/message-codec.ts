@@ -1,9 +1,9 @@
 /*
- * The body of a frame between peers: one byte for the type, then the fields in the order below,
- * big-endian, indexes and terms as 64-bit floats (exact below 2^53), byte strings with a u32 length.
- * Sender and receiver are not in it: a connection has one of each.
+ * The body of a frame between peers: one byte for the type, then the fields in the order below.
+ * Numbers are big-endian, indexes and terms are 64-bit floats (exact below 2^53), and byte strings
+ * have a u32 length. Sender and receiver are implied by the connection.
  *
- * A newer build may add fields behind those that are here, and types; an older one passes over both.
+ * A newer build may add types, and fields at the end. An older one ignores both.
  */
 import type { NodeId } from '@bellwether/raft';
 import { ByteReader, type ByteWriter } from './bytes.ts';
@@ -20,10 +20,10 @@ import {
 } from './fields.ts';
 import type { PeerMessage } from './peer-message.ts';
 
-/** How the fields of one type of message travel. */
+/** Encodes and decodes one message type. */
 interface FieldsCodec<Sent extends PeerMessage> {
   write(writer: ByteWriter, message: Sent): void;
-  /** In the order in which they were written, into one literal: a spread would call V8's runtime. */
+  /** Builds one object literal in wire order, because a spread would call into V8's runtime. */
   read(reader: ByteReader, type: Sent['type'], from: NodeId, to: NodeId): Sent;
 }
 
@@ -266,7 +266,7 @@ const CODECS: Codecs = {
     },
     read(reader, type, from, to) {
       const vitals = readVitals(reader);
-      // Builds before this field end here.
+      // Older builds end the message here.
       const timeMs = reader.remaining === 0 ? undefined : reader.count() || undefined;
       return { type, from, to, vitals: withStallBounds(reader, vitals), timeMs };
     },
@@ -301,7 +301,7 @@ const CODECS: Codecs = {
   },
 };
 
-/** The number of a type on the wire is its position here. New ones come last. */
+/** The wire code of a type is its position here. Add new types at the end. */
 const TYPES = [
   'RequestPreVote',
   'RequestPreVoteResponse',

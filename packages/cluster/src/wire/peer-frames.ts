@@ -6,8 +6,8 @@ import { writeMessage } from './message-codec.ts';
 import type { PeerMessage } from './peer-message.ts';
 
 /**
- * Writes messages as frames. Followers that are equally far are sent the same entries in the same
- * turn: those are written out, and their checksum is made, once for all of them.
+ * Writes messages as frames. Followers at the same position receive the same entries in the same
+ * turn, so that frame is encoded and checksummed once for all of them.
  */
 export class PeerFrames {
   #shared: AppendEntries | undefined;
@@ -25,13 +25,13 @@ export class PeerFrames {
     writer.raw(this.#bytes.view());
   }
 
-  /** The turn is over: nothing is kept but a buffer to be used again. */
+  /** Drops the shared frame, and keeps only its buffer for reuse. */
   endTurn(): void {
     this.#shared = undefined;
     if (this.#bytes.capacity > LIMITS.writeBufferKeptBytesMax) this.#bytes = new ByteWriter();
   }
 
-  /** The core gives all followers that are equally far the same array. */
+  /** The core gives all followers at the same position the same array. */
   #isShared(message: AppendEntries): boolean {
     const shared = this.#shared;
     return (

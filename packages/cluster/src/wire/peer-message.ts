@@ -1,18 +1,18 @@
 import type { InstallSnapshot, LogIndex, Message, NodeId, Term } from '@bellwether/raft';
 import type { Vitals } from '../detection/vitals.ts';
 
-/** Commands on their way to the leader of `term`. */
+/** Commands forwarded to the leader of `term`. */
 export interface ForwardCommands {
   readonly type: 'ForwardCommands';
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: Term;
-  /** The sender has seen the committed log up to here: none of the commands is in it. */
+  /** The sender has seen the committed log up to here, and none of the commands is in it. */
   readonly seenIndex: LogIndex;
   readonly batch: Uint8Array;
 }
 
-/** From one service thread to another; best effort. */
+/** A message between services; best effort. */
 export interface ServiceMessage {
   readonly type: 'ServiceMessage';
   readonly from: NodeId;
@@ -20,7 +20,7 @@ export interface ServiceMessage {
   readonly bytes: Uint8Array;
 }
 
-/** Says who the members are, beside the log; best effort, said again (see members-message.ts). */
+/** A membership message (see members-message.ts). Best effort; the sender repeats it. */
 export interface MembersMessage {
   readonly type: 'MembersMessage';
   readonly from: NodeId;
@@ -28,13 +28,13 @@ export interface MembersMessage {
   readonly bytes: Uint8Array;
 }
 
-/** How the sender is. Best effort; only the newest counts. */
+/** The sender's health. Best effort; only the newest counts. */
 export interface VitalsMessage {
   readonly type: 'Vitals';
   readonly from: NodeId;
   readonly to: NodeId;
   readonly vitals: Vitals;
-  /** What time it is in the cluster, ms since 1970 (see LogTime); undefined when the sender does not know. */
+  /** Cluster time in ms since 1970 (see LogTime); undefined if the sender does not know it. */
   readonly timeMs?: number | undefined;
 }
 
@@ -43,13 +43,13 @@ export interface ZoneMessage {
   readonly type: 'Zone';
   readonly from: NodeId;
   readonly to: NodeId;
-  /** Empty: in none. */
+  /** Empty if the node has no zone. */
   readonly zone: string;
   /** Absent from older releases, and where the state machine declares none. */
   readonly stateMachineVersion?: number | undefined;
 }
 
-/** What the named groups of one node say to those of another (see groups/bundle.ts). */
+/** A bundle of messages between the named groups of two nodes (see groups/bundle.ts). */
 export interface GroupsMessage {
   readonly type: 'Groups';
   readonly from: NodeId;
@@ -65,7 +65,7 @@ export interface HistoryMessage {
   readonly bytes: Uint8Array;
 }
 
-/** Asks for a snapshot within these indexes, inclusive. Best effort; repeated until one comes. */
+/** Requests a snapshot in this inclusive range. Best effort; repeated until one arrives. */
 export interface SnapshotRequest {
   readonly type: 'SnapshotRequest';
   readonly from: NodeId;
@@ -74,13 +74,13 @@ export interface SnapshotRequest {
   readonly indexMax: LogIndex;
 }
 
-/** Opens the connection on which a snapshot travels. */
+/** Opens the connection that carries a snapshot. */
 export interface SnapshotOffer extends InstallSnapshot {
-  /** Absent for the group without a name. */
+  /** Absent for the default group. */
   readonly group?: number;
 }
 
-/** What travels between two nodes besides snapshots. */
+/** Every message between two nodes, except snapshot data. */
 export type PeerMessage =
   | Message
   | ForwardCommands

@@ -7,51 +7,42 @@ export interface MeasuredPeer {
 }
 
 /**
- * What the consensus of a node has done since it started, for metrics. Times in ms. Everything is
- * counted by batches: where a time is that of an entry, it is that of the newest of its batch.
+ * Metrics of a node's consensus since it started. Times are in ms. Everything is measured per
+ * batch: the time of an entry is that of the newest entry in its batch.
  */
 export interface ConsensusWork {
-  /** Entries that were given to the log. */
+  /** Entries appended to the log. */
   readonly entriesWritten: number;
-  /**
-   * Each flush of the log: the time until it began, its own time, and the entries that it made
-   * durable.
-   */
+  /** For each flush: its queueing time, its duration, and the entries that it made durable. */
   readonly flushQueueMs: Measured;
   readonly flushMs: Measured;
-  /** Both together: from an entry's arrival until this node can acknowledge it. */
+  /** Queueing plus flush: from an entry's arrival until this node can acknowledge it. */
   readonly durableMs: Measured;
   readonly flushEntries: Measured;
-  /** As leader: entries that it proposed, and those that were committed. */
+  /** As leader: entries proposed and committed. */
   readonly entriesProposed: number;
   readonly proposalsCommitted: number;
-  /**
-   * As leader: the time to take a batch of commands in, and how many had to wait for room in the
-   * log.
-   */
+  /** As leader: the time to admit a batch of commands, and the number that had to queue. */
   readonly admissionMs: Measured;
   readonly admissionQueue: Measured;
-  /** As leader: from the proposal until a majority, and until each peer, has it on disk. */
+  /** As leader: the time from a proposal until a majority, and each peer, has it on disk. */
   readonly majorityMs: Measured;
   readonly peerMs: readonly MeasuredPeer[];
-  /** As leader: entries that each peer has yet to acknowledge, looked at a few times a second. */
+  /** As leader: entries that each peer has not acknowledged, sampled a few times per second. */
   readonly peerBacklog: readonly MeasuredPeer[];
-  /** As leader: followers that came level by the entries that they lacked, and by a snapshot. */
+  /** As leader: followers that caught up from the log, and from a snapshot. */
   readonly syncsByEntries: number;
   readonly syncsBySnapshot: number;
-  /** As follower: entries that came, and those that were committed. */
+  /** As follower: entries received and committed. */
   readonly entriesReceived: number;
   readonly commitsReceived: number;
-  /** From the leader's stamp until the entry came, and until it was committed here. */
+  /** Time from the leader's timestamp until the entry arrived, and until it was committed here. */
   readonly arrivalMs: Measured;
   readonly commitMs: Measured;
-  /** From the beginning of a snapshot until it was durable. */
+  /** Time from the start of a snapshot until it was durable. */
   readonly snapshotMs: Measured;
-  /**
-   * Each start, and each time that a snapshot has come: the time until the state was restored from
-   * the snapshot.
-   */
+  /** Time to restore a snapshot, at each start and for each snapshot received. */
   readonly restoreMs: Measured;
-  /** Entries behind the snapshot from which this node started. */
+  /** Entries after the snapshot from which this node started. */
   readonly entriesAtStart: number;
 }

@@ -2,24 +2,24 @@ import { Summary } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { type PeerSummaries, summaryOf } from './peer-summaries.ts';
 
-/** A peer that has not answered for this long is not waited for. */
+/** The longest wait for a peer's acknowledgement before the next entry is sampled. */
 const FOLLOWED_MS_MAX = 1_000;
 
 /**
- * Follows one entry of this leader at a time: how long until each peer has it on disk, and until it
- * is committed. The next one is followed when all have answered, so that the slowest is measured as
- * often as the others.
+ * Samples one of the leader's entries at a time: the time until each peer has it on disk, and until
+ * it is committed. The next is sampled when all have answered, so that the slowest peer is measured
+ * as often as the others.
  */
 export class FollowedEntry {
   readonly majorityMs = new Summary();
   readonly peerMs: PeerSummaries = new Map();
   readonly #awaited = new Set<NodeId>();
-  /** 0: none. */
+  /** 0 if no entry is being sampled. */
   #index: LogIndex = 0;
   #isCommitted = true;
   #sinceMs = 0;
 
-  /** Entries up to `index` are on their way to `peers`. */
+  /** Entries up to `index` were sent to `peers`. */
   onSent(index: LogIndex, peers: ReadonlySet<NodeId>, clockMs: () => number): void {
     if (!this.#isCommitted) return;
     const nowMs = clockMs();
@@ -43,7 +43,7 @@ export class FollowedEntry {
     summaryOf(this.peerMs, peer).add(clockMs() - this.#sinceMs);
   }
 
-  /** This node leads no longer, or anew. */
+  /** Called when this node gains or loses leadership. */
   reset(): void {
     this.#awaited.clear();
     this.#isCommitted = true;

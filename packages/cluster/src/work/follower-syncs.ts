@@ -1,35 +1,32 @@
 import type { NodeId } from '@bellwether/raft';
 
-/**
- * Counts how followers came level with this leader: by the entries that they lacked, or by a
- * snapshot.
- */
+/** Counts the followers that caught up with this leader, from the log or from a snapshot. */
 export class FollowerSyncs {
   byEntries = 0;
   bySnapshot = 0;
-  readonly #under = new Map<NodeId, 'entries' | 'snapshot'>();
+  readonly #inProgress = new Map<NodeId, 'entries' | 'snapshot'>();
 
-  /** It is asked for what it has: it has just connected, or there is a new leader. */
+  /** The peer is being probed, because it has just connected or the leader is new. */
   onAsked(peer: NodeId): void {
-    this.#under.set(peer, 'entries');
+    this.#inProgress.set(peer, 'entries');
   }
 
-  /** It needs what the log has no more. */
+  /** The peer needs entries that the log no longer has. */
   onSnapshotSent(peer: NodeId): void {
-    this.#under.set(peer, 'snapshot');
+    this.#inProgress.set(peer, 'snapshot');
   }
 
-  /** Its log agrees with the leader's. */
+  /** The peer's log matches the leader's. */
   onAgreed(peer: NodeId): void {
-    if (this.#under.size === 0) return;
-    const by = this.#under.get(peer);
+    if (this.#inProgress.size === 0) return;
+    const by = this.#inProgress.get(peer);
     if (by === 'entries') this.byEntries += 1;
     if (by === 'snapshot') this.bySnapshot += 1;
-    this.#under.delete(peer);
+    this.#inProgress.delete(peer);
   }
 
-  /** This node leads no longer, or anew. */
+  /** Called when this node gains or loses leadership. */
   reset(): void {
-    this.#under.clear();
+    this.#inProgress.clear();
   }
 }

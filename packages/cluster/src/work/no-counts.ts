@@ -1,6 +1,6 @@
 import type { WorkCounts } from './work-counts.ts';
 
-/** What a driver tells of its work. */
+/** Receives a driver's events for metrics. */
 export type WorkListener = Omit<WorkCounts, 'report'> & Partial<Pick<WorkCounts, 'report'>>;
 
 const ignore = (): void => {};

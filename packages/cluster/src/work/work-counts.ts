@@ -10,11 +10,11 @@ import { measuredPeers, type PeerSummaries, summaryOf } from './peer-summaries.t
 
 interface Owner {
   readonly core: RaftNode;
-  /** `timeMs`: what time it is in the cluster, if this node knows. */
+  /** `timeMs` is the cluster time, if this node knows it. */
   readonly health: { readonly timeMs: number | undefined };
 }
 
-/** Counts the work of a node's consensus where it is done, by batches. */
+/** Collects the metrics of a node's consensus, per batch. */
 export class WorkCounts {
   readonly #owner: Owner;
   readonly #nowMs: () => number;
@@ -38,25 +38,24 @@ export class WorkCounts {
   #proposalsCommitted = 0;
   #received = 0;
   #commitsReceived = 0;
-  /** The newest term that this node has led; 0: none. */
+  /** The newest term that this node has led, or 0. */
   #ledTerm: Term = 0;
   #admissionSinceMs = 0;
   #snapshotSinceMs = 0;
   #restoreSinceMs = 0;
 
   /**
-   * @param snapshotIndex of the snapshot from which this node starts; 0: there is none
-   * @param lastIndex of its log
+   * @param snapshotIndex the index of the snapshot from which this node starts, or 0
+   * @param lastIndex the end of its log
    */
   constructor(owner: Owner, clock: Clock, snapshotIndex: LogIndex, lastIndex: LogIndex) {
     this.#owner = owner;
     this.#nowMs = () => clock.nowMs();
     this.#entriesAtStart = lastIndex - snapshotIndex;
-    // Every start counts, also where nothing has to be restored.
+    // Every start counts, even without a snapshot to restore.
     if (snapshotIndex === 0) this.#restoreMs.add(0);
   }
 
-  /** Work of the core is being done. */
   onReady({ entries, committedEntries }: Ready): void {
     const { role, term } = this.#owner.core;
     this.#written += entries.length;
@@ -91,22 +90,19 @@ export class WorkCounts {
     this.#syncs.onSnapshotSent(peer);
   }
 
-  /** Commands have come to this leader. */
+  /** Commands have arrived at this leader. */
   onAdmissionBegin(): void {
     this.#admissionSinceMs = this.#nowMs();
   }
 
-  /** They are proposed, but for `waiting`. */
+  /** The commands were proposed, except for `waiting` of them. */
   onAdmissionEnd(waiting: number): void {
     if (this.#owner.core.role !== 'leader') return;
     this.#admissionMs.add(this.#nowMs() - this.#admissionSinceMs);
     this.#admissionQueue.add(waiting);
   }
 
-  /**
-   * `entries` are durable that were given to the log `queuedMs` before the flush of `flushMs`
-   * began.
-   */
+  /** A flush of `entries` waited `queuedMs`, and took `flushMs`. */
   onFlushed(entries: number, queuedMs: number, flushMs: number): void {
     this.#flushEntries.add(entries);
     this.#flushQueueMs.add(queuedMs);
@@ -118,7 +114,7 @@ export class WorkCounts {
     this.#snapshotSinceMs = this.#nowMs();
   }
 
-  /** It is durable. */
+  /** The snapshot is durable. */
   onSnapshotEnd(): void {
     this.#snapshotMs.add(this.#nowMs() - this.#snapshotSinceMs);
   }
@@ -131,7 +127,7 @@ export class WorkCounts {
     this.#restoreMs.add(tookMs);
   }
 
-  /** All of it, now; looks at how far the followers are. */
+  /** Returns the current metrics, and samples the followers' backlog. */
   report({ lastIndex, progress, id }: RaftStatus): ConsensusWork {
     for (const { nodeId, match } of progress) {
       if (nodeId !== id) summaryOf(this.#backlog, nodeId).add(Math.max(0, lastIndex - match));
@@ -173,7 +169,7 @@ export class WorkCounts {
     if (newest !== undefined) this.#followed.onSent(newest.index, this.#connected, this.#nowMs);
   }
 
-  /** How long ago the leader stamped the entry. */
+  /** Records the time since the leader stamped the entry. */
   #addAge(summary: Summary, entry: Entry | undefined): void {
     if (entry?.kind !== 'command') return;
     const { timeMs } = this.#owner.health;

@@ -121,16 +121,16 @@ describe('a leader that says that it is stuck', () => {
   }
 
   it('is first given the time to hand over, then replaced', () => {
-    const { fixture, nowMs } = heardWith(stuck(STALL_LIMITS.replacePatience * 0.99));
+    const { fixture, nowMs } = heardWith(stuck(STALL_LIMITS.replaceTolerance * 0.99));
     fixture.judge(nowMs);
     expect(fixture.missed).toEqual([]);
-    fixture.leaderVitals = stuck(STALL_LIMITS.replacePatience);
+    fixture.leaderVitals = stuck(STALL_LIMITS.replaceTolerance);
     fixture.judge(nowMs);
     expect(fixture.missed).toEqual(['stall']);
   });
 
   it('is doubted a little earlier when a peer asks', () => {
-    const { fixture, nowMs } = heardWith(stuck(STALL_LIMITS.doubtPatience));
+    const { fixture, nowMs } = heardWith(stuck(STALL_LIMITS.doubtTolerance));
     expect(fixture.watch.isInDoubt(nowMs)).toBe(true);
   });
 

@@ -43,7 +43,7 @@ describe('state machines that do not do the same', () => {
     expect(wrong.failures[0]).toMatchObject({
       code: 'DIVERGED',
       message: expect.stringMatching(
-        new RegExp(`^the command at index ${index} had another result on node 2 than on nodes`),
+        new RegExp(`^the command at index ${index} had a different result on node 2 than on nodes`),
       ) as string,
     });
     const outvoted = found.find(({ verdict }) => verdict === 'outvoted');
@@ -85,7 +85,7 @@ describe('state machines that do not do the same', () => {
     for (let i = 0; i < 80; i++) await right.cluster.propose(deposit('a'));
     await signal.until(() => generous.failures.length === 1);
     expect(generous.failures[0]?.message).toMatch(
-      /^the state behind index 64 is another on node 3 than on nodes?/,
+      /^the state after index 64 is another on node 3 than on nodes?/,
     );
   });
 

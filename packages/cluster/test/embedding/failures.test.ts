@@ -130,7 +130,7 @@ describe('a state machine that throws', () => {
       code: 'STATE_MACHINE_FAILED',
       indeterminate: true,
       message: expect.stringMatching(
-        /threw in the result of apply\(\) at index \d+: Error: do not look/,
+        /threw in the result of apply\(\) at index \d+: Error: do not poll/,
       ) as string,
     });
     await signal.until(() => branch.failures.length === 1);

@@ -152,7 +152,7 @@ describe('a transfer of leadership', () => {
     });
     await expect(leader.cluster.transferLeadership(9)).rejects.toMatchObject({
       code: 'TRANSFER_FAILED',
-      message: expect.stringContaining('node 9 is none of the voters') as string,
+      message: expect.stringContaining('node 9 is not one of the voters') as string,
     });
   });
 

@@ -1,7 +1,7 @@
 import { followFakeTimers } from '@bellwether/testbed';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '@bellwether/basics';
-import { patiently } from '../../src/embedding/patience.ts';
+import { withTimeout } from '../../src/embedding/call-timeout.ts';
 import { Proposals } from '../../src/embedding/proposals.ts';
 import { Reads } from '../../src/embedding/reads.ts';
 import type { Waiter } from '../../src/embedding/waiter.ts';
@@ -27,12 +27,12 @@ describe('patience', () => {
     const { signal } = new AbortController();
     const waiters: Waiter<number>[] = [];
     const results = [1, 2].map(() =>
-      patiently<number>(asked, { signal, timeoutMs: 1_000 }, (waiter) => {
+      withTimeout<number>(asked, { signal, timeoutMs: 1_000 }, (waiter) => {
         waiters.push(waiter);
         return () => expect.unreachable();
       }),
     );
-    const atOnce = patiently<number>(asked, { signal, timeoutMs: 1_000 }, (waiter) => {
+    const atOnce = withTimeout<number>(asked, { signal, timeoutMs: 1_000 }, (waiter) => {
       waiter.resolve(0);
       return () => expect.unreachable();
     });
@@ -52,7 +52,7 @@ describe('patience', () => {
     vi.useFakeTimers();
     const told: unknown[] = [];
     const wait = (timeoutMs: number): void => {
-      patiently(asked, { timeoutMs }, () => () => undefined).catch((error) => told.push(error));
+      withTimeout(asked, { timeoutMs }, () => () => undefined).catch((error) => told.push(error));
     };
     wait(Infinity);
     expect(vi.getTimerCount()).toBe(0);
@@ -71,7 +71,7 @@ describe('patience', () => {
     const controller = new AbortController();
     let forgotten = 0;
     const results = Array.from({ length: 5_000 }, () =>
-      patiently(asked, { signal: controller.signal }, () => () => (forgotten += 1)),
+      withTimeout(asked, { signal: controller.signal }, () => () => (forgotten += 1)),
     );
     controller.abort();
     const settled = await Promise.allSettled(results);
@@ -129,7 +129,7 @@ describe('reads', () => {
     const { reads, told, ask } = fixture(2);
     for (const forget of [ask(), ask()]) forget();
     ask();
-    expect(told).toEqual(['rejected: 2 reads are under way']);
+    expect(told).toEqual(['rejected: 2 reads are pending']);
     reads.onReadIndex(1, 7);
     const forget = ask();
     reads.onReadIndex(2, 7);

@@ -5,7 +5,7 @@ import type { RaftState } from '../raft-state.ts';
 import { isSendable } from '../replication.ts';
 import type { LogIndex } from '../types.ts';
 
-/** The leader learns how far a follower's log is durable, or where it differs. */
+/** The leader learns how far a follower's log is durable, or where it conflicts. */
 export function handleAppendEntriesResponse(
   state: RaftState,
   message: AppendEntriesResponse,
@@ -20,29 +20,29 @@ export function handleAppendEntriesResponse(
 }
 
 function onAccepted(state: RaftState, peer: Progress, message: AppendEntriesResponse): void {
-  // Nobody holds more of this term than its leader; such a claim is not acted upon.
+  // No node can hold more than the leader of this term, so such a claim is ignored.
   if (message.index > state.log.lastIndex) return;
   peer.commitsItself = message.commitsItself === true;
-  const isNews = peer.accept(message.index);
+  const hasAdvanced = peer.accept(message.index);
   if (peer.state === 'replicate') peer.inflights.freeTo(message.index);
   else if (peer.state === 'snapshot') leaveSnapshot(state, peer);
   else if (message.index >= peer.match) peer.becomeReplicate();
-  if (!isNews) return;
+  if (!hasAdvanced) return;
   advanceCommit(state);
-  // There may be room now to send it the rest, and the leadership behind that.
+  // There may now be room to send it the rest, followed by the HandOver.
   if (state.transferTarget === message.from) state.appendsDue = true;
 }
 
-/** It has caught up as far as the log reaches back: entries will do again. */
+/** The follower has reached the start of the log, so entries suffice again. */
 function leaveSnapshot(state: RaftState, peer: Progress): void {
   if (peer.match + 1 >= state.log.firstIndex) peer.becomeReplicate();
 }
 
 /**
- * A refusal of what was acknowledged already is late. In replicate a refusal means that a message
- * was lost: back to one message at a time. So it does when the follower lacks what it was only
- * assumed to have, but then the refusal answers as one of a probe. In probe only the answer to the
- * newest probe counts; it says how far to go back.
+ * A refusal of an acknowledged index is stale. In replicate, a refusal means that a message was
+ * lost, so the leader returns to probing. If the follower lacks entries that it was only assumed to
+ * have, the refusal also counts as the response to a probe. In probe, only the response to the
+ * newest probe counts; its hint says how far to go back.
  */
 function onRefused(state: RaftState, peer: Progress, message: AppendEntriesResponse): void {
   if (message.index === 0) {
@@ -57,10 +57,7 @@ function onRefused(state: RaftState, peer: Progress, message: AppendEntriesRespo
   }
 }
 
-/**
- * Up to where the logs may agree: not where the follower's entries are of an earlier term than
- * here.
- */
+/** The last index at which the logs may match, skipping local terms later than the follower's. */
 function agreementHint(state: RaftState, message: AppendEntriesResponse): LogIndex {
   return state.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
 }

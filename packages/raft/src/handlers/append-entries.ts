@@ -4,12 +4,12 @@ import type { RaftState } from '../raft-state.ts';
 import type { LogIndex } from '../types.ts';
 import { acceptLeader } from './leader-contact.ts';
 
-/** A follower makes its log the leader's (Raft section 5.3, figure 2). */
+/** A follower makes its log match the leader's (Raft section 5.3, figure 2). */
 export function handleAppendEntries(state: RaftState, message: AppendEntries): void {
   if (!isWellFormed(message) || !acceptLeader(state, message.from)) return;
   const { log } = state;
   if (message.prevIndex < log.commitIndex) {
-    // All of it is decided here, so the leader may go on from there.
+    // This range is already committed here, so the leader may continue from the commit index.
     acknowledge(state, message, log.commitIndex);
   } else if (log.has({ index: message.prevIndex, term: message.prevTerm })) {
     append(state, message);
@@ -38,13 +38,11 @@ function acknowledge(state: RaftState, message: AppendEntries, index: LogIndex):
   state.outbox.acknowledge(state.id, message.from, state.term, index);
 }
 
-/**
- * Says where the logs may still agree, past all entries of terms that the leader can't have there.
- */
+/** Hints where the logs may still match, skipping terms that the leader cannot have there. */
 function refuse(state: RaftState, message: AppendEntries): void {
   const { log } = state;
   const candidate = log.lastIndexWithTermAtMost(message.prevIndex, message.prevTerm);
-  // What is committed is the same everywhere.
+  // Committed entries match on all nodes.
   const hintIndex = Math.max(candidate, log.commitIndex);
   state.outbox.send({
     type: 'AppendEntriesResponse',
@@ -58,7 +56,9 @@ function refuse(state: RaftState, message: AppendEntries): void {
   });
 }
 
-/** Consecutive, terms never falling nor above the leader's, memberships readable. */
+/**
+ * Entries must be consecutive, with non-decreasing terms up to the leader's, and valid memberships.
+ */
 function isWellFormed(message: AppendEntries): boolean {
   let index = message.prevIndex;
   let term = message.prevTerm;

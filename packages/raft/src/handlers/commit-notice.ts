@@ -4,8 +4,8 @@ import type { RaftState } from '../raft-state.ts';
 import { acceptLeader } from './leader-contact.ts';
 
 /**
- * More is committed (Raft section 5.3). What this node has beyond `matchedIndex` may be left over
- * from an older leader, so it is not meant.
+ * Advances the commit index (Raft section 5.3), but not beyond `matchedIndex`: later entries may be
+ * left over from an older leader.
  */
 export function handleCommitNotice(state: RaftState, message: CommitNotice): void {
   if (!acceptLeader(state, message.from)) return;

@@ -5,7 +5,7 @@ import { becomeAppointed } from '../roles.ts';
 import { mayAppoint } from '../terms.ts';
 import { NO_NODE } from '../types.ts';
 
-/** The leader of `lastTerm` leads no more, and names who goes on from the end of its log. */
+/** The leader of `lastTerm` has stepped down and named a successor. */
 export function handleHandOver(state: RaftState, message: HandOver): void {
   const { term, lastTerm } = message;
   if (state.isLeader) return;
@@ -14,8 +14,8 @@ export function handleHandOver(state: RaftState, message: HandOver): void {
 }
 
 /**
- * Nobody but the successor can lead this term, and nothing more is committed in the one before: it
- * leads at once. The others will hear it next.
+ * Only the successor can lead this term, and nothing more commits in the previous one, so it leads
+ * at once. The other nodes wait for it.
  */
 function beginTerm(state: RaftState, message: HandOver): void {
   if (state.leaderId !== NO_NODE) return;
@@ -23,7 +23,7 @@ function beginTerm(state: RaftState, message: HandOver): void {
   else if (mayTakeOver(state, message)) becomeAppointed(state);
 }
 
-/** It was the last term of its block: the next leader has to be elected. */
+/** That was the last term of its block, so the next leader must be elected. */
 function campaign(state: RaftState, message: HandOver): void {
   if (message.successor !== state.id || !mayTakeOver(state, message)) return;
   if (state.leaderId !== NO_NODE && state.leaderId !== message.from) return;

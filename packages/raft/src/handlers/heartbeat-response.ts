@@ -4,9 +4,9 @@ import { confirmRounds } from '../read-index.ts';
 import { isSendable } from '../replication.ts';
 
 /**
- * A member confirms that this node led when the round was sent. It is reachable too: a probe is
- * sent again, what is only assumed is asked, and one that is behind gets a message whose answer
- * shows whether something was lost.
+ * A member confirms that this node led when the round was sent. Since it is reachable, a probe is
+ * resent, an assumed match is probed, and a lagging member gets a message whose response reveals
+ * any loss.
  */
 export function handleHeartbeatResponse(state: RaftState, message: HeartbeatResponse): void {
   if (!state.isLeader || message.round > state.reads.lastRound) return;

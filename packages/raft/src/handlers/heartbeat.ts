@@ -2,7 +2,7 @@ import type { Heartbeat } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
 import { acceptLeader } from './leader-contact.ts';
 
-/** The leader is alive, and says how far what this node is known to hold is committed. */
+/** The leader is alive, and reports how much of this node's acknowledged log is committed. */
 export function handleHeartbeat(state: RaftState, message: Heartbeat): void {
   if (!acceptLeader(state, message.from)) return;
   const { from, round } = message;
@@ -14,15 +14,15 @@ export function handleHeartbeat(state: RaftState, message: Heartbeat): void {
     round,
   });
   if (message.commit <= state.log.lastIndex) state.log.commitTo(message.commit);
-  else confessLoss(state, message);
+  else reportLoss(state, message);
 }
 
 /**
- * The leader was told that more is durable here than there is. On a working disk that can't be,
- * however late a message comes: a heartbeat's commit is at most what was acknowledged to this very
- * leader.
+ * The leader believes that more is durable here than there is. With a working disk that is
+ * impossible, however late the message: a heartbeat's commit is at most what this leader has seen
+ * acknowledged.
  */
-function confessLoss(state: RaftState, message: Heartbeat): void {
+function reportLoss(state: RaftState, message: Heartbeat): void {
   state.outbox.send({
     type: 'AppendEntriesResponse',
     from: state.id,

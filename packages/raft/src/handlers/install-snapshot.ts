@@ -3,7 +3,7 @@ import type { InstallSnapshot } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
 import { acceptLeader } from './leader-contact.ts';
 
-/** A snapshot of the leader's is durable here; the log restarts behind it (Raft section 7). */
+/** The leader's snapshot is durable here, and the log restarts after it (Raft section 7). */
 export function handleInstallSnapshot(state: RaftState, message: InstallSnapshot): void {
   const { snapshot } = message;
   if (snapshot.term > message.term || !isWellFormed(snapshot.membership)) return;
@@ -11,7 +11,7 @@ export function handleInstallSnapshot(state: RaftState, message: InstallSnapshot
   const { log, memberships } = state;
   if (snapshot.index > log.commitIndex) {
     if (log.has(snapshot)) {
-      // The log has it all: nothing to restore, only to know that it is committed.
+      // The log already has these entries, so they only need to be committed.
       log.commitTo(snapshot.index);
     } else {
       log.restart(snapshot);

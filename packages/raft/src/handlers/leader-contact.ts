@@ -4,9 +4,8 @@ import type { NodeId } from '../types.ts';
 import { NO_NODE } from '../types.ts';
 
 /**
- * The leader of the current term was heard: follow it, also after it was suspected. Returns false
- * for what cannot be, a second leader in one term; such a message is not acted upon (Raft section
- * 5.2).
+ * Follows the current term's leader, even if it was suspected. Returns false for a second leader in
+ * one term, which is impossible, so its message is ignored (Raft section 5.2).
  */
 export function acceptLeader(state: RaftState, from: NodeId): boolean {
   if (state.isLeader) return false;

@@ -3,7 +3,7 @@ import type { RequestPreVoteResponse } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
 import { electionTermAfter } from '../terms.ts';
 
-/** Counts while the pre-vote lasts; a grant only for the term that this node would campaign in. */
+/** Counts only during the pre-vote, and a grant only for the term of the would-be election. */
 export function handleRequestPreVoteResponse(
   state: RaftState,
   message: RequestPreVoteResponse,

@@ -7,8 +7,9 @@ import { isElectionTerm } from '../terms.ts';
 import { NO_NODE } from '../types.ts';
 
 /**
- * Would this node vote for the sender in `message.term`? Not while it hears a leader itself: then
- * the sender alone has lost it (dissertation 9.6, 6.2). The answer binds nobody and moves nothing.
+ * Answers whether this node would vote for the sender in `message.term`. It refuses while it hears
+ * a leader, since then only the sender has lost contact (dissertation 9.6, 6.2). The answer is not
+ * binding and changes no term.
  */
 export function handleRequestPreVote(state: RaftState, message: RequestPreVote): void {
   state.refusedPreVote = undefined;
@@ -18,10 +19,7 @@ export function handleRequestPreVote(state: RaftState, message: RequestPreVote):
   else if (state.hasLiveLeader) state.refusedPreVote = { request: message, tick: state.ticks };
 }
 
-/**
- * This node has lost the leader too: whoever asked a moment ago, and was refused because the leader
- * was still heard here, is told that it would be elected now.
- */
+/** This node has now lost the leader too, so it grants a pre-vote that it refused a moment ago. */
 export function answerRefusedPreVote(state: RaftState): void {
   const refused = state.refusedPreVote;
   state.refusedPreVote = undefined;
@@ -39,15 +37,15 @@ function answer(state: RaftState, message: RequestPreVote, granted: boolean): vo
   });
 }
 
-/** Two pre-candidates at once would split the vote: the lesser one lets the other go first. */
+/** Two simultaneous pre-candidates would split the vote, so the lower-ranked one yields. */
 function yieldTo(state: RaftState, message: RequestPreVote): void {
   if (state.role !== 'preCandidate' || !yieldsTo(state, message)) return;
   becomeFollower(state, state.term, NO_NODE);
 }
 
 /**
- * A candidate that waits for votes does not let another in between that is no better: it may be
- * elected any moment. If it is not, it asks anew itself, and grants then what is asked of it.
+ * A candidate may win at any moment, so it grants pre-votes only to a better log. If it does not
+ * win, it starts a new pre-vote and grants requests again.
  */
 function hasBetterLog({ log }: RaftState, message: RequestPreVote): boolean {
   return message.lastTerm !== log.lastTerm || message.lastIndex !== log.lastIndex;

@@ -6,9 +6,9 @@ import { isElectionTerm } from '../terms.ts';
 import { NO_NODE } from '../types.ts';
 
 /**
- * Votes at most once in a term, and only for a log at least as complete as its own (Raft sections
- * 5.2 and 5.4.1). The vote leaves once it is durable. A learner votes too when it is asked: whoever
- * asks counts it as a voter, and this node may merely not have received the entry that made it one.
+ * Votes at most once per term, and only for a log at least as complete as its own (Raft sections
+ * 5.2 and 5.4.1). The vote is sent once it is durable. A learner votes too if asked: the candidate
+ * counts it as a voter, and it may simply not have received the entry that promoted it.
  */
 export function handleRequestVote(state: RaftState, message: RequestVote): void {
   const granted = mayVote(state, message);

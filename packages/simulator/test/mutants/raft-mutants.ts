@@ -116,8 +116,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/handlers/append-entries-response.ts',
-        'const isNews = peer.accept(message.index);',
-        'const isNews = peer.accept(Math.max(message.index, peer.next - 1));',
+        'const hasAdvanced = peer.accept(message.index);',
+        'const hasAdvanced = peer.accept(Math.max(message.index, peer.next - 1));',
       ),
     ],
     seedsMax: 60,
@@ -166,7 +166,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/step.ts',
-        `      // With pre-vote and check-quorum nothing else would tell a replaced leader of its successor.
+        `      // With pre-vote and check-quorum, nothing else would inform a deposed leader of its successor.
       sendTerm(state, message, 'HeartbeatResponse');
       return false;`,
         `      sendTerm(state, message, 'HeartbeatResponse');
@@ -193,13 +193,13 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/ready-builder.ts',
-        'state.hardStateSaid = { term, vote, commit: state.log.deliverableIndex };',
-        'state.hardStateSaid = { term, vote, commit: state.log.lastIndex };',
+        'state.lastHardState = { term, vote, commit: state.log.deliverableIndex };',
+        'state.lastHardState = { term, vote, commit: state.log.lastIndex };',
       ),
       patch(
         'raft/src/ready-builder.ts',
-        'isElectoralNews(state) || state.hardStateSaid.commit !== state.log.deliverableIndex',
-        'isElectoralNews(state) || state.hardStateSaid.commit !== state.log.lastIndex',
+        'hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.deliverableIndex',
+        'hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.lastIndex',
       ),
     ],
     seedsMax: 60,

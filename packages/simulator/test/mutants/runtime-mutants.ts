@@ -135,7 +135,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
         'return term === this.#term;',
         'return term <= this.#term;',
       ),
-      patch('cluster/src/driver/admission-queue.ts', 'if (term > sending.term) return true;', ''),
+      patch('cluster/src/driver/admission-queue.ts', 'if (term > forwarded.term) return true;', ''),
     ],
     seedsMax: 100,
     // The leader finds most late copies in its log; it takes bad links to get one past that.

@@ -9,10 +9,10 @@ import {
 import { HISTORY_LIMITS } from './limits.ts';
 import type { RecordSink } from './segment-batches.ts';
 
-/** The memory of a waiting entry besides its data. */
+/** Memory overhead of a waiting entry. */
 const ENTRY_BYTES = 200;
 
-/** Turns the records of a log into its committed entries, in order and without a gap. */
+/** Turns the records of a log into its committed entries, in order and without gaps. */
 export class CommittedEntries implements RecordSink {
   readonly #waiting = new Map<LogIndex, Entry>();
   #waitingBytes = 0;
@@ -25,12 +25,12 @@ export class CommittedEntries implements RecordSink {
     this.#next = afterIndex + 1;
   }
 
-  /** The next entry is missing, and so much has come after it that it will not turn up. */
+  /** True if the next entry is missing, and so much has followed that it will not appear. */
   get isStuck(): boolean {
     return this.#waitingBytes > HISTORY_LIMITS.waitingBytesMax && !this.#waiting.has(this.#next);
   }
 
-  /** The entries that have become committed since the last call. */
+  /** Returns the entries that were committed since the last call. */
   take(): readonly Entry[] {
     const entries = this.#committed;
     this.#committed = [];
@@ -67,8 +67,8 @@ export class CommittedEntries implements RecordSink {
   }
 
   /**
-   * The commit index in the records lags. `index` was committed by `term`, so the entries of that
-   * term up to there are committed, and with them all before.
+   * The commit index in the records lags. `index` was committed by `term`, so that term's entries
+   * up to it are committed, and with them all earlier ones.
    */
   onCommitted({ index, term }: EntryId): void {
     const last = Math.min(index, this.#lastIndex);
@@ -92,7 +92,7 @@ export class CommittedEntries implements RecordSink {
   }
 }
 
-/** Passes on what the records of the groups' journal say about one group. */
+/** Filters the records of the groups' journal for one group. */
 export function sinkOfGroup(group: GroupId, entries: CommittedEntries): RecordSink {
   const onEntry = ({ data: record }: Entry): void => {
     const type = record[0];

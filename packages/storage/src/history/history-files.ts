@@ -28,7 +28,7 @@ export interface RetiredFile {
   /** The data directory or the log directory. */
   readonly root: string;
   readonly stamp: number;
-  /** Where it was, relative to the root: '', 'groups' or 'groups/<group>'. */
+  /** Its former folder, relative to the root: '', 'groups' or 'groups/<group>'. */
   readonly folder: string;
   /** Its former name. */
   readonly name: string;
@@ -37,7 +37,7 @@ export interface RetiredFile {
 const LIVE_PATH = /^(?:(groups(?:\/\d+)?)\/)?([^/]+)$/;
 const RETIRED_NAME = /^(\d+)\.(?:(groups(?:\.\d+)?)\.)?((?:log|snapshot)-.+)$/;
 
-/** What the file at `path` becomes when it is retired; undefined if the history has no use for it. */
+/** The retired form of the file at `path`; undefined if the history does not keep such files. */
 export function retiredAs(root: string, path: string, stamp: number): RetiredFile | undefined {
   if (!path.startsWith(`${root}/`)) return undefined;
   const relative = path.slice(root.length + 1);

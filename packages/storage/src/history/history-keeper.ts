@@ -6,11 +6,11 @@ import { RealFileSystem } from '../real-file-system.ts';
 import { GROUPS_FOLDER, listRetired, retiredAs, type RetiredFile } from './history-files.ts';
 import { HISTORY_LIMITS } from './limits.ts';
 
-/** How much history a node keeps. With either at 0 it keeps none. */
+/** Limits on a node's history. If either is 0, none is kept. */
 export interface HistoryBounds {
   /** A retired file is removed after this long. */
   readonly ageMsMax: number;
-  /** Of all retired files, those of named groups included. */
+  /** Total size of all retired files, including those of named groups. */
   readonly bytesMax: number;
 }
 
@@ -19,8 +19,8 @@ interface KeptFile extends RetiredFile {
 }
 
 /**
- * Keeps retired files within their bounds; see history-files.ts. The history is dispensable, so no
- * failure here reaches the log. It runs on the log's thread, because only that one knows which
+ * Keeps retired files within their limits; see history-files.ts. The history is optional, so no
+ * failure here reaches the log. It runs on the log's thread, because only that thread knows which
  * removed files are still being read.
  */
 export class HistoryKeeper {
@@ -109,7 +109,7 @@ export class HistoryKeeper {
   }
 }
 
-/** The system's file system, except that segments and snapshots are retired instead of removed. */
+/** The real file system, except that segments and snapshots are retired instead of removed. */
 export class RetiringFileSystem extends RealFileSystem {
   readonly #history: HistoryKeeper;
 
@@ -136,7 +136,7 @@ const withSize = (file: RetiredFile): KeptFile => ({
   bytes: statSync(file.path, { throwIfNoEntry: false })?.size ?? 0,
 });
 
-/** Returns undefined when the system refuses. */
+/** Returns undefined on a system error. */
 function attempt<Result>(work: () => Result): Result | undefined {
   try {
     return work();

@@ -16,9 +16,9 @@ export interface LogHistoryOptions {
   /** The data directory. */
   readonly directory: string;
   readonly clusterId: string;
-  /** The default group when absent. */
+  /** Default: the default group. */
   readonly group?: GroupId | undefined;
-  /** Of a running node: its applied index and its current term. */
+  /** For a running node: its applied index and current term. */
   readonly applied?: EntryId | undefined;
 }
 
@@ -32,8 +32,8 @@ export interface HistoryBase {
 const LIVE = Infinity;
 
 /**
- * The snapshots and committed entries of one group, from the history and the live files. The node
- * may be running; nothing is written. Methods throw StorageError, or the system's error when a file
+ * Reads the snapshots and committed entries of one group from the history and the live files. The
+ * node may be running; nothing is written. Methods throw StorageError, or a system error if a file
  * has left the history meanwhile.
  */
 export class LogHistory {
@@ -53,7 +53,7 @@ export class LogHistory {
       ...this.#listLive(this.#roots[1], logFolder),
       ...this.#listLive(this.#roots[0], stateFolder),
     ];
-    // Listed last, so that a file that is retired meanwhile is found twice and not never.
+    // Listed last, so that a file that is retired meanwhile is found twice instead of not at all.
     const files = [...listRetired(options.fileSystem, this.#roots), ...live];
     const snapshots = numbered(files, stateFolder, indexOfSnapshotName);
     const segments = numbered(files, logFolder, sequenceOfName);
@@ -71,7 +71,7 @@ export class LogHistory {
     return this.#segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
   }
 
-  /** To be closed; undefined for the empty state. */
+  /** The caller must close the reader. Returns undefined for the empty state. */
   openSnapshot({ file }: HistoryBase): SnapshotReader | undefined {
     const { fileSystem, clusterId } = this.#options;
     return file && this.#open(file, (path) => SnapshotReader.open(fileSystem, path, clusterId));
@@ -109,7 +109,7 @@ export class LogHistory {
     yield entries.take();
   }
 
-  /** The hard state of a quiet group outlives its record in the journal's checkpoint. */
+  /** The journal's checkpoint keeps an idle group's hard state after its record is gone. */
   #checkpointedCommit(group: GroupId): EntryId | undefined {
     const { fileSystem, directory, clusterId } = this.#options;
     const reader = openNewestSnapshot(fileSystem, `${directory}/${GROUPS_FOLDER}`, clusterId);
@@ -146,7 +146,7 @@ export class LogHistory {
   }
 }
 
-/** The files of a folder by the number in their names, ascending. Of two, the later listed counts. */
+/** The files of a folder, sorted by the number in their names. Of duplicates, the last one wins. */
 function numbered(
   files: readonly RetiredFile[],
   folder: string,

@@ -1,5 +1,5 @@
 import type { Entry, LogIndex } from '@bellwether/raft';
-import { areRecordsWhole, kindOfType, readBatchHeader } from '../batch-reader.ts';
+import { areRecordsIntact, kindOfType, readBatchHeader } from '../batch-reader.ts';
 import type { SegmentBytes } from '../batch-reader.ts';
 import type { File } from '../file-system.ts';
 import { BATCH_HEADER_BYTES, ENTRY_HEADER_BYTES, getU64, RECORD, viewOf } from '../format.ts';
@@ -16,8 +16,8 @@ export interface RecordSink {
 }
 
 /**
- * Reads a segment piece by piece, up to its first batch that is not whole. Yields
- * after each piece, and returns whether the segment was sealed.
+ * Reads a segment in pieces, up to its first incomplete batch. Yields after each piece, and returns
+ * whether the segment was sealed.
  */
 export function* readBatches(
   file: File,
@@ -37,7 +37,7 @@ export function* readBatches(
     const header = readBatchHeader(source, at, sequence);
     if (header === undefined) return false;
     fillTo(at + header.length);
-    if (!areRecordsWhole(source, at, header)) return false;
+    if (!areRecordsIntact(source, at, header)) return false;
     readRecords(source, at + BATCH_HEADER_BYTES, at + header.length, sink);
     if (header.isSealed) return true;
     at += header.length;

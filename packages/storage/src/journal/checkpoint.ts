@@ -1,10 +1,10 @@
 /**
- * The checkpoint of a journal says what the records up to its position came to. It is a snapshot
- * file whose chunks are lists of u64, each about one group:
+ * A journal's checkpoint summarizes the records up to its position. It is a snapshot file whose
+ * chunks are lists of u64, each about one group:
  *
  *     group, term, vote, commit, base index, base term, { first index, last index, term, position, bytes }*
  *
- * A group with many runs has several chunks in a row, which begin alike.
+ * A group with many runs has several chunks in a row, each with the same prefix.
  */
 import { getU64, setU64, viewOf } from '../format.ts';
 import type { GroupMap, Run } from './group-map.ts';
@@ -12,7 +12,7 @@ import type { GroupId } from './records.ts';
 
 const RUNS_PER_CHUNK = 16_384;
 
-/** Copies: later changes of the map do not show in them. */
+/** Encodes a copy, which later changes of the map do not affect. */
 export function checkpointOf(map: GroupMap): Uint8Array[] {
   const { group, hardState, base, runs } = map;
   const chunks: Uint8Array[] = [];
@@ -31,7 +31,7 @@ export function checkpointOf(map: GroupMap): Uint8Array[] {
   return chunks;
 }
 
-/** Adds what one chunk says to the map of its group. */
+/** Adds one chunk to the map of its group. */
 export function readCheckpoint(chunk: Uint8Array, mapOf: (group: GroupId) => GroupMap): void {
   const view = viewOf(chunk);
   let at = 0;

@@ -11,35 +11,39 @@ import type { GroupMap, Run } from './group-map.ts';
 import { type Journal, JOURNAL_VERSION } from './journal.ts';
 
 /**
- * Keeps a journal at about twice what its groups need. A quiet group would hold the oldest segment
- * for ever, so what is needed of the oldest third is copied to the end, a little with each flush.
- * Then a checkpoint points to the copies, and the segments before the oldest needed record go.
+ * Keeps a journal at about twice the size that its groups need. An idle group would pin the oldest
+ * segment forever, so the live records of the oldest third are copied to the end, a few with each
+ * flush. Then a checkpoint points to the copies, and the segments before the oldest live record are
+ * removed.
  *
- * A copy joins many records. Each costs memory, so they are also copied when there are too many.
+ * A copy merges many records. Each record costs memory, so they are also copied if there are too
+ * many.
  *
  * A damaged segment or checkpoint is replaced in the same way. A record that cannot be copied is
- * marked in its group, which gives those entries up after its next snapshot.
+ * marked in its group, which drops those entries after its next snapshot.
  */
 export class Compaction {
   readonly #journal: Journal;
   readonly #segmentBytes: number;
   readonly #onFailed: (error: unknown) => void;
-  /** Records up to here were copied the last time, which may not have freed a whole segment. */
+  /**
+   * The last compaction copied the records up to here, which may not have freed a whole segment.
+   */
   #cut = 0;
-  /** Since records were last joined. */
+  /** The lowest number of runs since records were last merged. */
   #fewestRuns = 0;
   #isRunning = false;
   #isStopped = false;
 
-  /** @param onFailed this attempt has ended; nothing is lost, and the next one may work */
+  /** @param onFailed called if an attempt fails; nothing is lost, and the next one may succeed */
   constructor(journal: Journal, segmentBytes: number, onFailed: (error: unknown) => void) {
     this.#journal = journal;
     this.#segmentBytes = segmentBytes;
     this.#onFailed = onFailed;
   }
 
-  /** Begins, if it is worth it. */
-  look(): void {
+  /** Starts a compaction if it is worthwhile. */
+  poll(): void {
     if (this.#isRunning || this.#isStopped) return;
     const { store, maps } = this.#journal;
     if (store.upkeep.fullDisk !== undefined) return;
@@ -131,7 +135,7 @@ export class Compaction {
         writer.abort();
         throw error;
       }
-      writer.commit((error) => this.#goOn(error, () => this.#end(unneeded)));
+      writer.commit((error) => this.#proceed(error, () => this.#end(unneeded)));
     });
   }
 
@@ -141,10 +145,10 @@ export class Compaction {
   }
 
   #afterFlush(step: () => void): void {
-    this.#journal.store.flush((error) => this.#goOn(error, step));
+    this.#journal.store.flush((error) => this.#proceed(error, step));
   }
 
-  #goOn(failure: Error | undefined, step: () => void): void {
+  #proceed(failure: Error | undefined, step: () => void): void {
     if (this.#isStopped) return;
     try {
       if (failure !== undefined) throw failure;
@@ -168,7 +172,7 @@ interface Stretch {
   readonly bytes: number;
 }
 
-/** The first runs within `span` that fit into one record; undefined when there is none. */
+/** The first runs within `span` that fit into one record, if any. */
 function oldRuns({ runs }: GroupMap, span: Span): Stretch | undefined {
   const isWithin = ({ position, bytes }: Run): boolean =>
     position <= span.upTo && bytes < span.bytesMax;

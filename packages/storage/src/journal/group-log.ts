@@ -14,14 +14,14 @@ import type { GroupMap } from './group-map.ts';
 import { GroupUpkeep } from './group-upkeep.ts';
 import type { Journal } from './journal.ts';
 
-/** What is durable when a flush is done. */
+/** The state that is durable once a flush completes. */
 interface Flush {
   index: LogIndex;
   readonly hardState: HardState;
   readonly onDone: OnDone;
 }
 
-/** One group's part of a SharedLog. Its methods mean what those of LogStore do. */
+/** One group's part of a SharedLog. Its methods behave like those of LogStore. */
 export class GroupLog implements Log {
   persistedIndex: LogIndex;
   persistedHardState: HardState;
@@ -35,8 +35,8 @@ export class GroupLog implements Log {
   readonly #flushes: Flush[] = [];
 
   /**
-   * @param map all of it is durable
-   * @param askForFlush is answered by one call of `onFlushed`
+   * @param map must be entirely durable
+   * @param askForFlush each call is answered by one call of `onFlushed`
    */
   constructor(
     journal: Journal,
@@ -110,7 +110,7 @@ export class GroupLog implements Log {
     this.#journal.setHardState(this.#map, hardState);
   }
 
-  /** Begins with the next `flush` of the shared log. */
+  /** Starts with the next `flush` of the shared log. */
   flush(onDone: OnDone): void {
     this.#flushes.push({ index: this.lastIndex(), hardState: this.hardState(), onDone });
     this.#askForFlush(this);
@@ -128,7 +128,7 @@ export class GroupLog implements Log {
   /** The shared log is confirmed as a whole. */
   confirm(): void {}
 
-  /** Needs no record: after a crash the entries are back, which does no harm. */
+  /** Needs no record: after a crash the entries reappear, which is harmless. */
   truncatePrefix(index: LogIndex): void {
     assert(index <= this.snapshot().index, 'truncatePrefix(): the snapshot covers what is removed');
     this.#map.raiseBase(index);
@@ -160,7 +160,7 @@ export class GroupLog implements Log {
     this.flush(() => onClosed());
   }
 
-  /** With the newest snapshot, by the rules of format.ts. */
+  /** Reconciles the log with the newest snapshot, by the rules of format.ts. */
   #reconcile(): void {
     const map = this.#map;
     const { index, term } = this.snapshot();

@@ -3,13 +3,13 @@ import { assert } from '../assert.ts';
 import type { StorageError } from '../errors.ts';
 import type { GroupId } from './records.ts';
 
-/** Consecutive entries of one term that lie in one record. It ends where the next run begins. */
+/** Consecutive entries of one term in one record. A run ends where the next one begins. */
 export interface Run {
   readonly firstIndex: LogIndex;
   readonly term: Term;
-  /** Of the record in the journal. */
+  /** The record's position in the journal. */
   readonly position: number;
-  /** What the record takes on the disk. */
+  /** The record's size on disk. */
   readonly bytes: number;
 }
 
@@ -20,8 +20,8 @@ export interface Unreadable {
 }
 
 /**
- * Which entries a group has, and where in the journal. Recovery and the running log go through the
- * same operations. Invariant: every index in (base.index, lastIndex] lies in exactly one run.
+ * The index of one group's entries in the journal. Recovery and the running log use the same
+ * operations. Invariant: every index in (base.index, lastIndex] lies in exactly one run.
  */
 export class GroupMap {
   readonly group: GroupId;
@@ -29,7 +29,7 @@ export class GroupMap {
   /** The entry before the first one. */
   base: EntryId = { index: 0, term: 0 };
   lastIndex: LogIndex = 0;
-  /** Of all runs. */
+  /** Total size of all runs. */
   bytes = 0;
   onUnreadable: () => void = () => {};
   readonly #runs: Run[] = [];
@@ -43,7 +43,7 @@ export class GroupMap {
     return this.#runs;
   }
 
-  /** Undefined once those entries are given up or replaced. */
+  /** Undefined once those entries are dropped or replaced. */
   get unreadable(): Unreadable | undefined {
     if ((this.#unreadable?.index ?? 0) <= this.base.index) this.#unreadable = undefined;
     return this.#unreadable;
@@ -60,9 +60,9 @@ export class GroupMap {
     return (this.#runs[this.locate(index)] as Run).term;
   }
 
-  /** The number of the run in which the entry lies. */
+  /** The number of the run that holds the entry. */
   locate(index: LogIndex): number {
-    assert(index > this.base.index, 'the entry has not been given up');
+    assert(index > this.base.index, 'the entry has not been dropped');
     assert(index <= this.lastIndex, 'the entry is there');
     let low = 0;
     let high = this.#runs.length - 1;
@@ -73,12 +73,12 @@ export class GroupMap {
     return low;
   }
 
-  /** The last index of a run. Its record may hold more, which were replaced. */
+  /** The last index of a run. Its record may hold more entries, which were replaced. */
   endOf(run: number): LogIndex {
     return (this.#runs[run + 1]?.firstIndex ?? this.lastIndex + 1) - 1;
   }
 
-  /** The log ends with this run, at `lastIndex`: it replaces what was there. */
+  /** Appends a run that ends at `lastIndex`, replacing any entries from its first index on. */
   add(run: Run, lastIndex: LogIndex): void {
     assert(run.firstIndex <= this.lastIndex + 1, 'an entry follows the last one or replaces one');
     if (run.firstIndex <= (this.#unreadable?.index ?? 0)) this.#unreadable = undefined;
@@ -90,20 +90,20 @@ export class GroupMap {
     this.lastIndex = lastIndex;
   }
 
-  /** `count` runs from number `from` on give way to `copies`. */
+  /** Replaces `count` runs from number `from` on with `copies`. */
   replace(from: number, count: number, ...copies: readonly Run[]): void {
     for (const { bytes } of this.#runs.splice(from, count, ...copies)) this.bytes -= bytes;
     for (const { bytes } of copies) this.bytes += bytes;
   }
 
-  /** Forgets all entries: the log goes on behind `base`. */
+  /** Drops all entries: the log continues after `base`. */
   restart({ index, term }: EntryId): void {
     this.replace(0, this.#runs.length);
     this.base = { index, term };
     this.lastIndex = index;
   }
 
-  /** Forgets the entries up to `index`. */
+  /** Drops the entries up to `index`. */
   raiseBase(index: LogIndex): void {
     if (index <= this.base.index) return;
     const base = { index, term: this.term(index) };

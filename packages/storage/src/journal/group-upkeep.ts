@@ -5,7 +5,7 @@ import type { ScrubTarget } from '../upkeep/scrubber.ts';
 import type { Damage, LogUpkeep } from '../upkeep/upkeep.ts';
 import type { GroupMap } from './group-map.ts';
 
-/** The upkeep of one group: its snapshot, and its entries in damaged records of the journal. */
+/** Maintenance of one group: its snapshot, and its entries in damaged records of the journal. */
 export class GroupUpkeep implements LogUpkeep {
   onDamage: LogUpkeep['onDamage'] = () => {};
   onSharedDamage: LogUpkeep['onSharedDamage'] = () => {};

@@ -4,14 +4,14 @@ import { completeMove, isBeingMoved, placeOfGroups, setAside } from '../set-asid
 import { SharedLog, type SharedLogOptions } from './shared-log.ts';
 
 export interface JournalRepair {
-  /** False: damage is thrown. */
+  /** If false, damage is thrown. */
   readonly mayRepair: boolean;
   readonly nowMs: number;
   readonly onSetAside: (error: StorageError, aside: string) => void;
 }
 
 /**
- * As `new SharedLog`, but a damaged journal is moved aside with the snapshots of its groups. Each
+ * Like `new SharedLog`, but moves a damaged journal aside together with its groups' snapshots. Each
  * group then finds its log empty.
  */
 export function openJournalForRepair(options: SharedLogOptions, repair: JournalRepair): SharedLog {

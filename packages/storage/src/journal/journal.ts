@@ -10,17 +10,17 @@ import { entriesIn, entriesRecord, erasureRecord, GROUP_RECORD, groupOf } from '
 import { hardStatesIn, hardStatesRecord, restartIn, restartRecord } from './records.ts';
 import type { GroupId } from './records.ts';
 
-/** The version of the records. It stands where an entry has its term. */
+/** The version of the records, stored in the term field of the journal's entries. */
 export const JOURNAL_VERSION = 1;
 
-/** The records of all groups, and the maps that they come to. Nothing here flushes. */
+/** The records of all groups, and the maps built from them. Nothing here flushes. */
 export class Journal {
   readonly store: LogStore;
   readonly maps = new Map<GroupId, GroupMap>();
-  /** Groups whose hard state is ahead of the records by its commit index alone. */
+  /** Groups whose hard state differs from the records only in its commit index. */
   readonly #hints = new Set<GroupMap>();
 
-  /** Reads what is in `store`, which lies in `directory`; blocks. */
+  /** Replays `store`, which is in `directory`. Blocks. */
   constructor(store: LogStore, directory: string) {
     this.store = store;
     if (store.term(store.lastIndex()) > JOURNAL_VERSION) {
@@ -34,14 +34,14 @@ export class Journal {
     }
   }
 
-  /** An empty one for a group that has written nothing. */
+  /** Returns an empty map for a group that has written nothing. */
   mapOf(group: GroupId): GroupMap {
     const map = this.maps.get(group) ?? new GroupMap(group);
     this.maps.set(group, map);
     return map;
   }
 
-  /** In records of one term each, and of a size that is read at once without regret. */
+  /** Splits the entries into records of one term each, small enough to be read in one piece. */
   append(map: GroupMap, entries: readonly Entry[]): void {
     for (let from = 0, to = 0; from < entries.length; from = to) {
       const { index, term } = entries[from] as Entry;
@@ -53,7 +53,7 @@ export class Journal {
     }
   }
 
-  /** Writes `count` runs of one term again as one, so that their records are not needed. */
+  /** Rewrites `count` runs of one term as one, so that their old records are not needed. */
   copy(map: GroupMap, from: number, count: number): void {
     const first = Math.max((map.runs[from] as Run).firstIndex, map.base.index + 1);
     const entries = this.entries(map, first, map.endOf(from + count - 1), Infinity);
@@ -61,7 +61,7 @@ export class Journal {
     else map.replace(from, count, this.#writeRun(GROUP_RECORD.copies, map, entries));
   }
 
-  /** A term or a vote goes into the batch that has the entries which rely on it. */
+  /** A new term or vote goes into the same batch as the entries that rely on it. */
   setHardState(map: GroupMap, hardState: HardState): void {
     const { term, vote } = map.hardState;
     map.hardState = hardState;
@@ -69,7 +69,7 @@ export class Journal {
     if (hardState.term !== term || hardState.vote !== vote) this.writeHardStates();
   }
 
-  /** Writes all that have changed, in one record. */
+  /** Writes all changed hard states in one record. */
   writeHardStates(): void {
     if (this.#hints.size === 0) return;
     this.#write(hardStatesRecord([...this.#hints]));
@@ -87,7 +87,7 @@ export class Journal {
     this.#write(erasureRecord(group));
   }
 
-  /** The entries from..to, cut off after `bytesMax` of data but never before the first. */
+  /** The entries from..to, up to `bytesMax` of data but at least one. */
   entries(map: GroupMap, from: LogIndex, to: LogIndex, bytesMax: number): Entry[] {
     const entries: Entry[] = [];
     let bytes = 0;

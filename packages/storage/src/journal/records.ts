@@ -1,9 +1,9 @@
 /**
  * # The logs of many groups in one
  *
- * The groups of a node write into one journal, so that one flush serves all of them. The journal
- * is a log as format.ts describes it; each of its entries holds one record. Numbers are
- * little-endian, and a position is the index of an entry of the journal.
+ * The groups of a node write into one journal, so that one flush serves all of them. The journal is
+ * a log as format.ts describes it; each of its entries holds one record. Numbers are little-endian,
+ * and a position is the index of an entry of the journal.
  *
  *     groups/log-<sequence>.seg           the journal
  *     groups/snapshot-<position>.state    its checkpoint (see checkpoint.ts)
@@ -17,14 +17,14 @@
  * | 4          | restart     | u32 group, u64 index, u64 term |
  * | 5          | erasure     | u32 group |
  *
- * A start reads the checkpoint and replays the records behind it. Entries, hard states and
- * restarts mean for their group what they mean in a log of its own. Copies are passed over: they
- * count once a checkpoint points to them, and until then the originals stay.
+ * A start reads the checkpoint and replays the records after it. Entries, hard states and restarts
+ * mean the same for their group as in a separate log. Copies are skipped: they count only once a
+ * checkpoint points to them, and until then the originals are kept.
  */
 import type { Entry, EntryId, EntryKind, HardState } from '@bellwether/raft';
 import { getU64, setU64, viewOf } from '../format.ts';
 
-/** Numbers a group for ever: a name that is used again gets another one. From 1 to 2^32 - 1. */
+/** A group's permanent id, from 1 to 2^32 - 1. A name that is reused gets a new id. */
 export type GroupId = number;
 
 export const GROUP_RECORD = { entries: 1, copies: 2, hardStates: 3, restart: 4, erasure: 5 };
@@ -42,7 +42,7 @@ function begin(type: number, group: GroupId, bytes: number): Uint8Array {
   return record;
 }
 
-/** Of every record but hard states. */
+/** Valid for every record except hard states. */
 export const groupOf = (record: Uint8Array): GroupId => viewOf(record).getUint32(1, true);
 
 /** @param entries consecutive, at least one */

@@ -15,11 +15,11 @@ import { GroupLog } from './group-log.ts';
 import { Journal } from './journal.ts';
 import type { GroupId } from './records.ts';
 
-/** To read ahead would bring the records of other groups; and what each keeps in memory adds up. */
+/** Reading ahead would fetch other groups' records, and the groups' caches add up. */
 const FOR_GROUPS = { readBytes: 1024, cacheBytesKept: 1024 };
 
 export interface SharedLogOptions extends LogStoreOptions {
-  /** Room could not be won back this time. Nothing is lost. */
+  /** Called if a compaction fails. Nothing is lost. */
   readonly onNotCompacted: (error: unknown) => void;
 }
 
@@ -31,7 +31,7 @@ export class SharedLog {
   readonly #compaction: Compaction;
   #waiting: GroupLog[] = [];
 
-  /** Opens the directory and recovers what is in it; blocks. Throws as LogStore.open does. */
+  /** Opens the directory and recovers its contents. Blocks, and throws as LogStore.open does. */
   constructor(options: SharedLogOptions) {
     this.#options = options;
     this.#limits = storageLimits({ ...options.limits, ...FOR_GROUPS });
@@ -49,7 +49,7 @@ export class SharedLog {
     this.#compaction = new Compaction(this.#journal, segmentBytes, options.onNotCompacted);
   }
 
-  /** The groups that have something here. */
+  /** The groups that have data here. */
   get groups(): readonly GroupId[] {
     return [...this.#journal.maps.keys()];
   }
@@ -59,17 +59,17 @@ export class SharedLog {
     return this.#journal.store.logBytes;
   }
 
-  /** Of the journal. Its damage is repaired by `compact`. */
+  /** Maintenance of the journal. `compact` repairs its damage. */
   get upkeep(): LogUpkeep {
     return this.#journal.store.upkeep;
   }
 
-  /** Whether a group waits for `flush`. */
+  /** True if a group is waiting for `flush`. */
   get isFlushWanted(): boolean {
     return this.#waiting.length > 0;
   }
 
-  /** The log of a group that is not open; empty for a new one. Throws a StorageError. */
+  /** Opens a group's log, which is empty for a new group. Throws StorageError. */
   open(group: GroupId): Log {
     const { fileSystem, clusterId } = this.#options;
     const directory = this.#directoryOf(group);
@@ -77,7 +77,7 @@ export class SharedLog {
     return new GroupLog(this.#journal, this.#journal.mapOf(group), place, this.#onFlushWanted);
   }
 
-  /** As `open`, but damage to the group's own files is returned: see `openLogForRepair`. */
+  /** Like `open`, but returns damage to the group's own files: see `openLogForRepair`. */
   openForRepair(group: GroupId): OpenedLog<Log> {
     const place = placeOfGroups(this.#options, `/${group}`);
     try {
@@ -99,12 +99,13 @@ export class SharedLog {
     const directory = this.#directoryOf(group);
     const names = fileSystem.list(directory);
     for (const name of names) fileSystem.remove(`${directory}/${name}`);
-    // First, since only a group that the journal knows is erased again after a crash.
+    // The files go first, because after a crash only a group that the journal knows is erased
+    // again.
     if (names.length > 0) fileSystem.syncDirectory(directory);
     this.#journal.erase(group);
   }
 
-  /** One write for all groups that have asked for a flush. They hear of it before `onDone` does. */
+  /** Writes once for all groups that asked for a flush, and notifies them before `onDone`. */
   flush(onDone: OnDone): void {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -120,12 +121,14 @@ export class SharedLog {
     this.flush(() => this.#journal.store.confirm());
   }
 
-  /** Wins back room, if there is enough to win, and replaces damaged files. To be called now and then. */
+  /**
+   * Compacts the journal if that is worthwhile, and replaces damaged files. Call it periodically.
+   */
   compact(): void {
-    this.#compaction.look();
+    this.#compaction.poll();
   }
 
-  /** Makes everything durable, and ends the use of the directory. */
+  /** Makes everything durable, and closes the directory. */
   close(onClosed: () => void): void {
     const { store } = this.#journal;
     this.#compaction.stop();
@@ -151,7 +154,7 @@ export class SharedLog {
     }
   }
 
-  /** For all groups, since some are never opened. */
+  /** Covers all groups, because some are never opened. */
   #renameLegacyFiles(): void {
     const { fileSystem } = this.#options;
     for (const directory of this.groups.map((group) => this.#directoryOf(group))) {
@@ -159,7 +162,9 @@ export class SharedLog {
     }
   }
 
-  /** Snapshots of groups without a journal: their votes and newest entries would be forgotten. */
+  /**
+   * Refuses group snapshots without a journal: their votes and newest entries would be forgotten.
+   */
   #refuseLostJournal(): void {
     const { fileSystem, directory, logDirectory = directory } = this.#options;
     const names = [...fileSystem.list(directory), ...fileSystem.list(logDirectory)];

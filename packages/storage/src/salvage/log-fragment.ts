@@ -1,5 +1,5 @@
 import type { Entry, EntryId, LogIndex, Term } from '@bellwether/raft';
-import type { Extent } from './whole-records.ts';
+import type { Extent } from './intact-records.ts';
 
 /** Consecutive entries of one term. The extent may hold more, which were replaced. */
 export interface Piece extends Extent {
@@ -32,14 +32,14 @@ export class LogFragment {
     return { index: last?.lastIndex ?? this.baseIndex, term: last?.term ?? this.#baseTerm ?? 0 };
   }
 
-  /** Undefined for an entry that the fragment does not know. */
+  /** Returns undefined for an entry outside the fragment. */
   termAt(index: LogIndex): Term | undefined {
     if (index <= this.baseIndex) return index === this.baseIndex ? this.#baseTerm : undefined;
     return this.#pieces.find(({ lastIndex }) => lastIndex >= index)?.term;
   }
 
   /**
-   * Whether its later entries follow `id` in some leader's log: it has that entry, or the next one
+   * True if its later entries follow `id` in some leader's log: it has that entry, or the next one
    * of the same term (Log Matching; Raft, section 5.3).
    */
   continues({ index, term }: EntryId): boolean {
@@ -78,7 +78,7 @@ const areAdjacent = (one: Piece, next: Piece): boolean =>
 /** Replays one group's records into fragments; each gap in the records begins a new fragment. */
 export class FragmentBuilder {
   readonly fragments: LogFragment[] = [];
-  /** The highest of all hard states. */
+  /** The highest values of all hard states. */
   term: Term = 0;
   commit: LogIndex = 0;
   readonly #read: ReadExtent;
@@ -102,7 +102,9 @@ export class FragmentBuilder {
     this.fragments.unshift(copy);
   }
 
-  /** The log ends with this entry; if it has another end, it goes on from here without entries. */
+  /**
+   * Records that the log ends with this entry. If it does not, a new empty fragment starts there.
+   */
   endsWith({ index, term }: EntryId): void {
     const end = this.#open?.end;
     if (end?.index !== index || end.term !== term) this.#begin(index, term);

@@ -4,15 +4,21 @@ import { ENTRY_HEADER_BYTES, getU64, RECORD } from '../format.ts';
 import { readCheckpoint } from '../journal/checkpoint.ts';
 import { GroupMap } from '../journal/group-map.ts';
 import { JOURNAL_VERSION } from '../journal/journal.ts';
-import { entriesIn, GROUP_RECORD, groupOf, hardStatesIn, restartIn } from '../journal/records.ts';
-import type { GroupId } from '../journal/records.ts';
+import {
+  entriesIn,
+  GROUP_RECORD,
+  type GroupId,
+  groupOf,
+  hardStatesIn,
+  restartIn,
+} from '../journal/records.ts';
 import { FragmentBuilder, type ReadExtent } from './log-fragment.ts';
 import { readEntryRecords, type SalvagedLog, type SalvagePlace } from './salvaged-log.ts';
 import { newestIntactSnapshot } from './salvaged-snapshots.ts';
-import { readWholeRecords, type Extent, type WholeRecord } from './whole-records.ts';
+import { readIntactRecords, type Extent, type IntactRecord } from './intact-records.ts';
 
 /**
- * Reads what is usable of the named groups in a journal's directory, however damaged. Changes
+ * Reads the usable data of the named groups in a journal's directory, however damaged. Changes
  * nothing and takes no lock.
  *
  * @throws as `salvageLog`
@@ -20,7 +26,7 @@ import { readWholeRecords, type Extent, type WholeRecord } from './whole-records
 export function salvageGroups(place: SalvagePlace): ReadonlyMap<GroupId, SalvagedLog> {
   const { fileSystem, directory, logDirectory, onDamage } = place;
   const journal = new JournalSalvage(place);
-  readWholeRecords(fileSystem, logDirectory, {
+  readIntactRecords(fileSystem, logDirectory, {
     onRecord: (record) => journal.onRecord(record),
     onGap: (description) => {
       journal.onGap();
@@ -42,7 +48,7 @@ export function salvageGroups(place: SalvagePlace): ReadonlyMap<GroupId, Salvage
 
 class JournalSalvage {
   readonly logs = new Map<GroupId, FragmentBuilder>();
-  /** The groups whose last entry is known: no gap has come after it. */
+  /** The groups whose last entry is known, because no gap follows it. */
   readonly intactEnds = new Set<GroupId>();
   readonly #read: ReadExtent;
   readonly #checkpoint = new Map<GroupId, GroupMap>();
@@ -70,7 +76,7 @@ class JournalSalvage {
     return this.logs.get(group) as FragmentBuilder;
   }
 
-  onRecord({ bytes, view, path, offset, length, type }: WholeRecord): void {
+  onRecord({ bytes, view, path, offset, length, type }: IntactRecord): void {
     if (type !== RECORD.command) return;
     if (getU64(view, offset + 20) > JOURNAL_VERSION)
       throw newerFormatError(path, offset, 'a record');

@@ -6,20 +6,23 @@ import { ENTRY_HEADER_BYTES, getU64, RECORD, viewOf } from '../format.ts';
 import type { Owner } from '../segment-header.ts';
 import { FragmentBuilder, type LogFragment } from './log-fragment.ts';
 import { newestIntactSnapshot, type IntactSnapshot } from './salvaged-snapshots.ts';
-import { readWholeRecords, type Extent, type WholeRecord } from './whole-records.ts';
+import { readIntactRecords, type Extent, type IntactRecord } from './intact-records.ts';
 
 /** The usable parts of one node's copy of one group. */
 export interface SalvagedLog {
   readonly snapshot: IntactSnapshot | undefined;
   readonly fragments: readonly LogFragment[];
-  /** The highest of its hard states. The term is 0 until a node that lost its disk is refilled. */
+  /**
+   * The highest values of its hard states. The term is 0 until a node that lost its disk is
+   * refilled.
+   */
   readonly term: Term;
   readonly commit: LogIndex;
-  /** False when the newest entries may be among what is damaged. */
+  /** False if the newest entries may be among the damaged ones. */
   readonly hasIntactEnd: boolean;
 }
 
-/** Where to salvage, and who is told what had to be skipped. */
+/** The directories to salvage, and a callback for the damage that is skipped. */
 export interface SalvagePlace {
   readonly fileSystem: FileSystem;
   readonly directory: string;
@@ -28,15 +31,15 @@ export interface SalvagePlace {
 }
 
 /**
- * Reads what is usable of a node's own log, however damaged. Changes nothing and takes no lock.
+ * Reads the usable data of a node's own log, however damaged. Changes nothing and takes no lock.
  *
- * @throws StorageError newerFormat; the system's error for a file that cannot be opened
+ * @throws StorageError newerFormat; a system error for a file that cannot be opened
  */
 export function salvageLog(place: SalvagePlace): SalvagedLog & { owner: Owner | undefined } {
   const { fileSystem, directory, logDirectory, onDamage } = place;
   const builder = new FragmentBuilder((extent) => readEntryRecords(fileSystem, extent));
   let hasIntactEnd = false;
-  const owner = readWholeRecords(fileSystem, logDirectory, {
+  const owner = readIntactRecords(fileSystem, logDirectory, {
     onRecord: (record) => {
       replay(record, builder);
       // A hard state alone does not say where the log ends.
@@ -53,7 +56,7 @@ export function salvageLog(place: SalvagePlace): SalvagedLog & { owner: Owner | 
   return { owner, snapshot, fragments, term, commit, hasIntactEnd };
 }
 
-function replay({ view, path, offset, length, type }: WholeRecord, log: FragmentBuilder): void {
+function replay({ view, path, offset, length, type }: IntactRecord, log: FragmentBuilder): void {
   if (type === RECORD.trim) return;
   const [first, second] = [getU64(view, offset + 12), getU64(view, offset + 20)];
   if (type === RECORD.restart) return log.endsWith({ index: first, term: second });

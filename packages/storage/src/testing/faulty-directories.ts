@@ -1,16 +1,16 @@
 import type { Random } from '@bellwether/raft';
 import { directoryOf } from './faulty-disk.ts';
 
-/** A disk's directories. A new one is durable once the directory that it is in has been flushed. */
+/** A disk's directories. A new one is durable once its parent has been flushed. */
 export class Directories {
-  /** Whether it is durable, by path. */
+  /** By path: true if the directory is durable. */
   readonly #all = new Map<string, boolean>([['', true]]);
 
   has(path: string): boolean {
     return this.#all.has(path);
   }
 
-  /** With those above it that are missing. */
+  /** Also creates missing parents. */
   make(path: string): void {
     if (this.#all.has(path)) return;
     this.make(directoryOf(path));
@@ -23,11 +23,11 @@ export class Directories {
     }
   }
 
-  /** The power is cut: each new one has reached the disk or not. Returns those that are gone. */
+  /** Simulates a power cut, which may lose each new directory. Returns the lost ones. */
   crash(random: Random): readonly string[] {
     const lost: string[] = [];
     for (const [path, isDurable] of this.#all) {
-      // One lies behind the one that it is in.
+      // A directory always comes after its parent in the map.
       const isLost = !this.#all.has(directoryOf(path)) || (!isDurable && random() >= 0.5);
       if (isLost) lost.push(path);
       if (isLost) this.#all.delete(path);

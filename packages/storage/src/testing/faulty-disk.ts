@@ -3,22 +3,22 @@ import type { Random } from '@bellwether/raft';
 const SECTOR_BYTES = 512;
 
 /**
- * One file's content: as programs see it, and as a power cut would leave it. A flush that fails is
- * like Linux's: programs go on to see what was written, though it may be nowhere else; it is not
- * dirty any more, so that the next flush succeeds and writes nothing. What is written to the same
- * place later is as lost, as on ext4, which may go on to call that place unwritten.
+ * One file's content, both as programs see it and as a power cut would leave it. A failed flush
+ * behaves as on Linux: programs still see the data although it may not be on disk, and it is no
+ * longer dirty, so the next flush succeeds without writing. Later writes to the same place are lost
+ * too, as on ext4, which may keep the extent marked unwritten.
  */
 export class Inode {
   #current = new Uint8Array(0);
   #durable = new Uint8Array(0);
-  /** Bytes behind the arrays' ends are zero. */
+  /** Bytes after the arrays' ends are zero. */
   #size = 0;
   #durableSize = 0;
   /** The size has changed since it was last made durable. */
   #isSizeDirty = false;
   /** Sectors written since they were last made durable. */
   readonly #dirty = new Set<number>();
-  /** Sectors that nothing gets to any more, until the file is cut before them. */
+  /** Sectors whose writes are lost, until the file is truncated before them. */
   readonly #lost = new Set<number>();
   /** Sectors that the disk can't read. */
   readonly #unreadable = new Set<number>();
@@ -42,7 +42,7 @@ export class Inode {
     this.#touch(position, end);
   }
 
-  /** The medium was damaged: both what programs see and what a power cut would leave. */
+  /** Simulates damage to the medium: changes both the visible and the durable content. */
   overwrite(bytes: Uint8Array, position: number): void {
     const end = Math.min(position + bytes.length, this.#size);
     const visible = bytes.subarray(0, Math.max(0, end - position));
@@ -71,12 +71,12 @@ export class Inode {
     for (const sector of this.#lost) if (sector * SECTOR_BYTES >= size) this.#lost.delete(sector);
   }
 
-  /** What `sync` called now has to make durable. */
+  /** The sectors that a `sync` now would have to make durable. */
   dirtySectors(): readonly number[] {
     return [...this.#dirty];
   }
 
-  /** The sectors that `bytes` at `position` lie in. */
+  /** The sectors that a byte range touches. */
   static sectorsOf(position: number, length: number): readonly number[] {
     const first = Math.floor(position / SECTOR_BYTES);
     const last = Math.floor((position + Math.max(0, length - 1)) / SECTOR_BYTES);
@@ -89,10 +89,7 @@ export class Inode {
     this.#keepSize();
   }
 
-  /**
-   * A flush of these failed: each has reached the disk or not, and so has the size. None is dirty
-   * now.
-   */
+  /** A flush failed: each sector, and the size, may or may not be on disk. None stays dirty. */
   forget(sectors: readonly number[], random: Random): void {
     for (const sector of sectors) {
       if (random() >= 0.5) this.#lost.add(sector);
@@ -102,7 +99,7 @@ export class Inode {
     else this.#isSizeDirty = false;
   }
 
-  /** Memory was needed for something else: what is not dirty is read from the disk again. */
+  /** Simulates eviction from the page cache: clean data is read from the disk again. */
   evict(): void {
     const seen = this.#current;
     this.#current = grown(this.#durable.slice(), seen.length);
@@ -112,7 +109,7 @@ export class Inode {
     }
   }
 
-  /** The power is cut: each dirty sector has reached the disk or not, and so has the size. */
+  /** Simulates a power cut: each dirty sector, and the size, may or may not be on disk. */
   crash(random: Random): void {
     const sectors = [...this.#dirty].sort((a, b) => a - b);
     for (const sector of sectors) if (random() < 0.5) this.#keep(sector);
@@ -125,7 +122,7 @@ export class Inode {
     this.#current = this.#durable.slice();
   }
 
-  /** What is on the platter is not what was written. */
+  /** Flips a bit on the medium. */
   flipBit(offset: number, bit: number): void {
     for (const bytes of [this.#current, this.#durable]) {
       if (offset < bytes.length) bytes[offset] = (bytes[offset] as number) ^ (1 << bit);
@@ -186,16 +183,16 @@ function grown(bytes: Uint8Array<ArrayBuffer>, length: number): Uint8Array<Array
   return larger;
 }
 
-/** A change of names that is not durable before the directory is flushed. */
+/** A directory change, which is durable only after the directory is flushed. */
 type NameChange =
   | { readonly kind: 'add'; readonly path: string; readonly inode: Inode }
   | { readonly kind: 'rename'; readonly from: string; readonly to: string; readonly inode: Inode }
   | { readonly kind: 'remove'; readonly path: string };
 
 /**
- * The names of a disk's files: as programs see them, and as a power cut would leave them. A flush
- * that fails forgets none of them: they are in the file system's journal, and one whose journal
- * can't be written takes no more changes at all.
+ * A disk's file names, both as programs see them and as a power cut would leave them. A failed
+ * flush loses none: they are in the file system's journal, and a file system that cannot write its
+ * journal accepts no more changes.
  */
 export class Names {
   #current = new Map<string, Inode>();
@@ -222,16 +219,14 @@ export class Names {
     this.#changes = this.#changes.filter((change) => !isHere(nameOf(change)));
   }
 
-  /**
-   * Each change that was not flushed has reached the disk or not, whatever became of the others.
-   */
+  /** Each unflushed change is kept or lost independently. */
   crash(random: Random): void {
     for (const change of this.#changes) if (random() < 0.5) apply(this.#durable, change);
     this.#changes = [];
     this.#current = new Map(this.#durable);
   }
 
-  /** The directory was lost, and so is all that was in it. */
+  /** Removes the contents of a lost directory. */
   removeWithin(directory: string): void {
     for (const path of this.paths()) {
       if (!path.startsWith(`${directory}/`)) continue;
@@ -240,7 +235,7 @@ export class Names {
     }
   }
 
-  /** The same for the content of the files that have a name now. */
+  /** Simulates a power cut for the content of all files that have a name. */
   crashContent(random: Random): void {
     for (const path of this.paths()) this.#current.get(path)?.crash(random);
   }
@@ -284,7 +279,7 @@ function nameOf(change: NameChange): string {
   return change.kind === 'rename' ? change.to : change.path;
 }
 
-/** The one that a path is in; the root is `''`. */
+/** The parent of a path; the root is `''`. */
 export function directoryOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }

@@ -6,20 +6,18 @@ import { Directories } from './faulty-directories.ts';
 import { directoryOf, Inode, Names, systemError } from './faulty-disk.ts';
 import { FaultyFile } from './faulty-file.ts';
 
-/** Thrown by every call from the point at which the simulated machine stopped, until crash(). */
+/** Thrown by every call after the simulated machine has stopped, until crash(). */
 export class CrashError extends Error {
   override readonly name = 'CrashError';
 }
 
 /**
- * What becomes at a crash of that which was not flushed: `random` decides for each sector and name,
- * or all names or all content is `kept` or lost. The disk may do any of these.
+ * The fate of unflushed data in a crash: random for each sector and name, or all names or all
+ * content kept or lost. A real disk may do any of these.
  */
 export type CrashFate = 'random' | 'allLost' | 'allKept' | 'namesKept' | 'contentKept';
 
-/**
- * Operations that change the disk, as they are counted; `completed` is the end of one under way.
- */
+/** The counted operations that change the disk. `completed` is the end of an asynchronous one. */
 export type DiskOperation =
   | 'create'
   | 'write'
@@ -35,23 +33,23 @@ export type DiskOperation =
 export interface FaultyFileSystemOptions {
   /** Decides what survives a crash; uniform in [0, 1). */
   readonly random: Random;
-  /** Runs the completion of a write-through or flush later, never at once. */
+  /** Schedules the completion of a write-through or flush. Must not run it synchronously. */
   readonly schedule: (run: () => void) => void;
-  /** Hears of every operation that is done, or begun: nothing of it is flushed yet. */
+  /** Called for every operation, before any of its effects is flushed. */
   readonly onOperation?: (kind: DiskOperation) => void;
 }
 
 /**
- * A disk in memory that forgets, at crash(), what was not flushed: sectors of 512 bytes, sizes, and
- * names whose directory was not flushed, each on its own, as `random` decides. Everything is
- * deterministic in `random` and the order of calls. Faults are planned by operation number or kind.
+ * An in-memory disk that loses unflushed data at crash(): 512-byte sectors, sizes, and names whose
+ * directory was not flushed, each independently as `random` decides. It is deterministic given
+ * `random` and the order of calls. Faults are planned by operation number or kind.
  */
 export class FaultyFileSystem implements FileSystem {
   readonly #options: FaultyFileSystemOptions;
   #names = new Names();
   #directories = new Directories();
   readonly #locked = new Set<string>();
-  /** Rises at a crash: files opened before are dead. */
+  /** Incremented by a crash, which invalidates all open files. */
   #epoch = 0;
   #operations = 0;
   #stopAt = Infinity;
@@ -62,10 +60,10 @@ export class FaultyFileSystem implements FileSystem {
     this.#options = options;
   }
 
-  /** What writes anything new fails with ENOSPC, and leaves nothing behind. */
+  /** If true, operations that need space fail with ENOSPC and have no effect. */
   isFull = false;
 
-  /** How many operations there have been. */
+  /** The number of operations so far. */
   get operations(): number {
     return this.#operations;
   }
@@ -74,40 +72,38 @@ export class FaultyFileSystem implements FileSystem {
     return this.#isStopped;
   }
 
-  /** The machine stops in the operation with this number (the first is 1): begun, not flushed. */
+  /** Stops the machine during this operation (the first is 1), which is begun but not flushed. */
   stopAt(operation: number): void {
     assert(operation > this.#operations, 'stopAt() is about the future');
     this.#stopAt = operation;
   }
 
-  /** The machine stops now. */
+  /** Stops the machine now. */
   stop(): void {
     this.#isStopped = true;
   }
 
   /**
-   * The operation with this number fails, with an error of this code (EIO, ENOSPC, ...). What a
-   * flush that fails was to make durable is forgotten, as Linux does: see Inode.
+   * Makes this operation fail with this code (EIO, ENOSPC, ...). A failed flush may lose its data,
+   * as on Linux: see Inode.
    */
   failAt(operation: number, code: string): void {
     this.#failures.push({ matches: () => this.#operations === operation, code });
   }
 
-  /** The next operation of this kind fails, with an error of this code. */
+  /** Makes the next operation of this kind fail with this code. */
   failNext(kind: DiskOperation, code: string): void {
     this.#failures.push({ matches: (candidate) => candidate === kind, code });
   }
 
-  /** What is planned to fail and has not yet, will not. Returns how much that was. */
+  /** Cancels the planned failures, and returns their number. */
   cancelFailures(): number {
     const { length } = this.#failures;
     this.#failures = [];
     return length;
   }
 
-  /**
-   * Loses what was not flushed, and starts the machine again. Nothing under way completes any more.
-   */
+  /** Loses unflushed data and restarts the machine. Operations in progress never complete. */
   crash(fate: CrashFate = 'random'): void {
     const { random } = this.#options;
     const always = (isKept: boolean): Random =>
@@ -124,7 +120,7 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   /**
-   * The process ends, the machine does not: nothing is lost, locks are free, open files are dead.
+   * Kills the process but not the machine: no data is lost, locks are freed, open files are dead.
    */
   killProcess(): void {
     this.#epoch += 1;
@@ -132,7 +128,7 @@ export class FaultyFileSystem implements FileSystem {
     this.#isStopped = false;
   }
 
-  /** The page cache is emptied, of all that it may forget. */
+  /** Drops all clean pages from the page cache. */
   dropCaches(): void {
     this.#names.evict();
   }
@@ -142,15 +138,12 @@ export class FaultyFileSystem implements FileSystem {
     this.#inode(path).flipBit(offset, bit);
   }
 
-  /**
-   * Puts other bytes into a file, on the disk and in memory: a write that was meant for another
-   * place.
-   */
+  /** Overwrites bytes on the disk and in memory, like a misdirected write. */
   overwrite(path: string, offset: number, bytes: Uint8Array): void {
     this.#inode(path).overwrite(bytes, offset);
   }
 
-  /** The sector can't be read any more, until it is written again. */
+  /** Makes the sector unreadable until it is written again. */
   makeUnreadable(path: string, offset: number): void {
     this.#inode(path).makeUnreadable(offset);
   }
@@ -213,7 +206,7 @@ export class FaultyFileSystem implements FileSystem {
     this.perform('remove', () => this.#names.change({ kind: 'remove', path }));
   }
 
-  /** Names become durable; the machine may stop in it with none of them on the disk. */
+  /** Makes names durable. The machine may stop during it, with none of them on disk. */
   syncDirectory(path: string): void {
     this.perform('syncDirectory', () => {});
     const directory = path === '/' || path === '.' ? '' : path;
@@ -232,9 +225,8 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   /**
-   * Counts the operation, does it, and stops the machine after it if that is planned: what it did
-   * is then begun but not flushed. A planned failure leaves it done too, as a disk may. For
-   * FaultyFile.
+   * Performs and counts an operation, then stops the machine if that is planned. A planned failure
+   * also leaves the operation performed, as a real disk may. For FaultyFile.
    */
   perform(kind: DiskOperation, work: () => void): void {
     this.checkRunning(this.#epoch);
@@ -243,9 +235,7 @@ export class FaultyFileSystem implements FileSystem {
     if (error !== undefined) throw error;
   }
 
-  /**
-   * Counts; the error to be reported, if one is planned. Throws CrashError where the machine stops.
-   */
+  /** Counts an operation, and returns its planned error. Throws CrashError if the machine stops. */
   count(kind: DiskOperation): Error | undefined {
     this.#operations += 1;
     if (this.#operations === this.#stopAt) this.#isStopped = true;
@@ -257,7 +247,7 @@ export class FaultyFileSystem implements FileSystem {
     return systemError(failure?.code ?? 'EIO', kind);
   }
 
-  /** What becomes of sectors whose flush has ended, with an error or without. For FaultyFile. */
+  /** Settles sectors whose flush has succeeded or failed. For FaultyFile. */
   settle(inode: Inode, sectors: readonly number[], error: Error | undefined): void {
     if (error === undefined) inode.makeDurable(sectors);
     else inode.forget(sectors, this.#options.random);
@@ -274,7 +264,7 @@ export class FaultyFileSystem implements FileSystem {
     });
   }
 
-  /** Throws CrashError when the machine, or the process that opened a file in `epoch`, is gone. */
+  /** Throws CrashError if the machine, or the process that opened a file in `epoch`, is gone. */
   checkRunning(epoch: number): void {
     if (this.#isStopped || epoch !== this.#epoch) throw new CrashError('the machine has stopped');
   }

@@ -4,7 +4,7 @@ import type { File, OnDone, OpenMode } from '../file-system.ts';
 import { Inode, systemError } from './faulty-disk.ts';
 import type { FaultyFileSystem } from './faulty-file-system.ts';
 
-/** A file of a FaultyFileSystem, as one process has it open. */
+/** An open file of a FaultyFileSystem. */
 export class FaultyFile implements File {
   readonly #disk: FaultyFileSystem;
   readonly #inode: Inode;
@@ -64,7 +64,7 @@ export class FaultyFile implements File {
     this.#disk.perform('truncate', () => this.#inode.truncate(size));
   }
 
-  /** The machine may stop in it with nothing of it on the disk. */
+  /** The machine may stop during it, with nothing on disk. */
   sync(): void {
     this.#check('read');
     const error = this.#disk.count('sync');

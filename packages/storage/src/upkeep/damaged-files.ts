@@ -17,14 +17,14 @@ export interface DamagedFilesOptions {
   readonly directory: string;
   readonly logDirectory?: string | undefined;
   readonly clusterId: string;
-  /** Ms since 1970. */
+  /** Returns ms since 1970. */
   readonly wallMs: () => number;
 }
 
 /** Keeps the evidence of a running node's repairs in `damaged/<time>/`. Methods throw system errors. */
 export class DamagedFiles {
   readonly #options: DamagedFilesOptions;
-  /** The longer first, since one may lie within the other. */
+  /** Longest first, because one may lie within the other. */
   readonly #roots: readonly string[];
 
   constructor(options: DamagedFilesOptions) {

@@ -1,4 +1,4 @@
-/* Checks of whole files that take them piece by piece, so that no step is long and memory is constant. */
+/* Incremental checks of whole files, with short steps and constant memory. */
 import { crcOf, crcOfRange, crcOfShort } from '../crc.ts';
 import { corruptSegmentError, corruptSnapshotError } from '../errors.ts';
 import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from '../format.ts';
@@ -10,7 +10,7 @@ import { CHUNK_HEADER_BYTES, decodeFooter, decodeSnapshotHeader } from '../snaps
 import { FOOTER_BYTES, SNAPSHOT_HEADER_BYTES_MAX } from '../snapshot-format.ts';
 import { SNAPSHOT_PREFIX_BYTES } from '../snapshot-format.ts';
 
-/** Yields for the next piece of the file, which is empty at its end. Throws a StorageError. */
+/** Yields to request the next piece of the file, which is empty at its end. Throws StorageError. */
 export type FileCheck<Result = void> = Generator<void, Result, Uint8Array>;
 
 type Damaged = (offset: number, what: string) => Error;
@@ -67,7 +67,9 @@ class Cursor {
   }
 }
 
-/** @param end of its durable batches; 'unused' for a prepared segment, which must be empty */
+/**
+ * @param end the end of its durable batches; 'unused' for a prepared segment, which must be empty
+ */
 export function* checkSegment(segment: Segment, owner: Owner, end: number | 'unused'): FileCheck {
   const { path, sequence } = segment;
   const damaged: Damaged = (offset, what) => corruptSegmentError(path, offset, what, undefined);
@@ -100,7 +102,7 @@ function* checkRecords(cursor: Cursor, end: number, damaged: Damaged): FileCheck
   }
 }
 
-/** @param size of the file */
+/** @param size the size of the file */
 export function* checkSnapshot(path: string, clusterId: string, size: number): FileCheck {
   const damaged: Damaged = (offset, what) => corruptSnapshotError(path, offset, what);
   const cursor = new Cursor(damaged);
@@ -126,5 +128,5 @@ export function* checkSnapshot(path: string, clusterId: string, size: number): F
     }
   }
   const footer = decodeFooter(yield* cursor.take(FOOTER_BYTES));
-  if (footer?.chunks !== chunks) throw damaged(end, 'the footer is not whole');
+  if (footer?.chunks !== chunks) throw damaged(end, 'the footer is incomplete');
 }

@@ -1,7 +1,6 @@
 import { readError, StorageError } from '../errors.ts';
 import type { File, FileSystem, OnRead } from '../file-system.ts';
 import { SCRUB_PIECE_BYTES } from '../limits.ts';
-import { alignedBytes } from './aligned-bytes.ts';
 import type { FileCheck } from './file-checks.ts';
 
 /** One file to be checked. */
@@ -14,7 +13,7 @@ export interface ScrubTarget {
   onDamage(error: StorageError): void;
 }
 
-/** How fast the files of a node are checked in the background. */
+/** The pace of the background check of a node's files. */
 export interface ScrubPace {
   /** The pause before each pass over all files; Infinity turns the scrub off. */
   readonly intervalMs: number;
@@ -22,7 +21,7 @@ export interface ScrubPace {
   readonly bytesPerSecond: number;
 }
 
-/** What the scrub has done since the node started. */
+/** The scrubber's progress since the node started. */
 export interface ScrubProgress {
   /** Complete passes over all files. */
   readonly passes: number;
@@ -38,21 +37,21 @@ interface Reading {
 
 /** The unused part of the budget that is carried over, in ms. */
 const BURST_MS = 100;
-/** A file that was deleted, or that the device cannot read. Other errors say nothing about it. */
+/** Codes of a file that was deleted or is unreadable. Other errors say nothing about the file. */
 const LOST: ReadonlySet<unknown> = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
 
-/** Verifies files in the background, with one small read under way at a time. */
+/** Verifies files in the background, with one small read at a time. */
 export class Scrubber {
   readonly #targets: () => readonly ScrubTarget[];
   readonly #pace: ScrubPace;
   #buffer: Uint8Array | undefined;
-  /** The files of this pass that are yet to be checked; undefined between passes. */
+  /** The files that remain in this pass; undefined between passes. */
   #left: ScrubTarget[] | undefined;
   #reading: Reading | undefined;
   #isWaiting = false;
   #isStopped = false;
   #nowMs: number;
-  /** When the next read may begin. */
+  /** The earliest time of the next read. */
   #dueMs: number;
   #passes = 0;
   #bytes = 0;
@@ -69,7 +68,7 @@ export class Scrubber {
     return { passes: this.#passes, bytes: this.#bytes };
   }
 
-  /** Call often: the pace is kept by these times. */
+  /** Call this often: the pace is based on these times. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
     if (nowMs < this.#dueMs || this.#isWaiting || this.#isStopped) return;
@@ -154,4 +153,10 @@ function readPiece({ file, position }: Reading, buffer: Uint8Array, onRead: OnRe
     return onRead(error as Error, 0);
   }
   onRead(undefined, count);
+}
+
+/** Direct I/O needs a buffer at a page boundary, and V8 maps whole pages for a resizable one. */
+function alignedBytes(length: number): Uint8Array {
+  const memory: ArrayBuffer = Reflect.construct(ArrayBuffer, [length, { maxByteLength: length }]);
+  return new Uint8Array(memory, 0, length);
 }

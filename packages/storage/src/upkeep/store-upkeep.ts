@@ -19,12 +19,12 @@ interface Parts {
   readonly truncatePrefix: (index: LogIndex) => void;
 }
 
-/** The upkeep of a LogStore. A damaged segment is repaired by dropping the log up to its end. */
+/** Maintenance of a LogStore. A damaged segment is repaired by dropping the log up to its end. */
 export class StoreUpkeep implements LogUpkeep {
   onDamage: LogUpkeep['onDamage'] = () => {};
   onSharedDamage: LogUpkeep['onSharedDamage'] = () => {};
   readonly #parts: Parts;
-  /** The newest damaged segment: older ones go with it. */
+  /** The newest damaged segment. Older ones are dropped with it. */
   #newest: { readonly segment: Segment; readonly error: StorageError } | undefined;
 
   constructor(parts: Parts) {

@@ -5,7 +5,7 @@ import type { ScrubTarget } from './scrubber.ts';
 /** Damage that was found in an open log, and has not been repaired yet. */
 export interface Damage {
   readonly error: StorageError;
-  /** The newest snapshot is damaged. A new one replaces it, also at the same index. */
+  /** True if the newest snapshot is damaged. A new one replaces it, even at the same index. */
   readonly isOfSnapshot: boolean;
   /** The repair needs an intact snapshot at or after this index; Infinity until that is known. */
   readonly index: LogIndex;
@@ -18,9 +18,9 @@ export interface LogUpkeep {
   readonly damage: Damage | undefined;
   /** Called once for each damaged file, while the file is still in place. */
   onDamage: (error: StorageError) => void;
-  /** Called when `damage` was set by a finding in a file that belongs to another log. */
+  /** Called when `damage` was set because of a file that belongs to another log. */
   onSharedDamage: () => void;
-  /** Records damage that a reader of this log has met. */
+  /** Records damage that a reader of this log has found. */
   report(error: StorageError): void;
   /** Removes damaged files whose entries a snapshot covers, up to `unneededIndex`. Call repeatedly. */
   dropDamaged(unneededIndex: LogIndex): void;

@@ -1,4 +1,4 @@
-/* Which values the json helpers and the value helpers accept, and how each is represented. */
+/* The values that the json and value helpers accept, and their representations. */
 import { isDeepStrictEqual, types } from 'node:util';
 import { NULL_PROTOTYPE_TAG } from './format.ts';
 
@@ -81,7 +81,7 @@ function valueObject(value: object): Shape {
   return refuse(`an instance of ${name}`, isBinary ? 'use a Uint8Array' : USE_PLAIN_DATA);
 }
 
-/** What `JSON.stringify` accepts, except for the values whose content it would lose. */
+/** The values that `JSON.stringify` accepts, except for those whose content it would lose. */
 export const jsonDialect: Dialect = (given, key, owner) => {
   const value = jsonFormOf(given, key);
   if (value === null && types.isDate(given)) return refuse('an invalid Date', USE_VALUE_HELPERS);

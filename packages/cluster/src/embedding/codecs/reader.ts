@@ -14,7 +14,7 @@ const WORD = /[\w.+-]*/y;
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 /** Text up to the next bracket, as long as it is JSON: only its strings have other letters. */
 const JSON_RUN = /(?:[\d\s,:.eE+-]+|"[^"\\]*(?:\\.[^"\\]*)*"|true|false|null)*/y;
-/** How far to look for the end of a container, which each of its ancestors has done before. */
+/** Limits the search for a container's end, which each of its ancestors has already attempted. */
 const LOOKAHEAD_DEPTH_MAX = 8;
 const ESCAPE_CHARS_MAX = 6;
 const BACKSLASH = 0x5c;

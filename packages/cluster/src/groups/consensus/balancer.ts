@@ -5,7 +5,7 @@ import type { HostedGroup } from './hosted-group.ts';
 import { planMoves, type Movable } from './plan-moves.ts';
 import type { SharedParts } from './shared-parts.ts';
 
-/** The share that one turn has in a group's rate of writes. */
+/** Weight of the latest turn in a group's smoothed write rate. */
 const SMOOTHING = 0.1;
 
 interface Rate {
@@ -14,12 +14,12 @@ interface Rate {
 }
 
 /**
- * Spreads the leaders. A group weighs 1, and more with its writes; the load of a node is the weight
- * of the groups that it leads. The nodes take turns by the cluster's clock, so that two do not
- * fill the same gap, and none moves anything while a node is missing or unwell.
+ * Balances leaders across nodes. A group weighs 1, plus more for its writes, and a node's load is
+ * the weight of the groups that it leads. Nodes take turns by the cluster clock, so that two do not
+ * fill the same gap. Nothing moves while any node is down or unhealthy.
  */
 export class Balancer {
-  /** This node's, at the last turn. */
+  /** This node's load at the last turn. */
   load = 0;
   readonly #node: SharedParts;
   readonly #rates = new WeakMap<HostedGroup, Rate>();
@@ -29,7 +29,7 @@ export class Balancer {
     this.#node = node;
   }
 
-  /** Once a turn. Followers count too: they may lead next. */
+  /** Called once per turn. Also tracks the rates of followers, which may become leaders. */
   weigh(groups: Iterable<HostedGroup>): void {
     this.load = 0;
     for (const group of groups) {
@@ -43,12 +43,12 @@ export class Balancer {
     }
   }
 
-  /** Once a turn, behind `weigh`. `voters`: those of the cluster. */
+  /** Called once per turn, after `weigh`, with the cluster's voters. */
   spread(groups: Iterable<HostedGroup>, voters: readonly NodeId[]): void {
     const { id, health, peers } = this.#node;
-    this.#steadyTurns = voters.every((voter) => this.#isWell(voter)) ? this.#steadyTurns + 1 : 0;
+    this.#steadyTurns = voters.every((voter) => this.#isHealthy(voter)) ? this.#steadyTurns + 1 : 0;
     if (this.#steadyTurns <= GROUP_LIMITS.steadyTurns || health.timeMs === undefined) return;
-    // Every other turn is nobody's: in it the new loads become known.
+    // Every other turn is idle, so that the new loads can propagate.
     const turn = Math.floor(health.timeMs / this.#turnMs) % (2 * voters.length);
     if (voters[turn / 2] !== id) return;
     const loads = new Map<NodeId, number>();
@@ -71,13 +71,13 @@ export class Balancer {
     }
   }
 
-  #isWell(voter: NodeId): boolean {
+  #isHealthy(voter: NodeId): boolean {
     const { id, vitals, peers, health } = this.#node;
     if (voter === id) return isFit(vitals, 0);
     const peer = peers.get(voter);
     if (peer?.groups.size === 0) return true;
-    const told = peer?.vitalsAt(health.nowMs);
-    return told !== undefined && isFit(told.vitals, told.ageMs);
+    const report = peer?.vitalsAt(health.nowMs);
+    return report !== undefined && isFit(report.vitals, report.ageMs);
   }
 }
 

@@ -1,10 +1,17 @@
-import type { Message, NodeId, RaftNode, Term } from '@bellwether/raft';
-import { forgetLeader, mayLead, NO_NODE } from '@bellwether/raft';
+import {
+  forgetLeader,
+  mayLead,
+  type Message,
+  NO_NODE,
+  type NodeId,
+  type RaftNode,
+  type Term,
+} from '@bellwether/raft';
 import { AnswerTimer } from '../../detection/answer-timer.ts';
 import { stallOf } from '../../detection/stall.ts';
 import type { PeerVitals, Vitals } from '../../detection/vitals.ts';
 import { CampaignPlan } from '../../driver/campaign-plan.ts';
-import type { DriverHealth, HealthOwner } from '../../driver/health.ts';
+import type { DriverFailureDetector, FailureDetectorOwner } from '../../driver/failure-detector.ts';
 import { StallWatch } from '../../driver/stall-watch.ts';
 import { isQuorum, Succession } from '../../driver/succession.ts';
 import type { PeerMessage } from '../../wire/peer-message.ts';
@@ -15,24 +22,24 @@ import type { SharedParts } from './shared-parts.ts';
 
 /**
  * A group's failure detection. It measures nothing: the node judges each peer once, and the group
- * acts on that verdict and on who says that it leads.
+ * acts on that verdict and on the peers' claims to lead.
  */
-export class GroupHealth implements DriverHealth {
+export class GroupHealth implements DriverFailureDetector {
   readonly id: NodeId;
   readonly core: RaftNode;
   readonly disk: AnswerTimer;
   readonly succession = new Succession(this);
-  readonly #owner: HealthOwner;
+  readonly #owner: FailureDetectorOwner;
   readonly #node: SharedParts;
   readonly #transport: GroupTransport;
   readonly #campaigns: CampaignPlan;
   readonly #stall = new StallWatch(this, this.succession);
   #ticks = 0;
-  /** Ticks of `#term` in which no peer said that it leads. */
+  /** Ticks in `#term` during which no peer claimed to lead. */
   #unledTicks = 0;
   #term: Term = 0;
 
-  constructor(owner: HealthOwner, node: SharedParts, transport: GroupTransport) {
+  constructor(owner: FailureDetectorOwner, node: SharedParts, transport: GroupTransport) {
     this.id = node.id;
     this.core = owner.core;
     this.#owner = owner;
@@ -46,7 +53,7 @@ export class GroupHealth implements DriverHealth {
       isConnected: (peer) => transport.isConnected(peer),
       after: (delayMs, action) => {
         const act = (): void => (owner.isStopped ? undefined : action());
-        // By then all groups that the same loss concerns are awake.
+        // By then, all groups affected by the same failure are awake.
         node.soon(() => node.clock.after(delayMs * this.#slowness, act));
       },
       onSuspected: (_leaderId, cause) => owner.onSuspected(cause),
@@ -59,7 +66,7 @@ export class GroupHealth implements DriverHealth {
     return { ...this.#node.vitals, role, term, commit, loadBytes: this.#owner.loadBytes };
   }
 
-  get leaderSilence(): DriverHealth['leaderSilence'] {
+  get leaderSilence(): DriverFailureDetector['leaderSilence'] {
     const { nowMs, time } = this.#node.health;
     const detector = this.#transport.peerOf(this.core.leaderId)?.detector;
     if (detector === undefined) return undefined;
@@ -69,7 +76,7 @@ export class GroupHealth implements DriverHealth {
     };
   }
 
-  get time(): DriverHealth['time'] {
+  get time(): DriverFailureDetector['time'] {
     return this.#node.health.time;
   }
 
@@ -85,7 +92,7 @@ export class GroupHealth implements DriverHealth {
     return this.#owner.repairs.isRebuilding;
   }
 
-  /** Whether time has to pass for this group: nobody leads it well, and that can be mended. */
+  /** True if the group needs ticks: it has no healthy leader, and could get one. */
   get isTroubled(): boolean {
     const { core } = this;
     if (core.state.isHeldBack || stallOf(this.#node.vitals) !== undefined) return true;
@@ -106,7 +113,7 @@ export class GroupHealth implements DriverHealth {
     return mayLead(this.core, peer);
   }
 
-  /** So that the groups of a node that stops do not all go to one peer. */
+  /** Keeps the groups of a stopping node from all going to the same peer. */
   priorityOf(peer: NodeId): number {
     return this.core.state.priorityOf(peer);
   }
@@ -122,7 +129,7 @@ export class GroupHealth implements DriverHealth {
   tick(): void {
     this.#ticks += 1;
     if (this.#ticks % this.#slowness === 0) this.#campaigns.tick();
-    // One that has stepped down with this tick says so before it campaigns.
+    // A node that stepped down in this tick must announce that before it campaigns.
     if (this.core.role !== 'leader' && !this.#transport.claimsToLead) this.#watchLeader();
     const resignation = this.#stall.judge(this.#node.health.nowMs);
     if (resignation === undefined) return;
@@ -155,23 +162,23 @@ export class GroupHealth implements DriverHealth {
     this.#campaigns.onDisconnected(peer);
   }
 
-  /** The node has heard it. */
+  /** Already handled at the node level. */
   onPart(): void {}
 
-  /** The service is asked for an answer once for the whole node. */
+  /** The service is probed once for the whole node. */
   onServiceAnswer(): void {}
 
   leave(): void {
     this.#stall.leave();
   }
 
-  /** The peers have as many groups to see to as this node: impatience would only add campaigns. */
+  /** The peers are as busy as this node, so faster retries would only add campaigns. */
   get #slowness(): number {
     const { awakePerStep, slownessMax } = GROUP_LIMITS;
     return Math.min(1 + Math.floor(this.#node.awake.size / awakePerStep), slownessMax);
   }
 
-  /** The node that this one follows, as long as it says that it leads. */
+  /** The leader that this node follows, as long as it still claims to lead. */
   get #leader(): PeerNode | undefined {
     const claimant = this.#transport.claimantOf(this.core.term);
     return claimant?.id === this.core.leaderId ? claimant : undefined;
@@ -182,8 +189,8 @@ export class GroupHealth implements DriverHealth {
     const { heartbeatTicks, tickMs, silenceMsMin } = this.#node.timing;
     if (this.#ticks % heartbeatTicks === 0) this.#transport.callLeaders();
     const claimant = this.#transport.claimantOf(core.term);
-    const isAnew = claimant !== undefined || core.term !== this.#term;
-    this.#unledTicks = isAnew ? 0 : this.#unledTicks + 1;
+    const isReset = claimant !== undefined || core.term !== this.#term;
+    this.#unledTicks = isReset ? 0 : this.#unledTicks + 1;
     this.#term = core.term;
     const cause = this.#unledTicks * tickMs >= silenceMsMin ? 'silence' : claimant?.fault;
     if (cause !== undefined && core.role === 'follower') this.#campaigns.onLeaderMissed(cause);

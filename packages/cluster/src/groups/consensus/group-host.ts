@@ -8,7 +8,7 @@ import type { History } from '../../history/history.ts';
 import { RepairLog, type RepairLogOptions } from '../../repair/repair-log.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';
 import { GROUP_LIMITS } from '../limits.ts';
-import type { Placement } from '../orders.ts';
+import type { Placement } from '../control-messages.ts';
 import { Balancer } from './balancer.ts';
 import { GroupRouter } from './group-router.ts';
 import { HostedGroup, type HostedGroupOptions } from './hosted-group.ts';
@@ -18,26 +18,26 @@ import type { NodeHealth, SharedParts } from './shared-parts.ts';
 import { SharedTransport } from './shared-transport.ts';
 
 export interface GroupHostOptions extends Pick<SharedParts, 'id' | 'clock' | 'random' | 'timing'> {
-  /** The driver of the group without a name, which is being made. */
+  /** The driver of the default group, which is still under construction. */
   readonly unnamed: {
     readonly health: NodeHealth;
     readonly core: RaftNode;
     readonly history?: History | undefined;
   };
-  /** Gets what the transport tells that group. */
+  /** Receives the default group's transport events. */
   readonly handler: TransportHandler;
   readonly connect: (handler: TransportHandler) => Transport;
   /** Called once, when the log is first needed. */
   readonly openLog: () => SharedLog;
-  /** For the repairs of the journal. */
+  /** Records repairs of the journal. */
   readonly repairLog?: RepairLogOptions;
-  /** All groups have done their work. */
+  /** Called when all groups have done their work for a turn. */
   readonly onTurnEnd?: () => void;
 }
 
 /**
- * The named groups of one node. They work in common turns: what they write in one turn is one
- * flush, and what they say is one frame for each peer. A node without groups does nothing here.
+ * The named groups of one node. They work in shared turns: their writes in one turn share one
+ * flush, and their messages one frame per peer. Does nothing on a node without groups.
  *
  * The same class runs in production and in the simulator.
  */
@@ -47,11 +47,11 @@ export class GroupHost implements SharedParts {
   readonly random: Random;
   readonly timing: SharedParts['timing'];
   readonly health: NodeHealth;
-  /** Also that of the group without a name. */
+  /** Also used by the default group. */
   readonly transport: SharedTransport;
   readonly peers = new Map<NodeId, PeerNode>();
   readonly groups = new Map<GroupId, HostedGroup>();
-  /** The groups that are not at rest. */
+  /** The groups that are not quiescent. */
   readonly awake = new Set<HostedGroup>();
   vitals: Vitals;
   placement: Placement = 'spread';
@@ -81,7 +81,7 @@ export class GroupHost implements SharedParts {
     return this.#options.unnamed.history?.identity?.isLegacy(peer) === true;
   }
 
-  /** Opens it if need be, which blocks and may throw. */
+  /** Opens the shared log if needed, which blocks and may throw. */
   useLog(): SharedLog {
     if (this.#disk !== undefined) return this.#disk.log;
     const { openLog, repairLog = {} } = this.#options;
@@ -90,7 +90,7 @@ export class GroupHost implements SharedParts {
     return this.#disk.log;
   }
 
-  /** Undefined until it is opened. */
+  /** Undefined until the shared log is opened. */
   get journal(): Pick<SharedDisk, 'repair' | 'counts'> | undefined {
     return this.#disk;
   }
@@ -101,10 +101,10 @@ export class GroupHost implements SharedParts {
     return logs.flatMap((log) => log?.upkeep.scrubTargets() ?? []);
   }
 
-  /** The group is yet to be started. Throws when its data can't be used. */
+  /** Returns a group that has not been started. Throws if its data is unusable. */
   open(options: HostedGroupOptions): HostedGroup {
     assert(!this.groups.has(options.group), 'a group is open once');
-    assert(!options.config.leaseReads, 'a lease would never end for a group at rest');
+    assert(!options.config.leaseReads, 'a quiescent group has no leases: they would never expire');
     const shared = this.useLog();
     const { group: id, selfRepair } = options;
     const opened = selfRepair === false ? { log: shared.open(id) } : shared.openForRepair(id);
@@ -113,7 +113,7 @@ export class GroupHost implements SharedParts {
     return group;
   }
 
-  /** Its data stays. It may be opened again after `onClosed`. */
+  /** Keeps the group's data. It may be reopened after `onClosed`. */
   close(group: HostedGroup, onClosed: () => void): void {
     this.groups.delete(group.id);
     this.awake.delete(group);
@@ -131,7 +131,7 @@ export class GroupHost implements SharedParts {
     }
   }
 
-  /** The node is about to stop. `onDone`: others lead its groups, as far as they can. */
+  /** Transfers leaderships before the node stops. Calls `onDone` when all attempts have ended. */
   leave(onDone: () => void): void {
     this.#isLeaving = true;
     let left = this.groups.size + 1;
@@ -148,7 +148,7 @@ export class GroupHost implements SharedParts {
     else disk.log.close(onStopped);
   }
 
-  /** What follows from it is judged when all that has arrived was read. */
+  /** Deferred until all pending input has been read. */
   tick(): void {
     if (this.#disk !== undefined && this.#ticksDue++ === 0) this.soon(this.#onTick);
   }
@@ -164,7 +164,7 @@ export class GroupHost implements SharedParts {
     this.clock.soon(this.#turn);
   };
 
-  /** In the order of what is waited for, as in ConsensusDriver. */
+  /** Ordered by urgency, as in ConsensusDriver. */
   readonly #turn = (): void => {
     const actions = this.#actions;
     this.#actions = [];
@@ -176,7 +176,7 @@ export class GroupHost implements SharedParts {
     if (this.#actions.length > 0) this.planTurn();
   };
 
-  /** Ticks that come late together are one for the groups: a busy node must not add to its work. */
+  /** Late ticks are coalesced for the groups, so that a busy node does not add to its own load. */
   readonly #onTick = (): void => {
     const due = this.#ticksDue;
     this.#ticksDue = 0;
@@ -185,14 +185,14 @@ export class GroupHost implements SharedParts {
     this.transport.updatePeers();
     if (this.groups.size === 0) return;
     this.#judge();
-    for (const group of this.awake) group.look();
+    for (const group of this.awake) group.poll();
     if (this.#ticks % GROUP_LIMITS.balanceTurnTicks < due) this.#balance();
     if (this.#ticks % this.timing.heartbeatTicks >= due) return;
     const beat = { vitals: this.vitals, load: this.#balancer.load, isLeaving: this.#isLeaving };
-    for (const peer of this.peers.values()) peer.tell({ kind: 'beat', ...beat });
+    for (const peer of this.peers.values()) peer.notify({ kind: 'beat', ...beat });
   };
 
-  /** This node and each peer, once for all groups. */
+  /** Judges the health of this node and each peer, once for all groups. */
   #judge(): void {
     const { nowMs, time } = this.health;
     const stall = stallOf(this.vitals);
@@ -200,7 +200,7 @@ export class GroupHost implements SharedParts {
     const own = { lateMs: time.lateMsMax, isFit: isFit(this.vitals, 0) };
     let hasChanged = stall !== stallOf(this.vitals);
     for (const peer of this.peers.values()) {
-      // A transport parts from a former member without a word.
+      // The transport drops a former member without a disconnect event.
       if (!this.transport.isConnected(peer.id)) this.#router.forget(peer.id);
       else if (peer.judge(nowMs, own)) hasChanged = true;
     }

@@ -1,31 +1,30 @@
-import type { Membership } from '@bellwether/raft';
-import { NO_NODE } from '@bellwether/raft';
+import { type Membership, NO_NODE } from '@bellwether/raft';
 import type { ConsensusDriver } from '../../driver/driver.ts';
 import { participants, type Member, type Members } from '../../membership/members.ts';
 import { isReached, nextStep } from '../../membership/next-step.ts';
 import { GROUP_LIMITS } from '../limits.ts';
-import type { Place } from '../orders.ts';
+import type { Place } from '../control-messages.ts';
 
-/** A service numbers its requests from 1, and passes over the answers to these. */
+/** A service numbers its requests from 1, and ignores the answers to ids in this range. */
 const FIRST_REQUEST = 2 ** 52;
 
 const textOf = (members: readonly Member[]): string =>
   JSON.stringify(members.map((it) => [it.id, it.host, it.port, it.role, it.priority, it.note]));
 
-/** Brings the members of a group to those that its place names. */
+/** Reconciles a group's members with its target placement. */
 export class GroupMembers {
   readonly #driver: ConsensusDriver;
   readonly #onPlaced: (version: number) => void;
   #place: Place | undefined;
-  /** The membership for which there was nothing to do at the last look. */
+  /** The membership that needed no work at the last check. */
   #settled: Membership | undefined;
-  /** With `#settled`: that holds whoever leads, and whoever is there. */
+  /** If true, `#settled` stays valid across changes of leader and connectivity. */
   #isInPlace = false;
-  #toldVersion = 0;
+  #reportedVersion = 0;
   #ticksToAsk = 0;
   #requestId = FIRST_REQUEST;
 
-  /** @param onPlaced this node leads, and the members are those of that version */
+  /** @param onPlaced called when this node leads and the members have reached that version */
   constructor(driver: ConsensusDriver, onPlaced: (version: number) => void) {
     this.#driver = driver;
     this.#onPlaced = onPlaced;
@@ -40,13 +39,13 @@ export class GroupMembers {
     this.#settled = undefined;
   }
 
-  /** Of the leader, or of who can be reached. */
+  /** The leader or the connectivity has changed. */
   onChange(): void {
     if (!this.#isInPlace) this.#settled = undefined;
   }
 
-  /** Once a tick. Returns whether there is work that needs ticks. */
-  look(): boolean {
+  /** Called once per tick. Returns true if there is work that needs ticks. */
+  poll(): boolean {
     const { core, membership } = this.#driver;
     const { members } = membership;
     if (this.isSettled) return false;
@@ -57,25 +56,25 @@ export class GroupMembers {
     const version = this.#place?.version ?? 0;
     const hasArrived =
       this.#wanted(members) === undefined && isReached(core.membership, members.members);
-    if (hasArrived && core.role === 'leader' && version > this.#toldVersion) {
-      this.#onPlaced((this.#toldVersion = version));
+    if (hasArrived && core.role === 'leader' && version > this.#reportedVersion) {
+      this.#onPlaced((this.#reportedVersion = version));
     }
-    this.#isInPlace = hasArrived && version === this.#toldVersion;
+    this.#isInPlace = hasArrived && version === this.#reportedVersion;
     return false;
   }
 
-  /** Undefined when they are the current ones. */
+  /** Returns undefined if the current members already match. */
   #wanted(current: Members): readonly Member[] | undefined {
     const members = this.#place?.members;
     return members && textOf(members) !== textOf(current.members) ? members : undefined;
   }
 
-  /** The leader asks, so that nodes whose knowledge differs do not pull two ways. */
+  /** The leader requests the change, so that nodes with different views do not conflict. */
   #ask(current: Members): boolean {
     const { core } = this.#driver;
     const members = this.#wanted(current);
     if (members === undefined) return false;
-    // A leader that was removed from the cluster may never hear of it.
+    // A leader that was removed from the cluster may never learn of it.
     if (core.role !== 'leader' && members.some(({ id }) => id === core.leaderId)) return false;
     if (this.#driver.membership.isWaiting || --this.#ticksToAsk > 0) return true;
     this.#ticksToAsk = GROUP_LIMITS.placeRetryTicks;
@@ -91,7 +90,7 @@ export class GroupMembers {
     const taking = participants(core.membership);
     if (membership.peers.some(({ id }) => !taking.has(id))) return true;
     if (core.role !== 'leader') return false;
-    // A newcomer that is not there needs no watching.
+    // A new member that is disconnected needs no monitoring.
     return nextStep(core.membership, members, (id) => transport.isConnected(id)) !== undefined;
   }
 }

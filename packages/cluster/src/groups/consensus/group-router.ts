@@ -12,21 +12,21 @@ import { PeerNode } from './peer-node.ts';
 import type { SharedParts } from './shared-parts.ts';
 
 /** Shorter messages have few entries, or none. */
-const APART_BYTES_MIN = 512;
+const DETACH_BYTES_MIN = 512;
 
 interface Owner extends SharedParts {
   readonly groups: ReadonlyMap<GroupId, HostedGroup>;
   readonly peers: Map<NodeId, PeerNode>;
-  /** There is something to send. */
+  /** Schedules a turn, because there is something to send. */
   readonly planTurn: () => void;
 }
 
-/** Brings what the transport tells to the group that it is for. */
+/** Routes transport events to their groups. */
 export class GroupRouter implements TransportHandler {
   readonly #owner: Owner;
   readonly #unnamed: TransportHandler;
 
-  /** @param unnamed the group without a name, which gets all that names no other */
+  /** @param unnamed the default group, which receives everything that names no other group */
   constructor(owner: Owner, unnamed: TransportHandler) {
     this.#owner = owner;
     this.#unnamed = unnamed;
@@ -40,10 +40,10 @@ export class GroupRouter implements TransportHandler {
     peer.detector.onHeard(health.nowMs);
     forEachItem(message.bytes, (group, body) => {
       if (group === THE_NODE) return this.#onNotice(peer, readNotice(body));
-      const inner = readMessage(apart(body), peer.id, id);
+      const inner = readMessage(detached(body), peer.id, id);
       if (inner !== undefined) groups.get(group)?.driver.onMessage(inner);
     });
-    // The heartbeats of the group without a name have waited behind it.
+    // Counts as life for the default group too, whose heartbeats were queued after this bundle.
     this.#unnamed.onPart?.(peer.id);
   }
 
@@ -71,8 +71,8 @@ export class GroupRouter implements TransportHandler {
     this.forget(id);
   }
 
-  mayBeMember(stranger: NodeId): boolean {
-    return this.#unnamed.mayBeMember(stranger);
+  mayBeMember(nonMember: NodeId): boolean {
+    return this.#unnamed.mayBeMember(nonMember);
   }
 
   onSnapshot(offer: SnapshotOffer): SnapshotSink | undefined {
@@ -80,7 +80,7 @@ export class GroupRouter implements TransportHandler {
     return this.#owner.groups.get(offer.group)?.onSnapshot(offer);
   }
 
-  /** The connection is gone, and with it all that the peer has said. */
+  /** Drops a peer's state when its connection is gone. */
   forget(id: NodeId): void {
     const { peers, groups } = this.#owner;
     const peer = peers.get(id);
@@ -98,17 +98,17 @@ export class GroupRouter implements TransportHandler {
       return;
     }
     const wasOpen = peer.groups.has(notice.group);
-    // Groups that were removed may still be closing while as many new ones open.
+    // Removed groups may still be closing while as many new ones open.
     if (peer.groups.set(notice.group, notice.ledTerm).size > 2 * GROUP_LIMITS.groupsMax) {
-      throw new ClusterError('PEER_PROTOCOL', 'it names more groups than there can be');
+      throw new ClusterError('PEER_PROTOCOL', 'the peer exceeds the limit on groups');
     }
     if (wasOpen) group?.onChange();
     else group?.onConnected(peer.id);
   }
 }
 
-/** One copy of a message costs less than that of each entry, which a log makes of a shared buffer. */
-const apart = (body: Uint8Array): Uint8Array =>
-  body.length > APART_BYTES_MIN && body.buffer.byteLength > 2 * body.length
+/** Copies a message once, which is cheaper than the log copying each entry of a shared buffer. */
+const detached = (body: Uint8Array): Uint8Array =>
+  body.length > DETACH_BYTES_MIN && body.buffer.byteLength > 2 * body.length
     ? new Uint8Array(body)
     : body;

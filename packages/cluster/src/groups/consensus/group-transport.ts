@@ -9,14 +9,14 @@ import type { PeerNode } from './peer-node.ts';
 import type { SharedParts } from './shared-parts.ts';
 
 /**
- * One group's share of the node's connections. It is connected to a peer while the group is open
- * at both ends, and keeps every peer informed of the term that this node leads.
+ * One group's view of the node's connections. A peer counts as connected while the group is open at
+ * both ends. Keeps every peer informed of the term that this node leads.
  */
 export class GroupTransport implements Transport {
   readonly #group: GroupId;
   readonly #node: SharedParts;
   readonly #ledTerm: () => Term;
-  #toldTerm: Term | undefined;
+  #announcedTerm: Term | undefined;
   #isClosed = false;
 
   /** @param ledTerm the term that this node leads, or 0 */
@@ -26,18 +26,18 @@ export class GroupTransport implements Transport {
     this.#ledTerm = ledTerm;
   }
 
-  /** As the peers were told last. */
+  /** The claim that was last announced to the peers. */
   get claimsToLead(): boolean {
-    return (this.#toldTerm ?? 0) > 0;
+    return (this.#announcedTerm ?? 0) > 0;
   }
 
-  /** Undefined unless the group is open there. */
+  /** Returns undefined unless the group is open on that peer. */
   peerOf(id: NodeId): PeerNode | undefined {
     const peer = this.#node.peers.get(id);
     return peer?.groups.has(this.#group) === true ? peer : undefined;
   }
 
-  /** The peer that says that it leads `term`, or the latest one behind it. */
+  /** The peer that claims to lead the latest term, if that is at least `term`. */
   claimantOf(term: Term): PeerNode | undefined {
     let claimant: PeerNode | undefined;
     let latest = Math.max(term, 1);
@@ -50,17 +50,17 @@ export class GroupTransport implements Transport {
     return claimant;
   }
 
-  /** Tells a peer that has just connected. */
+  /** Announces the group to a peer. */
   introduceTo(peer: PeerNode): void {
     if (this.#isClosed) return;
-    peer.tell({ kind: 'open', group: this.#group, ledTerm: this.#toldTerm ?? 0 });
+    peer.notify({ kind: 'open', group: this.#group, ledTerm: this.#announcedTerm ?? 0 });
   }
 
-  /** Asks every peer that says it leads for a heartbeat. An outdated one learns so by the answer. */
+  /** Requests a heartbeat from every peer that claims to lead. The response deposes a stale one. */
   callLeaders(): void {
     for (const peer of this.#node.peers.values()) {
       const leads = (peer.groups.get(this.#group) ?? 0) > 0;
-      if (leads && peer.fault !== 'silence') peer.tell({ kind: 'call', group: this.#group });
+      if (leads && peer.fault !== 'silence') peer.notify({ kind: 'call', group: this.#group });
     }
   }
 
@@ -71,15 +71,15 @@ export class GroupTransport implements Transport {
   send(message: PeerMessage): void {
     if (this.#isClosed) return;
     this.flush();
-    if (message.type === 'AppendEntries' && this.#isCrowded(message.to)) return;
+    if (message.type === 'AppendEntries' && this.#isBacklogged(message.to)) return;
     this.peerOf(message.to)?.outgoing.add(this.#group, writeMessage, message);
   }
 
-  /** The messages themselves leave at the end of the node's turn. */
+  /** Only announces leadership changes. Messages are sent at the end of the node's turn. */
   flush(): void {
     const ledTerm = this.#ledTerm();
-    if (ledTerm === this.#toldTerm) return;
-    this.#toldTerm = ledTerm;
+    if (ledTerm === this.#announcedTerm) return;
+    this.#announcedTerm = ledTerm;
     for (const peer of this.#node.peers.values()) this.introduceTo(peer);
   }
 
@@ -101,7 +101,7 @@ export class GroupTransport implements Transport {
     });
   }
 
-  /** A silent peer does not count: a group at rest has no other way to know that it is gone. */
+  /** A silent peer counts as disconnected: a quiescent group cannot detect its loss otherwise. */
   isConnected(id: NodeId): boolean {
     const peer = this.peerOf(id);
     return peer !== undefined && peer.fault !== 'silence';
@@ -111,10 +111,11 @@ export class GroupTransport implements Transport {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.setPeers([]);
-    for (const peer of this.#node.peers.values()) peer.tell({ kind: 'closed', group: this.#group });
+    for (const peer of this.#node.peers.values())
+      peer.notify({ kind: 'closed', group: this.#group });
   }
 
-  #isCrowded(peer: NodeId): boolean {
+  #isBacklogged(peer: NodeId): boolean {
     return this.#node.transport.queuedBytes(peer) > GROUP_LIMITS.backlogBytesMax;
   }
 }

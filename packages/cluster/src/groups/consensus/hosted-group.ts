@@ -1,5 +1,4 @@
-import type { InstallSnapshot, LogIndex, NodeId } from '@bellwether/raft';
-import { NO_NODE } from '@bellwether/raft';
+import { type InstallSnapshot, type LogIndex, NO_NODE, type NodeId } from '@bellwether/raft';
 import type { GroupId, Log, OpenedLog } from '@bellwether/storage';
 import type { DriverOptions } from '../../driver/driver-options.ts';
 import { ConsensusDriver } from '../../driver/driver.ts';
@@ -9,7 +8,7 @@ import type { Leadership, Recovered } from '../../service.ts';
 import type { SnapshotSink, Transport } from '../../transport/transport.ts';
 import { NO_COUNTS } from '../../work/no-counts.ts';
 import { GROUP_LIMITS } from '../limits.ts';
-import type { GroupSettings, Place } from '../orders.ts';
+import type { GroupSettings, Place } from '../control-messages.ts';
 import { GroupHealth } from './group-health.ts';
 import { GroupMembers } from './group-members.ts';
 import { GroupTransport } from './group-transport.ts';
@@ -30,18 +29,18 @@ export interface HostedGroupOptions extends Pick<
   readonly age?: GroupSettings['age'];
   /** Called once, when this node first serves as its leader. */
   readonly onFounded?: (() => void) | undefined;
-  /** Its status has changed. */
-  readonly onNews?: () => void;
-  /** This node leads, and the members are those of that version of the place. */
+  /** Called when the group's status has changed. */
+  readonly onStatusChanged?: () => void;
+  /** Called when this node leads and the members have reached that version of the placement. */
   readonly onPlaced?: (version: number) => void;
-  /** Lets the simulator see what leaves. */
+  /** Lets the simulator observe outgoing messages. */
   readonly observe?: (transport: Transport) => Transport;
 }
 
 /**
- * One group on this node: the same driver as that of a cluster, with a clock that stands still
- * while all is well. Raft needs time only to get out of trouble, and nothing is lost while a
- * connection lasts, so a group with a leader writes and rests without ticks or heartbeats.
+ * One group on this node. It uses the same driver as a cluster, but gets no ticks while it is
+ * healthy. Raft needs time only to recover from failures, and no message is lost while a connection
+ * lasts, so a group with a leader works without ticks or heartbeats. An idle one is quiescent.
  */
 export class HostedGroup {
   readonly id: GroupId;
@@ -50,20 +49,20 @@ export class HostedGroup {
   readonly #node: SharedParts;
   readonly #awake: Set<HostedGroup>;
   readonly #members: GroupMembers;
-  readonly #onNews: (() => void) | undefined;
+  readonly #onStatusChanged: (() => void) | undefined;
   #onFounded: (() => void) | undefined;
   #health: GroupHealth | undefined;
   #leadership: Leadership | undefined;
   #commitIndex: LogIndex = 0;
-  /** A sum of indexes that only grow: when it changes, so has the status. */
+  /** A sum of monotonic indexes. If it changes, the status has changed. */
   #progress = 0;
-  /** Ticks that it gets whatever its state is. */
+  /** Ticks that the group receives regardless of its state. */
   #ticksOwed = 1;
-  /** Looks that found unfinished work: in a row, and since the last commit. */
-  #busyLooks = 0;
-  #stuckLooks = 0;
+  /** Polls that found unfinished work: consecutively, and since the last commit. */
+  #busyPolls = 0;
+  #stuckPolls = 0;
 
-  /** @param awake the groups that the node looks at with the next tick */
+  /** @param awake the groups that the node polls on its next tick */
   constructor(
     options: HostedGroupOptions,
     { log, damage }: OpenedLog<Log>,
@@ -74,7 +73,7 @@ export class HostedGroup {
     this.id = options.group;
     this.#node = node;
     this.#awake = awake;
-    this.#onNews = options.onNews;
+    this.#onStatusChanged = options.onStatusChanged;
     this.#onFounded = options.onFounded;
     this.transport = new GroupTransport(this.id, node, () => {
       const { role, term } = this.driver.core;
@@ -107,7 +106,7 @@ export class HostedGroup {
     this.#members = new GroupMembers(this.driver, (version) => options.onPlaced?.(version));
   }
 
-  /** Whether it leads, and every member is there and follows. */
+  /** True if this node leads, and every member is connected and replicating. */
   get isWhole(): boolean {
     const { core, leadership } = this.driver;
     if (core.role !== 'leader' || !leadership.isServing || !this.#members.isSettled) return false;
@@ -130,11 +129,11 @@ export class HostedGroup {
     this.#awake.add(this);
   }
 
-  /** Something about a peer, or about this node, has changed. */
+  /** The state of a peer or of this node has changed. */
   onChange(): void {
     this.#members.onChange();
     this.#awake.add(this);
-    this.#onNews?.();
+    this.#onStatusChanged?.();
   }
 
   onConnected(peer: NodeId): void {
@@ -148,7 +147,7 @@ export class HostedGroup {
     this.onChange();
   }
 
-  /** A leader answers with a round of heartbeats. */
+  /** A follower asks for a sign of life. A leader answers with a round of heartbeats. */
   onCall(from: NodeId): void {
     const { role, membership } = this.driver.core;
     if (role !== 'leader' || !participants(membership).has(from)) return;
@@ -156,7 +155,7 @@ export class HostedGroup {
     this.#awake.add(this);
   }
 
-  /** The group may be closed while the snapshot is on its way. */
+  /** The group may be closed while the snapshot is in transit. */
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined {
     const { driver } = this;
     const sink = driver.onSnapshot(offer);
@@ -169,24 +168,24 @@ export class HostedGroup {
     };
   }
 
-  /** With every tick of the node while it is awake: passes the tick on, waits, or goes to rest. */
-  look(): void {
+  /** Called on every node tick while awake. Passes the tick on, waits, or becomes quiescent. */
+  poll(): void {
     if (this.driver.isStopped) return void this.#awake.delete(this);
     this.#noteProgress();
     const isBusy = this.#isBusy();
-    this.#busyLooks = isBusy ? this.#busyLooks + 1 : 0;
-    this.#stuckLooks = isBusy ? this.#stuckLooks + 1 : 0;
+    this.#busyPolls = isBusy ? this.#busyPolls + 1 : 0;
+    this.#stuckPolls = isBusy ? this.#stuckPolls + 1 : 0;
     if (this.#needsTick()) {
       this.#ticksOwed = Math.max(0, this.#ticksOwed - 1);
       this.driver.tick();
-      this.#onNews?.();
+      this.#onStatusChanged?.();
     } else if (!isBusy && !this.driver.snapshots.isUnderWay) this.#awake.delete(this);
   }
 
   #noteProgress(): void {
     const { core, leadership, log } = this.driver;
     if (leadership !== this.#leadership) {
-      // Those who count in ticks have to see the change.
+      // Components that count ticks must see the change.
       this.#ticksOwed = Math.max(1, this.#ticksOwed);
       this.#members.onChange();
       if (leadership.role === 'leader' && leadership.isServing) {
@@ -195,8 +194,8 @@ export class HostedGroup {
       }
     }
     const progress = core.commitIndex + core.appliedIndex + log.firstIndex();
-    if (core.commitIndex !== this.#commitIndex) this.#stuckLooks = 0;
-    if (progress !== this.#progress || this.#busyLooks > 0) this.#onNews?.();
+    if (core.commitIndex !== this.#commitIndex) this.#stuckPolls = 0;
+    if (progress !== this.#progress || this.#busyPolls > 0) this.#onStatusChanged?.();
     this.#leadership = leadership;
     this.#commitIndex = core.commitIndex;
     this.#progress = progress;
@@ -204,13 +203,13 @@ export class HostedGroup {
 
   #needsTick(): boolean {
     const { stuckTicks } = GROUP_LIMITS;
-    if (this.#members.look() || this.#ticksOwed > 0 || this.driver.waitsFor === 'time') return true;
-    if (this.#health?.isTroubled === true || this.#stuckLooks >= stuckTicks) return true;
-    // One follower or one read may be stuck while the others go on.
-    return this.#busyLooks % stuckTicks === stuckTicks - 1;
+    if (this.#members.poll() || this.#ticksOwed > 0 || this.driver.waitsFor === 'time') return true;
+    if (this.#health?.isTroubled === true || this.#stuckPolls >= stuckTicks) return true;
+    // One follower or one read may be stuck while the others make progress.
+    return this.#busyPolls % stuckTicks === stuckTicks - 1;
   }
 
-  /** Whether there is work that ends without a tick, unless something goes wrong. */
+  /** True if there is work that completes without ticks, unless something fails. */
   #isBusy(): boolean {
     const { core, waitsFor, leadership } = this.driver;
     if (core.leaderId === NO_NODE) return false;
@@ -224,7 +223,7 @@ export class HostedGroup {
   }
 }
 
-/** What the group does if its log is empty. An initial snapshot is there to be bootstrapped on. */
+/** The bootstrap rule for an empty log. A group with an initial snapshot may always bootstrap. */
 function bootstrapOf({ age }: HostedGroupOptions, log: Log): HistoryOptions['bootstrap'] {
   if (age === 'created') return 'unchecked';
   const { index, membership } = log.snapshot();

@@ -1,13 +1,13 @@
 /*
- * What two nodes say to each other about their groups: items of group 0 in a bundle.
+ * Node-level messages about groups between two peers: group 0 in a bundle.
  *
- *   1 | vitals | load f64 | isLeaving u8     beat: one for all groups
- *     | stall bounds
- *   2 | group u32 | ledTerm f64              the group is open here; led in that term, or 0
- *   3 | group u32                            the group is closed here
- *   4 | group u32                            call: a follower wants to hear its leader
+ *     1 | vitals | load f64 | isLeaving u8   beat: one heartbeat for all groups
+ *       | stall bounds
+ *     2 | group u32 | ledTerm f64            the group is open here; led in that term, or 0
+ *     3 | group u32                          the group is closed here
+ *     4 | group u32                          call: a follower requests a heartbeat
  *
- * A newer build may add fields and kinds; an older one passes over both.
+ * A newer build may add fields and kinds; an older one ignores both.
  */
 import type { Term } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
@@ -18,7 +18,7 @@ import { readVitals, withStallBounds, writeStallBounds, writeVitals } from '../.
 export interface Beat {
   readonly kind: 'beat';
   readonly vitals: Vitals;
-  /** Of the groups that the node leads; see balancer.ts. */
+  /** The weight of the groups that the node leads; see balancer.ts. */
   readonly load: number;
   readonly isLeaving: boolean;
 }
@@ -42,7 +42,7 @@ export function writeNotice(writer: ByteWriter, notice: Notice): void {
   if (notice.kind === 'open') writer.f64(notice.ledTerm);
 }
 
-/** Undefined for a kind that only newer builds know. */
+/** Returns undefined for a kind that only newer builds know. */
 export function readNotice(body: Uint8Array): Notice | undefined {
   const reader = new ByteReader(body);
   const kind = KINDS[reader.u8()];

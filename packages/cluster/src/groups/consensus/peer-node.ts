@@ -7,28 +7,28 @@ import type { PeerVitals } from '../../detection/vitals.ts';
 import { THE_NODE, type Bundle } from '../bundle.ts';
 import { writeNotice, type Beat, type Notice } from './notices.ts';
 
-/** Another node, for as long as one connection to it lasts. It is judged once, for all groups. */
+/** A peer, for the lifetime of one connection. Its health is judged once for all groups. */
 export class PeerNode {
   readonly id: NodeId;
   readonly outgoing: Bundle;
-  /** The groups that are open there, each with the term that it leads, or 0. */
+  /** The groups that are open on the peer, each with the term that it leads, or 0. */
   readonly groups = new Map<GroupId, Term>();
   readonly detector: SilenceDetector;
-  /** Why it should lead no group; undefined when it is well. */
+  /** The reason why the peer should lead no group; undefined if it is healthy. */
   fault: 'silence' | 'stall' | undefined;
-  /** This node does not contradict another one that misses it. */
+  /** If true, this node grants votes to another node that suspects this peer. */
   isInDoubt = false;
   beat: Beat | undefined;
   #beatMs = 0;
 
-  /** Times are running time, here as in the methods. */
+  /** All times in this class are running time (see RunningClock). */
   constructor(id: NodeId, outgoing: Bundle, bounds: SilenceBounds, nowMs: number) {
     this.id = id;
     this.outgoing = outgoing;
     this.detector = new SilenceDetector(bounds, nowMs);
   }
 
-  tell(notice: Notice): void {
+  notify(notice: Notice): void {
     this.outgoing.add(THE_NODE, writeNotice, notice);
   }
 
@@ -38,7 +38,7 @@ export class PeerNode {
     this.detector.onBeat(nowMs);
   }
 
-  /** Undefined when it has said nothing, or is about to stop. */
+  /** Returns undefined if the peer has sent no heartbeat, or is about to stop. */
   vitalsAt(nowMs: number): PeerVitals | undefined {
     const { beat } = this;
     if (beat === undefined || beat.isLeaving) return undefined;
@@ -46,21 +46,21 @@ export class PeerNode {
   }
 
   /**
-   * @param own how late this node's ticks come, and whether it could do better than a stuck one
-   * @returns whether `fault` has changed
+   * @param own the lateness of this node's ticks, and whether it could replace a stalled leader
+   * @returns true if `fault` has changed
    */
   judge(nowMs: number, own: { readonly lateMs: number; readonly isFit: boolean }): boolean {
-    // A node without groups sends no beats.
+    // A node without groups sends no such heartbeats.
     if (this.groups.size === 0) this.detector.onLeader(nowMs);
     const verdict = this.detector.judge(nowMs, own.lateMs);
-    const isStuck = own.isFit && this.#isStuck(STALL_LIMITS.replacePatience);
+    const isStuck = own.isFit && this.#isStuck(STALL_LIMITS.replaceTolerance);
     const before = this.fault;
     this.fault = verdict === 'silent' ? 'silence' : isStuck ? 'stall' : undefined;
-    this.isInDoubt = verdict !== 'heard' || this.#isStuck(STALL_LIMITS.doubtPatience);
+    this.isInDoubt = verdict !== 'heard' || this.#isStuck(STALL_LIMITS.doubtTolerance);
     return this.fault !== before;
   }
 
-  #isStuck(patience: number): boolean {
-    return this.beat !== undefined && stallOf(this.beat.vitals, patience) !== undefined;
+  #isStuck(tolerance: number): boolean {
+    return this.beat !== undefined && stallOf(this.beat.vitals, tolerance) !== undefined;
   }
 }

@@ -1,16 +1,16 @@
 import type { NodeId } from '@bellwether/raft';
 import { GROUP_LIMITS } from '../limits.ts';
 
-/** A move must close a gap of so many times its weight, or the next turn would take it back. */
+/** The load gap must be this many times a group's weight, or the next turn would move it back. */
 const GAP_FACTOR = 1.5;
-/** Rates of writes waver: a gap within this share of them is none. */
-const WAVERING = 0.2;
+/** Write rates fluctuate, so a gap within this share of them is ignored. */
+const RATE_TOLERANCE = 0.2;
 
 /** A group that this node leads. */
 export interface Movable<Group> {
   readonly group: Group;
   readonly weight: number;
-  /** Who could take over; asked only when a move may be worth it. */
+  /** The nodes that could take over. Called only if a move may be worthwhile. */
   readonly successors: () => readonly NodeId[];
 }
 
@@ -19,7 +19,7 @@ export interface Move<Group> {
   readonly to: NodeId;
 }
 
-/** Which groups go to which peers: the heaviest first, each to the successor with the least load. */
+/** Assigns groups to peers: the heaviest first, each to its least loaded successor. */
 export function planMoves<Group>(
   ownLoad: number,
   peerLoads: ReadonlyMap<NodeId, number>,
@@ -30,7 +30,7 @@ export function planMoves<Group>(
   const lowest = Math.min(...loads.values());
   if (ownLoad - lowest <= GAP_FACTOR) return [];
   const led = [...movable].sort((one, other) => other.weight - one.weight);
-  const slack = (ownLoad - led.length) * WAVERING;
+  const slack = (ownLoad - led.length) * RATE_TOLERANCE;
   const moves: Move<Group>[] = [];
   let load = ownLoad;
   for (const { group, weight, successors } of led) {

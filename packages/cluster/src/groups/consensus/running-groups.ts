@@ -1,72 +1,83 @@
-import type { DamagedFiles, GroupId, SharedLog, SharedLogOptions } from '@bellwether/storage';
-import { isDiskFull } from '@bellwether/storage';
+import {
+  type DamagedFiles,
+  type GroupId,
+  isDiskFull,
+  type SharedLog,
+  type SharedLogOptions,
+} from '@bellwether/storage';
 import { readToConsensus, writeCommitted, writeToService } from '../../channel/channel-frames.ts';
 import { raftConfig } from '../../channel/raft-config.ts';
 import type { ConsensusTiming } from '../../consensus-options.ts';
 import { fatalMessage, type ServiceRequest, type ToService } from '../../messages.ts';
 import { REPAIR_LIMITS } from '../../repair/limits.ts';
 import { Bundle, forEachItem, THE_NODE } from '../bundle.ts';
-import { readOrder, writeWord, type GroupSettings, type Order, type Outcome } from '../orders.ts';
+import {
+  readGroupControl,
+  writeControl,
+  type GroupSettings,
+  type GroupControl,
+  type Outcome,
+} from '../control-messages.ts';
 import { GroupHost, type GroupHostOptions } from './group-host.ts';
-import { GroupNews, groupStatus } from './group-news.ts';
+import { GroupReports, groupStatus } from './group-reports.ts';
 
-interface Surroundings extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
+interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
   readonly timing: ConsensusTiming;
   readonly selfRepair?: boolean | undefined;
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
   readonly openLog: (events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>) => SharedLog;
-  /** To the service. */
+  /** Sends to the service. */
   readonly post: (message: ToService) => void;
 }
 
-/** The named groups of a node in production: the host, and its way to the service. */
+/** A node's named groups in production: the GroupHost and its channel to the service. */
 export class RunningGroups {
   readonly host: GroupHost;
   readonly #timing: ConsensusTiming;
   readonly #selfRepair: boolean | undefined;
-  readonly #emptyVoter: Surroundings['emptyVoter'];
+  readonly #emptyVoter: RunningGroupsOptions['emptyVoter'];
   readonly #damagedFiles: DamagedFiles | undefined;
   readonly #outgoing: Bundle;
-  readonly #news: GroupNews;
-  /** Groups whose last flush is under way, and whether the service still waits for it. */
+  readonly #reports: GroupReports;
+  /** Groups whose last flush is in progress, and whether the service still waits for it. */
   readonly #closing = new Map<GroupId, 'awaited' | 'reported'>();
-  /** Groups that a full disk keeps from opening. */
+  /** Groups that cannot open because the disk is full. */
   readonly #deferred = new Map<GroupId, GroupSettings>();
   #retryMs = 0;
 
-  constructor({ post, openLog, selfRepair, emptyVoter, ...surroundings }: Surroundings) {
+  constructor({ post, openLog, selfRepair, emptyVoter, ...options }: RunningGroupsOptions) {
     const onFatal = (error: Error): void => post(fatalMessage(error));
     const onNotCompacted = (error: unknown): void => {
-      const text = `the groups' log keeps its size: ${String(error)}`;
+      const text = `cannot compact the groups' log: ${String(error)}`;
       post({ type: 'event', text, note: { event: 'snapshotFailed' } });
     };
-    this.#timing = surroundings.timing;
+    this.#timing = options.timing;
     this.#selfRepair = selfRepair;
     this.#emptyVoter = emptyVoter;
-    this.#damagedFiles = surroundings.repairLog?.damagedFiles;
+    this.#damagedFiles = options.repairLog?.damagedFiles;
     this.host = new GroupHost({
-      ...surroundings,
+      ...options,
       openLog: () => openLog({ onFatal, onNotCompacted }),
       onTurnEnd: () => this.#outgoing.flush(),
     });
     const send = (bytes: Uint8Array): void => post({ type: 'groups', bytes: bytes.slice() });
     this.#outgoing = new Bundle(send, this.host.planTurn);
-    this.#news = new GroupNews(this.host, (group, message) => this.#post(group, message));
+    this.#reports = new GroupReports(this.host, (group, message) => this.#post(group, message));
   }
 
   tick(): void {
     this.host.tick();
-    this.#news.tick();
+    this.#reports.tick();
     if (this.#closing.size + this.#deferred.size > 0) this.#tickWaiting();
   }
 
-  /** A bundle from the service. */
+  /** Handles a bundle from the service. */
   take(bundle: Uint8Array): void {
     forEachItem(bundle, this.#onItem);
   }
 
   readonly #onItem = (id: GroupId, body: Uint8Array): void => {
-    if (id === THE_NODE) return this.#onOrder(readOrder(body));
+    if (id === THE_NODE) return this.#onControl(readGroupControl(body));
     const group = this.host.groups.get(id);
     const message = readToConsensus(body);
     if (message.type !== 'stop') return group?.driver.onRequest(message as ServiceRequest);
@@ -85,7 +96,7 @@ export class RunningGroups {
     this.#post(id, { type: 'stopped' });
   }
 
-  /** A stop does not wait for space, and an opening does. */
+  /** On a full disk, stopping a group does not wait for space, but opening one does. */
   #tickWaiting(): void {
     if (this.host.journal?.repair?.cause === 'diskFull') {
       for (const id of this.#closing.keys()) this.#reportClosed(id);
@@ -98,7 +109,7 @@ export class RunningGroups {
     for (const [id, settings] of deferred) this.#open(id, settings);
   }
 
-  #onOrder(order: Order): void {
+  #onControl(order: GroupControl): void {
     switch (order.type) {
       case 'open':
         return this.#open(order.group, order.settings);
@@ -110,7 +121,7 @@ export class RunningGroups {
         this.host.placement = order.placement;
         return;
       case 'leave':
-        return this.host.leave(() => this.#tell({ type: 'left' }));
+        return this.host.leave(() => this.#report({ type: 'left' }));
       default:
         return order satisfies never;
     }
@@ -132,12 +143,13 @@ export class RunningGroups {
         service: {
           deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),
           post: (message) =>
-            message.type === 'failover' ? this.#news.add(id, message) : this.#post(id, message),
+            message.type === 'failover' ? this.#reports.add(id, message) : this.#post(id, message),
         },
-        onEvent: (text, note) => this.#news.add(id, { type: 'event', text, note }),
-        onNews: () => this.#news.onChanged(id),
-        onFounded: age === 'founded' ? undefined : () => this.#tell({ type: 'founded', group: id }),
-        onPlaced: (version) => this.#tell({ type: 'placed', group: id, version }),
+        onEvent: (text, note) => this.#reports.add(id, { type: 'event', text, note }),
+        onStatusChanged: () => this.#reports.onChanged(id),
+        onFounded:
+          age === 'founded' ? undefined : () => this.#report({ type: 'founded', group: id }),
+        onPlaced: (version) => this.#report({ type: 'placed', group: id, version }),
       });
       this.#post(id, groupStatus(group));
       this.#post(id, { type: 'started', recovered: group.start() });
@@ -151,7 +163,7 @@ export class RunningGroups {
     this.#outgoing.add(group, writeToService, message);
   }
 
-  #tell(outcome: Outcome): void {
-    this.#outgoing.add(THE_NODE, writeWord, outcome);
+  #report(outcome: Outcome): void {
+    this.#outgoing.add(THE_NODE, writeControl, outcome);
   }
 }

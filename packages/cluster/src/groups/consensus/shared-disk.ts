@@ -6,7 +6,7 @@ import { fileRepairOf, FileWatch } from '../../repair/file-watch.ts';
 import type { RepairCounts, RepairLog } from '../../repair/repair-log.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 
-/** Flushes the shared log: one flush at a time, for all groups that have asked since the last. */
+/** Flushes the shared log, one flush at a time, for all groups that asked since the last one. */
 export class SharedDisk {
   readonly log: SharedLog;
   readonly timer: AnswerTimer;
@@ -17,7 +17,7 @@ export class SharedDisk {
   #ticks = 0;
   #idleTicks = 0;
 
-  /** @param onFlushed the next flush may begin */
+  /** @param onFlushed called when the next flush may begin */
   constructor(log: SharedLog, nowMs: () => number, onFlushed: () => void, record: RepairLog) {
     this.log = log;
     this.counts = record.counts;
@@ -35,7 +35,7 @@ export class SharedDisk {
     return fileRepairOf(this.log.upkeep);
   }
 
-  /** On a full disk a flush always waits: that stalls the node, and wakes its groups. */
+  /** On a full disk a flush stays pending, which marks the node as stalled and wakes its groups. */
   flush(): void {
     if (this.timer.isPending || !(this.log.isFlushWanted || this.log.upkeep.fullDisk)) return;
     this.#idleTicks = 0;

@@ -2,14 +2,17 @@ import type { NodeId, Random } from '@bellwether/raft';
 import type { Clock } from '../../clock.ts';
 import type { DetectionTiming } from '../../detection/limits.ts';
 import type { Vitals } from '../../detection/vitals.ts';
-import type { DriverHealth } from '../../driver/health.ts';
+import type { DriverFailureDetector } from '../../driver/failure-detector.ts';
 import type { PeerNode } from './peer-node.ts';
 import type { SharedTransport } from './shared-transport.ts';
 
-/** The group without a name keeps the clocks of the node, and watches its service. */
-export type NodeHealth = Pick<DriverHealth, 'nowMs' | 'time' | 'vitals' | 'timeMs' | 'logTimeMs'>;
+/** The default group keeps the node's clocks and monitors its service. */
+export type NodeHealth = Pick<
+  DriverFailureDetector,
+  'nowMs' | 'time' | 'vitals' | 'timeMs' | 'logTimeMs'
+>;
 
-/** What all groups of a node have in common. */
+/** The components that all groups of a node share. */
 export interface SharedParts {
   readonly id: NodeId;
   readonly clock: Clock;
@@ -17,14 +20,14 @@ export interface SharedParts {
   readonly timing: DetectionTiming & { readonly heartbeatTicks: number };
   readonly health: NodeHealth;
   readonly transport: SharedTransport;
-  /** Those that are connected. */
+  /** The connected peers. */
   readonly peers: ReadonlyMap<NodeId, PeerNode>;
-  /** The groups that are not at rest. */
+  /** The groups that are not quiescent. */
   readonly awake: { readonly size: number };
-  /** How this node was at the last tick, with the shared log's disk. */
+  /** This node's health at the last tick, including the shared log's disk. */
   readonly vitals: Vitals;
   /** See ClusterIdentity.isLegacy. */
   isLegacy(peer: NodeId): boolean;
-  /** Runs `action` in the next turn, at whose end all groups' output leaves together. */
+  /** Runs `action` in the next turn, at whose end all groups' output is sent together. */
   soon(action: () => void): void;
 }

@@ -5,8 +5,8 @@ import type { PeerAddress, SnapshotSource, Transport } from '../../transport/tra
 import type { PeerMessage } from '../../wire/peer-message.ts';
 
 /**
- * The node's one transport. A connection stays while any group needs it: a node that was removed
- * from the cluster may still have to vote in a group for its own removal.
+ * The node's single transport. A connection stays open while any group needs it: a node that was
+ * removed from the cluster may still have to vote on its own removal from a group.
  */
 export class SharedTransport implements Transport {
   /** Snapshots of groups that are being sent. */
@@ -14,7 +14,7 @@ export class SharedTransport implements Transport {
   readonly #inner: Transport;
   #members: readonly PeerAddress[] = [];
   readonly #ofGroups = new Map<GroupId, readonly PeerAddress[]>();
-  /** Peers of groups that are no members of the cluster. */
+  /** Peers of groups that are not members of the cluster. */
   #others = new Map<NodeId, PeerAddress>();
   #isOutdated = false;
 
@@ -22,7 +22,7 @@ export class SharedTransport implements Transport {
     this.#inner = inner;
   }
 
-  /** For the group without a name. */
+  /** Sets the default group's peers. */
   setPeers(peers: readonly PeerAddress[]): void {
     this.#members = peers;
     this.#isOutdated = true;

@@ -6,38 +6,43 @@ import type { Member } from '../../membership/members.ts';
 import type { RestoreSink, StateMachine } from '../../state-machine.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 
-/** What a group is created with. */
+/** The parameters with which a group is created. */
 export interface GroupPlan {
   readonly name: string;
-  /** Where it lives; on every member of the cluster when absent. */
+  /** The nodes that hold its replicas. Default: every member of the cluster. */
   readonly nodes?: readonly NodeId[] | undefined;
-  /** Its first members, which all of them must agree on; none until a restored group is founded. */
+  /**
+   * The initial members, on which all nodes must agree. Empty until a restored group bootstraps.
+   */
   readonly founders: readonly Member[];
-  /** For a server: how far its client port lies from that of each node. */
+  /** For a server: the offset of the group's client port from that of each node. */
   readonly portOffset?: number | undefined;
 }
 
-/** A group as every node knows it. */
+/** A group's entry in the catalogue. */
 export interface GroupRecord extends GroupPlan {
   readonly id: GroupId;
-  /** Counts its moves. */
+  /** The number of moves so far. */
   readonly version: number;
-  /** While it moves: the nodes that it leaves. They take part until the others have taken over. */
+  /** During a move: the departing nodes. They participate until the others have taken over. */
   readonly leaving?: readonly NodeId[] | undefined;
-  /** Nodes that it has left. One that gets it back joins, and does not found it a second time. */
+  /** Former nodes. If the group returns to one, that node joins instead of bootstrapping again. */
   readonly left: readonly NodeId[];
-  /** It has had a leader: members that are all empty have lost its data, and do not begin anew. */
+  /**
+   * The group has had a leader. If all members are empty, they have lost its data and must not
+   * bootstrap again.
+   */
   readonly isFounded?: true | undefined;
-  /** It begins with an initial snapshot: see backup/restored-groups.ts. */
+  /** The group starts from an initial snapshot: see backup/restored-groups.ts. */
   readonly isRestored?: boolean;
 }
 
-/** JSON in the log of the group without a name. */
+/** Stored as JSON in the default group's log. */
 export type CatalogueCommand =
-  /** Does nothing when there is a group of that name. */
+  /** Does nothing if a group of that name exists. */
   | { readonly type: 'create'; readonly plan: GroupPlan }
   | { readonly type: 'remove'; readonly name: string }
-  /** Gives a restored group its founders, unless it has some. */
+  /** Sets the initial members of a restored group, unless it already has them. */
   | ({ readonly type: 'found'; readonly id: GroupId } & Omit<GroupPlan, 'portOffset'>)
   | {
       readonly type: 'move';
@@ -51,7 +56,7 @@ export type CatalogueCommand =
       readonly name: string;
       readonly id: GroupId;
       readonly version: number;
-      /** With a version that no group has, so that older releases ignore the command. */
+      /** Sent with a version that no group has, so that older releases ignore the command. */
       readonly isFounded?: true;
     };
 
@@ -60,7 +65,7 @@ interface State {
   readonly groups: readonly GroupRecord[];
 }
 
-/** Which groups there are, and where. A command returns the group that it is about, if there is one. */
+/** The replicated list of groups and their placement. A command returns the group it affects. */
 export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | undefined> {
   readonly codec = jsonCodec<CatalogueCommand>();
   onChange: () => void = () => {};
@@ -77,7 +82,7 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
     return this.#groups;
   }
 
-  /** The id that was given last; 0 when there never was a group. */
+  /** The last id assigned; 0 if there never was a group. */
   get newest(): GroupId {
     return this.#newest;
   }
@@ -95,7 +100,7 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
       if (group?.id !== command.id || group.founders.length > 0) return group;
       return this.#put({ ...group, nodes: command.nodes, founders: command.founders });
     }
-    if (command.type !== 'placed') throw new TypeError('this is no command about groups');
+    if (command.type !== 'placed') throw new TypeError('this is not a catalogue command');
     if (group?.id !== command.id) return group;
     if (command.isFounded === true) return this.#put({ ...group, isFounded: true });
     if (group.version !== command.version) return group;
@@ -141,6 +146,6 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
   }
 }
 
-/** Whether the node takes part in the group. */
+/** True if the node holds a replica of the group. */
 export const livesOn = ({ nodes, leaving }: GroupRecord, id: NodeId): boolean =>
   nodes === undefined || nodes.includes(id) || leaving?.includes(id) === true;

@@ -3,10 +3,15 @@ import { readToService, writeToConsensus } from '../../channel/channel-frames.ts
 import type { ChannelHandlers, ConsensusChannel } from '../../channel/consensus-channel.ts';
 import type { ToConsensus, ToService } from '../../messages.ts';
 import { Bundle, forEachItem, THE_NODE } from '../bundle.ts';
-import { readOutcome, writeWord } from '../orders.ts';
-import type { GroupSettings, Order, Outcome } from '../orders.ts';
+import {
+  type GroupControl,
+  type GroupSettings,
+  type Outcome,
+  readOutcome,
+  writeControl,
+} from '../control-messages.ts';
 
-/** Rounds in which a group does its periodic work after it has last heard something. */
+/** Rounds for which a group keeps doing its periodic work after its last message. */
 const LINGERING_ROUNDS = 4;
 
 interface End {
@@ -16,18 +21,18 @@ interface End {
 }
 
 /**
- * Many channels in one. It is itself that of the group without a name, whose messages pass as they
- * are; what the named groups say in one turn crosses as one message.
+ * Multiplexes the groups' channels over one. It is itself the default group's channel, whose
+ * messages pass unchanged. The named groups' messages of one turn cross as one bundle.
  */
 export class GroupChannels implements ConsensusChannel {
   readonly isCopying: ConsensusChannel['isCopying'];
   readonly afterInput: ConsensusChannel['afterInput'];
   onOutcome: (outcome: Outcome) => void = () => {};
-  /** The group without a name has reported, as it does every `statusIntervalMs`. */
+  /** Called when the default group reports its status, every `statusIntervalMs`. */
   onStatus: () => void = () => {};
   readonly #inner: ConsensusChannel;
   readonly #ends = new Map<GroupId, End>();
-  /** With the rounds that are left. */
+  /** The active groups, with their remaining rounds. */
   readonly #active = new Map<End, number>();
   readonly #outgoing: Bundle;
   #actions: (() => void)[] = [];
@@ -50,7 +55,7 @@ export class GroupChannels implements ConsensusChannel {
         if (message.type === 'groups') return forEachItem(message.bytes, this.#onItem);
         handlers.onMessage(message);
         if (message.type === 'status') this.#onRound();
-        if (message.type === 'fatal' || message.type === 'stopped') this.#tellAll(message);
+        if (message.type === 'fatal' || message.type === 'stopped') this.#deliverToAll(message);
       },
       onError: (error) => {
         handlers.onError(error);
@@ -58,7 +63,7 @@ export class GroupChannels implements ConsensusChannel {
       },
       onExit: () => {
         handlers.onExit();
-        this.#tellAll({ type: 'stopped' });
+        this.#deliverToAll({ type: 'stopped' });
       },
     });
   }
@@ -79,11 +84,13 @@ export class GroupChannels implements ConsensusChannel {
     this.#inner.terminate();
   }
 
-  order(order: Order): void {
-    this.#outgoing.add(THE_NODE, writeWord, order);
+  order(order: GroupControl): void {
+    this.#outgoing.add(THE_NODE, writeControl, order);
   }
 
-  /** Its `every` has no timer: it runs with the node's reports, and only while the group is active. */
+  /**
+   * The channel's `every` has no timer: it runs with the node's reports while the group is active.
+   */
   channelOf(group: GroupId, settings: GroupSettings, onClosed: () => void): ConsensusChannel {
     const periodic = new Set<() => void>();
     const post = (message: ToConsensus): void => {
@@ -123,10 +130,10 @@ export class GroupChannels implements ConsensusChannel {
 
   readonly #onItem = (group: GroupId, body: Uint8Array): void => {
     if (group === THE_NODE) this.onOutcome(readOutcome(body));
-    else this.#tell(group, readToService(body));
+    else this.#deliver(group, readToService(body));
   };
 
-  #tell(group: GroupId, message: ToService): void {
+  #deliver(group: GroupId, message: ToService): void {
     const end = this.#ends.get(group);
     if (end === undefined) return;
     this.#active.set(end, LINGERING_ROUNDS);
@@ -136,8 +143,8 @@ export class GroupChannels implements ConsensusChannel {
     end.onClosed();
   }
 
-  #tellAll(message: ToService): void {
-    for (const group of this.#ends.keys()) this.#tell(group, message);
+  #deliverToAll(message: ToService): void {
+    for (const group of this.#ends.keys()) this.#deliver(group, message);
   }
 
   #onRound(): void {

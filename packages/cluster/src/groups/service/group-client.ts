@@ -20,7 +20,7 @@ export class GroupClient extends ConsensusClient {
     this.#unnamed = unnamed;
   }
 
-  /** A group at rest reports nothing, so what changes with time is taken from the node's report. */
+  /** A quiescent group sends no reports, so time-dependent fields come from the node's report. */
   override get status(): NodeStatus {
     const own = super.status;
     const node = this.#unnamed.status;
@@ -30,7 +30,7 @@ export class GroupClient extends ConsensusClient {
       return { ...peer, silentMs: heard?.silentMs };
     });
     const vitals = { ...node.vitals, role, term, commit, loadBytes };
-    const leadership = this.toldLeadership ?? own.leadership;
+    const leadership = this.reportedLeadership ?? own.leadership;
     return { ...own, leadership, peers, vitals, timeMs: node.timeMs };
   }
 
@@ -40,7 +40,7 @@ export class GroupClient extends ConsensusClient {
     throw new ClusterError('MEMBERS_REFUSED', message);
   }
 
-  /** For the whole node: its groups share the connections. */
+  /** Applies to the whole node, because its groups share the connections. */
   override renewCertificates(material: Given<KeyMaterial>): void {
     this.#unnamed.renewCertificates(material);
   }

@@ -1,5 +1,5 @@
 import type { GroupId } from '@bellwether/storage';
-import { foundingCommand, hasFounders, mayFound } from '../../backup/restored-groups.ts';
+import { bootstrapCommand, hasFounders, mayBootstrap } from '../../backup/restored-groups.ts';
 import type { ConsensusClient } from '../../channel/consensus-client.ts';
 import type { ConsensusOptions } from '../../consensus-options.ts';
 import { newIncarnation, type MakeConsensus } from '../../embedding/assembly.ts';
@@ -8,9 +8,8 @@ import type { OnEvent } from '../../log-note.ts';
 import { mistakesIn } from '../../membership/members-check.ts';
 import type { Member } from '../../membership/members.ts';
 import { GROUP_LIMITS } from '../limits.ts';
-import type { GroupSettings, Outcome } from '../orders.ts';
+import type { GroupSettings, Outcome } from '../control-messages.ts';
 import { livesOn, type Catalogue, type CatalogueCommand, type GroupRecord } from './catalogue.ts';
-import { FewAtATime } from './few-at-a-time.ts';
 import type { GroupChannels } from './group-channels.ts';
 import { GroupClient } from './group-client.ts';
 
@@ -18,55 +17,57 @@ export interface GroupKeeperOptions {
   readonly catalogue: Catalogue;
   readonly channels: GroupChannels;
   readonly unnamed: ConsensusClient;
-  /** The members that a group is to have, given those of the cluster. */
+  /** Computes a group's target members from those of the cluster. */
   readonly membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[];
   readonly propose: (command: CatalogueCommand) => void;
-  /** A group was found at the start, created, moved or removed. */
+  /** Called when a group is found at startup, created, moved or removed. */
   readonly onChange: (before: GroupRecord | undefined, after: GroupRecord | undefined) => void;
 }
 
 /**
- * Keeps this node's replicas as the catalogue wants them: tells each who its members are to be,
- * stops those that were removed or have moved away, and has the data of removed ones erased.
+ * Reconciles this node's replicas with the catalogue: sets each one's target members, stops those
+ * that were removed or have moved away, and erases the data of removed groups.
  */
 export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   readonly #options: GroupKeeperOptions;
-  readonly #opening = new FewAtATime(GROUP_LIMITS.openingMax);
-  /** From the wish to open one until its consensus has closed. */
+  readonly #opening = new Semaphore(GROUP_LIMITS.openingMax);
+  /** Replicas, from the request to open them until their consensus has closed. */
   readonly #replicas = new Map<GroupId, Promise<Replica>>();
   readonly #closing = new Map<GroupId, Promise<void>>();
   #known = new Map<GroupId, GroupRecord>();
-  /** The newest group when the catalogue became current. */
+  /** The newest group id at the time when the catalogue became current. */
   #newestAtStart = Infinity;
   #phase: 'behind' | 'current' | 'stopping' = 'behind';
-  #isLookPlanned = false;
+  #isReconcilePlanned = false;
   #membersVersion: number | undefined;
   #onLeft: (() => void) | undefined;
 
   constructor(options: GroupKeeperOptions) {
     this.#options = options;
-    options.catalogue.onChange = () => this.#planLook();
-    options.channels.onStatus = () => this.#lookAtMembers();
+    options.catalogue.onChange = () => this.#planReconcile();
+    options.channels.onStatus = () => this.#checkMembers();
     options.channels.onOutcome = (outcome) => this.#onOutcome(outcome);
   }
 
-  /** The catalogue is current. While the log is replayed it names groups that are long gone. */
+  /** Call once the catalogue is current. During replay it lists groups that are long gone. */
   begin(): void {
     if (this.#phase !== 'behind') return;
     this.#phase = 'current';
     this.#newestAtStart = this.#options.catalogue.newest;
-    this.#isLookPlanned = true;
-    this.#look();
+    this.#isReconcilePlanned = true;
+    this.#reconcile();
     this.#eraseRemoved();
-    this.#foundRestored();
+    this.#bootstrapRestored();
   }
 
-  /** Undefined unless the group is open here, or being opened. */
+  /** Returns undefined unless the group is open here, or being opened. */
   replicaOf({ id }: GroupRecord): Promise<Replica> | undefined {
     return this.#closing.has(id) ? undefined : this.#replicas.get(id);
   }
 
-  /** For a group without a replica. `start` makes its service, and starts the consensus with it. */
+  /**
+   * Opens a group that has no replica here. `start` creates its service and starts the consensus.
+   */
   open(
     group: GroupRecord,
     start: (consensusOf: MakeConsensus) => Promise<Replica>,
@@ -88,11 +89,11 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     opened.catch(() => consensus ?? forget());
     this.#closing.delete(group.id);
     this.#replicas.set(group.id, opened);
-    this.#look();
+    this.#reconcile();
     return opened;
   }
 
-  /** Resolves when others lead the groups, as far as they can. */
+  /** Transfers the groups' leaderships. Resolves when all attempts have ended. */
   async leave(): Promise<void> {
     this.#phase = 'stopping';
     if (this.#replicas.size === 0) return;
@@ -100,16 +101,15 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     await new Promise<void>((resolve) => (this.#onLeft = resolve));
   }
 
-  /** Stops all replicas. */
   async stop(): Promise<void> {
     this.#phase = 'stopping';
     this.#onLeft?.();
     await Promise.all([...this.#replicas.keys()].map((id) => this.#close(id)));
   }
 
-  /** Acts on the catalogue at once, and resolves when the replicas that must go have stopped. */
+  /** Reconciles at once, and resolves when the obsolete replicas have stopped. */
   async catchUp(): Promise<void> {
-    this.#look();
+    this.#reconcile();
     await Promise.all(this.#closing.values());
   }
 
@@ -121,11 +121,12 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   ): ConsensusClient {
     const { channels, unnamed } = this.#options;
     const { id, founders: members, left, isFounded } = group;
-    const isFounder = members.some((it) => it.id === options.id) && !left.includes(options.id);
-    const founds = isFounder && mayFound(group, options.dataDirectory);
+    const isInitialMember =
+      members.some((it) => it.id === options.id) && !left.includes(options.id);
+    const bootstraps = isInitialMember && mayBootstrap(group, options.dataDirectory);
     const settings: GroupSettings = {
       members,
-      start: founds ? 'founds' : 'joins',
+      start: bootstraps ? 'founds' : 'joins',
       age: id > this.#newestAtStart ? 'created' : isFounded && 'founded',
       incarnation: newIncarnation(),
       retention: options.retention,
@@ -135,14 +136,14 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     return new GroupClient({ ...options, ...settings }, onEvent, channel, unnamed);
   }
 
-  #planLook(): void {
-    if (!this.#isLookPlanned) this.#options.channels.soon(() => this.#look());
-    this.#isLookPlanned = true;
+  #planReconcile(): void {
+    if (!this.#isReconcilePlanned) this.#options.channels.soon(() => this.#reconcile());
+    this.#isReconcilePlanned = true;
   }
 
-  #look(): void {
-    if (this.#phase !== 'current' || !this.#isLookPlanned) return;
-    this.#isLookPlanned = false;
+  #reconcile(): void {
+    if (this.#phase !== 'current' || !this.#isReconcilePlanned) return;
+    this.#isReconcilePlanned = false;
     const { catalogue, unnamed, onChange } = this.#options;
     const before = this.#known;
     const founded = [...catalogue.groups.values()].filter(hasFounders);
@@ -159,21 +160,21 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     }
   }
 
-  #lookAtMembers(): void {
+  #checkMembers(): void {
     const { members, raft } = this.#options.unnamed.status;
     if (members === undefined || members.version > raft.commitIndex) return;
     if (members.version === this.#membersVersion) return;
     this.#membersVersion = members.version;
     for (const group of this.#known.values()) this.#place(group);
-    this.#foundRestored();
+    this.#bootstrapRestored();
   }
 
-  #foundRestored(): void {
+  #bootstrapRestored(): void {
     const { catalogue, unnamed, membersOf, propose } = this.#options;
     const members = unnamed.status.members?.members;
     if (this.#phase !== 'current' || members === undefined) return;
     for (const group of catalogue.groups.values()) {
-      if (!hasFounders(group)) propose(foundingCommand(group, members, membersOf));
+      if (!hasFounders(group)) propose(bootstrapCommand(group, members, membersOf));
     }
   }
 
@@ -181,7 +182,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     const { unnamed, channels, membersOf } = this.#options;
     if (!this.#replicas.has(group.id)) return;
     const members = membersOf(group, unnamed.status.members?.members ?? []);
-    // All of its voters were removed from the cluster: it stays as it is until it is moved.
+    // All its voters were removed from the cluster: the group stays unchanged until it is moved.
     if (mistakesIn(members).length > 0) return;
     channels.order({ type: 'place', group: group.id, place: { members, version: group.version } });
   }
@@ -212,5 +213,28 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     if (outcome.type === 'placed') {
       if (group.leaving !== undefined) propose({ ...command, version: outcome.version });
     } else if (group.isFounded !== true) propose({ ...command, version: -1, isFounded: true });
+  }
+}
+
+/** Runs jobs in arrival order, with limited concurrency. */
+class Semaphore {
+  readonly #waiting: (() => void)[] = [];
+  #free: number;
+
+  constructor(runningMax: number) {
+    this.#free = runningMax;
+  }
+
+  async run<T>(job: () => Promise<T>): Promise<T> {
+    await new Promise<void>((resolve) => {
+      if (this.#free-- > 0) resolve();
+      else this.#waiting.push(resolve);
+    });
+    try {
+      return await job();
+    } finally {
+      this.#free += 1;
+      this.#waiting.shift()?.();
+    }
   }
 }

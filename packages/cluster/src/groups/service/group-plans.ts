@@ -7,10 +7,10 @@ import { GROUP_LIMITS } from '../limits.ts';
 import type { GroupPlan } from './catalogue.ts';
 
 const { nameCharactersMax } = GROUP_LIMITS;
-/** A node's priority in a group is its own times this, plus a part of it by chance. */
+/** A node's priority in a group is its own priority times this, plus a pseudo-random fraction. */
 const PRIORITY_STEPS = 1000;
 
-export const GROUP_NAME_RULE = `1 to ${nameCharactersMax} letters, digits, '.', '_' and '-', a letter or digit first`;
+export const GROUP_NAME_RULE = `1 to ${nameCharactersMax} letters, digits, '.', '_' and '-', starting with a letter or digit`;
 
 export const isGroupName = (name: unknown): name is string =>
   typeof name === 'string' && name.length <= nameCharactersMax && /^[a-z\d][\w.-]*$/i.test(name);
@@ -21,21 +21,21 @@ export function checkGroupName(name: string): void {
   throw new ClusterError('BAD_OPTIONS', `the name of a group must be ${GROUP_NAME_RULE}`);
 }
 
-/** Throws ClusterError BAD_OPTIONS for what is no list, MEMBERS_REFUSED where no group can live. */
+/** Throws ClusterError BAD_OPTIONS for a non-array, MEMBERS_REFUSED for an invalid placement. */
 export function checkGroupNodes(nodes: GroupPlan['nodes'], members: readonly Member[]): void {
   if (nodes === undefined) return;
   if (!Array.isArray(nodes) || !nodes.every((id) => typeof id === 'number')) {
-    throw new ClusterError('BAD_OPTIONS', 'nodes: they must be a list of ids, like [1, 2, 3]');
+    throw new ClusterError('BAD_OPTIONS', 'nodes: must be an array of ids, like [1, 2, 3]');
   }
-  const strangers = nodes.filter((id) => !members.some((member) => member.id === id));
-  const mistakes =
-    strangers.length > 0
-      ? strangers.map((id) => `node ${id} is no member of the cluster`)
+  const nonMembers = nodes.filter((id) => !members.some((member) => member.id === id));
+  const problems =
+    nonMembers.length > 0
+      ? nonMembers.map((id) => `node ${id} is not a member of the cluster`)
       : mistakesIn(members.filter(({ id }) => nodes.includes(id)));
-  if (mistakes.length > 0) throw new ClusterError('MEMBERS_REFUSED', mistakes.join('; '));
+  if (problems.length > 0) throw new ClusterError('MEMBERS_REFUSED', problems.join('; '));
 }
 
-/** Throws ClusterError MEMBERS_REFUSED when a group would have no voter without node `gone`. */
+/** Throws ClusterError MEMBERS_REFUSED if a group would have no voter without node `gone`. */
 export function checkNoneStranded(
   groups: Iterable<GroupPlan>,
   members: readonly Member[],
@@ -44,25 +44,25 @@ export function checkNoneStranded(
   const voters = members.filter(({ id, role }) => id !== gone && role === 'voter');
   for (const { name, nodes } of groups) {
     if (nodes?.includes(gone) !== true || voters.some(({ id }) => nodes.includes(id))) continue;
-    const message = `group ${name} has no other voter than node ${gone}: move it first`;
+    const message = `group ${name} has no voter other than node ${gone}: move it first`;
     throw new ClusterError('MEMBERS_REFUSED', message);
   }
 }
 
 /**
- * The members of a group, from those of the cluster. Each group puts equal nodes into an order of
- * its own, so that the groups of a failed node do not all elect the same successor.
+ * Derives a group's members from the cluster's. Each group ranks nodes of equal priority
+ * differently, so that the groups of a failed node do not all elect the same successor.
  */
 export function membersOfGroup(
   { name, nodes }: Pick<GroupPlan, 'name' | 'nodes'>,
   members: readonly Member[],
 ): Member[] {
-  const chanceOf = (id: NodeId): number =>
+  const tieBreakerOf = (id: NodeId): number =>
     createHash('sha256').update(`${name} ${id}`).digest().readUInt32BE() % PRIORITY_STEPS;
   return members
     .filter(({ id }) => nodes?.includes(id) ?? true)
     .map(({ id, host, port, role, note, priority }) => {
-      const finer = Math.min(priority * PRIORITY_STEPS + chanceOf(id), Number.MAX_SAFE_INTEGER);
+      const finer = Math.min(priority * PRIORITY_STEPS + tieBreakerOf(id), Number.MAX_SAFE_INTEGER);
       return { id, host, port, role, note, priority: priority === 0 ? 0 : finer };
     });
 }

@@ -6,19 +6,19 @@ import type { Introduction, PeerProtocol } from '../wire/handshake.ts';
 import { certificateOf } from '@bellwether/basics';
 import type { ListenAddress, PeerHistories } from './transport.ts';
 
-/** Who is at the other end of a connection. */
-export interface Speaker {
-  /** This run of the node, from its start to its end, has it alone; older builds don't say it. */
+/** The node at the other end of a connection. */
+export interface RemotePeer {
+  /** Unique to one run of the node. Older builds do not send it. */
   readonly run: string | undefined;
   /** See PeerHistories. */
   readonly history?: string | undefined;
-  /** `host:port` where it listens, for people. */
+  /** Its listen address as `host:port`, for messages. */
   readonly address: string;
-  /** By which it has shown who it is; undefined when it speaks in clear. */
+  /** Its verified certificate; undefined for plaintext. */
   readonly certificate?: X509Certificate | undefined;
 }
 
-/** What this node says of itself at the beginning of each connection. */
+/** The identity that this node presents in each handshake. */
 export interface Self {
   readonly id: NodeId;
   readonly clusterId: string;
@@ -30,22 +30,22 @@ export interface Self {
 
 const EVERY_INTERFACE = new Set(['0.0.0.0', '::']);
 
-/** What this run of a node is known by: see wire/handshake.ts. */
+/** Creates the id of this run of the node: see wire/handshake.ts. */
 export function nameRun(listenOn: ListenAddress | undefined): string {
   const { host, port } = listenOn ?? {};
   const isEverywhere = host === undefined || EVERY_INTERFACE.has(host);
   return `${randomUUID()} ${isEverywhere ? '' : bracketed(host)}:${port ?? 0}`;
 }
 
-export function speakerOf(socket: Socket, { run, history }: Introduction): Speaker {
+export function remotePeerOf(socket: Socket, { run, history }: Introduction): RemotePeer {
   const seen = callerAddress(socket);
-  const said = run?.split(' ')[1] ?? '';
-  const address = said === '' || said.startsWith(':') ? `${seen}${said}` : said;
+  const announced = run?.split(' ')[1] ?? '';
+  const address = announced === '' || announced.startsWith(':') ? `${seen}${announced}` : announced;
   const isSecure = socket instanceof TLSSocket;
   return { run, history, address, certificate: isSecure ? certificateOf(socket) : undefined };
 }
 
-/** For people. */
+/** Formats the remote address for messages. */
 export function callerAddress({ remoteAddress = 'nowhere' }: Socket): string {
   return bracketed(remoteAddress.replace(/^::ffff:(?=\d+\.)/, ''));
 }

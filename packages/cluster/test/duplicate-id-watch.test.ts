@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { LIMITS } from '../src/limits.ts';
-import { TwinWatch } from '../src/transport/twin-watch.ts';
+import { DuplicateIdWatch } from '../src/transport/duplicate-id-watch.ts';
 
 const present = { run: 'one', address: '10.0.0.1:2888' };
 const caller = { run: 'two', address: '10.0.0.2:2888' };
-let watch: TwinWatch;
+let watch: DuplicateIdWatch;
 
 beforeEach(() => {
-  watch = new TwinWatch();
+  watch = new DuplicateIdWatch();
 });
 
 describe('somebody who comes in the name of a node that is connected', () => {
@@ -24,7 +24,7 @@ describe('somebody who comes in the name of a node that is connected', () => {
     const both = { caller, present };
     expect(watch.refusalOf(7, both, 50, 1_000)).toContain('still open');
     expect(watch.refusalOf(7, both, 50, 1_100)).toContain('still open');
-    const lateMs = 1_001 + LIMITS.twinSilentMsMax;
+    const lateMs = 1_001 + LIMITS.duplicateSilentMsMax;
     expect(watch.refusalOf(7, both, 50, lateMs)).toBeUndefined();
   });
 

@@ -1,4 +1,4 @@
-import { areRecordsWhole, isKnownRecord, readBatchHeader } from '../batch-reader.ts';
+import { areRecordsIntact, isKnownRecord, readBatchHeader } from '../batch-reader.ts';
 import type { BatchHeader, SegmentBytes } from '../batch-reader.ts';
 import { newerFormatError, StorageError } from '../errors.ts';
 import type { FileSystem } from '../file-system.ts';
@@ -6,7 +6,7 @@ import { BATCH_HEADER_BYTES, BATCH_MAGIC, SEGMENT_HEADER_BYTES } from '../format
 import { segmentName, sequenceOfName, viewOf } from '../format.ts';
 import { readOwner, type Owner } from '../segment-header.ts';
 
-/** Bytes of a file. */
+/** A byte range of a file. */
 export interface Extent {
   readonly path: string;
   readonly offset: number;
@@ -14,12 +14,12 @@ export interface Extent {
 }
 
 /** A record whose batch matches its checksums. `bytes` is valid only during the call. */
-export interface WholeRecord extends Extent, SegmentBytes {
+export interface IntactRecord extends Extent, SegmentBytes {
   readonly type: number;
 }
 
 export interface RecordSink {
-  onRecord(record: WholeRecord): void;
+  onRecord(record: IntactRecord): void;
   /** Durable records are missing at this point. */
   onGap(description: string): void;
 }
@@ -34,7 +34,7 @@ const BLOCK_BYTES = 4096;
  * @returns the owner named by an intact segment header
  * @throws StorageError newerFormat; the system's error for a file that cannot be opened
  */
-export function readWholeRecords(
+export function readIntactRecords(
   fileSystem: FileSystem,
   directory: string,
   sink: RecordSink,
@@ -71,7 +71,7 @@ class BatchWalk {
     let at = SEGMENT_HEADER_BYTES;
     while (at >= 0) {
       const header = readBatchHeader(source, at, segment);
-      if (header === undefined || !areRecordsWhole(source, at, header)) {
+      if (header === undefined || !areRecordsIntact(source, at, header)) {
         const magicAt = bytes.indexOf(MAGIC, at + (header?.length ?? 1) + 4);
         at = magicAt - 4;
         continue;

@@ -1,17 +1,17 @@
-const TOLD_KEPT = 64;
+const TEXTS_KEPT = 64;
 
 /**
- * The reasons already logged. A node that can't connect keeps trying; each reason is logged once.
- * There may be several for one name: many nodes can have one address.
+ * The messages already logged. A node that cannot connect keeps retrying, and each reason is logged
+ * once. One name may have several, because many nodes can share an address.
  */
-export class Told {
+export class LoggedOnce {
   /** Each text, with the peer or caller that it is about. */
   readonly #texts = new Map<string, string>();
 
-  /** Whether that is new; it isn't the next time. */
+  /** Returns true the first time that it sees a text. */
   isNew(name: string, text: string): boolean {
     if (this.#texts.has(text)) return false;
-    if (this.#texts.size >= TOLD_KEPT) this.#texts.clear();
+    if (this.#texts.size >= TEXTS_KEPT) this.#texts.clear();
     this.#texts.set(text, name);
     return true;
   }
@@ -20,7 +20,7 @@ export class Told {
     this.#texts.clear();
   }
 
-  /** It has connected: what comes later is new. */
+  /** Forgets a peer's messages once it has connected. */
   forget(name: string): void {
     for (const [text, whose] of this.#texts) if (whose === name) this.#texts.delete(text);
   }

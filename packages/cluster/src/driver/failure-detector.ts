@@ -26,7 +26,7 @@ import { Succession } from './succession.ts';
 import { VitalsExchange } from './vitals-exchange.ts';
 import type { LocalNode } from './local-node.ts';
 
-export interface HealthOptions {
+export interface FailureDetectorOptions {
   readonly config: Pick<RaftConfig, 'heartbeatTicks'>;
   readonly clock: Clock;
   readonly random: Random;
@@ -35,46 +35,46 @@ export interface HealthOptions {
   readonly onEvent?: OnEvent | undefined;
 }
 
-export interface HealthOwner extends LocalNode {
-  /** Bytes of own commands that are not in the committed log yet. */
+export interface FailureDetectorOwner extends LocalNode {
+  /** Bytes of this node's commands that are not committed yet. */
   readonly loadBytes: number;
   readonly isStopped: boolean;
   readonly repairs: { readonly isRebuilding: boolean };
-  /** The leader is suspected from now on. */
+  /** Called when this node starts suspecting its leader. */
   onSuspected(cause: SuspicionCause): void;
-  /** This node has begun a campaign. */
+  /** Called when this node has started a campaign. */
   onCampaign(): void;
-  /** This node leads, and `successor` is to lead next. */
+  /** Transfers leadership from this node to `successor`. */
   handOverTo(successor: NodeId): void;
 }
 
-/** What a driver needs of its failure detection; a named group shares that of its node. */
-export type DriverHealth = Omit<Health, 'transport'>;
+/** The failure detector as a driver uses it. A named group shares its node's. */
+export type DriverFailureDetector = Omit<FailureDetector, 'transport'>;
 
 /**
- * Whether this node and its peers are well: gathers what is observed, has it judged in running time, and
- * acts on the verdicts.
+ * Monitors the health of this node and its peers: collects observations, judges them in running
+ * time, and acts on the verdicts.
  */
-export class Health {
+export class FailureDetector {
   readonly time: RunningClock;
-  /** How long the disk takes; the persister keeps it. */
+  /** Disk latency, updated by the persister. */
   readonly disk: AnswerTimer;
   readonly #service: AnswerTimer;
   readonly #logTime: LogTime;
-  readonly #owner: HealthOwner;
+  readonly #owner: FailureDetectorOwner;
   readonly #clock: Clock;
   readonly #port: Pick<ServicePort, 'post'>;
   readonly #onEvent: OnEvent | undefined;
   readonly #exchange: VitalsExchange;
   readonly #leader: LeaderWatch;
   readonly #stall: StallWatch;
-  /** Who may lead after this node. */
+  /** The candidates to succeed this node. */
   readonly succession: Succession;
   readonly #campaigns: CampaignPlan;
   readonly #blockMsMax: number | undefined;
   #ticksToProbe = 0;
 
-  constructor(owner: HealthOwner, options: HealthOptions) {
+  constructor(owner: FailureDetectorOwner, options: FailureDetectorOptions) {
     const { clock, random, service, onEvent } = options;
     const { tickMs, blockMsMax } = options.detection;
     const { heartbeatTicks } = options.config;
@@ -131,7 +131,7 @@ export class Health {
     return this.time.at(this.#clock.nowMs());
   }
 
-  /** How this node is. What is pending counts from the first moment, so it is rounded up. */
+  /** This node's health. Pending times are rounded up, so that 0 means nothing is pending. */
   get vitals(): Vitals {
     const { role, term, commitIndex } = this.core;
     const vitals: Vitals = {
@@ -151,7 +151,7 @@ export class Health {
     return blockMsMax === undefined ? vitals : Object.assign(vitals, { blockMsMax });
   }
 
-  /** The silence of the leader and the bound after which it is suspected; undefined without one. */
+  /** The leader's silence and its timeout; undefined on the leader and while there is none. */
   get leaderSilence(): { readonly silenceMs: number; readonly boundMs: number } | undefined {
     const { leaderId } = this.core;
     if (leaderId === NO_NODE || leaderId === this.id) return undefined;
@@ -159,27 +159,27 @@ export class Health {
     return { silenceMs: this.#leader.silenceMs(nowMs), boundMs: this.#leader.boundMs(nowMs) };
   }
 
-  /** What time it is in the cluster; undefined as long as this node does not know. */
+  /** Cluster time; undefined until this node knows it. */
   get timeMs(): number | undefined {
     return this.#logTime.sharedMs;
   }
 
-  /** What time it is by the log, in which the latest is `newestMs`. */
+  /** Returns the log time, given the latest timestamp in the log. */
   logTimeMs(newestMs: number): number {
     return this.#logTime.after(newestMs);
   }
 
-  /** Undefined when the peer has said nothing of itself. */
+  /** Returns undefined if the peer has sent no vitals. */
   vitalsOf(peer: NodeId): PeerVitals | undefined {
     return this.#exchange.of(peer, this.nowMs);
   }
 
-  /** Since the peer was heard last; undefined when it never was. */
+  /** Time since the peer was last heard; undefined if it never was. */
   silentMsOf(peer: NodeId): number | undefined {
     return this.#exchange.silentMs(peer, this.nowMs);
   }
 
-  /** What follows from it is judged when all that has arrived was read. */
+  /** The verdicts are deferred until all pending input has been read. */
   tick(): void {
     this.time.tick(this.#clock.nowMs());
     this.#logTime.tick(this.core.role === 'leader' ? 'leader' : 'other');
@@ -189,33 +189,33 @@ export class Health {
     this.#clock.soon(this.#judge);
   }
 
-  /** Part of a long message has come, behind which the peer's beats have to wait. */
+  /** Part of a long message has arrived, which delays the peer's heartbeats. */
   onPart(peer: NodeId): void {
     this.#leader.onPart(peer, this.nowMs);
   }
 
-  /** Before the core takes a message. */
+  /** Called before the core handles a message. */
   beforeMessage(message: PeerMessage): void {
     const isAsked = message.type === 'RequestPreVote' || message.type === 'RequestVote';
     if (isAsked && this.#leader.isInDoubt(this.nowMs)) forgetLeader(this.core);
     if (message.type === 'Vitals') this.#onVitals(message);
   }
 
-  /** After the core has taken it. */
+  /** Called after the core has handled a message. */
   afterMessage(message: PeerMessage): void {
     this.#leader.onMessage(message, this.nowMs);
     this.#campaigns.onMessage(message);
   }
 
-  /** The core's message is being sent. */
+  /** Called for each message that the core sends. */
   onSend(message: Message): void {
     this.#exchange.beside(message);
     this.#campaigns.onSend(message);
   }
 
-  /** Whoever has just started learns what time it is before it may lead. */
+  /** Sends vitals at once, so that a new peer learns the cluster time before it can lead. */
   onConnected(peer: NodeId): void {
-    this.#exchange.tell(peer);
+    this.#exchange.notify(peer);
   }
 
   onDisconnected(peer: NodeId): void {
@@ -227,7 +227,7 @@ export class Health {
     this.#service.onAnswered();
   }
 
-  /** The service is gone, and this node soon: see StallWatch. */
+  /** The service is gone and this node will stop soon: see StallWatch. */
   leave(): void {
     this.#stall.leave();
   }
@@ -268,7 +268,7 @@ export class Health {
     return `silent for ${Math.round(silenceMs)} ms (bound ${Math.round(boundMs)} ms)`;
   }
 
-  /** One question at a time; it waits behind all else that the thread has to do. */
+  /** Sends one probe at a time. It queues after all the service's other work. */
   #probeService(): void {
     this.#ticksToProbe -= 1;
     if (this.#ticksToProbe > 0 || this.#service.isPending) return;

@@ -3,10 +3,10 @@ import type { ConsensusMember } from '../consensus-options.ts';
 import { encodeMembers } from './members-codec.ts';
 import type { Member } from './members.ts';
 
-/** A newcomer knows no members until the log tells it. */
-const NOBODY: Membership = { voters: [], votersOutgoing: [], learners: [] };
+/** A joining node knows no members until it receives the log. */
+const NO_MEMBERS: Membership = { voters: [], votersOutgoing: [], learners: [] };
 
-/** A member with everything that its settings leave out. */
+/** Fills in a member's defaults. */
 export function memberOf({ id, host, port, role, priority, note, zone }: ConsensusMember): Member {
   const member = {
     id,
@@ -19,12 +19,12 @@ export function memberOf({ id, host, port, role, priority, note, zone }: Consens
   return zone === undefined ? member : { ...member, zone };
 }
 
-/** The membership with which a cluster begins; that of a node that joins one is empty. */
+/** The membership with which a cluster bootstraps; empty for a joining node. */
 export function foundingMembership(
   settings: readonly ConsensusMember[],
   start: 'founds' | 'joins',
 ): Membership {
-  if (start === 'joins') return NOBODY;
+  if (start === 'joins') return NO_MEMBERS;
   const members = settings.map(memberOf).sort((a, b) => a.id - b.id);
   const idsOf = (role: Member['role']): number[] =>
     members.filter((member) => member.role === role).map(({ id }) => id);

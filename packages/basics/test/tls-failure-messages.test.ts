@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { handshakeMistake } from '../src/tls/words.ts';
+import { handshakeMistake } from '../src/tls/failure-messages.ts';
 
 it.each([
   ['HANDSHAKE_FAILURE', 'no cipher in common'],

@@ -1,59 +1,64 @@
-import { CALL_OPTIONS, clearTimer, mistakeInOptions, setTimer } from '@bellwether/basics';
+import {
+  CALL_OPTIONS,
+  clearTimer,
+  mistakeInOptions,
+  onceAborted,
+  setTimer,
+} from '@bellwether/basics';
 import type { CallOptions, OptionRule, Timer } from '@bellwether/basics';
 import { ClusterError } from '../errors.ts';
-import { onceAborted } from './abort-listeners.ts';
 import type { Forget, Waiter } from './waiter.ts';
 
 export type { CallOptions } from '@bellwether/basics';
 
-/** Throws ClusterError BAD_OPTIONS for options that do not exist. */
+/** Throws ClusterError BAD_OPTIONS for unknown or invalid options. */
 export function checkCall(options: object, known: Known = CALL_OPTIONS): void {
-  const mistake = mistakeInOptions(options, known);
-  if (mistake !== undefined) throw new ClusterError('BAD_OPTIONS', mistake);
+  const problem = mistakeInOptions(options, known);
+  if (problem !== undefined) throw new ClusterError('BAD_OPTIONS', problem);
 }
 
 type Known = Readonly<Record<string, OptionRule>>;
 
-/** What is asked for, as far as its caller's patience is concerned. */
-export interface Asked {
-  /** For messages. */
+/** Describes a kind of call that can time out or be aborted. */
+export interface CallKind {
+  /** The call's name in error messages. */
   readonly what: string;
-  /** What may happen to a request when nobody waits for it any more. */
+  /** The effect that the request may still have after the caller has stopped waiting. */
   readonly afterwards: 'nothingHappens' | 'mayHappen';
-  /** The options that it has; those of every call when absent. */
+  /** The accepted options. Default: CALL_OPTIONS. */
   readonly known?: Known;
-  /** For a caller who gives none; no timeout when absent. */
+  /** The default timeout, if any. */
   readonly timeoutMs?: number | undefined;
 }
 
 /**
- * A promise for what `ask` brings, for as long as the caller is patient.
+ * Runs a call as a promise that honours the caller's signal and timeout.
  *
- * @param ask begins it; returns what takes the waiter back
+ * @param ask starts the call, and returns a function that removes the waiter
  */
-export function patiently<T>(
-  asked: Asked,
+export function withTimeout<T>(
+  kind: CallKind,
   options: CallOptions,
   ask: (waiter: Waiter<T>) => Forget,
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
-    checkCall(options, asked.known);
-    const patience = new Patience(asked, options, { resolve, reject });
-    if (options.signal?.aborted === true) patience.refuse();
-    else patience.wait(ask);
+    checkCall(options, kind.known);
+    const call = new PendingCall(kind, options, { resolve, reject });
+    if (options.signal?.aborted === true) call.refuse();
+    else call.wait(ask);
   });
 }
 
-class Patience<T> implements Waiter<T> {
-  readonly #asked: Asked;
+class PendingCall<T> implements Waiter<T> {
+  readonly #kind: CallKind;
   readonly #options: CallOptions;
   readonly #waiter: Waiter<T>;
   #isSettled = false;
   #timer: Timer;
   #stopListening: (() => void) | undefined;
 
-  constructor(asked: Asked, options: CallOptions, waiter: Waiter<T>) {
-    this.#asked = asked;
+  constructor(kind: CallKind, options: CallOptions, waiter: Waiter<T>) {
+    this.#kind = kind;
     this.#options = options;
     this.#waiter = waiter;
   }
@@ -68,17 +73,17 @@ class Patience<T> implements Waiter<T> {
     this.#waiter.reject(error);
   }
 
-  /** It is not even begun. */
+  /** Rejects a call whose signal had already aborted. */
   refuse(): void {
-    this.reject(this.#givenUp('ABORTED', `${this.#asked.what}: aborted before it began`, false));
+    this.reject(this.#givenUp('ABORTED', `${this.#kind.what}: aborted before it began`, false));
   }
 
   wait(ask: (waiter: Waiter<T>) => Forget): void {
     const forget = ask(this);
     if (this.#isSettled) return;
     const { signal } = this.#options;
-    const timeoutMs = this.#options.timeoutMs ?? this.#asked.timeoutMs;
-    const { what, afterwards } = this.#asked;
+    const timeoutMs = this.#options.timeoutMs ?? this.#kind.timeoutMs;
+    const { what, afterwards } = this.#kind;
     const mayHappen = afterwards === 'mayHappen';
     const hint = mayHappen ? ': it may still happen' : '';
     const giveUp = (code: 'ABORTED' | 'TIMED_OUT', why: string): void => {
@@ -89,7 +94,7 @@ class Patience<T> implements Waiter<T> {
       this.#stopListening = onceAborted(signal, () => giveUp('ABORTED', 'aborted'));
     }
     if (timeoutMs === undefined) return;
-    this.#timer = setTimer(() => giveUp('TIMED_OUT', `no answer in ${timeoutMs} ms`), timeoutMs);
+    this.#timer = setTimer(() => giveUp('TIMED_OUT', `timed out after ${timeoutMs} ms`), timeoutMs);
   }
 
   #settle(): void {

@@ -2,10 +2,10 @@ import type { ReadConsistency } from 'bellwether';
 import type { CacheCluster, Command, Entry, Result } from './cache.ts';
 import { RespError, type Reply } from './resp.ts';
 
-/** What a request is executed with. */
-export interface Surroundings {
+/** The context in which a request is executed. */
+export interface RequestContext {
   readonly cluster: CacheCluster;
-  /** How consistent reads are. */
+  /** The consistency of reads. */
   readonly consistency: ReadConsistency;
 }
 
@@ -20,12 +20,12 @@ export function integer(bytes: Buffer | undefined): number {
   throw new RespError('ERR value is not an integer or out of range');
 }
 
-export const propose = ({ cluster }: Surroundings, command: Command): Promise<Result> =>
+export const propose = ({ cluster }: RequestContext, command: Command): Promise<Result> =>
   cluster.propose(command);
 
-/** The entries of these keys, or of all. */
+/** Reads the entries of these keys, or of all keys. */
 export function read(
-  { cluster, consistency }: Surroundings,
+  { cluster, consistency }: RequestContext,
   keys?: readonly Buffer[],
 ): Promise<readonly (Entry | undefined)[]> {
   const wanted = keys === undefined ? {} : { keys: keys.map(text) };
@@ -35,8 +35,8 @@ export function read(
 export const valueOf = (entry: Entry | undefined): Reply =>
   entry === undefined ? null : Buffer.from(entry.value, 'latin1');
 
-/** Where clients find a node, as its note says. */
-export function addressOf({ cluster }: Surroundings, nodeId: number): readonly [string, string] {
+/** A node's client address, taken from its note. */
+export function addressOf({ cluster }: RequestContext, nodeId: number): readonly [string, string] {
   const member = cluster.members?.members.find(({ id }) => id === nodeId);
   const { hostname, port } = new URL(member?.note ?? 'redis://127.0.0.1:0');
   return [hostname, port];

@@ -1,33 +1,30 @@
 import { LIMITS } from '../limits.ts';
 import type { ToService } from '../messages.ts';
 
-/**
- * What is for the service's log and reports alone: nothing that it does depends on when it hears of
- * it.
- */
-export type NewsItem = Extract<ToService, { readonly type: 'event' | 'failover' }>;
+/** A message that only feeds the service's log and reports, so it can be delayed. */
+export type ReportItem = Extract<ToService, { readonly type: 'event' | 'failover' }>;
 
 /**
- * Tells the service the news a moment later, together. When a leader is lost there are many, and
- * each would take both sides' time just when peers and clients wait for them.
+ * Delays and batches reports to the service. A failover produces many, and each would take CPU time
+ * on both sides just when peers and clients are waiting.
  */
-export class News {
+export class DeferredReports {
   readonly #post: (message: ToService) => void;
   readonly #status: () => ToService;
-  #items: NewsItem[] = [];
+  #items: ReportItem[] = [];
   #isStatusDue = false;
   #timer: NodeJS.Timeout | undefined;
 
   /**
-   * @param post tells the service
-   * @param status how the node is now
+   * @param post sends to the service
+   * @param status builds the current status message
    */
   constructor(post: (message: ToService) => void, status: () => ToService) {
     this.#post = post;
     this.#status = status;
   }
 
-  add(item: NewsItem): void {
+  add(item: ReportItem): void {
     this.#items.push(item);
     this.#plan();
   }
@@ -38,8 +35,8 @@ export class News {
     this.#plan();
   }
 
-  /** Tells now what there is. */
-  tell(): void {
+  /** Sends the pending reports now. */
+  flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const items = this.#items;
@@ -50,6 +47,6 @@ export class News {
   }
 
   #plan(): void {
-    this.#timer ??= setTimeout(() => this.tell(), LIMITS.newsMs);
+    this.#timer ??= setTimeout(() => this.flush(), LIMITS.reportDelayMs);
   }
 }

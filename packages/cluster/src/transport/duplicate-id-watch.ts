@@ -1,31 +1,31 @@
 import type { NodeId } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
-import type { Speaker } from './speaker.ts';
+import type { RemotePeer } from './remote-peer.ts';
 
 const CALLERS_KEPT = 16;
-/** It may have died with its machine, and be back: that is seen in a moment. */
+/** The node may have died with its machine and restarted. That becomes clear shortly. */
 const STILL_OPEN = 'an earlier connection of this node is still open';
 
 /**
- * Tells a node that was started again from a second one with the same id. Both come while a
- * connection is open; but of a node that has died without closing it, nothing is heard any more.
- * Two with one id would take the connection from each other again and again, and each would vote:
- * so the second is refused for as long as the first one speaks.
+ * Distinguishes a restarted node from a second node with the same id. Both connect while a
+ * connection is open, but a node that died without closing it stays silent. Two nodes with one id
+ * would keep displacing each other, and both would vote. So the second is refused for as long as
+ * the first keeps sending.
  */
-export class TwinWatch {
-  /** What had been heard of whoever was connected when a run first came in its name. */
+export class DuplicateIdWatch {
+  /** By run: the value of `heard` when that run first tried to connect. */
   readonly #heardBefore = new Map<string, number>();
   #heard = -1;
   #heardMs = 0;
 
   /**
-   * @param present who is connected
-   * @param heard counts what comes from whoever is connected
-   * @returns why `caller` is not let in; undefined: it is
+   * @param present the connected node
+   * @param heard counts the input from the connected node
+   * @returns the reason to refuse `caller`, if any
    */
   refusalOf(
     id: NodeId,
-    { caller, present }: { readonly caller: Speaker; readonly present: Speaker },
+    { caller, present }: { readonly caller: RemotePeer; readonly present: RemotePeer },
     heard: number,
     nowMs: number,
   ): string | undefined {
@@ -35,11 +35,11 @@ export class TwinWatch {
       this.#heard = heard;
       this.#heardMs = nowMs;
     }
-    if (nowMs - this.#heardMs > LIMITS.twinSilentMsMax) return undefined;
+    if (nowMs - this.#heardMs > LIMITS.duplicateSilentMsMax) return undefined;
     if (heard === this.#heardWhenCame(caller.run, heard)) return STILL_OPEN;
     return (
       `two nodes have the id ${id}: the one at ${present.address} is connected, the one at ` +
-      `${caller.address} is not let in. Give each node an id of its own (nodeId, or the file myid)`
+      `${caller.address} is refused. Give each node its own id (nodeId, or the file myid)`
     );
   }
 

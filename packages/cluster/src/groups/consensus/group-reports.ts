@@ -1,5 +1,5 @@
 import type { GroupId } from '@bellwether/storage';
-import type { NewsItem } from '../../channel/news.ts';
+import type { ReportItem } from '../../channel/deferred-reports.ts';
 import { statusOf } from '../../driver/status.ts';
 import { LIMITS } from '../../limits.ts';
 import type { ToService } from '../../messages.ts';
@@ -7,7 +7,7 @@ import { GROUP_LIMITS } from '../limits.ts';
 import type { GroupHost } from './group-host.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
-/** A leader at rest counts no time, so the node's verdict says who is active. */
+/** A quiescent leader gets no ticks, so the node's verdict decides which peers are active. */
 export function groupStatus({ driver, transport }: HostedGroup): ToService {
   const status = statusOf(driver);
   const progress = status.raft.progress.map((peer) => ({
@@ -18,14 +18,14 @@ export function groupStatus({ driver, transport }: HostedGroup): ToService {
 }
 
 /**
- * Reports of groups, a few with each tick: when a node is lost, hundreds have something to tell and
- * something better to do. A group that has not changed reports nothing.
+ * Sends the groups' reports, a few per tick: after a node failure, hundreds have something to
+ * report while elections are more urgent. An unchanged group reports nothing.
  */
-export class GroupNews {
+export class GroupReports {
   readonly #host: GroupHost;
   readonly #post: (group: GroupId, message: ToService) => void;
-  /** In the order in which they are due. */
-  readonly #changed = new Map<GroupId, { readonly dueMs: number; readonly items: NewsItem[] }>();
+  /** Ordered by due time. */
+  readonly #changed = new Map<GroupId, { readonly dueMs: number; readonly items: ReportItem[] }>();
 
   constructor(host: GroupHost, post: (group: GroupId, message: ToService) => void) {
     this.#host = host;
@@ -38,7 +38,7 @@ export class GroupNews {
     this.#changed.set(group, { dueMs, items: [] });
   }
 
-  add(group: GroupId, item: NewsItem): void {
+  add(group: GroupId, item: ReportItem): void {
     this.onChanged(group);
     this.#changed.get(group)?.items.push(item);
   }

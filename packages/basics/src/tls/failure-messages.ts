@@ -1,16 +1,16 @@
 /*
- * What Node.js and OpenSSL say of TLS by codes, as words that name what to change. Why somebody is
- * refused is read at both ends: "this node" is the one that refuses.
+ * Translates the TLS error codes of Node.js and OpenSSL into messages that name the remedy. A
+ * refusal is shown at both ends: "this node" is the one that refuses.
  */
 
-/** Follows "the caller's certificate". The codes are OpenSSL's `X509_V_ERR_...`, without that. */
+/** Each completes "the caller's certificate ...". The keys are OpenSSL's `X509_V_ERR_` suffixes. */
 const CERTIFICATE: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'has a CA whose own certificate has expired: renew that',
   CERT_NOT_YET_VALID: 'is not valid yet: compare the clocks of both machines',
-  CERT_SIGNATURE_FAILURE: 'names a CA that has another key here: trust the one that signed it',
-  CERT_REVOKED: 'was revoked: have another one signed',
+  CERT_SIGNATURE_FAILURE: 'names a CA that has a different key here: trust the one that signed it',
+  CERT_REVOKED: 'was revoked: issue a new one',
   UNABLE_TO_GET_CRL:
-    'has a CA without a revocation list here: give the list of every CA up to a trusted root, or none',
+    'has a CA without a revocation list here: provide the list of every CA up to a trusted root, or none',
   CRL_HAS_EXPIRED:
     "can't be verified, because the revocation list of its CA has expired here: install the current list",
   CRL_NOT_YET_VALID: 'has a CA whose revocation list is not valid yet: compare the clocks',
@@ -27,68 +27,68 @@ const CERTIFICATE: Readonly<Record<string, string>> = {
     'has a trusted CA that is not a root: with revocation lists, trust the root too and add its list',
   // Node.js has no names for OpenSSL's newer codes.
   UNSPECIFIED:
-    'is rejected by OpenSSL, as a rule for a name constraint, a weak key or signature, or an unknown ' +
+    'is rejected by OpenSSL, usually for a name constraint, a weak key or signature, or an unknown ' +
     'critical extension: "openssl verify" names the cause',
 };
 
-/** OpenSSL has several codes for this, by what was presented beside the certificate. */
+/** OpenSSL has several codes for this, depending on the chain that was presented. */
 const UNKNOWN_CA = 'is not signed by a CA that this node trusts: add its CA here';
 
 const UNKNOWN_ROOT_CODES = ['DEPTH_ZERO_SELF_SIGNED_CERT', 'SELF_SIGNED_CERT_IN_CHAIN'];
 const OPEN_CHAIN_CODES = ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', 'UNABLE_TO_VERIFY_LEAF_SIGNATURE'];
 
-/** Whether the code says that no chain leads from a certificate to a trusted CA. */
+/** True if the code means that no chain leads from the certificate to a trusted CA. */
 export const isUnknownAuthority = (code: string): boolean =>
   UNKNOWN_ROOT_CODES.includes(code) || OPEN_CHAIN_CODES.includes(code);
 
-/** Why a certificate isn't trusted. */
-export function certificateMistake(code: string, issuer: string): string {
+/** Explains why a certificate is not trusted. */
+export function describeCertificateFailure(code: string, issuer: string): string {
   if (!isUnknownAuthority(code)) return CERTIFICATE[code] ?? `can't be trusted (${code})`;
   const chain = ', or add the missing intermediate CA to its certificate file';
   return `${UNKNOWN_CA}${OPEN_CHAIN_CODES.includes(code) ? chain : ''} (its issuer is ${issuer})`;
 }
 
-const NO_VERSION = 'no version of TLS in common: this node speaks 1.2 and 1.3';
+const NO_VERSION = 'no TLS version in common: this node supports 1.2 and 1.3';
 const NO_CIPHER = 'no cipher in common: compare the lists of ciphers';
 
-/** Java says no more than this whatever it dislikes, a name for instance. */
-const NOT_TAKEN =
-  "it does not take this node's certificate: that needs the name by which it is called, and a CA " +
+/** Java sends these alerts for any problem, such as a wrong name. */
+const REJECTED =
+  "it rejects this node's certificate, which must cover the dialled name and come from a CA " +
   'that is trusted there';
 
-/** Why a handshake broke off. An alert is what the other side says. */
+/** Explanations of handshake failures. Alerts come from the other side. */
 const HANDSHAKE: Readonly<Record<string, string>> = {
   ERR_SSL_UNSUPPORTED_PROTOCOL: NO_VERSION,
   ALERT_PROTOCOL_VERSION: NO_VERSION,
   ERR_SSL_NO_SHARED_CIPHER: NO_CIPHER,
   ALERT_HANDSHAKE_FAILURE: NO_CIPHER,
-  ALERT_CERTIFICATE_REVOKED: "to it, this node's certificate is revoked",
-  ALERT_UNSUPPORTED_CERTIFICATE: "to it, this node's certificate has the wrong key usage",
+  ALERT_CERTIFICATE_REVOKED: "it reports that this node's certificate is revoked",
+  ALERT_UNSUPPORTED_CERTIFICATE: "it reports that this node's certificate has the wrong key usage",
   ALERT_UNKNOWN_CA: "it does not trust the CA of this node's certificate",
-  ALERT_BAD_CERTIFICATE: NOT_TAKEN,
-  ALERT_CERTIFICATE_UNKNOWN: NOT_TAKEN,
-  ALERT_CERTIFICATE_EXPIRED: "to it, this node's certificate has expired",
-  ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS',
+  ALERT_BAD_CERTIFICATE: REJECTED,
+  ALERT_CERTIFICATE_UNKNOWN: REJECTED,
+  ALERT_CERTIFICATE_EXPIRED: "it reports that this node's certificate has expired",
+  ERR_SSL_WRONG_VERSION_NUMBER: 'it does not use TLS',
 };
 
 /** OpenSSL 3.2 renamed `SSLV3_ALERT_...` to `SSL/TLS_ALERT_...`. */
 const ALERT_PREFIX = /^ERR_SSL_[\w/]+?_ALERT_/;
 
-/** Why a handshake broke off; undefined when that is not a matter of TLS: somebody hung up. */
+/** Explains a failed handshake. Returns undefined if TLS is not the cause, as after a hang-up. */
 export function handshakeMistake({ code = '' }: NodeJS.ErrnoException): string | undefined {
   const words = HANDSHAKE[code.replace(ALERT_PREFIX, 'ALERT_')];
   return words ?? (code.startsWith('ERR_SSL_') ? `the TLS handshake failed (${code})` : undefined);
 }
 
-const LET_IT_ACCEPT = 'let it accept both before it is called by TLS';
+const ACCEPT_BOTH = 'make it accept both TLS and plaintext first';
 
-/** The same for a call: a node without TLS answers in clear, and one of an older build hangs up. */
-export function callMistake(error: NodeJS.ErrnoException): string | undefined {
+/** The same for a dial: a node without TLS answers in plaintext, and an older build hangs up. */
+export function describeDialFailure(error: NodeJS.ErrnoException): string | undefined {
   switch (error.code) {
     case 'ERR_SSL_WRONG_VERSION_NUMBER':
-      return `it answers in clear: ${LET_IT_ACCEPT}`;
+      return `it answers in plaintext: ${ACCEPT_BOTH}`;
     case 'ECONNRESET':
-      return `it hung up when TLS began. If it knows no TLS, ${LET_IT_ACCEPT}; behind a proxy, it may be down`;
+      return `it closed the connection during the TLS handshake. If it has no TLS, ${ACCEPT_BOTH}; behind a proxy, it may be down`;
     default:
       return handshakeMistake(error);
   }

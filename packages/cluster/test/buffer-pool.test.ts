@@ -1,0 +1,39 @@
+import { describe, expect, it } from 'vitest';
+import { LIMITS } from '../src/limits.ts';
+import { isPooled, TravellingBuffers } from '../src/channel/buffer-pool.ts';
+
+const { pooledBytesMin, pooledBytesKept } = LIMITS;
+
+describe('buffers between the threads', () => {
+  it('uses a buffer that has come back again, for anything that fits it', () => {
+    const buffers = new TravellingBuffers();
+    const first = buffers.take(pooledBytesMin + 1);
+    expect(isPooled(first.buffer)).toBe(true);
+    buffers.giveBack([first.buffer as ArrayBuffer]);
+    const second = buffers.take(2 * pooledBytesMin);
+    expect(second.buffer).toBe(first.buffer);
+    expect(second.length).toBe(2 * pooledBytesMin);
+    expect(buffers.take(2 * pooledBytesMin).buffer).not.toBe(first.buffer);
+  });
+
+  it('gives a small batch a buffer of its own, which stays where it goes', () => {
+    const { buffer } = new TravellingBuffers().take(pooledBytesMin);
+    expect(buffer.byteLength).toBe(pooledBytesMin);
+    expect(isPooled(buffer)).toBe(false);
+  });
+
+  it('never gives out one that is too short, whatever has come back', () => {
+    const buffers = new TravellingBuffers();
+    buffers.giveBack([new ArrayBuffer(pooledBytesMin + 1000)]);
+    expect(buffers.take(pooledBytesMin + 2000).length).toBe(pooledBytesMin + 2000);
+  });
+
+  it('keeps no more than a limit', () => {
+    const buffers = new TravellingBuffers();
+    const size = 2 ** 20;
+    for (let i = 0; i <= pooledBytesKept / size; i += 1) {
+      buffers.giveBack([new ArrayBuffer(size)]);
+    }
+    expect(buffers.keptBytes).toBe(pooledBytesKept);
+  });
+});
