@@ -16,7 +16,7 @@ export function checkLinks(root: string): readonly string[] {
       ...sourcesIn(prose).map((link) => ({ ...link, problem: problemOfSource(root, link.target) })),
       ...sourceNamesIn(prose)
         .filter(({ target }) => !isSource(target))
-        .map((link) => ({ ...link, problem: `${link.target}: there is no such file` })),
+        .map((link) => ({ ...link, problem: `${link.target}: no such file` })),
     ];
     return problems.flatMap(({ problem, line }) =>
       problem === undefined ? [] : [`${relative(root, page)}:${line}: ${problem}`],
@@ -57,13 +57,13 @@ function matchesIn(prose: string, pattern: RegExp): readonly Link[] {
 
 function problemOfSource(root: string, path: string): string | undefined {
   const isThere = [root, join(root, 'packages')].some((base) => existsSync(join(base, path)));
-  return isThere ? undefined : `${path}: there is no such file`;
+  return isThere ? undefined : `${path}: no such file`;
 }
 
 function problemOfLink(page: string, target: string): string | undefined {
   const [path = '', anchor] = target.split('#');
   const file = path === '' ? page : resolve(dirname(page), path);
-  if (!existsSync(file)) return `${target}: there is no such file`;
+  if (!existsSync(file)) return `${target}: no such file`;
   if (anchor === undefined) return undefined;
   const text = statSync(file).isDirectory() ? join(file, 'README.md') : file;
   if (anchorsOf(readFileSync(text, 'utf8')).has(anchor)) return undefined;

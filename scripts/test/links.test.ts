@@ -23,10 +23,10 @@ test('what pages point at and is not there is found, with its line', () => {
   writeFileSync(join(root, 'src', 'handlers', 'vote.ts'), '');
   writeFileSync(join(root, 'docs', 'a.md'), page.join('\n'));
   expect(checkLinks(root)).toEqual([
-    'README.md:3: doc: there is no such file',
-    'docs/a.md:6: gone.md: there is no such file',
+    'README.md:3: doc: no such file',
+    'docs/a.md:6: gone.md: no such file',
     'docs/a.md:6: #moved: there is no such heading',
-    'docs/a.md:6: packages/raft/src/a.ts: there is no such file',
-    'docs/a.md:7: commit.ts: there is no such file',
+    'docs/a.md:6: packages/raft/src/a.ts: no such file',
+    'docs/a.md:7: commit.ts: no such file',
   ]);
 });

@@ -5,6 +5,5 @@ const startsNode = args[0] === 'serve' && !startsNothing;
 
 const { run } = startsNode ? await import('./cli/start-node.ts') : await import('./cli/run.ts');
 const exitCode = await run(args);
-// A channel to a parent, a worker or a socket that was left open must not keep a failed start
-// alive.
+// An open IPC channel, worker or socket must not keep the process alive after a failed start.
 process.exit(exitCode);

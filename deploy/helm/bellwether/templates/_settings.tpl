@@ -1,4 +1,4 @@
-{{/* node.yaml without the number of founders: a change of these restarts the pods, and scaling must not. */}}
+{{/* node.yaml without the number of initial members: a change to it restarts the pods, and scaling must not. */}}
 {{- define "bellwether.settings" -}}
 {{- $settings := mergeOverwrite (include "bellwether.ownSettings" . | fromYaml) (deepCopy .Values.configuration) }}
 {{- toYaml $settings }}

@@ -1,4 +1,5 @@
 {{- $settings := include "bellwether.settings" . | fromYaml }}
+{{- /* The deprecated name of initialMembers, because the image may be an older release. */}}
 {{- $_ := set $settings.discovery "founders" (int .Values.replicaCount) }}
 # A Secret, because the settings may have the passwords of sasl.users.
 apiVersion: v1

@@ -16,21 +16,21 @@ export function portArgument(text: string): number {
 
 const SERVER_FORM = /^(?:\[([^\]]+)\]|([^:\s,]+)):(\d{1,5})$/;
 
-/** host:port or an SRV name, with commas between several; an IPv6 address stands in brackets. */
+/** Comma-separated host:port pairs or SRV names. IPv6 addresses need brackets. */
 export function serversArgument(text: string): readonly Server[] {
   return text.split(',').map((server) => {
-    // Its records have the ports.
+    // The SRV records supply the ports.
     if (isServiceName(server.trim())) return { host: server.trim(), port: 0 };
     const match = SERVER_FORM.exec(server.trim());
     const host = match?.[1] ?? match?.[2];
     if (host === undefined) {
-      throw new InvalidArgumentError('Write host:port, with commas between several.');
+      throw new InvalidArgumentError('Use host:port, separated by commas.');
     }
     return { host, port: portArgument(match?.[3] ?? '') };
   });
 }
 
-/** One of a few words, in any case. */
+/** An option with fixed choices, matched case-insensitively. */
 export function choiceOption(
   flags: string,
   description: string,
@@ -52,9 +52,9 @@ export function memberIdArgument(text: string): number {
   return wholeArgument(text, 0, NODE_ID_MAX);
 }
 
-/** host:port of one node, as it was written. */
+/** Validates one host:port and returns it unchanged. */
 export function peerAddressArgument(text: string): string {
-  if (!SERVER_FORM.test(text)) throw new InvalidArgumentError('Write host:port.');
+  if (!SERVER_FORM.test(text)) throw new InvalidArgumentError('Use host:port.');
   serversArgument(text);
   return text;
 }

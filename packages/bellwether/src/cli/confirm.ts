@@ -5,14 +5,14 @@ import { UserError } from '../common/user-error.ts';
 export const UNCHANGED = 'Nothing was changed.';
 
 /**
- * Asks the person at the terminal.
+ * Asks for confirmation on the terminal.
  *
- * @param action completes "say --yes to ..."
+ * @param action completes "add --yes to ..."
  * @throws UserError unless the answer is "yes"
  */
 export async function confirm(action: string, { json }: { readonly json: boolean }): Promise<void> {
   if (json || !process.stdin.isTTY) {
-    throw new UserError(`say --yes to ${action}. ${UNCHANGED}`, EXIT_USAGE);
+    throw new UserError(`add --yes to ${action}. ${UNCHANGED}`, EXIT_USAGE);
   }
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const answer = await new Promise<string>((resolve) => {

@@ -1,4 +1,4 @@
-/** How each command is used, by its name: for its help, and for docs/reference/commands.md. */
+/** One example for each command, shown in its help and in docs/reference/commands.md. */
 export const EXAMPLES: Readonly<Record<string, string>> = {
   dev: 'bellwether dev --nodes 5 --restart',
   serve: 'bellwether serve /etc/bellwether.yaml',

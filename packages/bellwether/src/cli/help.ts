@@ -1,7 +1,7 @@
 import type { Command, Help, Option } from 'commander';
 import { EXAMPLES } from './examples.ts';
 
-/** Defaults as one would type them, and only those that say something. */
+/** Shows choices and defaults as the user would type them. */
 const HELP_FORMAT: Partial<Help> = {
   optionDescription({ description, argChoices, envVar, ...option }: Option): string {
     const notes = [
@@ -15,17 +15,17 @@ const HELP_FORMAT: Partial<Help> = {
 
 type Default = Pick<Option, 'defaultValue' | 'defaultValueDescription'>;
 
-/** Only what can be typed: nobody has to be told that a flag is off when it is not given. */
+/** Omits boolean defaults: a flag is obviously off unless it is given. */
 function defaultNote({ defaultValue, defaultValueDescription }: Default): readonly string[] {
   const text: unknown = defaultValueDescription ?? defaultValue;
   return typeof text === 'string' || typeof text === 'number' ? [`default: ${text}`] : [];
 }
 
-/** How the help of a command and of all below it looks, and what is said of wrong arguments. */
+/** Applies the help format, the example and the usage hint to a command and its subcommands. */
 export function finishHelp(command: Command, path: readonly string[] = []): void {
   command
     .configureHelp(HELP_FORMAT)
-    .showHelpAfterError(`(${['bellwether', ...path].join(' ')} --help tells more)`);
+    .showHelpAfterError(`(see ${['bellwether', ...path].join(' ')} --help)`);
   const example = EXAMPLES[path.join(' ')];
   if (example !== undefined) command.addHelpText('after', `\nExample:\n  ${example}\n`);
   for (const each of command.commands) finishHelp(each, [...path, each.name()]);

@@ -4,14 +4,14 @@ import { packageVersion } from '../common/release.ts';
 import { UserError } from '../common/user-error.ts';
 import { ConfigError } from '../config/findings.ts';
 
-/** What commander says of any wrong argument, unless a command has a code of its own. */
+/** Commander's exit code for an invalid argument, unless the command sets its own. */
 const COMMANDER_FAILED = 1;
 
 /** The program without its commands. */
 export function bareProgram(): Command {
   return new Command('bellwether')
     .description("A highly available single-leader cluster that speaks ZooKeeper's protocol.")
-    .option('--debug', 'show the stack of an error')
+    .option('--debug', 'show stack traces of errors')
     .version(packageVersion(), '-V, --version', 'print the version')
     .exitOverride();
 }
@@ -31,10 +31,10 @@ export async function runProgram(
     exitCode = code;
   });
   try {
-    await program.parseAsync(withoutVainHelp(program, args), { from: 'user' });
+    await program.parseAsync(withoutUnknownCommandHelp(program, args), { from: 'user' });
     return exitCode;
   } catch (error) {
-    // commander has said already what was wrong; its code 0 stands for help and version.
+    // Commander has already printed the error. It uses code 0 for help and version.
     if (error instanceof CommanderError) {
       return error.exitCode === COMMANDER_FAILED ? EXIT_USAGE : error.exitCode;
     }
@@ -43,11 +43,8 @@ export async function runProgram(
   }
 }
 
-/**
- * There is no help for a command that does not exist: commander would show that of the program, and
- * succeed.
- */
-function withoutVainHelp({ commands }: Command, args: readonly string[]): string[] {
+/** Drops --help after an unknown command; commander would print the program's help and succeed. */
+function withoutUnknownCommandHelp({ commands }: Command, args: readonly string[]): string[] {
   const [name = '-'] = args;
   const isKnown =
     name.startsWith('-') || ['help', ...commands.map((one) => one.name())].includes(name);

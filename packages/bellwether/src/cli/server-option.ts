@@ -8,24 +8,23 @@ import type { TlsFlags } from '../remote/tls-flags.ts';
 import { serversArgument } from './arguments.ts';
 import { withServiceTargets } from './service-servers.ts';
 
-/** Set once, it spares `--server` in every command. */
+/** The default for `--server` in every command. */
 export const SERVER_VARIABLE = 'BELLWETHER_SERVER';
 
 const SERVER_DEFAULT: Server = { host: '127.0.0.1', port: CLIENT_PORT_DEFAULT };
 
-/** What `--server` of any command comes to. */
 export interface ServerOptions {
   readonly server: readonly Server[];
 }
 
-/** `--server HOST:PORT,...`: how every command is told where the cluster is. */
-export function serverOption(what = 'servers to ask'): Option {
+/** `--server HOST:PORT,...`, with the local node as its default. */
+export function serverOption(what = 'servers to contact'): Option {
   return serversOption(what).default([SERVER_DEFAULT], nameOf(SERVER_DEFAULT));
 }
 
-/** The same for a command that must be given all of them, so that no default will do. */
+/** `--server` without a default, for commands that need the address of every node. */
 export function everyServerOption(): Option {
-  return serversOption('every node').makeOptionMandatory();
+  return serversOption('all nodes of the cluster').makeOptionMandatory();
 }
 
 function serversOption(what: string): Option {
@@ -38,21 +37,19 @@ export const TLS_GROUP = 'Options for TLS:';
 
 export function tlsOptions(): readonly Option[] {
   return [
-    new Option('--tls', `connect by TLS, and trust public authorities (env: ${TLS_VARIABLE}=1)`),
-    new Option('--ca <file>', 'connect by TLS, and trust this authority (PEM)').env(
-      'BELLWETHER_TLS_CA',
-    ),
-    new Option('--cert <file>', 'connect by TLS, with this certificate (PEM)').env(
+    new Option('--tls', `connect over TLS and trust public CAs (env: ${TLS_VARIABLE}=1)`),
+    new Option('--ca <file>', 'connect over TLS and trust this CA (PEM)').env('BELLWETHER_TLS_CA'),
+    new Option('--cert <file>', 'connect over TLS with this client certificate (PEM)').env(
       'BELLWETHER_TLS_CERT',
     ),
     new Option(
       '--key <file>',
-      `key of --cert, if it is in another file; ${PASSPHRASE_VARIABLE} unlocks it`,
+      `private key for --cert, if in a separate file; ${PASSPHRASE_VARIABLE} unlocks it`,
     ).env('BELLWETHER_TLS_KEY'),
   ].map((option) => option.helpGroup(TLS_GROUP));
 }
 
-/** Gives every command with `--server` the options for TLS, applies them, and looks up SRV names. */
+/** Adds the TLS options to every command with `--server`, applies them, and resolves SRV names. */
 export function addTls(program: Command): void {
   for (const command of program.commands) {
     addTls(command);
@@ -65,9 +62,9 @@ export function addTls(program: Command): void {
 async function useServices(_: Command, command: Command): Promise<void> {
   const { server, ifRunning } = command.opts<Partial<ServerOptions> & { ifRunning?: true }>();
   if (server === undefined) return;
-  const servers = await withServiceTargets(server, ifRunning ? 'nobody' : 'mistake').catch(
+  const servers = await withServiceTargets(server, ifRunning ? 'empty' : 'error').catch(
     (error: Error) => {
-      // Monitoring must not take a cluster that can't be found for one that works.
+      // Monitoring must see a cluster that cannot be found as down.
       throw new UserError(
         error.message,
         command.name() === 'health' ? HEALTH_EXIT_CODES.down : EXIT_FAILED,
@@ -81,7 +78,7 @@ async function useTls(_: Command, command: Command): Promise<void> {
   const { server, ...flags } = command.opts<ServerOptions & TlsFlags>();
   const { tls, ca, cert, key } = flags;
   if ((tls ?? ca ?? cert ?? key ?? process.env[TLS_VARIABLE]) === undefined) return;
-  // With --if-running before an installation there are no keys yet, either.
+  // With --if-running before the first installation, the keys do not exist yet.
   if (server.length === 0) return;
   const { tlsFrom } = await import('../remote/tls-flags.ts');
   try {

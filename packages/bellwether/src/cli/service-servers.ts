@@ -1,23 +1,23 @@
 import { isServiceName, isUnknownName, lookUpService } from '@bellwether/basics';
 import { nameOf, type Server } from '../remote/ask-word.ts';
 
-/** The SRV name that each list of targets came from, by `keyOf` the list. */
+/** The SRV name from which each list of targets was resolved, keyed by `keyOf`. */
 const services = new Map<string, string>();
 const keyOf = (servers: readonly Server[]): string => servers.map(nameOf).join(',');
 
 /**
- * The servers, with the targets of each SRV name in its place.
+ * Replaces each SRV name with its targets.
  *
- * @param unknown what a name without records is
+ * @param unknown how to treat a name without records
  */
 export async function withServiceTargets(
   servers: readonly Server[],
-  unknown: 'mistake' | 'nobody',
+  unknown: 'error' | 'empty',
 ): Promise<readonly Server[]> {
   const lists = servers.map(async (server) => {
     if (!isServiceName(server.host)) return [server];
     const records = await lookUpService(server.host).catch((error: unknown) => {
-      if (unknown === 'nobody' && isUnknownName(error)) return [];
+      if (unknown === 'empty' && isUnknownName(error)) return [];
       throw error;
     });
     const targets = records.map(({ host, port }) => ({ host, port }));
@@ -27,7 +27,9 @@ export async function withServiceTargets(
   return (await Promise.all(lists)).flat();
 }
 
-/** For a client: the SRV name where these are its targets, so that `watch` and `shell` follow its records. */
+/**
+ * Returns the SRV name if these are its targets, so that `watch` and `shell` follow DNS changes.
+ */
 export function connectStringOf(servers: readonly Server[]): string {
   return services.get(keyOf(servers)) ?? keyOf(servers);
 }

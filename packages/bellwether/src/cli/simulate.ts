@@ -6,13 +6,12 @@ import { UserError } from '../common/user-error.ts';
 const SIMULATOR = '@bellwether/simulator';
 
 /**
- * Runs the simulator's own command, where it is installed: what the server is tested with is no
- * part of the server.
+ * Runs the simulator's command. It is a separate package, since a server does not need it.
  *
- * @param args handed on as they are
- * @param places files from which the package is looked for, one after the other
+ * @param args passed on unchanged
+ * @param places files from which to resolve the package, in order
  * @returns the simulator's exit code
- * @throws UserError when it is not installed
+ * @throws UserError if it is not installed
  */
 export function simulate(
   args: readonly string[],
@@ -21,13 +20,13 @@ export function simulate(
   const command = places.map(commandSeenFrom).find((found) => found !== undefined);
   if (command === undefined) {
     throw new UserError(
-      `The simulator is a package of its own and is not installed: npm install --save-dev ${SIMULATOR}`,
+      `The simulator is a separate package and is not installed: npm install --save-dev ${SIMULATOR}`,
     );
   }
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [command, ...args], { stdio: 'inherit' });
     child.once('error', reject);
-    // Ctrl-C reaches both; a signal for this process alone is for both, too.
+    // Ctrl-C reaches both processes, but SIGTERM has to be forwarded.
     const end = (signal: NodeJS.Signals): void => void child.kill(signal);
     process.once('SIGTERM', end);
     child.once('close', (code) => {

@@ -6,18 +6,17 @@ import { clientLogins, type LoginOptions } from '../remote/login.ts';
 import { noAnswerBecause } from '../remote/no-answer.ts';
 import { connectStringOf } from './service-servers.ts';
 
-/** What a command says of its client. */
 export interface ClientOptions extends LoginOptions {
   readonly server: readonly Server[];
-  /** For each request, milliseconds. */
+  /** Timeout of each request, in milliseconds. */
   readonly timeout: number;
 }
 
 /**
- * Does some work with a client of the cluster, and closes it.
+ * Runs `work` with a connected client, then closes the client.
  *
- * @param explain whole sentences for errors that mean something of their own to the command
- * @throws UserError with what went wrong and what to do about it
+ * @param explain supplies command-specific error messages
+ * @throws UserError with the cause and the remedy
  */
 export async function withClient<T>(
   options: ClientOptions,
@@ -42,7 +41,7 @@ export async function withClient<T>(
   }
 }
 
-/** Rejects when no server takes this client, and trying again does not help; else it never ends. */
+/** Rejects on a TLS failure, which retries cannot fix. Otherwise it never settles. */
 function refusedForGood(client: Client, timeoutMs: number): Promise<never> {
   return new Promise((_, reject) => {
     client.connected({ timeoutMs }).catch((error: unknown) => {
@@ -51,7 +50,7 @@ function refusedForGood(client: Client, timeoutMs: number): Promise<never> {
   });
 }
 
-/** Undefined where the client's own words do. */
+/** Returns undefined if the client's own message is good enough. */
 function adviceOn(
   error: Error,
   { auth, sasl, server, timeout }: ClientOptions,
@@ -62,17 +61,17 @@ function adviceOn(
   if (isClientError(error, 'authFailed') || isClientError(error.cause, 'authFailed')) {
     return sasl
       ? `the SASL login of "${userIn(sasl)}" failed (authFailed): check the user and the password`
-      : 'the servers take no users with passwords (authFailed): leave out --auth, or use --sasl';
+      : 'the servers do not accept digest logins (authFailed): omit --auth, or use --sasl';
   }
   if (isClientError(error, 'noAuth')) {
     const login = auth ?? sasl;
     return login === undefined
-      ? 'not allowed to everybody (noAuth): log in with --auth user:password, or with --sasl'
-      : `wrong user or password (noAuth), or "${userIn(login)}" may not do that`;
+      ? 'permission denied (noAuth): log in with --auth user:password, or with --sasl'
+      : `wrong user or password (noAuth), or "${userIn(login)}" lacks permission`;
   }
   if (isClientError(error, 'operationTimeout', 'requestTimeout', 'connectionLoss')) {
     const servers = server.map(nameOf).join(', ');
-    return `no answer from ${servers} in ${timeout} ms: "bellwether health" tells how they are`;
+    return `no answer from ${servers} in ${timeout} ms: check them with "bellwether health"`;
   }
   return undefined;
 }

@@ -1,4 +1,4 @@
-/** A programmer's error: stays on in production, because going on would be worse. */
+/** Checks for a programmer's error. Stays on in production, because continuing would be worse. */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${what}`);
 }

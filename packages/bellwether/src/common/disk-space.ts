@@ -10,7 +10,7 @@ export const spaceIn = ({ bsize, bavail, blocks }: StatsFs): DiskSpace => ({
   totalBytes: blocks * bsize,
 });
 
-/** Of the file system that holds the directory; undefined if the system does not say. */
+/** Space on the directory's file system; undefined if it cannot be determined. */
 export function diskSpaceOf(directory: string): DiskSpace | undefined {
   try {
     return spaceIn(statfsSync(directory));
@@ -19,7 +19,7 @@ export function diskSpaceOf(directory: string): DiskSpace | undefined {
   }
 }
 
-/** The disks of a node: `data`, and `log` where the log has a directory of its own. */
+/** Space on a node's disks: `data`, and `log` if the log has its own directory. */
 export function disksOf(settings: { dataDir: string; dataLogDir?: string | undefined }) {
   const { dataDir, dataLogDir } = settings;
   return { data: diskSpaceOf(dataDir), log: dataLogDir ? diskSpaceOf(dataLogDir) : undefined };

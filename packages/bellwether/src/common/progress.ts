@@ -1,6 +1,6 @@
-/** Is told how far a long work is. */
+/** Receives the progress of a long operation. */
 export interface Progress {
-  /** Something else begins, of so many bytes. */
+  /** Starts a new phase that processes `bytes` bytes. */
   begin(what: string, bytes: number): void;
   add(bytes: number): void;
 }
@@ -8,7 +8,9 @@ export interface Progress {
 const SHOWN_EVERY_MS = 200;
 const MEBIBYTE = 2 ** 20;
 
-/** One line on standard error that is written over; where that is no terminal, a line every few seconds. */
+/**
+ * Shows progress on standard error: one updating line on a terminal, else a line every few seconds.
+ */
 export class ProgressLine implements Progress {
   readonly #out: NodeJS.WriteStream;
   #what = '';
@@ -35,7 +37,7 @@ export class ProgressLine implements Progress {
     this.#show();
   }
 
-  /** Makes room for what is said next. */
+  /** Clears the line for the next output. */
   end(): void {
     if (this.#isShown && this.#out.isTTY) this.#out.write('\r\u001B[K');
     this.#isShown = false;

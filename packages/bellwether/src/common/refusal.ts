@@ -1,6 +1,6 @@
 import { UserError } from './user-error.ts';
 
-/** Why somebody does not get what was asked for, in words that help. */
+/** A rejected request, with an HTTP status and a message for the caller. */
 export class Refusal extends Error {
   readonly httpStatus: number;
 
@@ -10,7 +10,7 @@ export class Refusal extends Error {
   }
 }
 
-/** What went wrong, as a person can use it. */
+/** Converts any error to a Refusal. */
 export function refusalFrom(error: unknown): Refusal {
   if (error instanceof Refusal) return error;
   if (error instanceof UserError) return new Refusal(409, error.message);

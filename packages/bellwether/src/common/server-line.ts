@@ -1,38 +1,38 @@
 import { isHost, type ListenConfig, PORT_MAX } from './addresses.ts';
 
-/** What a `server.N` line says. */
+/** A parsed `server.N` line. */
 export interface ZooServer {
   readonly host: string;
   /** The quorum port: the one that other nodes connect to. */
   readonly port: number;
-  /** Where ZooKeeper elects; nothing listens there. */
+  /** ZooKeeper's election port, which Bellwether does not open. */
   readonly electionPort: number;
   readonly role: 'voter' | 'learner';
-  /** Behind the semicolon; undefined when there is none. */
+  /** The part after the semicolon; undefined if absent. */
   readonly clientAddress: string | undefined;
   readonly clientPort: number | undefined;
-  /** Behind a second semicolon, as ZooKeeper 3.10 has it: where clients come by TLS. */
+  /** The TLS client address, after a second semicolon (ZooKeeper 3.10). */
   readonly secureClient: ListenConfig | undefined;
   /** Further addresses of the same node, which are not used. */
   readonly otherAddresses: readonly string[];
 }
 
-/** What is wrong with a line, to be read after `server.N=...: `. */
-export interface ZooServerMistake {
+/** A syntax error, worded to follow `server.N=...: `. */
+export interface ZooServerError {
   readonly mistake: string;
 }
 
-const FORM = 'write host:port:port[:role][;[address:]clientPort]';
+const FORM = 'use host:port:port[:role][;[address:]clientPort]';
 const ROLES: Readonly<Record<string, ZooServer['role']>> = {
   participant: 'voter',
   observer: 'learner',
 };
 
 /**
- * Reads `host:quorumPort:electionPort[:role][;[clientAddress:]clientPort]`, where several
- * `host:...:...` may stand between bars and IPv6 addresses stand in brackets.
+ * Parses `host:quorumPort:electionPort[:role][;[clientAddress:]clientPort]`. Several addresses may
+ * be separated by `|`. IPv6 addresses need brackets.
  */
-export function readZooServer(value: string): ZooServer | ZooServerMistake {
+export function readZooServer(value: string): ZooServer | ZooServerError {
   const [servers = '', client, secure, ...more] = value.split(';');
   if (more.length > 0) return { mistake: `there are too many semicolons; ${FORM}` };
   const addresses = servers.split('|').map((address) => address.trim());
@@ -41,7 +41,7 @@ export function readZooServer(value: string): ZooServer | ZooServerMistake {
   if (mistake) return mistake;
   const first = parsed.find((address) => 'host' in address);
   const isEmpty = (part: string | undefined): boolean => part === undefined || part.trim() === '';
-  // `;;1237` has a port for TLS alone.
+  // `;;1237` has only a TLS port.
   const hasClient = secure === undefined ? client !== undefined : !isEmpty(client);
   const clientPart = hasClient ? readClient(client ?? '') : NO_CLIENT;
   const securePart = isEmpty(secure) ? NO_CLIENT : readClient(secure ?? '');
@@ -53,25 +53,27 @@ export function readZooServer(value: string): ZooServer | ZooServerMistake {
   return { ...first, ...clientPart, secureClient, otherAddresses: addresses.slice(1) };
 }
 
-/** More colons than host:port:port:role has, between what an IPv6 address is made of. */
+/**
+ * Matches an IPv6 address without brackets: hex groups with more colons than host:port:port:role.
+ */
 const UNBRACKETED = /^[\da-f]{0,4}:([\da-f]{0,4}:){3,}/i;
 
 type ServerAddress = Pick<ZooServer, 'host' | 'port' | 'electionPort' | 'role'>;
 
-function readAddress(text: string): ServerAddress | ZooServerMistake {
+function readAddress(text: string): ServerAddress | ZooServerError {
   const [host = '', port, electionPort, roleName, ...more] = splitAtColons(text);
   if (UNBRACKETED.test(text)) {
-    return { mistake: `an IPv6 address has to stand in brackets, as [2001:db8::1]; ${FORM}` };
+    return { mistake: `an IPv6 address needs brackets, as in [2001:db8::1]; ${FORM}` };
   }
   if (!isHost(host)) return { mistake: `"${host}" is not a host name or address; ${FORM}` };
   if (port === undefined || electionPort === undefined || more.length > 0) {
-    return { mistake: `"${text}" does not have the right number of parts; ${FORM}` };
+    return { mistake: `"${text}" has the wrong number of parts; ${FORM}` };
   }
   for (const digits of [port, electionPort]) {
     if (!isPort(digits, 1)) return { mistake: `"${digits}" is not a port (1 to ${PORT_MAX})` };
   }
   const role = ROLES[(roleName ?? 'participant').toLowerCase()];
-  if (!role) return { mistake: `"${roleName}" is not a role; write participant or observer` };
+  if (!role) return { mistake: `"${roleName}" is not a role; use participant or observer` };
   return { host, port: Number(port), electionPort: Number(electionPort), role };
 }
 
@@ -79,20 +81,20 @@ type ClientPart = Pick<ZooServer, 'clientAddress' | 'clientPort'>;
 
 const NO_CLIENT: ClientPart = { clientAddress: undefined, clientPort: undefined };
 
-function readClient(text: string): ClientPart | ZooServerMistake {
+function readClient(text: string): ClientPart | ZooServerError {
   const parts = splitAtColons(text.trim());
   const port = parts.at(-1) ?? '';
   const address = parts.length > 1 ? parts[0] : undefined;
   if (parts.length > 2 || !isPort(port, 0)) {
-    return { mistake: `";${text}" is not a client port; write ;2181 or ;address:2181` };
+    return { mistake: `";${text}" is not a client port; use ;2181 or ;address:2181` };
   }
   if (address !== undefined && !isHost(address)) {
-    return { mistake: `"${address}" is not an address for clients` };
+    return { mistake: `"${address}" is not a valid client address` };
   }
   return { clientAddress: address, clientPort: Number(port) };
 }
 
-/** Parts between colons; colons within brackets belong to an IPv6 address, whose brackets go. */
+/** Splits at colons outside brackets, and strips the brackets of IPv6 addresses. */
 function splitAtColons(text: string): string[] {
   const parts = text.match(/\[[^\]]*\]|[^:]+|(?<=:)(?=:|$)/g) ?? [];
   return parts.map((part) => part.replace(/^\[(.*)\]$/, '$1').trim());

@@ -4,15 +4,15 @@ import { readFileSync } from 'node:fs';
 const SAMPLE_BYTES = 1_024;
 
 /**
- * A settings file as text with line feeds, however an editor, a shell or Windows has saved it.
+ * Reads a configuration file in any common encoding, and normalizes its line endings.
  *
- * @throws what the file system says when it can't be read
+ * @throws the file system's error
  */
 export function readSettingsFile(path: string): string {
   return decodeSettings(readFileSync(path));
 }
 
-/** UTF-8, UTF-16 with and without a mark, or else Latin-1. */
+/** Decodes UTF-8, UTF-16 with or without a byte order mark, or else Latin-1. */
 export function decodeSettings(bytes: Buffer): string {
   const text = textOf(bytes)
     .replace(/^\uFEFF/, '')
@@ -20,12 +20,12 @@ export function decodeSettings(bytes: Buffer): string {
   return text.endsWith(DOS_END) ? text.slice(0, -1) : text;
 }
 
-/** What DOS put behind a text. */
+/** The DOS end-of-file marker. */
 const DOS_END = '\u001A';
 
 function textOf(bytes: Buffer): string {
   const order = byteOrderOf(bytes);
-  // An odd byte at the end is of no character.
+  // Drop a trailing odd byte, which cannot be part of a UTF-16 character.
   const whole = bytes.subarray(0, bytes.length - (bytes.length % 2));
   if (order === 'little') return whole.toString('utf16le');
   if (order === 'big') return Buffer.from(whole).swap16().toString('utf16le');
@@ -35,7 +35,7 @@ function textOf(bytes: Buffer): string {
 const UTF_8_CHARACTER =
   /[\u00C2-\u00DF][\u0080-\u00BF]|[\u00E0-\u00EF][\u0080-\u00BF]{2}|[\u00F0-\u00F4][\u0080-\u00BF]{3}|[\u0080-\u00FF]/g;
 
-/** Latin-1, or UTF-8 that somebody has added to without minding it. */
+/** Decodes Latin-1, or a mix of UTF-8 and Latin-1 left by different editors. */
 function decodeMixed(bytes: Buffer): string {
   const latin1 = new TextDecoder('windows-1252');
   return bytes.toString('latin1').replace(UTF_8_CHARACTER, (character) => {
@@ -45,8 +45,8 @@ function decodeMixed(bytes: Buffer): string {
 }
 
 /**
- * The byte order of UTF-16; undefined when it is something else. Settings are mostly ASCII, so
- * every other byte is 0.
+ * Detects the byte order of UTF-16; undefined for other encodings. Configuration files are mostly
+ * ASCII, so in UTF-16 every other byte is 0.
  */
 function byteOrderOf(bytes: Buffer): 'little' | 'big' | undefined {
   const mark = bytes.length < 2 ? 0 : bytes.readUInt16BE(0);

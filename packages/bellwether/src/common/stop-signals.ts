@@ -2,20 +2,17 @@ import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { exitWithoutTerminal } from '@bellwether/cluster/internal';
 
-/**
- * The part of the flags of open(2) that says how a file was opened, and its value for writing only.
- */
+/** O_ACCMODE and O_WRONLY from open(2). */
 const ACCESS_MODE = 3;
 const WRITE_ONLY = 1;
 /** SIGHUP is signal 1, the lowest bit of a mask. */
 const HANGUP_MASK = 1;
 
 /**
- * Calls `onSignal` for each signal that asks a process to end: SIGINT, SIGTERM, and SIGHUP, which
- * comes when the terminal goes. That one may come twice, from the shell and from the kernel, and
- * counts once. A process that was started with nohup takes no notice of it.
+ * Calls `onSignal` for SIGINT, SIGTERM and SIGHUP. When a terminal closes, SIGHUP may arrive twice,
+ * from the shell and from the kernel, but counts once. Under nohup it is ignored.
  *
- * @returns ends that
+ * @returns a function that removes the handlers
  */
 export function onStopSignals(onSignal: (signal: NodeJS.Signals) => void): () => void {
   let staysOnHangup = outlivesTerminal();
@@ -29,20 +26,16 @@ export function onStopSignals(onSignal: (signal: NodeJS.Signals) => void): () =>
     void process.off('SIGINT', onSignal).off('SIGTERM', onSignal).off('SIGHUP', onHangup);
 }
 
-/**
- * A terminal or a reader of the log that is gone is no reason for a server to end: what it says
- * then is lost.
- */
+/** Keeps the server running when its terminal or log reader goes away. Later output is lost. */
 export function outliveReaders(): void {
   exitWithoutTerminal();
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 }
 
 /**
- * Whether this process was started with nohup, or by a script that was. nohup has SIGHUP ignored,
- * but Node.js sets all signals back when it starts. So it is told by what else there is: the shell
- * names the program that it started, nohup puts something unreadable in the place of a terminal,
- * and a script ignores SIGHUP too.
+ * Detects whether this process runs under nohup, directly or through a script. nohup ignores
+ * SIGHUP, but Node.js resets all signals at startup, so this uses other evidence: the shell's `_`
+ * variable, the write-only standard input that nohup installs, and a parent that ignores SIGHUP.
  */
 function outlivesTerminal(): boolean {
   if (basename(process.env['_'] ?? '') === 'nohup') return true;
@@ -53,7 +46,7 @@ function outlivesTerminal(): boolean {
   return (ignoredByParent & HANGUP_MASK) !== 0;
 }
 
-/** 0 where there is no such file, as on systems other than Linux. */
+/** Returns 0 if the file does not exist, as on systems other than Linux. */
 function valueIn(file: string, pattern: RegExp, radix: number): number {
   try {
     return parseInt(pattern.exec(readFileSync(file, 'utf8'))?.[1] ?? '0', radix);

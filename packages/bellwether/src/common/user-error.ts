@@ -1,7 +1,7 @@
-/** 1: it could not be done. 2: it was asked for wrongly (arguments, configuration). */
+/** 1: the command failed. 2: invalid arguments or configuration. */
 export type FailureCode = 1 | 2;
 
-/** What a person can understand and correct: shown as its message alone, without a stack. */
+/** An error that the user can correct. Only its message is shown, without a stack trace. */
 export class UserError extends Error {
   override readonly name = 'UserError';
   readonly exitCode: FailureCode;

@@ -3,7 +3,7 @@ import { withDefaults } from '@bellwether/basics';
 import type { ServerConfig } from '../zookeeper/server-config.ts';
 import { BACKUPS_DEFAULT } from './defaults.ts';
 import type { Findings } from './findings.ts';
-import { pathSlip } from './slips.ts';
+import { pathAdvice } from './common-errors.ts';
 import type { ZooSettings } from './zoo-cfg/zoo-settings.ts';
 
 const YEAR_MS = 365 * 86_400_000;
@@ -54,7 +54,8 @@ function readDirectory(settings: ZooSettings, findings: Findings): string | unde
     if (given) findings.error(given.place, `${key} is missing`, `add ${key}=/path/of/a/directory`);
     return undefined;
   }
-  const slip = pathSlip(directory.value);
-  if (slip !== undefined) findings.error(directory.place, `${key} is "${directory.value}"`, slip);
+  const advice = pathAdvice(directory.value);
+  if (advice !== undefined)
+    findings.error(directory.place, `${key} is "${directory.value}"`, advice);
   return directory.value;
 }

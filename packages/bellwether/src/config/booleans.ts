@@ -9,14 +9,12 @@ const WORDS: Readonly<Record<string, boolean>> = {
   '0': false,
 };
 
-/**
- * What people and templates write for true and false, in any case; undefined when it is neither.
- */
+/** Parses common spellings of true and false, case-insensitively; undefined for anything else. */
 export function booleanIn(text: string): boolean | undefined {
   return Object.hasOwn(WORDS, text.toLowerCase()) ? WORDS[text.toLowerCase()] : undefined;
 }
 
-/** Whether a value switches its key off, or is none. */
+/** True if a value is false or empty. */
 export function isOff(text: string): boolean {
   return text === '' || booleanIn(text) === false;
 }

@@ -1,4 +1,4 @@
-/* Finds what would fail when a node uses its keys and certificates; for `serve --check`. */
+/* A problem with a node's keys or certificates, found by `serve --check`. */
 import { X509Certificate } from 'node:crypto';
 import {
   allowsUsage,
@@ -77,9 +77,9 @@ async function checkAsOwnClient(material: KeyMaterial, { security, discovery }: 
   return [finding(severity, files, `${who} cannot query the nodes, because ${refusal.reason}`)];
 }
 
-/** Settings are often checked on a machine that does not have the keys, or may not read them. */
+/** Only a warning if unreadable: configurations are often checked on a machine without the keys. */
 function unusableFile({ file, what, advice }: KeyFileError): KeyFinding {
-  const isElsewhere = what.startsWith("it can't be read");
+  const isElsewhere = what.startsWith('cannot be read');
   return { severity: isElsewhere ? 'warning' : 'error', file, what, advice };
 }
 
@@ -95,7 +95,10 @@ function checkExpiry({ certificates }: LoadedKeys) {
   );
 }
 
-/** With one revocation list, OpenSSL requires a root above every CA, and a list of each. */
+/**
+ * Once there is any revocation list, OpenSSL requires a root above every CA, and a list from each
+ * CA.
+ */
 function checkLists({ ca, crl }: KeyMaterial, files: KeyFiles): readonly KeyFinding[] {
   if (crl.length === 0) return [];
   const file = files.trustStore?.path ?? '';
@@ -138,7 +141,7 @@ async function checkServer(material: KeyMaterial, { files, ciphers }: TlsConfig)
       "this node's certificate is not valid yet: compare the clocks of both machines",
   ];
   const errors = reasons.flatMap((each) => (each === false ? [] : finding('error', files, each)));
-  // The names of TLS 1.3's ciphers begin with TLS_: a list of those alone turns 1.2 off on purpose.
+  // TLS 1.3 cipher names begin with TLS_. A list of only those disables TLS 1.2 on purpose.
   const namesOlderCiphers = ciphers?.split(':').some((name) => !name.startsWith('TLS_')) ?? false;
   if (errors.length > 0 || !namesOlderCiphers) return errors;
   const older = await trialHandshake(material, { ciphers, maxVersion: 'TLSv1.2' });
@@ -152,7 +155,7 @@ const NO_OLDER_CIPHER =
 const noHandshake = (failure: string): string =>
   `no TLS handshake succeeds with this key and these ciphers: ${failure}`;
 
-/** The other nodes are taken to have the same trust store and settings. */
+/** Assumes that the other nodes have the same trust store and settings. */
 async function checkPeer(material: KeyMaterial, peers: PeerTlsConfig, config: NodeConfig) {
   const { files, ciphers, checkNames } = peers;
   const own = new X509Certificate(material.cert ?? '');
@@ -171,7 +174,7 @@ async function checkPeer(material: KeyMaterial, peers: PeerTlsConfig, config: No
   ];
 }
 
-/** undefined where the settings do not say under which name the peers know this node. */
+/** undefined if the configuration does not say by which name the peers know this node. */
 function hostForPeers({ members, nodeId, discovery }: NodeConfig): string | undefined {
   if (members.length < 2 || discovery !== undefined) return undefined;
   const host = members.find(({ id }) => id === nodeId)?.host;

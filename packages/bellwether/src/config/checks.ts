@@ -4,20 +4,20 @@ import type { MemberConfig, TimingConfig } from '../node/node-config.ts';
 import type { SessionConfig } from '../zookeeper/server-config.ts';
 import type { Findings, Place } from './findings.ts';
 
-/** A value together with where it was written. */
+/** A value with its position in the file. */
 export interface Placed<T> {
   readonly value: T;
   readonly place: Place;
 }
 
-/** What is known of the members; those with a mistake of their own are in `ids` only. */
+/** The members to check. One with an error of its own appears only in `ids`. */
 export interface MembersToCheck {
   readonly ids: readonly Placed<NodeId>[];
   readonly members: readonly Placed<MemberConfig>[];
   readonly nodeId: Placed<NodeId> | undefined;
 }
 
-/** Rules that hold between members, whichever file they were read from. */
+/** Checks the rules across members, for both file formats. */
 export function checkMembers(checked: MembersToCheck, findings: Findings): void {
   const { ids, members, nodeId } = checked;
   const addresses = members.map(({ value, place }) => {
@@ -40,7 +40,7 @@ function checkUnique(
     const first = seen.get(value);
     if (first === undefined) seen.set(value, place);
     else {
-      const advice = `line ${first.line} has it already; every member needs its own`;
+      const advice = `it is already used in line ${first.line}; every member needs its own`;
       findings.error(place, `two members have ${what} ${value}`, advice);
     }
   }
@@ -53,7 +53,7 @@ function checkIsMember(
 ): void {
   if (ids.some((id) => id.value === nodeId.value)) return;
   const known = ids.map((id) => serverIdOf(id.value)).join(', ');
-  const advice = `the list of members must hold this node too; it has ${known}`;
+  const advice = `the member list must include this node; it has ${known}`;
   findings.error(nodeId.place, `node ${serverIdOf(nodeId.value)} is not a member`, advice);
 }
 
@@ -64,10 +64,10 @@ function checkVoters(members: readonly Placed<MemberConfig>[], findings: Finding
   if (voters === 0) {
     findings.error(first.place, 'no member votes', 'at least one must be a voter');
   } else if (voters === 2) {
-    const advice = 'it stops when either fails; three go on after one failed';
+    const advice = 'it stops if either fails; three voters tolerate one failure';
     findings.warn(first.place, 'the cluster has 2 voters', advice);
   } else if (voters % 2 === 0) {
-    const advice = `it goes on after ${voters / 2 - 1} failed, as it would with ${voters - 1} voters`;
+    const advice = `its failure tolerance is ${voters / 2 - 1}, the same as with ${voters - 1} voters`;
     findings.warn(first.place, `the cluster has ${voters} voters`, advice);
   }
 }
@@ -75,12 +75,12 @@ function checkVoters(members: readonly Placed<MemberConfig>[], findings: Finding
 export function checkSession(session: SessionConfig, place: Place, findings: Findings): void {
   if (session.timeoutMsMin <= session.timeoutMsMax) return;
   const what = `the shortest session timeout (${session.timeoutMsMin} ms) is longer than the longest`;
-  findings.error(place, `${what} (${session.timeoutMsMax} ms)`, 'exchange them');
+  findings.error(place, `${what} (${session.timeoutMsMax} ms)`, 'swap them');
 }
 
 export function checkTiming(timing: TimingConfig, place: Place, findings: Findings): void {
   const { tickMs, heartbeatTicks, electionTicksMin, silenceMsMin, silenceMsMax } = timing;
-  const advice = 'followers must hear several heartbeats before they give a leader up';
+  const advice = 'followers must miss several heartbeats before they suspect the leader';
   if (heartbeatTicks >= electionTicksMin) {
     const what = `heartbeatTicks (${heartbeatTicks}) is not below electionTicksMin`;
     findings.error(place, `${what} (${electionTicksMin})`, advice);
@@ -92,17 +92,17 @@ export function checkTiming(timing: TimingConfig, place: Place, findings: Findin
   }
   if (silenceMsMin > silenceMsMax) {
     const what = `silenceMsMin (${silenceMsMin}) is above silenceMsMax (${silenceMsMax})`;
-    findings.error(place, what, 'exchange them');
+    findings.error(place, what, 'swap them');
   }
 }
 
-/** A node listens on both, and may be told to do so on every address. */
+/** A node listens on both ports, possibly on all interfaces. */
 export function checkPortsDiffer(
   clientPort: Placed<number>,
   peerPort: number,
   findings: Findings,
 ): void {
   if (clientPort.value === 0 || clientPort.value !== peerPort) return;
-  const what = `port ${peerPort} is both for clients and for the other nodes`;
+  const what = `port ${peerPort} is used for both clients and peers`;
   findings.error(clientPort.place, what, 'give each its own port');
 }

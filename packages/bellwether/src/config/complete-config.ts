@@ -11,20 +11,20 @@ import {
   SESSION_DEFAULT,
 } from './defaults.ts';
 
-/** Settings that belong together; each of them may be given alone. */
+/** Sections whose settings can be given individually. */
 type Group = 'client' | 'digest' | 'session' | 'limits' | 'timing' | 'log';
 type Needed = 'nodeId' | 'dataDir' | 'members';
 
-/** What a file, a test or the simulator says of a node; the rest has defaults. */
+/** A partial configuration from a file, a test or the simulator. */
 export type GivenConfig = Pick<ServerConfig, Needed> &
   Given<Omit<ServerConfig, Needed | Group>> & {
     readonly [K in Group]?: Given<ServerConfig[K]> | undefined;
   };
 
-/** The one place where the defaults of a node's settings are put in. */
+/** Applies all defaults. This is the only place that does. */
 export function completeConfig(given: GivenConfig): ServerConfig {
   const { client, security } = given;
-  // A node with a port for TLS has no plain port unless that is asked for.
+  // A node with a TLS port has no plaintext port by default.
   const port = security?.clients?.listen === undefined ? CLIENT_PORT_DEFAULT : undefined;
   return {
     ...given,

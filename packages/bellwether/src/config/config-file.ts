@@ -13,7 +13,7 @@ export interface LoadedConfig {
 
 type Reader = (text: string, file: string, findings: Findings) => ServerConfig | undefined;
 
-/** The settings of one node, in a file whose format is known and whose reader is yet to be chosen. */
+/** A configuration file with its detected format. The caller supplies the parser. */
 export class ConfigFile {
   readonly isYaml: boolean;
   readonly #file: string;
@@ -26,7 +26,7 @@ export class ConfigFile {
     this.isYaml = isYaml(this.#file, this.#text);
   }
 
-  /** @throws ConfigError with every mistake at once */
+  /** @throws ConfigError with all errors */
   readWith(read: Reader): LoadedConfig {
     const findings = this.#findings;
     const written = findings.hasErrors ? undefined : read(this.#text, this.#file, findings);
@@ -41,7 +41,7 @@ function readOrReport(file: string, findings: Findings): string {
   try {
     return readSettingsFile(file);
   } catch (error) {
-    findings.error({ file, line: 1, column: 1 }, 'it cannot be read', describeFileError(error));
+    findings.error({ file, line: 1, column: 1 }, 'cannot read the file', describeFileError(error));
     return '';
   }
 }
@@ -49,7 +49,7 @@ function readOrReport(file: string, findings: Findings): string {
 const PROPERTIES_EXTENSIONS = ['.cfg', '.conf', '.properties'];
 const YAML_EXTENSIONS = ['.yaml', '.yml'];
 
-/** By its name, or else by whether its first setting looks like `key=value`. */
+/** Detects the format by extension, or else by whether the first setting looks like `key=value`. */
 function isYaml(file: string, text: string): boolean {
   const extension = extname(file).toLowerCase();
   if (YAML_EXTENSIONS.includes(extension)) return true;

@@ -20,15 +20,16 @@ export const LIMITS_DEFAULT: LimitsConfig = {
   containerNeverUsedMsMax: 0,
 };
 
-/** Decided in one place, by the runtime. */
+/** Defined by the cluster package. */
 export const TIMING_DEFAULT: TimingConfig = DEFAULT_TIMING;
 
 /**
- * As ZooKeeper, and what the command line asks: the others tell more than a stranger should know.
+ * ZooKeeper's default plus the words that our commands use. The others reveal too much without a
+ * login.
  */
 export const FOUR_LETTER_WORDS_DEFAULT: readonly string[] = ['fovr', 'hlth', 'srvr', 'view'];
 
-/** As ZooKeeper's provider. */
+/** The defaults of ZooKeeper's Prometheus provider. */
 export const METRICS_DEFAULT: MetricsConfig = {
   address: undefined,
   port: 7000,
@@ -36,7 +37,7 @@ export const METRICS_DEFAULT: MetricsConfig = {
   process: 'included',
 };
 
-/** As much as ZooKeeper's sample of an audit log keeps. */
+/** The sizes in ZooKeeper's sample audit log configuration. */
 export const AUDIT_DEFAULT: Omit<AuditConfig, 'file'> = {
   format: 'text',
   fileBytesMax: 10_000_000,
@@ -52,5 +53,5 @@ export { DIGEST_DEFAULT } from '../zookeeper/connections/digest-scheme.ts';
 
 export const LOG_DEFAULT: LogSettings = { level: 'info', format: 'text' };
 
-/** It tells much and asks for no password: only this machine, unless more is asked for. */
+/** Loopback, because the admin server's reports need no login. */
 export const ADMIN_ADDRESS_DEFAULT = '127.0.0.1';

@@ -12,7 +12,7 @@ const ALGORITHM_KEY = 'DigestAuthenticationProvider.digestAlg';
 const ENABLED_KEY = 'DigestAuthenticationProvider.enabled';
 const SUPER_KEY = 'DigestAuthenticationProvider.superDigest';
 
-/** Its keys as ZooKeeper has them. */
+/** Reads ZooKeeper's `DigestAuthenticationProvider.*` keys. */
 export function readZooDigest(settings: ZooSettings, findings: Findings): DigestConfig {
   const written = settings.text(ALGORITHM_KEY);
   const algorithm = written === undefined ? DIGEST_DEFAULT.algorithm : algorithmOf(written.value);
@@ -30,7 +30,7 @@ export function readZooDigest(settings: ZooSettings, findings: Findings): Digest
   return digest;
 }
 
-/** What stands there must be what a password can become, or nobody is the super user. */
+/** The value must be a possible hash, or no password could ever match it. */
 export function checkSuperUser(
   { superUser, algorithm }: DigestConfig,
   place: Place,
@@ -40,14 +40,14 @@ export function checkSuperUser(
   const length = hashLength(digestId('', algorithm));
   if (superUser.indexOf(':') >= 0 && hashLength(superUser) === length) return;
   const advice = `it must be user:hash, with the ${length} characters of ${algorithm} in base64`;
-  findings.error(place, 'no password makes this the super user', advice);
+  findings.error(place, 'no password can match this super user', advice);
 }
 
 function hashLength(id: string): number {
   return id.length - id.indexOf(':') - 1;
 }
 
-/** Java takes SHA-1 and SHA256 too, in either case. */
+/** Java also accepts spellings like SHA-1 and sha256. */
 function algorithmOf(text: string): DigestAlgorithm | undefined {
   const wanted = plain(text) === 'SHA' ? 'SHA1' : plain(text);
   return DIGEST_ALGORITHMS.find((name) => plain(name) === wanted);

@@ -1,4 +1,4 @@
-/** A position in a settings file; both count from 1. */
+/** A position in a configuration file; line and column count from 1. */
 export interface Place {
   readonly file: string;
   readonly line: number;
@@ -6,21 +6,21 @@ export interface Place {
 }
 
 /**
- * error: the settings cannot be used. warning: they can, but probably not as they were meant.
- * note: worth knowing once.
+ * error: the configuration is unusable. warning: usable, but probably not as intended. note:
+ * informational.
  */
 export type Severity = 'error' | 'warning' | 'note';
 
 export interface Finding {
   readonly severity: Severity;
   readonly place: Place;
-  /** What is wrong, or what was found. */
+  /** The problem or observation. */
   readonly what: string;
-  /** What to do about it, or what follows from it. */
+  /** The remedy or consequence. */
   readonly advice: string;
 }
 
-/** Collects everything there is to say about settings, so that all of it can be said at once. */
+/** Collects errors, warnings and notes, so that all can be reported at once. */
 export class Findings {
   readonly all: Finding[] = [];
 
@@ -36,7 +36,7 @@ export class Findings {
     this.#add({ severity: 'note', place, what, advice });
   }
 
-  /** What is read by two is said once. */
+  /** Ignores duplicates from values that are read twice. */
   #add(finding: Finding): void {
     const { place, what } = finding;
     const isKnown = this.all.some(
@@ -49,12 +49,11 @@ export class Findings {
     return this.all.some((finding) => finding.severity === 'error');
   }
 
-  /** Whether what stands there was refused already. */
   hasErrorAt(place: Place): boolean {
     return this.of('error').some((finding) => comparePlaces(finding.place, place) === 0);
   }
 
-  /** Those of one severity in the order of their lines, file by file. */
+  /** The findings of one severity, sorted by file and position. */
   of(severity: Severity): readonly Finding[] {
     return this.all
       .filter((finding) => finding.severity === severity)
@@ -62,13 +61,13 @@ export class Findings {
   }
 }
 
-/** The settings cannot be used; the message holds every mistake, one a line. */
+/** An invalid configuration. The message lists all errors, one per line. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly findings: readonly Finding[];
 
   constructor(errors: readonly Finding[]) {
-    const count = errors.length === 1 ? '1 mistake' : `${errors.length} mistakes`;
+    const count = errors.length === 1 ? '1 error' : `${errors.length} errors`;
     super(`${count} in the configuration\n${errors.map(formatFinding).join('\n')}`);
     this.findings = errors;
   }

@@ -5,9 +5,9 @@ import { readZooConfig } from './zoo-cfg/zoo-cfg.ts';
 export type { LoadedConfig };
 
 /**
- * Reads the settings of one node: Bellwether's YAML, or a ZooKeeper `zoo.cfg`.
+ * Loads a node's configuration from YAML or from a ZooKeeper `zoo.cfg`.
  *
- * @throws ConfigError with every mistake at once
+ * @throws ConfigError with all errors
  */
 export function loadConfig(path: string): LoadedConfig {
   const file = new ConfigFile(path);

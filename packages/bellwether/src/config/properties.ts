@@ -11,7 +11,7 @@ export interface Property {
 interface LogicalLine {
   readonly text: string;
   readonly line: number;
-  /** Width of what was cut off in front of `text`. */
+  /** Width of the leading white space that was removed from `text`. */
   readonly indent: number;
 }
 
@@ -19,9 +19,9 @@ const SEPARATOR = /^((?:\\.|[^\\=:\s])*)(\s*[=:]\s*|\s+|$)/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', f: '\f' };
 
 /**
- * Reads Java's properties format, which ZooKeeper's configuration is written in: `#` and `!` start
- * a comment, a key ends at `=`, `:` or white space, a backslash escapes or, at the end of a line,
- * continues it. A key that is there twice is warned about; its last value holds, as in Java.
+ * Parses Java's properties format, which ZooKeeper's configuration uses: `#` and `!` start a
+ * comment, a key ends at `=`, `:` or white space, and a backslash escapes a character or continues
+ * the line. A duplicate key causes a warning, and its last value wins, as in Java.
  */
 export function readProperties(text: string, file: string, findings: Findings): Property[] {
   const byKey = new Map<string, Property>();
@@ -29,12 +29,12 @@ export function readProperties(text: string, file: string, findings: Findings): 
     const property = readProperty(line, file);
     const earlier = byKey.get(property.key);
     if (earlier !== undefined) {
-      const what = `${property.key} is written twice (before in line ${earlier.place.line})`;
+      const what = `${property.key} is set twice (also in line ${earlier.place.line})`;
       const isSecret = /password$/i.test(property.key);
       findings.warn(
         property.place,
         what,
-        isSecret ? 'this one holds' : `this one holds, "${property.value}"`,
+        isSecret ? 'this value wins' : `this value wins, "${property.value}"`,
       );
     }
     byKey.set(property.key, property);
@@ -55,7 +55,7 @@ function readProperty(line: LogicalLine, file: string): Property {
   };
 }
 
-/** Quotes around a value are of other formats; here they would be part of a path or a number. */
+/** Strips quotes, a habit from other formats; they would otherwise become part of the value. */
 function unquoted(text: string): string {
   return /^(["'])(.*)\1$/s.exec(text)?.[2]?.trim() ?? text;
 }

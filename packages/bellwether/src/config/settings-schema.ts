@@ -13,18 +13,20 @@ import { SCRUB_MINIMUMS } from './scrub.ts';
 import {
   AUTH_SCHEMES,
   CONTAINER_CHECK_MS_MIN,
+  EMPTY_VOTER_MODES,
   isAdminPath,
   METRICS_PREFIX,
   NODE_ID_MAX,
   PREFIX_ERROR,
   REMOVE_DEAD_MS_MIN,
   REPLACE_DEAD_MS_MIN,
+  SASL_FAILURE_MODES,
   SPREAD_MODES,
 } from './value-rules.ts';
 
-/** Every schema's message says what the value must be, to be read after "it must be". */
+/** Each schema's error message completes the phrase "it must be". */
 const DAY_MS = 86_400_000;
-/** The protocol has no room for more: 24.8 days. */
+/** The protocol's maximum: 24.8 days. */
 const SESSION_MS_MAX = 2 ** 31 - 1;
 const PRIORITY_MAX = 1_000;
 function whole(min: number, max: number, unit = '') {
@@ -35,9 +37,9 @@ function whole(min: number, max: number, unit = '') {
 /** A whole number, or `never`, which is `.inf` in YAML. */
 function wholeOrNever(min: number, unit: string) {
   const error = `a whole number from ${min}${unit}, or never`;
-  const isSo = (value: unknown): boolean =>
+  const isValid = (value: unknown): boolean =>
     value === Infinity || (Number.isSafeInteger(value) && Number(value) >= min);
-  return z.custom<number>(isSo, { error });
+  return z.custom<number>(isValid, { error });
 }
 
 function group<Shape extends z.ZodRawShape>(shape: Shape) {
@@ -45,7 +47,7 @@ function group<Shape extends z.ZodRawShape>(shape: Shape) {
   return z.strictObject(shape, {
     error: (issue) =>
       issue.code === 'invalid_type'
-        ? `a group with the keys ${Object.keys(shape).join(', ')}`
+        ? `a mapping with the keys ${Object.keys(shape).join(', ')}`
         : undefined,
   });
 }
@@ -54,13 +56,22 @@ function oneOf<const Values extends readonly [string, ...string[]]>(values: Valu
   return z.enum(values, { error: `one of ${values.join(', ')}` });
 }
 
+/** Accepts a table's keys and its deprecated values, and yields the value. Errors list the keys. */
+function oneOfRenamed<const Value extends string>(table: Readonly<Record<string, Value>>) {
+  const names = Object.keys(table);
+  return z
+    .enum([...names, ...Object.values(table)], { error: `one of ${names.join(', ')}` })
+    .transform((name) => table[name] ?? (name as Value));
+}
+
 const HOST_ERROR = 'a host name or an IP address, without a port';
 const host = z.string({ error: HOST_ERROR }).refine(isHost, { error: HOST_ERROR });
 
 const CLUSTER_ID_ERROR = 'a name of 1 to 64 letters, digits, dots, dashes and underscores';
 const DATA_DIR_ERROR = 'the path of a directory';
 const WORD_ERROR = `a four-letter word (${FOUR_LETTER_WORDS.join(', ')}) or "*" for all`;
-const PEERS_ERROR = 'a list of all nodes, this one too: - { id: 1, host: 10.0.0.1, port: 2888 }';
+const PEERS_ERROR =
+  'a list of all nodes, including this one: - { id: 1, host: 10.0.0.1, port: 2888 }';
 
 const nodeId = whole(0, NODE_ID_MAX).transform(nodeIdOf);
 
@@ -78,8 +89,8 @@ export const peerSchema = group({
 
 const GROUPS_ERROR =
   'a list of groups with different names and ports: - { name: kafka, port: 2191 }';
-const NODES_ERROR = 'a list of ids of nodes, like [1, 2, 3]';
-const isEachOnce = (values: readonly unknown[]): boolean => new Set(values).size === values.length;
+const NODES_ERROR = 'a list of node ids, like [1, 2, 3]';
+const areDistinct = (values: readonly unknown[]): boolean => new Set(values).size === values.length;
 const namedGroupSchema = group({
   name: z.string({ error: GROUP_NAME_RULE }).refine(isGroupName, { error: GROUP_NAME_RULE }),
   port: whole(1, PORT_MAX).optional(),
@@ -87,16 +98,18 @@ const namedGroupSchema = group({
 });
 const groupsSchema = z
   .array(namedGroupSchema, { error: GROUPS_ERROR })
-  .refine((all) => isEachOnce(all.flatMap(({ name, port }) => [name, ...(port ? [port] : [])])), {
+  .refine((all) => areDistinct(all.flatMap(({ name, port }) => [name, ...(port ? [port] : [])])), {
     error: GROUPS_ERROR,
   });
 
-const NAME_ERROR = 'a name in DNS without a port, such as _zookeeper._tcp.example.com';
+const NAME_ERROR = 'a DNS name without a port, such as _zookeeper._tcp.example.com';
 const discoverySchema = group({
   name: z.string({ error: NAME_ERROR }).regex(/^[\w-]+(\.[\w-]+)*\.?$/, { error: NAME_ERROR }),
+  initialMembers: whole(1, 15).optional(),
+  /** Deprecated: the released name of `initialMembers`. */
   founders: whole(1, 15).optional(),
   peerPort: whole(1, PORT_MAX).optional(),
-  emptyVoter: oneOf(['waits', 'starts']).optional(),
+  emptyVoter: oneOfRenamed(EMPTY_VOTER_MODES).optional(),
 });
 
 const SCHEMES_ERROR = `a list of ${AUTH_SCHEMES.join(', ')}`;
@@ -107,7 +120,7 @@ export const clientSchema = group({
   linearizablePort: whole(1, PORT_MAX).optional(),
   readOnly: z.boolean({ error: 'true or false' }).optional(),
   reconfig: z.boolean({ error: 'true or false' }).optional(),
-  spread: oneOf(SPREAD_MODES).optional(),
+  spread: oneOfRenamed(SPREAD_MODES).optional(),
   requiredSchemes: z.array(oneOf(AUTH_SCHEMES), { error: SCHEMES_ERROR }).optional(),
 });
 
@@ -127,7 +140,7 @@ const adminSchema = group({
 
 const FILE_ERROR = 'the path of a file';
 const file = z.string({ error: FILE_ERROR }).min(1, { error: FILE_ERROR });
-const PASSWORD_ERROR = 'a text; put one of digits alone in quotes';
+const PASSWORD_ERROR = 'a string; quote it if it has only digits';
 const SUBJECT_ERROR = 'the subject of a certificate, for instance CN=admin,O=Example';
 
 const healthSchema = group({
@@ -145,7 +158,7 @@ const metricsSchema = group({
   process: z.boolean({ error: 'true or false' }).optional(),
 });
 
-/** TLS: the files once, and who uses them. */
+/** The TLS files, and the ports that use them. */
 export const tlsSchema = group({
   key: file,
   certificate: file.optional(),
@@ -165,7 +178,7 @@ export const tlsSchema = group({
   peerNames: z
     .array(z.string({ error: 'a name, such as "db*.example"' }), { error: 'a list of names' })
     .optional(),
-  ciphers: z.string({ error: 'names of OpenSSL, with colons between' }).optional(),
+  ciphers: z.string({ error: 'OpenSSL cipher names, separated by colons' }).optional(),
   superSubject: z.string({ error: SUBJECT_ERROR }).regex(/=/, { error: SUBJECT_ERROR }).optional(),
 });
 
@@ -203,8 +216,8 @@ export const digestSchema = group({
 
 const USERS_ERROR = 'names with their passwords, for instance { ann: secret }';
 const saslSchema = group({
-  superUsers: z.array(z.string(), { error: 'a list of their names' }).optional(),
-  failures: oneOf(['end', 'goOn']).optional(),
+  superUsers: z.array(z.string(), { error: 'a list of user names' }).optional(),
+  failures: oneOfRenamed(SASL_FAILURE_MODES).optional(),
   users: z.record(
     z.string().regex(/^[^"\\\s]{1,255}$/),
     z.string({ error: USERS_ERROR }).min(1, { error: USERS_ERROR }),
@@ -298,6 +311,6 @@ export const settingsSchema = group({
   log: logSchema.optional(),
 });
 
-/** Settings as they are written in YAML: what is left out has a default. */
+/** The YAML settings before defaults are applied. */
 export type Settings = z.infer<typeof settingsSchema>;
 export type PeerSettings = z.infer<typeof peerSchema>;

@@ -23,13 +23,13 @@ export function readZooZone(
   };
 }
 
-/** The zone that the environment names. It holds over that of `file`, which many nodes may share. */
+/** The zone from the environment. It overrides the one in `file`, which many nodes may share. */
 export function readZoneVariable(file: string, findings: Findings): string | undefined {
   const text = { value: process.env[VARIABLE] ?? '', place: { file, line: 1, column: 1 } };
   return zoneIn(`the variable ${VARIABLE}`, text, findings);
 }
 
-/** Templates leave it empty where a machine has no zone. */
+/** An empty value means no zone, which is what templates produce for a machine without one. */
 function zoneIn(
   name: string,
   text: Placed<string> | undefined,

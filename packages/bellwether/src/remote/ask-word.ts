@@ -18,16 +18,16 @@ export interface Server {
   readonly tls?: ServerTls;
 }
 
-/** More than any answer: a peer that is no such server must not fill the memory. */
+/** Limits the memory that a misbehaving server can use up. */
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Servers that have answered without TLS: what they do later is not for that reason. */
+/** Servers that have answered in plaintext, so that later failures need no TLS diagnosis. */
 const plain = new Set<string>();
 
 /**
- * Asks with a four-letter word and resolves with all that comes before the server hangs up.
- * Rejects with NoAnswer when it cannot be reached, takes longer than `timeoutMs`, or is none of
- * ours.
+ * Sends a four-letter word, and resolves with everything received until the server closes the
+ * connection. Rejects with NoAnswer if it is unreachable, too slow, or not a ZooKeeper-protocol
+ * server.
  *
  * @param book for tests
  */
@@ -41,10 +41,10 @@ export function askWord(
     const chunks: Buffer[] = [];
     let bytes = 0;
     const socket = dialServer(server, lookupIn(book), () => socket.write(word));
-    // To a server that speaks TLS a word is too short to be refused: it waits for more.
-    const doubt = setTimer(() => {
+    // A TLS server does not reject four bytes but waits for more, so check for TLS at half time.
+    const tlsCheck = setTimer(() => {
       if (bytes > 0 || server.tls !== undefined) return;
-      explain(new Error('it says nothing'), (why) => {
+      explain(new Error('no response'), (why) => {
         if (why instanceof TlsError) fail(noAnswerBecause(why));
       });
     }, timeoutMs / 2);
@@ -54,7 +54,7 @@ export function askWord(
       endExplanation = whyUnanswered(server, reason, onKnown);
     };
     const fail = (error: NoAnswer): void => {
-      clearTimer(doubt);
+      clearTimer(tlsCheck);
       endExplanation();
       endLimit();
       socket.destroy();
@@ -66,7 +66,8 @@ export function askWord(
       if (server.tls === undefined) plain.add(nameOf(server));
       chunks.push(chunk);
       bytes += chunk.length;
-      if (bytes > ANSWER_BYTES_MAX) fail(new NoAnswer('the answer is too long', 'what is it?'));
+      if (bytes > ANSWER_BYTES_MAX)
+        fail(new NoAnswer('the answer is too long', 'check that this is a client port'));
     });
     socket.on('error', (error) => explain(error, (why) => fail(noAnswerBecause(why))));
     socket.on('end', () => {
@@ -75,9 +76,8 @@ export function askWord(
         const closed = closedWithoutAnswer();
         return explain(closed, (why) => fail(why === closed ? closed : noAnswerBecause(why)));
       }
-      if (text.startsWith('HTTP/'))
-        return fail(new NoAnswer('a web server has this port', WEB_ADVICE));
-      clearTimer(doubt);
+      if (text.startsWith('HTTP/')) return fail(new NoAnswer('this is an HTTP port', WEB_ADVICE));
+      clearTimer(tlsCheck);
       endLimit();
       socket.end();
       resolve(text);
@@ -85,7 +85,7 @@ export function askWord(
   });
 }
 
-const WEB_ADVICE = 'name its port for clients, not that of the admin server';
+const WEB_ADVICE = 'use the client port, not the admin port';
 
 export function nameOf({ host, port }: Server): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

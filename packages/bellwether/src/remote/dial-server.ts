@@ -3,9 +3,9 @@ import { diagnoseTls, lookupIn, names, serverNameFor } from '@bellwether/basics'
 import type { Server } from './ask-word.ts';
 
 /**
- * Opens a socket to a server, by TLS where that was asked for.
+ * Connects to a server, over TLS if it has TLS settings.
  *
- * @param onOpen something can be written; by TLS: the server is who it should be
+ * @param onOpen called when the socket is writable; with TLS, after the server is verified
  */
 export function dialServer(
   { host, port, tls }: Server,
@@ -13,14 +13,14 @@ export function dialServer(
   onOpen: () => void,
 ): Socket {
   if (tls === undefined) return connect({ host, port, noDelay: true, lookup }, onOpen);
-  // It takes some ms to load, which most commands can do without.
+  // Loaded lazily: it takes several milliseconds, and most commands do not need it.
   const { connect: connectTls } = process.getBuiltinModule('node:tls');
   return connectTls({ ...serverNameFor(host), ...tls.options, host, port, lookup }, onOpen);
 }
 
 /**
- * Calls back with what lies behind the end of such a socket, where that is TLS. Returns what ends
- * it.
+ * Checks whether a TLS mismatch caused a failure, and calls back with the cause. Returns a cancel
+ * function.
  */
 export function whyUnanswered(
   { host, port, tls }: Server,

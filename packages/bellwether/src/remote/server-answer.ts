@@ -3,29 +3,29 @@ import { askWord, type Server } from './ask-word.ts';
 import { NoAnswer } from './no-answer.ts';
 import type { NodeView } from './reports/node-view.ts';
 
-/** How far a server has applied the log: ZooKeeper begins to count anew in each epoch. */
+/** A server's applied position. ZooKeeper restarts its counter in each epoch. */
 export interface Progress {
   readonly epoch: number;
   readonly entries: number;
 }
 
-/** What one server said when it was asked. */
+/** The result of querying one server. */
 export interface ServerAnswer {
   readonly server: Server;
-  /** waiting: it answers, and no leader serves it. silent: it does not answer. */
+  /** waiting: it answers, but has no leader. silent: it does not answer. */
   readonly state: 'serving' | 'waiting' | 'silent';
-  /** Why it is silent. */
+  /** The reason why it is silent. */
   readonly failure: NoAnswer | undefined;
   /** leader, follower, observer, standalone, read-only. */
   readonly mode: string | undefined;
   readonly progress: Progress | undefined;
-  /** Its number, as its members call it. */
+  /** Its server id. */
   readonly id: number | undefined;
-  /** Since when it leads, ms since 1970. */
+  /** When it became leader, in ms since the epoch. */
   readonly leadingSinceMs: number | undefined;
-  /** Only nodes of Bellwether have one, and only some may tell it. */
+  /** Available only from Bellwether nodes that whitelist `view`. */
   readonly view: NodeView | undefined;
-  /** What a node that has not finished starting says of itself. */
+  /** The status message of a node that is still starting. */
   readonly starting?: string | undefined;
   /** The version of its software, as the server reports it. */
   readonly version?: string | undefined;
@@ -34,10 +34,9 @@ export interface ServerAnswer {
 }
 
 /**
- * Asks a server how it is, and a node of Bellwether how it sees the cluster. Never rejects.
+ * Queries a server's status, and a Bellwether node's view of the cluster. Never rejects.
  *
- * @param timeUntilMs as `performance.now()` counts: when it is given up; how long it takes to look its
- *   name up does not count
+ * @param timeUntilMs deadline on the `performance.now()` clock, extended by the name lookup
  */
 export async function askServer(server: Server, timeUntilMs: number): Promise<ServerAnswer> {
   const beginMs = performance.now();
@@ -47,29 +46,32 @@ export async function askServer(server: Server, timeUntilMs: number): Promise<Se
     const askedMs = performance.now();
     const summary = await askWord(server, 'srvr', leftMs(untilMs));
     const answerMs = performance.now() - askedMs;
-    if (isAnotherMake(summary)) {
+    if (isApacheZooKeeper(summary)) {
       return { ...answerIn(server, summary), ...(await zooKeeperFacts(server, untilMs)), answerMs };
     }
     const { view, starting } = await viewOf(server, untilMs);
     const id = view?.node ?? (await idWithoutView(server, summary, untilMs));
     return { ...answerIn(server, summary, view), id, starting, answerMs };
   } catch (error) {
-    const failure = error instanceof NoAnswer ? error : new NoAnswer(String(error), 'what is it?');
+    const failure =
+      error instanceof NoAnswer
+        ? error
+        : new NoAnswer(String(error), 'check that this is a client port');
     return { ...nothing(server), state: 'silent', failure };
   }
 }
 
-/** For how long somebody may still be asked. */
+/** The time left until a deadline; at least 1 ms. */
 export function leftMs(untilMs: number): number {
   return Math.max(1, untilMs - performance.now());
 }
 
 function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswer {
   if (/not in the whitelist/.test(summary) && view === undefined) {
-    const failure = new NoAnswer('it may not tell how it is', 'allow srvr with fourLetterWords');
+    const failure = new NoAnswer('srvr is not whitelisted', 'enable it in fourLetterWords');
     return { ...nothing(server), failure };
   }
-  // The view is asked for later than the summary, and the node's role may have changed in between.
+  // The view is fetched after the summary, and the node's role may have changed in between.
   const mode = view === undefined ? /^Mode: (\S+)/m.exec(summary)?.[1] : (view.mode ?? undefined);
   const isServing = mode !== undefined && mode !== 'read-only' && mode !== 'null';
   const state = isServing ? 'serving' : 'waiting';
@@ -91,12 +93,12 @@ function nothing(server: Server): ServerAnswer {
   return { server, state: 'silent', failure: undefined, ...unknown, leadingSinceMs: undefined };
 }
 
-/** Apache ZooKeeper would take a word that it does not know for a broken frame, and log it. */
-export function isAnotherMake(summary: string): boolean {
+/** Detects Apache ZooKeeper, which would log an unknown word as a broken frame. */
+export function isApacheZooKeeper(summary: string): boolean {
   return /^Zookeeper version: (?!.*bellwether)/m.test(summary);
 }
 
-/** What Apache ZooKeeper tells where its whitelist allows it. */
+/** The extra facts that Apache ZooKeeper reports if its whitelist allows it. */
 async function zooKeeperFacts(
   server: Server,
   untilMs: number,
@@ -113,7 +115,7 @@ async function zooKeeperFacts(
   return { id, leadingSinceMs: leadingMs === undefined ? undefined : Date.now() - leadingMs };
 }
 
-/** There is no view where the word is not allowed or not known, or while the node opens its data. */
+/** There is no view if the word is disabled or unknown, or while the node opens its data. */
 async function viewOf(
   server: Server,
   untilMs: number,
@@ -130,7 +132,7 @@ async function viewOf(
   }
 }
 
-/** The first release has no `view`, and tells its id with its failovers. */
+/** The first release has no `view`, but reports its id with its failovers. */
 async function idWithoutView(
   server: Server,
   summary: string,
@@ -145,11 +147,11 @@ async function idWithoutView(
 const COUNTER_DIGITS = 8;
 
 function progressIn(summary: string, view: NodeView | undefined): Progress | undefined {
-  // Bellwether's counts on for ever.
+  // Bellwether's zxids have no epoch.
   if (view !== undefined) return { epoch: 0, entries: view.zxid ?? view.applied };
   const zxid = /^Zxid: 0x([0-9a-f]+)/m.exec(summary)?.[1];
   if (zxid === undefined) return undefined;
-  if (!isAnotherMake(summary)) return { epoch: 0, entries: Number.parseInt(zxid, 16) };
+  if (!isApacheZooKeeper(summary)) return { epoch: 0, entries: Number.parseInt(zxid, 16) };
   const digits = zxid.padStart(COUNTER_DIGITS + 1, '0');
   const at = digits.length - COUNTER_DIGITS;
   return {
@@ -158,7 +160,7 @@ function progressIn(summary: string, view: NodeView | undefined): Progress | und
   };
 }
 
-/** How many entries of the leader's a server has yet to apply, at least. */
+/** A lower bound on the entries that a follower has yet to apply. */
 export function entriesBehind(leader: Progress, follower: Progress): number {
   if (follower.epoch > leader.epoch) return 0;
   const applied = follower.epoch === leader.epoch ? follower.entries : 0;

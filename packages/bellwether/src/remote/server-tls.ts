@@ -1,12 +1,12 @@
 import type { ConnectionOptions } from 'node:tls';
 
-/** What `node:tls` and the client need for it. */
+/** The options passed to `node:tls` and to the client. */
 export type ServerTlsOptions = Pick<
   ConnectionOptions,
   'ca' | 'cert' | 'key' | 'passphrase' | 'crl' | 'allowPartialTrustChain' | 'checkServerIdentity'
 >;
 
-/** How servers are spoken to by TLS. It has a key, which no output shows. */
+/** TLS settings for connecting to servers. Wrapped so that the private key is never printed. */
 export class ServerTls {
   readonly #options: ServerTlsOptions;
 

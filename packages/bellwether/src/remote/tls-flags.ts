@@ -9,21 +9,21 @@ import {
   TLS_VARIABLE,
 } from './server-tls.ts';
 
-/** What `--tls` and its like come to on a command line. */
+/** The TLS options of a command. */
 export interface TlsFlags {
   readonly tls?: boolean;
-  /** Files in PEM. */
+  /** PEM files. */
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
 }
 
-/** Undefined where no TLS is asked for. Throws with the flag and the file that is wrong. */
+/** Returns undefined if TLS was not requested. Errors name the flag and the file at fault. */
 export function tlsFrom(flags: TlsFlags, environment = process.env): ServerTls | undefined {
   const { ca, cert, key } = flags;
   const isAsked = flags.tls === true || isOn(environment[TLS_VARIABLE]);
   if (!isAsked && ca === undefined && cert === undefined && key === undefined) return undefined;
-  if (key !== undefined && cert === undefined) throw new Error('--key is of no use without --cert');
+  if (key !== undefined && cert === undefined) throw new Error('--key needs --cert');
   const options = withNodeRules({
     ...(ca !== undefined && { ca: readPem('--ca', ca, 'CERTIFICATE') }),
     ...(cert !== undefined && ownCertificate(cert, key, environment[PASSPHRASE_VARIABLE])),
@@ -57,19 +57,19 @@ function readPem(flag: string, file: string, what: string): string {
     text = decodeSettings(readFileSync(file));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    const why = code === 'ENOENT' ? 'there is no such file' : code;
+    const why = code === 'ENOENT' ? 'no such file' : code;
     throw new Error(`${flag} ${file}: ${why}`, { cause: error });
   }
   if (text.includes(`${what}-----`)) return text;
   const name = what === 'CERTIFICATE' ? 'certificate' : 'private key';
-  throw new Error(`${flag} ${file}: there is no ${name} in it, in PEM`);
+  throw new Error(`${flag} ${file}: contains no ${name} in PEM format`);
 }
 
-/** In the words of OpenSSL, which say little. */
+/** Translates OpenSSL's cryptic messages. */
 function reasonOf({ message }: Error): string {
-  if (/key values mismatch/.test(message)) return 'its key is another one';
+  if (/key values mismatch/.test(message)) return 'the key does not match the certificate';
   if (/bad decrypt|interrupted or cancelled|bad password/.test(message)) {
-    return `its key has a passphrase: give it with ${PASSPHRASE_VARIABLE}`;
+    return `the key is encrypted: set its passphrase in ${PASSPHRASE_VARIABLE}`;
   }
   return message;
 }

@@ -9,15 +9,15 @@ import { KeyFileError } from './key-file-error.ts';
 import { readStore } from './key-store.ts';
 
 const DAY_MS = 86_400_000;
-/** A clock elsewhere may be behind. */
+/** Certificates are backdated to allow for clock skew. */
 const EARLIER_MS = DAY_MS / 24;
-/** A CA is replaced at many places, so it lasts at least ten years. */
+/** Replacing a CA touches every node and client, so it lasts at least ten years. */
 const CA_DAYS_MIN = 3_650;
 
 const CERTIFICATE = 'ca.pem';
 const KEY = 'ca-key.pem';
 
-/** What a certificate is wanted for. */
+/** The subject of a certificate to be issued. */
 export interface Subscriber {
   readonly kind: 'node' | 'client';
   /** Common name. */
@@ -25,28 +25,30 @@ export interface Subscriber {
   readonly hosts: readonly string[];
 }
 
-/** A file that was written, with the key and the certificate of one subscriber. */
+/** An issued file, with the key and certificate of one subscriber. */
 export interface IssuedFile extends Subscriber {
   readonly file: string;
   readonly endMs: number;
-  /** Whether there was an older one. */
+  /** It replaced an older file. */
   readonly isRenewed: boolean;
 }
 
-/** A certificate authority in a directory: `ca.pem` for everybody, and `ca-key.pem`, which signs. */
+/**
+ * A certificate authority in a directory: the public `ca.pem`, and the signing key `ca-key.pem`.
+ */
 export class Authority {
   readonly certificateFile: string;
   readonly keyFile: string;
-  /** Whether it was made now. */
+  /** The CA was created by this call. */
   readonly isNew: boolean;
   readonly #directory: string;
   readonly #issuer: Issuer;
   readonly #nowMs: number;
 
   /**
-   * Opens the CA of a directory, or makes one where there is none.
+   * Opens the CA in a directory, or creates one.
    *
-   * @param days how long its certificates are to last
+   * @param days the validity of the certificates that it will issue
    * @throws KeyFileError
    */
   constructor(directory: string, days: number, nowMs: number) {
@@ -62,7 +64,7 @@ export class Authority {
     return endMsOf(this.#issuer.certificate);
   }
 
-  /** Makes a key and a certificate, both in one file, as ZooKeeper wants PEM. */
+  /** Writes a new key and its certificate into one PEM file, as ZooKeeper expects. */
   issue(subscriber: Subscriber, days: number): IssuedFile {
     const file = join(this.#directory, fileNameOf(subscriber));
     const isRenewed = existsSync(file);
@@ -74,7 +76,7 @@ export class Authority {
       { ...subscriber, publicKey, startMs, endMs },
       this.#issuer,
     );
-    writeWhole(file, `${pemOf(privateKey)}${certificate.toString()}`, 0o600);
+    writeAtomically(file, `${pemOf(privateKey)}${certificate.toString()}`, 0o600);
     return { ...subscriber, file, endMs: endMsOf(certificate), isRenewed };
   }
 
@@ -82,14 +84,14 @@ export class Authority {
     const { publicKey, privateKey } = newKey();
     const startMs = this.#nowMs - EARLIER_MS;
     const endMs = this.#nowMs + days * DAY_MS;
-    // Two of one name would be mistaken for each other while one replaces the other. Nodes
-    // recognise the form of this name: see isIssuedForNode.
+    // The random suffix keeps two CAs apart during a rotation. Nodes recognize the form of this
+    // name: see isIssuedForNode.
     const name = `Bellwether CA ${randomBytes(4).toString('hex')}`;
-    const wish = { kind: 'ca', name, hosts: [], publicKey, startMs, endMs } as const;
-    const certificate = issueCa(wish, privateKey);
+    const request = { kind: 'ca', name, hosts: [], publicKey, startMs, endMs } as const;
+    const certificate = issueCa(request, privateKey);
     makeDirectory(this.#directory);
-    writeWhole(this.keyFile, pemOf(privateKey), 0o600);
-    writeWhole(this.certificateFile, certificate.toString(), 0o644);
+    writeAtomically(this.keyFile, pemOf(privateKey), 0o600);
+    writeAtomically(this.certificateFile, certificate.toString(), 0o644);
     return { certificate, key: privateKey };
   }
 
@@ -102,22 +104,22 @@ export class Authority {
       throw new KeyFileError(this.keyFile, 'it is not the key of the CA', advice);
     }
     if (!certificate.ca || !canSign(key)) {
-      const advice = 'choose an empty directory, and a new CA is made';
-      throw new KeyFileError(this.certificateFile, 'it cannot sign certificates here', advice);
+      const advice = 'choose an empty directory to create a new CA';
+      throw new KeyFileError(this.certificateFile, 'this CA cannot be used for signing', advice);
     }
     if (endMsOf(certificate) <= this.#nowMs) {
-      const advice = 'choose an empty directory, and a new CA is made';
+      const advice = 'choose an empty directory to create a new CA';
       throw new KeyFileError(this.certificateFile, 'the CA has expired', advice);
     }
     return { certificate, key };
   }
 
-  /** Nobody's key is lost because it has the name of one of ours. */
+  /** Refuses to overwrite a key file that this CA did not issue. */
   #checkOwn(file: string): void {
     const { publicKey } = this.#issuer.certificate;
     if (readStore({ path: file }).certificates.some((each) => each.verify(publicKey))) return;
     const advice = 'move it away, or choose another directory';
-    throw new KeyFileError(file, 'there is a file that this CA has not made', advice);
+    throw new KeyFileError(file, 'the file exists and was not issued by this CA', advice);
   }
 }
 
@@ -125,7 +127,7 @@ const newKey = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 
 const pemOf = (key: KeyObject): string => key.export({ format: 'pem', type: 'pkcs8' }).toString();
 
-/** The colons of IPv6 addresses are no good in names of files. */
+/** File names should not contain the colons of IPv6 addresses. */
 const fileNameOf = ({ kind, name }: Subscriber): string =>
   `${kind}-${name.replaceAll(':', '-')}.pem`;
 
@@ -135,18 +137,18 @@ function makeDirectory(directory: string): void {
   } catch (error) {
     throw new KeyFileError(
       directory,
-      `it can't be made (${describeFileError(error)})`,
-      'choose another',
+      `cannot be created (${describeFileError(error)})`,
+      'choose another directory',
     );
   }
 }
 
-/** A node that reads it meanwhile finds the old file or the new one. */
-function writeWhole(file: string, text: string, mode: number): void {
+/** Writes atomically, since a running node may reload the file at any time. */
+function writeAtomically(file: string, text: string, mode: number): void {
   try {
     writeUserFile(file, text, mode);
   } catch (error) {
-    const what = `it can't be written (${describeFileError(error)})`;
-    throw new KeyFileError(file, what, 'choose a directory where this user may write');
+    const what = `cannot be written (${describeFileError(error)})`;
+    throw new KeyFileError(file, what, 'choose a writable directory');
   }
 }

@@ -1,7 +1,7 @@
 import { subjectOf } from '@bellwether/basics';
 
 /**
- * The identity of a client that shows this certificate.
+ * The identities of a client that presents this certificate.
  *
  * @param superSubject the subject of the super user's certificate
  */

@@ -1,9 +1,9 @@
 import { TAG } from '@bellwether/basics';
 
-/** The last day that has a two-digit year. */
+/** Times before this are encoded with a two-digit year. */
 const UTC_TIME_END_MS = Date.UTC(2050, 0, 1);
 
-/** One value: its type, its length, and what it is made of. */
+/** Encodes one tag-length-value triple. */
 export function derValue(tag: number, ...contents: readonly Buffer[]): Buffer {
   const content = Buffer.concat(contents);
   return Buffer.concat([Buffer.from([tag, ...lengthBytes(content.length)]), content]);
@@ -27,7 +27,7 @@ export const derTrue = derValue(TAG.boolean, Buffer.from([0xff]));
 export const derBits = (content: Buffer, unusedBits = 0): Buffer =>
   derValue(TAG.bitString, Buffer.from([unusedBits]), content);
 
-/** A whole number that is not negative, highest byte first. */
+/** A non-negative integer, from big-endian bytes. */
 export function derNumber(bytes: Buffer): Buffer {
   const start = bytes.findIndex((byte) => byte !== 0);
   const digits = start === -1 ? Buffer.from([0]) : bytes.subarray(start);
@@ -35,13 +35,13 @@ export function derNumber(bytes: Buffer): Buffer {
   return derValue(TAG.integer, Buffer.from(isSigned ? [0] : []), digits);
 }
 
-/** An object identifier, from its form with dots. */
+/** An object identifier, from its dotted form. */
 export function derOid(text: string): Buffer {
   const [first = 0, second = 0, ...rest] = text.split('.').map(Number);
   return derValue(TAG.oid, Buffer.from([first * 40 + second, ...rest].flatMap(base128)));
 }
 
-/** Seven bits a byte; the highest says that more follow. */
+/** Seven bits per byte; the top bit means that more bytes follow. */
 function base128(number: number): readonly number[] {
   const bytes = [number % 128];
   for (let rest = Math.floor(number / 128); rest > 0; rest = Math.floor(rest / 128)) {
@@ -50,7 +50,7 @@ function base128(number: number): readonly number[] {
   return bytes;
 }
 
-/** In whole seconds; until 2049 with a year of two digits, as RFC 5280 wants it (section 4.1.2.5). */
+/** In whole seconds, with a two-digit year until 2049 (RFC 5280, section 4.1.2.5). */
 export function derTime(timeMs: number): Buffer {
   const digits = new Date(timeMs).toISOString().replace(/\.\d+|[-:T]/g, '');
   return timeMs < UTC_TIME_END_MS

@@ -1,7 +1,6 @@
 import { createHash, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import { octetsOf, oidOf, partAt, partsOf, readDer, subjectField, TAG } from '@bellwether/basics';
-import { addressBytes } from './address-bytes.ts';
 import {
   derBits,
   derNumber,
@@ -13,12 +12,12 @@ import {
   derValue,
 } from './der-writer.ts';
 
-/** What a certificate is to say. */
-export interface CertificateWish {
+/** The contents of a certificate to be issued. */
+export interface CertificateRequest {
   readonly kind: 'ca' | 'node' | 'client';
-  /** Common name: the whole subject. */
+  /** The common name, which is the whole subject. */
   readonly name: string;
-  /** Host names and addresses under which it is reached. */
+  /** Subject alternative names: host names and addresses. */
   readonly hosts: readonly string[];
   readonly publicKey: KeyObject;
   readonly startMs: number;
@@ -43,45 +42,51 @@ const OID = {
 } as const;
 
 const NULL = derValue(TAG.null);
-/** Signatures with SHA-256, by the kind of the key. */
+/** SHA-256 signature algorithms by key type. */
 const SIGNATURES: Readonly<Record<string, Buffer>> = {
   ec: derSequence(derOid('1.2.840.10045.4.3.2')),
   rsa: derSequence(derOid('1.2.840.113549.1.1.11'), NULL),
 };
 
-/** Whether certificates can be signed by this key here. */
+/** True if the key type is supported for signing. */
 export const canSign = ({ asymmetricKeyType }: KeyObject): boolean =>
   SIGNATURES[asymmetricKeyType ?? ''] !== undefined;
 
-/** A CA's own certificate, signed by itself. */
-export function issueCa(wish: CertificateWish, key: KeyObject): X509Certificate {
-  return issue(wish, key, nameOf(wish.name), keyIdOf(wish.publicKey));
+/** Issues a self-signed CA certificate. */
+export function issueCa(request: CertificateRequest, key: KeyObject): X509Certificate {
+  return issue(request, key, nameOf(request.name), keyIdOf(request.publicKey));
 }
 
-/** A certificate that `issuer` vouches for (RFC 5280). */
-export function issueCertificate(wish: CertificateWish, issuer: Issuer): X509Certificate {
+/** Issues a certificate signed by `issuer` (RFC 5280). */
+export function issueCertificate(request: CertificateRequest, issuer: Issuer): X509Certificate {
   const { certificate, key } = issuer;
   const issuerName = subjectField(certificate.raw).bytes;
-  return issue(wish, key, issuerName, writtenKeyId(certificate) ?? keyIdOf(certificate.publicKey));
+  return issue(
+    request,
+    key,
+    issuerName,
+    writtenKeyId(certificate) ?? keyIdOf(certificate.publicKey),
+  );
 }
 
 function issue(
-  wish: CertificateWish,
+  request: CertificateRequest,
   key: KeyObject,
   issuerName: Buffer,
   issuerKeyId: Buffer,
 ): X509Certificate {
   const algorithm = SIGNATURES[key.asymmetricKeyType ?? ''];
-  if (algorithm === undefined) throw new TypeError(`no signature by ${key.asymmetricKeyType}`);
+  if (algorithm === undefined)
+    throw new TypeError(`cannot sign with key type ${key.asymmetricKeyType}`);
   const body = derSequence(
     derValue(0xa0, derNumber(Buffer.from([2]))),
     derNumber(randomBytes(16)),
     algorithm,
     issuerName,
-    derSequence(derTime(wish.startMs), derTime(wish.endMs)),
-    nameOf(wish.name),
-    wish.publicKey.export({ format: 'der', type: 'spki' }),
-    derValue(0xa3, derSequence(...extensionsOf(wish, issuerKeyId))),
+    derSequence(derTime(request.startMs), derTime(request.endMs)),
+    nameOf(request.name),
+    request.publicKey.export({ format: 'der', type: 'spki' }),
+    derValue(0xa3, derSequence(...extensionsOf(request, issuerKeyId))),
   );
   return new X509Certificate(derSequence(body, algorithm, derBits(sign('sha256', body, key))));
 }
@@ -94,10 +99,10 @@ const nameOf = (commonName: string): Buffer =>
     ),
   );
 
-function extensionsOf(wish: CertificateWish, issuerKeyId: Buffer): readonly Buffer[] {
-  const isCa = wish.kind === 'ca';
-  const purposes = [...(wish.kind === 'node' ? [OID.serverAuth] : []), OID.clientAuth];
-  const names = wish.hosts.map(alternativeName);
+function extensionsOf(request: CertificateRequest, issuerKeyId: Buffer): readonly Buffer[] {
+  const isCa = request.kind === 'ca';
+  const purposes = [...(request.kind === 'node' ? [OID.serverAuth] : []), OID.clientAuth];
+  const names = request.hosts.map(alternativeName);
   return [
     critical(OID.basicConstraints, derSequence(...(isCa ? [derTrue] : []))),
     // keyCertSign and cRLSign; digitalSignature.
@@ -105,7 +110,7 @@ function extensionsOf(wish: CertificateWish, issuerKeyId: Buffer): readonly Buff
       OID.keyUsage,
       isCa ? derBits(Buffer.from([0x06]), 1) : derBits(Buffer.from([0x80]), 7),
     ),
-    extension(OID.subjectKeyId, derOctets(keyIdOf(wish.publicKey))),
+    extension(OID.subjectKeyId, derOctets(keyIdOf(request.publicKey))),
     extension(OID.authorityKeyId, derSequence(derValue(0x80, issuerKeyId))),
     ...(isCa ? [] : [extension(OID.extendedKeyUsage, derSequence(...purposes.map(derOid)))]),
     ...(names.length === 0 ? [] : [extension(OID.alternativeNames, derSequence(...names))]),
@@ -122,13 +127,13 @@ const alternativeName = (host: string): Buffer =>
     ? derValue(0x82, Buffer.from(host.replace(/\.$/, '')))
     : derValue(0x87, addressBytes(host));
 
-/** SHA-1 of the key's bits (section 4.2.1.2): a name for it, not a protection. */
+/** SHA-1 of the key's bits (section 4.2.1.2). It only identifies the key, so SHA-1 is safe here. */
 function keyIdOf(publicKey: KeyObject): Buffer {
   const info = readDer(publicKey.export({ format: 'der', type: 'spki' }));
   return createHash('sha1').update(partAt(info, 1).content.subarray(1)).digest();
 }
 
-/** The id that a CA gave its key, which may be made in another way. */
+/** The key id stored in a CA's certificate, which may have been computed differently. */
 function writtenKeyId({ raw }: X509Certificate): Buffer | undefined {
   const last = partsOf(partAt(readDer(raw), 0)).at(-1);
   if (last?.tag !== 0xa3) return undefined;
@@ -137,4 +142,23 @@ function writtenKeyId({ raw }: X509Certificate): Buffer | undefined {
   );
   const value = found && partsOf(found).at(-1);
   return value && octetsOf(readDer(octetsOf(value)));
+}
+
+/** The 4 or 16 bytes of an IP address. */
+export function addressBytes(address: string): Buffer {
+  if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
+  const [head = '', tail] = address.replace(/%.*/, '').split('::');
+  const front = groupsOf(head);
+  const back = groupsOf(tail ?? '');
+  return Buffer.concat([front, Buffer.alloc(16 - front.length - back.length), back]);
+}
+
+/** Groups of two bytes each; the last may be written as an IPv4 address. */
+function groupsOf(text: string): Buffer {
+  const groups = text.split(':').filter((group) => group !== '');
+  return Buffer.concat(
+    groups.map((group) =>
+      isIPv4(group) ? addressBytes(group) : Buffer.from(group.padStart(4, '0'), 'hex'),
+    ),
+  );
 }

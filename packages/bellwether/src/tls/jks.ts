@@ -8,20 +8,20 @@ import {
 } from './store-contents.ts';
 
 export const JKS_MAGIC = 0xfeedfeed;
-/** Behind the password, in the seal of every file. */
-const SALT_OF_SEAL = 'Mighty Aphrodite';
+/** Follows the password in the integrity hash of every file. */
+const INTEGRITY_SALT = 'Mighty Aphrodite';
 const HASH_BYTES = 20;
 const KEY_ENTRY = 1;
 const CERTIFICATE_ENTRY = 2;
-/** Java's own protection of keys, the only one in JKS. */
+/** Sun's proprietary key protection, the only one in JKS. */
 const KEY_PROTECTOR = '1.3.6.1.4.1.42.2.17.1.1';
 
 /**
- * Reads Java's own format, written by `keytool` up to Java 8: a header of a magic number, a version
- * and a count; the entries; a SHA-1 of the password and all of it.
+ * Reads Java's JKS format, the default of `keytool` up to Java 8: magic number, version, entry
+ * count, the entries, and a SHA-1 over the password and all of these.
  */
 export function readJks(store: StoreBytes): StoreContents {
-  checkSeal(store);
+  checkIntegrity(store);
   const reader = new JksReader(store.bytes.subarray(0, -HASH_BYTES));
   reader.number();
   const version = reader.number();
@@ -47,15 +47,18 @@ export function readJks(store: StoreBytes): StoreContents {
   return { certificates, trusted, openKeys: () => keys.map((key) => openJksKey(key, store)) };
 }
 
-/** Without a password nobody can check the seal; certificates are in clear, as for Java. */
-function checkSeal(store: StoreBytes): void {
+/** The integrity check needs the password. As in Java, certificates can be read without one. */
+function checkIntegrity(store: StoreBytes): void {
   if (store.password === '') return;
-  const hash = createHash('sha1').update(utf16(store.password)).update(SALT_OF_SEAL);
+  const hash = createHash('sha1').update(utf16(store.password)).update(INTEGRITY_SALT);
   const found = hash.update(store.bytes.subarray(0, -HASH_BYTES)).digest();
   if (!found.equals(store.bytes.subarray(-HASH_BYTES))) throw wrongPassword(store);
 }
 
-/** A chain of SHA-1 over the password, begun by a salt, is laid over the key; a SHA-1 ends it. */
+/**
+ * The key is XORed with a chain of SHA-1 hashes of password and salt, and followed by a SHA-1
+ * checksum.
+ */
 function openJksKey(entry: Buffer, store: StoreBytes): KeyObject {
   const info = readDer(entry);
   if (oidOf(partAt(info, 0, 0)) !== KEY_PROTECTOR) throw wrongPassword(store);
@@ -74,7 +77,7 @@ function openJksKey(entry: Buffer, store: StoreBytes): KeyObject {
 
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
 
-/** Java's DataInputStream: numbers with the high byte first. Throws a RangeError at the end. */
+/** Reads like Java's DataInputStream, big-endian. Throws a RangeError past the end. */
 class JksReader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -89,7 +92,7 @@ class JksReader {
     return number;
   }
 
-  /** A name; nobody needs it here. */
+  /** Skips a string; aliases and type names are not needed. */
   text(): void {
     const length = this.#bytes.readUInt16BE(this.#at);
     this.#at += 2 + length;
@@ -99,7 +102,7 @@ class JksReader {
     this.#at += 8;
   }
 
-  /** Bytes behind their number. */
+  /** Reads length-prefixed bytes. */
   block(): Buffer {
     const length = this.number();
     const end = this.#at + length;

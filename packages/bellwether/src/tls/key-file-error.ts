@@ -1,8 +1,7 @@
-/** A file of keys or certificates that is of no use as it is: one sentence, with what to do. */
+/** An unusable key or certificate file, with the remedy. */
 export class KeyFileError extends Error {
   override readonly name = 'KeyFileError';
   readonly file: string;
-  /** What is wrong. */
   readonly what: string;
   readonly advice: string;
 

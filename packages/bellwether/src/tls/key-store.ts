@@ -9,12 +9,12 @@ import { readPkcs12 } from './pkcs12.ts';
 import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
 import { damaged, type StoreBytes, type StoreContents } from './store-contents.ts';
 
-/** A file of keys or certificates, as settings name it. */
+/** A key or certificate file from the configuration. */
 export interface StoreFile {
   readonly path: string;
-  /** In clear; it is needed only where something is encrypted. */
+  /** Plaintext; needed only for encrypted contents. */
   readonly password?: string | undefined;
-  /** A file that has the password; it wins over `password`. */
+  /** A file that contains the password; overrides `password`. */
   readonly passwordPath?: string | undefined;
 }
 
@@ -22,8 +22,8 @@ const JCEKS_MAGIC = 0xcececece;
 const PKCS12_VERSION = 3;
 
 /**
- * Reads PEM, DER, PKCS7, PKCS12 and JKS. The content tells which, not the name: `keytool` has written PKCS12 into
- * files named `.jks` since Java 9.
+ * Reads PEM, DER, PKCS7, PKCS12 and JKS. The format is detected from the contents, because
+ * `keytool` has written PKCS12 into files named `.jks` since Java 9.
  *
  * @throws KeyFileError
  */
@@ -33,17 +33,17 @@ export function readStore(store: StoreFile): StoreContents {
   return readContents({ file: store.path, bytes, password: passwordOf(store), passwordPath });
 }
 
-/** @throws KeyFileError with the reason in words */
+/** @throws KeyFileError */
 export function readKeyFile(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
     const advice = 'correct the path in the settings, or let this user read the file';
-    throw new KeyFileError(path, `it can't be read (${describeFileError(error)})`, advice);
+    throw new KeyFileError(path, `cannot be read (${describeFileError(error)})`, advice);
   }
 }
 
-/** One line end at the end of a file is of the editor, not of the password. */
+/** A trailing newline is not part of the password. */
 function passwordOf({ password = '', passwordPath }: StoreFile): string {
   if (passwordPath === undefined) return password;
   return readKeyFile(passwordPath)
@@ -56,7 +56,7 @@ function readContents(store: StoreBytes): StoreContents {
   return { ...contents, openKeys: () => guarded(store.file, contents.openKeys) };
 }
 
-/** Whatever else goes wrong in there: the bytes are not as the format wants them. */
+/** Reports any unexpected parse error as a damaged file. */
 function guarded<T>(file: string, read: () => T): T {
   try {
     return read();
@@ -66,37 +66,37 @@ function guarded<T>(file: string, read: () => T): T {
 }
 
 function readerFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreContents {
-  if (bytes.length === 0) throw new KeyFileError(file, 'it is empty', 'copy it here once more');
+  if (bytes.length === 0) throw new KeyFileError(file, 'it is empty', 'copy the file again');
   const magic = bytes.length < 4 ? 0 : bytes.readUInt32BE(0);
   if (magic === JKS_MAGIC) return readJks;
-  if (magic === JCEKS_MAGIC) throw notReadHere(file, 'JCEKS', '');
+  if (magic === JCEKS_MAGIC) throw unsupportedFormat(file, 'JCEKS', '');
   if (isPem(bytes)) return readPem;
   if (bytes[0] !== TAG.sequence) throw unknownFormat(file);
   const [first] = partsOf(readDer(bytes));
   if (first?.tag === TAG.integer && wholeOf(first) === PKCS12_VERSION) return readPkcs12;
   if (isPkcs7(first)) return readDerPkcs7;
-  if (isBcfks(first)) throw notReadHere(file, 'BCFKS', BOUNCY_CASTLE);
+  if (isBcfks(first)) throw unsupportedFormat(file, 'BCFKS', BOUNCY_CASTLE);
   return readDerCertificate;
 }
 
-/** Bouncy Castle's format begins with how it is encrypted; a certificate never does. */
+/** Bouncy Castle's format begins with an encryption algorithm; a certificate never does. */
 function isBcfks(first: DerValue | undefined): boolean {
   const [algorithm] = first?.tag === TAG.sequence ? partsOf(first) : [];
   return algorithm?.tag === TAG.sequence && partsOf(algorithm)[0]?.tag === TAG.oid;
 }
 
-/** Java has BCFKS only from a jar of its own. */
+/** Java needs an extra jar for BCFKS. */
 const BOUNCY_CASTLE =
   ' -providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider -providerpath bc-fips.jar';
 
-function notReadHere(file: string, format: string, provider: string): KeyFileError {
+function unsupportedFormat(file: string, format: string, provider: string): KeyFileError {
   const source = `-srckeystore ${quoted(file)} -srcstoretype ${format}`;
   const target = `-destkeystore ${quoted(`${file}.p12`)} -deststoretype PKCS12`;
   const advice = `convert it with: keytool -importkeystore ${source} ${target}${provider}`;
-  return new KeyFileError(file, `it is in the format ${format}, which is not read here`, advice);
+  return new KeyFileError(file, `the ${format} format is not supported`, advice);
 }
 
-/** For a shell, where it matters. */
+/** Quotes a path for a shell if necessary. */
 const quoted = (path: string): string =>
   /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 
@@ -115,5 +115,5 @@ function readDerPkcs7({ file, bytes }: StoreBytes): StoreContents {
 }
 
 function unknownFormat(file: string): KeyFileError {
-  return new KeyFileError(file, 'it is neither PEM, PKCS12 nor JKS', 'name a file that is');
+  return new KeyFileError(file, 'unknown format', 'use PEM, PKCS12 or JKS');
 }

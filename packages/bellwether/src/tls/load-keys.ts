@@ -14,15 +14,15 @@ import { readKeyFile, readStore, type StoreFile } from './key-store.ts';
 import { pemBlocks, pemText } from './pem.ts';
 import type { StoreContents } from './store-contents.ts';
 
-/** The files from which one side of TLS is made: ZooKeeper's stores as they are, or PEM. */
+/** The key and certificate files for one TLS endpoint: ZooKeeper's stores, or PEM. */
 export interface KeyFiles {
-  /** Own private key, as a rule with its certificates; without it no certificate is shown. */
+  /** The private key, usually with its certificates. Without it, no certificate is presented. */
   readonly keyStore?: StoreFile | undefined;
-  /** Own certificate and its chain, when they are in a file of their own. */
+  /** The certificate and its chain, if they are in a separate file. */
   readonly certificates?: StoreFile | undefined;
-  /** Who is trusted; without it, nobody. */
+  /** The trusted certificates. Without it, none are trusted. */
   readonly trustStore?: StoreFile | undefined;
-  /** Revocation lists (PEM or DER); with one, every CA of a client's chain needs one. */
+  /** Revocation lists (PEM or DER). If there are any, every CA in a client's chain needs one. */
   readonly revocationLists?: readonly string[] | undefined;
 }
 
@@ -33,9 +33,9 @@ export interface LoadedKeys {
 }
 
 /**
- * Reads all files of one side of TLS, and checks that they fit each other.
+ * Loads the files, and checks that they match each other.
  *
- * @throws KeyFileError which names the file and what to do
+ * @throws KeyFileError
  */
 export function loadKeys(files: KeyFiles): LoadedKeys {
   const store = files.keyStore && openKeyStore(files.keyStore, files.certificates);
@@ -59,13 +59,13 @@ export function loadKeys(files: KeyFiles): LoadedKeys {
   };
 }
 
-/** OpenSSL refuses keys and signatures that are too weak when they are used, and not when they are read. */
+/** OpenSSL rejects weak keys and signatures only when they are used, so try them now. */
 function checkStrength(material: KeyMaterial, path: string): void {
   try {
     createSecureContext(contextOptions(material));
   } catch (error) {
     const reason = error instanceof Error ? /[^:]*$/.exec(error.message)?.[0] : undefined;
-    const advice = 'have it issued anew, with SHA-256 and a key of 2048 bits (RSA) or P-256';
+    const advice = 'reissue it with SHA-256 and a 2048-bit RSA or P-256 key';
     throw new KeyFileError(
       path,
       `its certificate can't be used (${reason ?? 'no reason'})`,
@@ -90,14 +90,14 @@ function openKeyStore(file: StoreFile, certificates: StoreFile | undefined): Key
   const store = readStore(file);
   const keys = store.openKeys();
   if (keys.length === 0) {
-    const advice = 'name the file that has the key, or export it together with its certificate';
-    throw new KeyFileError(file.path, 'there is no private key in it', advice);
+    const advice = 'specify the file with the key, or export the key together with its certificate';
+    throw new KeyFileError(file.path, 'it contains no private key', advice);
   }
   const all = certificates === undefined ? store : readStore(certificates);
   return { keys, all, path: (certificates ?? file).path };
 }
 
-/** The key whose certificate ends last, when there are several. */
+/** Of several keys, picks the one whose certificate expires last. */
 function ownKey({ keys, all, path }: KeyStore, trusted: readonly X509Certificate[]): OwnKey {
   const [own] = keys
     .map((key) => ({ key, chain: chainOf(key, all.certificates, trusted) }))
@@ -111,18 +111,18 @@ const endOf = ({ chain: [first] }: OwnKey): number => (first === undefined ? 0 :
 
 function noCertificate(path: string, { certificates }: StoreContents): KeyFileError {
   if (certificates.length === 0) {
-    const advice = 'add the certificate and its chain, or name the file that has them';
-    return new KeyFileError(path, 'there is no certificate in it', advice);
+    const advice = 'add the certificate and its chain, or specify the file with them';
+    return new KeyFileError(path, 'it contains no certificate', advice);
   }
-  const advice = 'put the certificate there that was issued for this key';
-  return new KeyFileError(path, "its certificate doesn't belong to the private key", advice);
+  const advice = 'use the certificate that was issued for this key';
+  return new KeyFileError(path, 'the certificate does not match the private key', advice);
 }
 
 function trustedIn(file: StoreFile): readonly X509Certificate[] {
   const { trusted } = readStore(file);
   if (trusted.length > 0) return trusted;
   const advice = 'add the certificate of the CA ("keytool -importcert", or as PEM)';
-  throw new KeyFileError(file.path, 'there is no certificate in it that is trusted', advice);
+  throw new KeyFileError(file.path, 'it contains no trusted certificate', advice);
 }
 
 function listsIn(path: string): readonly string[] {
@@ -134,8 +134,8 @@ function listsIn(path: string): readonly string[] {
     createSecureContext({ crl: texts });
     return texts;
   } catch {
-    const advice = 'name a file that the CA has published as its CRL (PEM or DER)';
-    throw new KeyFileError(path, 'there is no revocation list in it', advice);
+    const advice = 'use the CRL file published by the CA (PEM or DER)';
+    throw new KeyFileError(path, 'it contains no revocation list', advice);
   }
 }
 

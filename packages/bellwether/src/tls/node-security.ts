@@ -9,15 +9,15 @@ import type { SecurityConfig, TlsConfig } from './security-config.ts';
 import { TlsListener } from './tls-listener.ts';
 
 /**
- * The keys of a node for its clients, its peers and its operators. Files that are replaced are used without a
- * restart; connections that stand keep what they began with.
+ * A node's TLS state for clients, peers and the admin server. Replaced files take effect without a
+ * restart; existing connections keep their keys.
  */
 export class NodeSecurity {
   readonly clients: TlsListener | undefined;
   readonly admin: TlsListener | undefined;
-  /** As the node starts. */
+  /** The peer settings at startup. */
   readonly peers: PeerTls | undefined;
-  /** Told when the peers' keys were renewed. */
+  /** Called when the peer keys have been renewed. */
   onPeersRenewed: (material: KeyMaterial) => void = () => undefined;
   readonly #log: Logger;
   readonly #keys: RenewedKeys[] = [];
@@ -26,8 +26,8 @@ export class NodeSecurity {
   /** @throws KeyFileError when the files can't be used */
   constructor({ clients, peers, admin }: SecurityConfig, log: Logger) {
     this.#log = log;
-    this.clients = clients && this.#door('clients', clients);
-    this.admin = admin && this.#door('the admin server', admin);
+    this.clients = clients && this.#listener('clients', clients);
+    this.admin = admin && this.#listener('the admin server', admin);
     if (peers !== undefined) {
       const { files, ...how } = peers;
       const keys = this.#open('peers', files, (material) => this.onPeersRenewed(material));
@@ -40,7 +40,9 @@ export class NodeSecurity {
   get certificates(): readonly DatedCertificate[] {
     const all = [
       ...this.#keys.flatMap(({ certificates }) => certificates),
-      ...[this.clients, this.admin].flatMap((door) => door?.overdueClients.certificates ?? []),
+      ...[this.clients, this.admin].flatMap(
+        (listener) => listener?.overdueClients.certificates ?? [],
+      ),
     ];
     const byName = new Map(all.map((one) => [`${one.use} ${one.subject} ${one.endMs}`, one]));
     return [...byName.values()];
@@ -51,10 +53,10 @@ export class NodeSecurity {
     for (const keys of this.#keys) keys.close();
   }
 
-  #door(use: string, config: TlsConfig): TlsListener {
-    const keys = this.#open(use, config.files, (material) => door.renew(material));
-    const door = new TlsListener(config, keys.material);
-    return door;
+  #listener(use: string, config: TlsConfig): TlsListener {
+    const keys = this.#open(use, config.files, (material) => listener.renew(material));
+    const listener = new TlsListener(config, keys.material);
+    return listener;
   }
 
   #open(use: string, files: KeyFiles, onRenewed: (material: KeyMaterial) => void): RenewedKeys {
@@ -63,10 +65,10 @@ export class NodeSecurity {
       onRenewed: (material) => {
         const until = material.cert && new X509Certificate(material.cert).validTo;
         const fields = { for: use, until };
-        this.#log.event('certificatesRenewed', 'renewed certificates are used', fields);
+        this.#log.event('certificatesRenewed', 'loaded renewed certificates', fields);
         onRenewed(material);
       },
-      onTrouble: (text) => this.#log.event('certificatesRefused', text),
+      onError: (text) => this.#log.event('certificatesRefused', text),
     });
     this.#keys.push(keys);
     return keys;

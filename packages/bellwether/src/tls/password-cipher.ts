@@ -2,12 +2,12 @@ import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto';
 import { type DerValue, octetsOf, oidOf, partAt, partsOf, wholeOf } from '@bellwether/basics';
 import { decryptRc2 } from './rc2.ts';
 
-/** A method that neither Node.js nor this file has. */
+/** An encryption algorithm that neither Node.js nor this file supports. */
 export class UnknownCipher extends Error {
   override readonly name = 'UnknownCipher';
 }
 
-/** What a password and a file's own salt give keys for; numbers of RFC 7292, appendix B.3. */
+/** The key derivation purposes of RFC 7292, appendix B.3. */
 const PURPOSE = { key: 1, iv: 2, mac: 3 } as const;
 
 interface OldCipher {
@@ -15,7 +15,9 @@ interface OldCipher {
   readonly keyBytes: number;
 }
 
-/** The methods of RFC 7292, appendix C: what `keytool` of Java 8 and `openssl pkcs12 -legacy` write. */
+/**
+ * The algorithms of RFC 7292, appendix C, used by `keytool` of Java 8 and `openssl pkcs12 -legacy`.
+ */
 const OLD_CIPHERS: Readonly<Record<string, OldCipher>> = {
   '1.2.840.113549.1.12.1.3': { name: 'des-ede3-cbc', keyBytes: 24 },
   '1.2.840.113549.1.12.1.4': { name: 'des-ede-cbc', keyBytes: 16 },
@@ -23,7 +25,7 @@ const OLD_CIPHERS: Readonly<Record<string, OldCipher>> = {
   '1.2.840.113549.1.12.1.6': { name: 'rc2', keyBytes: 5 },
 };
 
-/** Those of PKCS #5, version 2: what is written today. */
+/** PKCS #5 version 2, which current tools use. */
 const PBES2 = '1.2.840.113549.1.5.13';
 const PBKDF2 = '1.2.840.113549.1.5.12';
 const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
@@ -44,10 +46,10 @@ const HMACS: Readonly<Record<string, string>> = {
 const ITERATIONS_MAX = 5_000_000;
 
 /**
- * Decrypts what a password protects.
+ * Decrypts password-protected data.
  *
- * @param algorithm an AlgorithmIdentifier: the method with its salt
- * @throws UnknownCipher, or anything else when the password is wrong
+ * @param algorithm an AlgorithmIdentifier, including the salt
+ * @throws UnknownCipher; any other error means that the password is wrong
  */
 export function decryptByPassword(algorithm: DerValue, data: Buffer, password: string): Buffer {
   const method = oidOf(partAt(algorithm, 0));
@@ -66,7 +68,7 @@ export function decryptByPassword(algorithm: DerValue, data: Buffer, password: s
 function decryptPbes2(parameters: DerValue, data: Buffer, password: string): Buffer {
   const derivation = partAt(parameters, 0);
   const cipher = CIPHERS[oidOf(partAt(parameters, 1, 0))];
-  // The length of the key may stand between the count and the name of the hash.
+  // An optional key length may come between the iteration count and the hash.
   const hashName = partsOf(partAt(derivation, 1))
     .slice(2)
     .find(({ tag }) => tag === 0x30);
@@ -98,16 +100,16 @@ interface Derivation {
   readonly password: string;
   readonly salt: Buffer;
   readonly iterations: number;
-  /** How many are wanted. */
+  /** The number of bytes to derive. */
   readonly bytes: number;
 }
 
-/** RFC 7292, appendix B.2; the names are those of the steps there. */
+/** RFC 7292, appendix B.2, whose variable names are used here. */
 export function derivePkcs12(derivation: Derivation): Buffer {
   const { hash, purpose, password, salt, iterations, bytes } = derivation;
   const blockBytes = ['sha384', 'sha512'].includes(hash) ? 128 : 64;
   const d = Buffer.alloc(blockBytes, PURPOSE[purpose]);
-  // The text ends by a zero, in UTF-16 with the high byte first.
+  // The password is zero-terminated big-endian UTF-16.
   const text = Buffer.from(`${password}\0`, 'utf16le').swap16();
   const i = Buffer.concat([filled(salt, blockBytes), filled(text, blockBytes)]);
   const found: Buffer[] = [];
@@ -120,14 +122,14 @@ export function derivePkcs12(derivation: Derivation): Buffer {
   return Buffer.concat(found).subarray(0, bytes);
 }
 
-/** As often as it takes to fill whole blocks. */
+/** Repeats `bytes` to fill a whole number of blocks. */
 const filled = (bytes: Buffer, blockBytes: number): Buffer =>
   repeated(bytes, Math.ceil(bytes.length / blockBytes) * blockBytes);
 
 const repeated = (bytes: Buffer, length: number): Buffer =>
   length === 0 ? Buffer.alloc(0) : Buffer.alloc(length, bytes);
 
-/** Each block of `blocks` becomes itself + b + 1, as a number whose overflow is dropped. */
+/** Adds b + 1 to each block of `blocks`, ignoring overflow. */
 function addToBlocks(blocks: Buffer, b: Buffer): void {
   for (let start = 0; start < blocks.length; start += b.length) {
     let carry = 1;

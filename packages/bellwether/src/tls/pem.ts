@@ -12,11 +12,11 @@ import {
   wrongPassword,
 } from './store-contents.ts';
 
-/** One `-----BEGIN ...-----`, with what stands below it. */
+/** One `-----BEGIN ...-----` block. */
 interface PemBlock {
   /** CERTIFICATE, PRIVATE KEY and so on. */
   readonly label: string;
-  /** Lines `Name: value` of old encrypted keys, as they stand there. */
+  /** The `Name: value` lines of legacy encrypted keys, verbatim. */
   readonly headers: string;
   readonly der: Buffer;
 }
@@ -28,7 +28,7 @@ const BEGINNING = '-----BEGIN ';
 
 export const isPem = (bytes: Buffer): boolean => decodeSettings(bytes).includes(BEGINNING);
 
-/** Blocks in the order of the text; what stands around them is for people. */
+/** The blocks in file order. Text between them is ignored. */
 export function pemBlocks(bytes: Buffer): readonly PemBlock[] {
   return Array.from(decodeSettings(bytes).matchAll(BLOCK), ([, label = '', body = '']) => {
     const headers = HEADERS.exec(body)?.[1] ?? '';
@@ -37,7 +37,7 @@ export function pemBlocks(bytes: Buffer): readonly PemBlock[] {
   });
 }
 
-/** The usual form: lines of 64 characters. */
+/** Encodes PEM, with lines of 64 characters. */
 export function pemText(label: string, der: Buffer, headers = ''): string {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
   return [`-----BEGIN ${label}-----`, ...(headers ? [headers] : []), ...lines]
@@ -74,20 +74,20 @@ function wholeValue(der: Buffer, file: string): DerValue {
   try {
     return readDer(der);
   } catch {
-    throw new KeyFileError(file, 'one of its certificates is cut off', 'copy it here once more');
+    throw new KeyFileError(file, 'one of its certificates is truncated', 'copy the file again');
   }
 }
 
 function open({ label, headers, der }: PemBlock, store: StoreBytes): KeyObject {
   if (label === 'OPENSSH PRIVATE KEY') {
     const advice = `"ssh-keygen -p -m PKCS8 -f ${store.file}" converts it`;
-    throw new KeyFileError(store.file, 'its private key is in the format of OpenSSH', advice);
+    throw new KeyFileError(store.file, 'its private key is in OpenSSH format', advice);
   }
   if (label === 'ENCRYPTED PRIVATE KEY') return openKey(readDer(der), store);
   try {
     return createPrivateKey({ key: pemText(label, der, headers), passphrase: store.password });
   } catch {
     if (headers.includes('ENCRYPTED')) throw wrongPassword(store);
-    throw new KeyFileError(store.file, 'its private key is damaged', 'copy it here once more');
+    throw new KeyFileError(store.file, 'its private key is damaged', 'copy the file again');
   }
 }

@@ -17,10 +17,10 @@ const ENCRYPTED_KEY_BAG = '1.2.840.113549.1.12.10.1.2';
 const CERTIFICATE_BAG = '1.2.840.113549.1.12.10.1.3';
 const NESTED_BAGS = '1.2.840.113549.1.12.10.1.6';
 const LOCAL_KEY_ID = '1.2.840.113549.1.9.21';
-/** How Java marks certificates that it trusts. */
+/** The attribute with which Java marks trusted certificates. */
 const TRUSTED_KEY_USAGE = '2.16.840.1.113894.746875.1.1';
 
-/** The hashes of a file's seal; without one of them, the decryption alone tells a wrong password. */
+/** The supported MAC hashes. With any other, only decryption detects a wrong password. */
 const HASHES: Readonly<Record<string, string>> = {
   '1.3.14.3.2.26': 'sha1',
   '2.16.840.1.101.3.4.2.4': 'sha224',
@@ -32,7 +32,7 @@ const HASHES: Readonly<Record<string, string>> = {
 interface Bag {
   readonly type: string;
   readonly value: DerValue;
-  /** Values by their types. */
+  /** Values by OID. */
   readonly attributes: ReadonlyMap<string, DerValue>;
 }
 
@@ -40,24 +40,28 @@ interface Bag {
 export function readPkcs12(store: StoreBytes): StoreContents {
   const file = readDer(store.bytes);
   if (oidOf(partAt(file, 1, 0)) !== DATA) {
-    const advice = 'write it anew with "openssl pkcs12 -export"';
-    throw new KeyFileError(store.file, 'it is sealed by a signature, not by a password', advice);
+    const advice = 'recreate it with "openssl pkcs12 -export"';
+    throw new KeyFileError(
+      store.file,
+      'it is protected by a signature instead of a password',
+      advice,
+    );
   }
   const contents = octetsOf(partAt(file, 1, 1, 0));
   const parts = partsOf(readDer(contents));
   const bags = parts.flatMap((part) => readBags(part, store));
-  const seal = partsOf(file)[2];
-  // What the password has decrypted proves it, and the seal would take ten times as long.
+  const mac = partsOf(file)[2];
+  // Successful decryption already proves the password, and the MAC would take ten times as long.
   const isProven = parts.some(isEncrypted);
-  if (seal !== undefined && !isProven) checkSeal(seal, contents, store);
+  if (mac !== undefined && !isProven) checkMac(mac, contents, store);
   return contentsOf(bags, store);
 }
 
-function checkSeal(seal: DerValue, contents: Buffer, store: StoreBytes): void {
-  const hash = HASHES[oidOf(partAt(seal, 0, 0, 0))];
+function checkMac(mac: DerValue, contents: Buffer, store: StoreBytes): void {
+  const hash = HASHES[oidOf(partAt(mac, 0, 0, 0))];
   if (hash === undefined) return;
-  const expected = octetsOf(partAt(seal, 0, 1));
-  const [, salt, iterations] = partsOf(seal);
+  const expected = octetsOf(partAt(mac, 0, 1));
+  const [, salt, iterations] = partsOf(mac);
   const key = derivePkcs12({
     hash,
     purpose: 'mac',
@@ -74,7 +78,7 @@ function checkSeal(seal: DerValue, contents: Buffer, store: StoreBytes): void {
 
 const isEncrypted = (part: DerValue): boolean => oidOf(partAt(part, 0)) === ENCRYPTED_DATA;
 
-/** A part of the file has several bags, in clear or encrypted together. */
+/** Each part of the file holds several bags, in plaintext or encrypted together. */
 function readBags(part: DerValue, store: StoreBytes): readonly Bag[] {
   if (!isEncrypted(part)) return bagsIn(octetsOf(partAt(part, 1, 0)));
   const encrypted = partAt(part, 1, 0, 1);
@@ -83,8 +87,8 @@ function readBags(part: DerValue, store: StoreBytes): readonly Bag[] {
     return bagsIn(decryptByPassword(partAt(encrypted, 1), data, store.password));
   } catch (error) {
     if (!(error instanceof UnknownCipher)) throw wrongPassword(store);
-    const what = `it is encrypted by a method that is not known here (${error.message})`;
-    throw new KeyFileError(store.file, what, 'write it anew with "openssl pkcs12 -export"');
+    const what = `it is encrypted with an unsupported algorithm (${error.message})`;
+    throw new KeyFileError(store.file, what, 'recreate it with "openssl pkcs12 -export"');
   }
 }
 
@@ -112,13 +116,13 @@ function contentsOf(bags: readonly Bag[], store: StoreBytes): StoreContents {
   const trusted = found.filter(({ isTrusted }) => isTrusted).map((each) => each.certificate);
   return {
     certificates,
-    // OpenSSL marks none. In a file without keys, certificates can be there for no other purpose.
+    // OpenSSL marks none as trusted, but in a file without keys they can have no other purpose.
     trusted: keys.length === 0 ? certificates : trusted,
     openKeys: () => keys.map((bag) => keyOf(bag, store)),
   };
 }
 
-/** Java trusts the certificate of a key too, and not the rest of its chain. */
+/** Java also trusts a key's own certificate, but not the rest of its chain. */
 function isOfKey({ attributes }: Bag, keys: readonly Bag[]): boolean {
   const id = attributes.get(LOCAL_KEY_ID);
   if (id === undefined) return false;

@@ -1,6 +1,6 @@
 /*
- * RC2 in CBC mode (RFC 2268), only to read. Old PKCS12 files hide their certificates behind it, and
- * Node.js's OpenSSL does not have it.
+ * RC2 decryption in CBC mode (RFC 2268). Old PKCS12 files encrypt their certificates with it, and
+ * the OpenSSL in Node.js lacks it.
  */
 
 const PERMUTATION = Buffer.from(
@@ -50,8 +50,8 @@ function decryptBlock(words: Uint16Array, key: Uint16Array): void {
 }
 
 /**
- * @returns the text, without its padding
- * @throws RangeError when the padding shows that the key is wrong
+ * @returns the plaintext without its padding
+ * @throws RangeError if the padding shows that the key is wrong
  */
 export function decryptRc2(data: Buffer, key: Buffer, iv: Buffer): Buffer {
   const expanded = expandKey(key);

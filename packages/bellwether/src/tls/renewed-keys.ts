@@ -7,33 +7,33 @@ import { KeyFileError } from './key-file-error.ts';
 import type { StoreFile } from './key-store.ts';
 import { type KeyFiles, type LoadedKeys, loadKeys } from './load-keys.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 
 export interface RenewedKeysOptions {
   readonly files: KeyFiles;
-  /** The files have changed: this is in use from now on. When it throws, that is trouble. */
+  /** Called with the new material after the files changed. An exception is passed to `onError`. */
   readonly onRenewed: (material: KeyMaterial) => void;
-  /** They have changed and can't be used, told once in one sentence; the old material stays. */
-  readonly onTrouble: (text: string) => void;
+  /** Called once if the changed files are unusable. The old material stays in use. */
+  readonly onError: (text: string) => void;
 }
 
 /**
- * The keys and certificates of a set of files, which may be replaced at any time. Kubernetes changes a
- * link above them and touches none, so the content decides; the file system's word that nothing has
- * changed is taken first, because it is cheap.
+ * Keys and certificates that are reloaded when their files change. Kubernetes swaps a parent
+ * symlink without touching the files, so changes are detected by content, after a cheap check of
+ * the metadata.
  *
- * Files are written one after the other, and not at once. What has changed is therefore used when it
- * looks the same a second later.
+ * Related files are not replaced atomically, so a change is applied only once it has been stable
+ * for a second.
  */
 export class RenewedKeys {
   readonly #options: RenewedKeysOptions;
   readonly #paths: readonly string[];
   #loaded: LoadedKeys;
-  /** What the file system said of the files when their content was `#content`; '' when unknown. */
+  /** The files' metadata when their content was `#content`; '' if unknown. */
   #stamp = '';
-  /** Digest of what was last used, or reported as trouble. */
+  /** Digest of the content that was last loaded or reported as an error. */
   #content: string;
-  /** Digest of the last look. */
+  /** Digest at the last poll. */
   #seen: string;
   #timer: NodeJS.Timeout | undefined;
   #work: Promise<void> = Promise.resolve();
@@ -46,7 +46,7 @@ export class RenewedKeys {
     this.#content = digestOf(this.#paths);
     this.#seen = this.#content;
     this.#loaded = loadKeys(options.files);
-    this.#lookLater();
+    this.#pollLater();
   }
 
   get material(): KeyMaterial {
@@ -58,9 +58,9 @@ export class RenewedKeys {
     return this.#loaded.certificates;
   }
 
-  /** Looks now, and uses what is there; for SIGHUP and an operator's command. */
+  /** Checks the files now, without waiting for them to settle. For SIGHUP and the admin command. */
   async check(): Promise<void> {
-    await this.#queue(() => this.#look('atOnce'));
+    await this.#queue(() => this.#poll('atOnce'));
   }
 
   close(): void {
@@ -68,27 +68,27 @@ export class RenewedKeys {
     clearTimeout(this.#timer);
   }
 
-  #lookLater(): void {
+  #pollLater(): void {
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => {
-      void this.#queue(() => this.#look('onceSettled')).then(() => this.#lookLater());
-    }, LOOK_EVERY_MS).unref();
+      void this.#queue(() => this.#poll('onceSettled')).then(() => this.#pollLater());
+    }, POLL_MS).unref();
   }
 
-  /** One look at a time: a slow disk must not let them overtake each other. */
-  #queue(look: () => Promise<void>): Promise<void> {
-    this.#work = this.#work.then(look);
+  /** Runs one poll at a time, so that a slow disk cannot reorder them. */
+  #queue(poll: () => Promise<void>): Promise<void> {
+    this.#work = this.#work.then(poll);
     return this.#work;
   }
 
-  async #look(use: 'atOnce' | 'onceSettled'): Promise<void> {
+  async #poll(use: 'atOnce' | 'onceSettled'): Promise<void> {
     const stamp = await stampOf(this.#paths);
     if (stamp === this.#stamp) return;
     const content = digestOf(this.#paths);
     const isSettled = content === this.#seen;
     this.#seen = content;
     if (this.#isClosed || (use === 'onceSettled' && !isSettled)) return;
-    // Within one tick of its clock the file system gives two changes the same time.
+    // Two changes within one tick of the file system's clock get the same timestamp.
     this.#stamp = isSettled ? stamp : '';
     if (content === this.#content) return;
     this.#content = content;
@@ -96,7 +96,7 @@ export class RenewedKeys {
   }
 
   #use(): void {
-    const { files, onRenewed, onTrouble } = this.#options;
+    const { files, onRenewed, onError } = this.#options;
     const before = this.#loaded;
     try {
       const loaded = loadKeys(files);
@@ -106,19 +106,19 @@ export class RenewedKeys {
     } catch (error) {
       this.#loaded = before;
       const reason = error instanceof Error ? error.message : String(error);
-      onTrouble(`${reason} (what was there before stays in use)`);
+      onError(`${reason} (the previous files stay in use)`);
     }
   }
 }
 
-/** Nobody renews a certificate to one that has ended. */
+/** Replacing a valid certificate with an expired one is always a mistake. */
 function refuseExpired(loaded: LoadedKeys, before: LoadedKeys): void {
   const own = loaded.certificates.find(({ use }) => use === 'own');
   const old = before.certificates.find(({ use }) => use === 'own');
   const nowMs = Date.now();
   if (own === undefined || own.endMs > nowMs || (old !== undefined && old.endMs <= nowMs)) return;
-  const advice = 'put a renewed one there';
-  throw new KeyFileError(own.file, 'the new certificate has expired already', advice);
+  const advice = 'replace it with a valid one';
+  throw new KeyFileError(own.file, 'the new certificate has already expired', advice);
 }
 
 function pathsOf(files: KeyFiles): readonly string[] {
@@ -130,7 +130,7 @@ function pathsOf(files: KeyFiles): readonly string[] {
     .filter((path) => path !== undefined);
 }
 
-/** Which files these are, and when they were changed. */
+/** The identity, size and timestamps of the files. */
 async function stampOf(paths: readonly string[]): Promise<string> {
   const stamps = paths.map(async (path) => {
     const found = await stat(path, { bigint: true }).catch(() => undefined);

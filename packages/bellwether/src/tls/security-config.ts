@@ -1,28 +1,28 @@
 import type { ListenConfig } from '../common/addresses.ts';
 import type { KeyFiles } from './load-keys.ts';
 
-/** TLS for those who connect to one of the node's ports. */
+/** TLS settings of one listening port. */
 export interface TlsConfig {
   readonly files: KeyFiles;
-  /** Whether whoever connects has to show a certificate, may, or is not asked for one. */
+  /** Whether a client certificate is required, optional or not requested. */
   readonly callers: 'need' | 'want' | 'none';
-  /** For TLS 1.2 and 1.3, by OpenSSL's names; those of Node.js when undefined. */
+  /** OpenSSL cipher names for TLS 1.2 and 1.3; defaults to those of Node.js. */
   readonly ciphers?: string | undefined;
 }
 
 export interface ClientTlsConfig extends TlsConfig {
-  /** A port for TLS alone; undefined: there is none. */
+  /** The TLS-only port, if any. */
   readonly listen: ListenConfig | undefined;
-  /** Whether the other port takes TLS too. */
+  /** Whether the plaintext port also accepts TLS. */
   readonly otherPort: 'plain' | 'both';
 }
 
-/** The admin server has one port, for both or for TLS alone. */
+/** The admin server has one port, which accepts either TLS only or both protocols. */
 export interface AdminTlsConfig extends TlsConfig {
   readonly accept: 'tls' | 'both';
 }
 
-/** Nodes always show each other certificates. */
+/** Peers always authenticate each other with certificates. */
 export interface PeerTlsConfig {
   readonly files: KeyFiles;
   readonly call: 'tls' | 'plain';
@@ -33,9 +33,9 @@ export interface PeerTlsConfig {
   readonly ciphers?: string | undefined;
 }
 
-/** What is missing is said in clear. */
+/** Ports without TLS settings use plaintext. */
 export interface SecurityConfig {
-  /** The super user: the subject of a certificate, as Java writes it. */
+  /** The subject of the super user's certificate, in Java's notation. */
   readonly superSubject?: string | undefined;
   readonly clients?: ClientTlsConfig | undefined;
   readonly peers?: PeerTlsConfig | undefined;

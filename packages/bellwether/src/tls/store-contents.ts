@@ -3,35 +3,34 @@ import { type DerValue, octetsOf, partAt } from '@bellwether/basics';
 import { KeyFileError } from './key-file-error.ts';
 import { decryptByPassword, UnknownCipher } from './password-cipher.ts';
 
-/** A file of keys and certificates, read, with the password that belongs to it ('': none). */
+/** The raw contents of a store, with its password ('' if none). */
 export interface StoreBytes {
   readonly file: string;
   readonly bytes: Buffer;
   readonly password: string;
-  /** Where that was read, when it has a file of its own. */
+  /** The file from which the password was read, if any. */
   readonly passwordPath?: string | undefined;
 }
 
-/** What such a file holds, whatever its format. */
+/** The parsed contents of a store in any format. */
 export interface StoreContents {
-  /** All of them, in the order of the file. */
+  /** All certificates, in file order. */
   readonly certificates: readonly X509Certificate[];
-  /** Those that are trusted when the file is a trust store. */
+  /** The certificates that are trusted if the file is used as a trust store. */
   readonly trusted: readonly X509Certificate[];
-  /** Private keys; they are decrypted when they are asked for. */
+  /** Decrypts and returns the private keys. */
   readonly openKeys: () => readonly KeyObject[];
 }
 
-/** What every format says when the password does not fit. */
 export function wrongPassword({ file, password, passwordPath }: StoreBytes): KeyFileError {
   const place = passwordPath ?? 'the settings';
   return password === ''
-    ? new KeyFileError(file, 'it is protected by a password', `write that into ${place}`)
+    ? new KeyFileError(file, 'it is protected by a password', `set the password in ${place}`)
     : new KeyFileError(file, 'the password is wrong', `correct it in ${place}`);
 }
 
 export function damaged(file: string): KeyFileError {
-  return new KeyFileError(file, 'it is damaged or incomplete', 'copy it here once more');
+  return new KeyFileError(file, 'it is damaged or incomplete', 'copy the file again');
 }
 
 /** @throws KeyFileError when Node.js can't read it */
@@ -39,14 +38,14 @@ export function certificateFrom(der: Buffer, file: string): X509Certificate {
   try {
     return new X509Certificate(der);
   } catch {
-    throw new KeyFileError(file, 'one of its certificates is damaged', 'have it issued once more');
+    throw new KeyFileError(file, 'one of its certificates is damaged', 'reissue the certificate');
   }
 }
 
 /**
- * Opens a private key that a password protects.
+ * Decrypts a password-protected private key.
  *
- * @param encrypted an EncryptedPrivateKeyInfo (PKCS #8): the method, and the key
+ * @param encrypted an EncryptedPrivateKeyInfo (PKCS #8)
  */
 export function openKey(encrypted: DerValue, store: StoreBytes): KeyObject {
   try {
@@ -62,13 +61,13 @@ export function openKey(encrypted: DerValue, store: StoreBytes): KeyObject {
   }
 }
 
-/** OpenSSL knows scrypt, for instance. */
+/** The fallback for other algorithms, such as scrypt. */
 function openByOpenssl(key: Buffer, { file, password }: StoreBytes): KeyObject {
   try {
     return createPrivateKey({ key, format: 'der', type: 'pkcs8', passphrase: password });
   } catch {
     const advice =
-      'correct the password, or write the key anew with "openssl pkcs8 -topk8 -v2 aes256"';
+      'correct the password, or convert the key with "openssl pkcs8 -topk8 -v2 aes256"';
     throw new KeyFileError(file, 'its private key cannot be decrypted', advice);
   }
 }

@@ -1,52 +1,58 @@
-import { constants } from 'node:crypto';
+import { constants, type X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import {
   certificateOf,
   contextOptions,
+  datedCertificate,
+  type DatedCertificate,
   handshakeMistake,
   type KeyMaterial,
   listenForSpeech,
   noCertificate,
+  overdueMs,
   refusalOfCertificate,
   TlsAcceptor,
 } from '@bellwether/basics';
 import { plainAddress } from '../common/addresses.ts';
-import { OverdueClients } from './overdue-clients.ts';
 import type { TlsConfig } from './security-config.ts';
 
-/** What becomes of somebody who connects: one of them, or nothing when it hangs up. */
-export interface OnVisitor {
+/**
+ * The outcomes of an incoming connection. At most one is called; none if the client disconnects.
+ */
+export interface ConnectionHandlers {
   readonly onPlain: (socket: Socket) => void;
-  /** @param subject the DER bytes of the certificate that it has shown; undefined: none */
+  /** @param certificate the DER bytes of the client's certificate, if it presented one */
   readonly onSecure: (socket: TLSSocket, certificate: Buffer | undefined) => void;
-  /** It is turned away; the reason says what to change. */
+  /** The connection was rejected; the reason includes the remedy. */
   readonly onRefused: (reason: string) => void;
 }
 
-/** A handshake takes some milliseconds; a slower caller only keeps the place. */
+/** A handshake takes milliseconds; a slower client only occupies a connection. */
 const HANDSHAKE_MS_MAX = 10_000;
 
-/** What OpenSSL says when a certificate is needed and none is shown. */
+/** OpenSSL's error when a required certificate is missing. */
 const NO_CERTIFICATE = 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE';
 const BARE_KEPT = 1_000;
 
-/** Two ways of refusing: one that knows why, and one that tells the client where it shows no certificate. */
+/** The lenient acceptor lets us log a reason. The strict one sends a TLS alert to the client. */
 interface Acceptors {
   readonly lenient: TlsAcceptor;
   readonly strict: TlsAcceptor;
 }
 
 /**
- * Lets those in who speak as a port wants it, by TLS or in clear, and judges the certificates that they show.
- * Node.js is told to let every certificate pass, so that the reason of a refusal is known in words. Then it does
- * not send the alert by which clients learn that they need one; whoever comes back without one gets that.
+ * Accepts TLS or plaintext connections, as the port allows, and verifies client certificates.
+ *
+ * Node.js is configured to accept every certificate, so that the reason for a rejection can be
+ * logged. It then omits the alert that tells a client to present one, so a client that returns
+ * without a certificate gets the strict acceptor.
  */
 export class TlsListener {
   readonly overdueClients = new OverdueClients();
   readonly #config: TlsConfig;
   #acceptors: Acceptors;
-  /** Addresses whose clients showed no certificate. */
+  /** Addresses of clients that presented no certificate. */
   readonly #bare = new Set<string>();
 
   constructor(config: TlsConfig, material: KeyMaterial) {
@@ -54,33 +60,33 @@ export class TlsListener {
     this.#acceptors = this.#acceptorsFor(material);
   }
 
-  /** For those who come from now on. */
+  /** Applies to new connections only. */
   renew(material: KeyMaterial): void {
     this.#acceptors = this.#acceptorsFor(material);
   }
 
-  /** @param accept what the port takes; told by the first byte */
-  open(socket: Socket, accept: 'tls' | 'both', visitor: OnVisitor): void {
+  /** @param accept the protocols that the port allows; the first byte shows which one is used */
+  open(socket: Socket, accept: 'tls' | 'both', handlers: ConnectionHandlers): void {
     const deadline = setTimeout(() => socket.destroy(), HANDSHAKE_MS_MAX);
     socket.once('close', () => clearTimeout(deadline));
     // A caller that hangs up without sending anything is not reported.
     socket.on('error', () => undefined);
-    const letIn = {
-      ...visitor,
+    const withDeadline = {
+      ...handlers,
       onSecure: (secure: TLSSocket, certificate: Buffer | undefined): void => {
         clearTimeout(deadline);
-        visitor.onSecure(secure, certificate);
+        handlers.onSecure(secure, certificate);
       },
     };
     listenForSpeech(socket, (speech) => {
-      if (speech === 'tls') return this.#shakeHands(socket, letIn);
+      if (speech === 'tls') return this.#shakeHands(socket, withDeadline);
       clearTimeout(deadline);
-      if (accept === 'both') visitor.onPlain(socket);
-      else refuse(socket, 'it speaks in clear, and this port takes TLS only', visitor);
+      if (accept === 'both') handlers.onPlain(socket);
+      else refuse(socket, 'the client uses plaintext, but this port accepts only TLS', handlers);
     });
   }
 
-  #shakeHands(socket: Socket, visitor: OnVisitor): void {
+  #shakeHands(socket: Socket, handlers: ConnectionHandlers): void {
     const { remoteAddress: address = '' } = socket;
     const { lenient, strict } = this.#acceptors;
     const acceptor = this.#bare.delete(address) ? strict : lenient;
@@ -89,20 +95,20 @@ export class TlsListener {
         const certificate = certificateOf(secure);
         const refusal = this.#refusalOf(secure, certificate);
         if (refusal !== undefined && certificate === undefined) this.#remember(address);
-        if (refusal !== undefined) return refuse(secure, refusal, visitor);
+        if (refusal !== undefined) return refuse(secure, refusal, handlers);
         if (certificate) this.overdueClients.onConnected(certificate, plainAddress(address));
-        visitor.onSecure(secure, certificate?.raw);
+        handlers.onSecure(secure, certificate?.raw);
       },
       onFailed: (error) => {
         const isBare = (error as NodeJS.ErrnoException).code === NO_CERTIFICATE;
         if (isBare) this.#remember(address);
         const reason = isBare ? noCertificate('the client') : handshakeMistake(error);
-        if (reason !== undefined) visitor.onRefused(reason);
+        if (reason !== undefined) handlers.onRefused(reason);
       },
     });
   }
 
-  /** A certificate that is not trusted is refused where none is needed too, as in Java. */
+  /** As in Java, an untrusted certificate is rejected even if certificates are optional. */
   #refusalOf(socket: TLSSocket, certificate: ReturnType<typeof certificateOf>): string | undefined {
     const { callers } = this.#config;
     if (callers === 'none' || (callers === 'want' && certificate === undefined)) return undefined;
@@ -132,9 +138,36 @@ export class TlsListener {
   }
 }
 
-function refuse(socket: Socket, reason: string, { onRefused }: OnVisitor): void {
+function refuse(socket: Socket, reason: string, { onRefused }: ConnectionHandlers): void {
   socket.on('error', () => undefined);
   socket.resume();
   socket.end();
   onRefused(reason);
+}
+
+/** Each subject becomes a metric series. */
+const SUBJECTS_MAX = 100;
+
+/**
+ * The certificates with which clients have connected although their renewal was overdue. A subject
+ * is forgotten when it connects with a renewed certificate, or when that certificate has expired:
+ * the client may be gone, and the log reports a refused handshake.
+ */
+export class OverdueClients {
+  readonly #bySubject = new Map<string, DatedCertificate>();
+
+  get certificates(): readonly DatedCertificate[] {
+    const nowMs = Date.now();
+    for (const [subject, { endMs }] of this.#bySubject) {
+      if (endMs <= nowMs) this.#bySubject.delete(subject);
+    }
+    return [...this.#bySubject.values()];
+  }
+
+  onConnected(certificate: X509Certificate, address: string): void {
+    const dated = datedCertificate('client', certificate, address);
+    this.#bySubject.delete(dated.subject);
+    if (overdueMs(dated) > Date.now() || this.#bySubject.size >= SUBJECTS_MAX) return;
+    this.#bySubject.set(dated.subject, dated);
+  }
 }

@@ -12,17 +12,17 @@ import {
 } from '@bellwether/basics';
 
 export interface Refusal {
-  /** `fault: remedy`, as the log would have it. */
+  /** `fault: remedy`, as it would be logged. */
   readonly reason: string;
   readonly isUnknownAuthority: boolean;
 }
 
-/** How each end of a connection judges the node's certificate; undefined: it accepts. */
+/** Each side's verdict on the node's certificate; undefined means accepted. */
 export type Trial =
   | { readonly asServer: Refusal | undefined; readonly asClient: Refusal | undefined }
   | { readonly failure: string };
 
-/** Connects a node to itself in memory, so that OpenSSL judges the files as it will at run time. */
+/** Connects a node to itself in memory, so that OpenSSL checks the files as it will at run time. */
 export async function trialHandshake(
   material: KeyMaterial,
   how: Pick<SecureContextOptions, 'ciphers' | 'maxVersion'>,
@@ -36,7 +36,7 @@ export async function trialHandshake(
       new Promise<Refusal | undefined>((resolve, onFailed) => {
         const onSecure = (socket: TLSSocket): void => resolve(refusalAt(socket));
         const acceptor = new TlsAcceptor({ ...options, requestCert: true });
-        // `node:tls` takes any duplex stream for a socket.
+        // `node:tls` accepts any duplex stream as a socket.
         acceptor.accept(far as Socket, { onSecure, onFailed });
       }),
       new Promise<Refusal | undefined>((resolve, reject) => {

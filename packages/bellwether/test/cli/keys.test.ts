@@ -3,9 +3,8 @@ import { once } from 'node:events';
 import { Client, CREATOR_ALL_ACL } from '@bellwether/client';
 import { BUILT_COMMAND } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { complete } from '../../src/cli/keys/completion.ts';
+import { complete, splitWords } from '../../src/cli/keys/shell.ts';
 import { forTerminal, nameForTerminal } from '../../src/cli/keys/text.ts';
-import { splitWords } from '../../src/cli/keys/words.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { outcomeOf } from '../support/outcome.ts';
 
@@ -75,7 +74,7 @@ describe('commands on znodes', () => {
     const { code, err } = await run('set', '/versioned', 'c', '--if-version', '0');
     expect({ code, err }).toEqual({
       code: 1,
-      err: 'bellwether: /versioned has another version by now: "get --stat" shows it\n',
+      err: 'bellwether: /versioned has a different version: "get --stat" shows it\n',
     });
   });
 
@@ -133,7 +132,7 @@ test('words of a line are those of a shell', () => {
   ]);
   expect(splitWords('')).toEqual([]);
   expect(splitWords("set /a ''")).toEqual(['set', '/a', '']);
-  expect(() => splitWords('set /a "b')).toThrow('there is no end to "b');
+  expect(() => splitWords('set /a "b')).toThrow('unterminated quote: "b');
 });
 
 test('commands and paths are completed', async () => {

@@ -57,11 +57,13 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     const file = files();
     const cert = file('cert.pem');
     const wrong = (flags: Parameters<typeof tlsFrom>[0]) => () => tlsFrom(flags, {});
-    expect(wrong({ ca: '/none.pem' })).toThrow('--ca /none.pem: there is no such file');
-    expect(wrong({ ca: file('key.pem') })).toThrow('there is no certificate in it');
-    expect(wrong({ key: file('key.pem') })).toThrow('--key is of no use without --cert');
-    expect(wrong({ cert })).toThrow('there is no private key in it');
-    expect(wrong({ cert, key: file('other.pem') })).toThrow('its key is another one');
+    expect(wrong({ ca: '/none.pem' })).toThrow('--ca /none.pem: no such file');
+    expect(wrong({ ca: file('key.pem') })).toThrow('it contains no certificate');
+    expect(wrong({ key: file('key.pem') })).toThrow('--key needs --cert');
+    expect(wrong({ cert })).toThrow('it contains no private key');
+    expect(wrong({ cert, key: file('other.pem') })).toThrow(
+      'the key does not match the certificate',
+    );
     expect(wrong({ cert, key: file('locked.pem') })).toThrow('BELLWETHER_TLS_PASSPHRASE');
   });
 

@@ -68,7 +68,7 @@ test.each(Object.entries(ENSEMBLES))('an ensemble is taken as it is: %s', async 
   expect(err).not.toContain('warning');
   expect({ code, out }).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/^the configuration is fine: node 1 of [13] member/) as string,
+    out: expect.stringMatching(/^the configuration is valid: node 1 of [13] member/) as string,
   });
 });
 

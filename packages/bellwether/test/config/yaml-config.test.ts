@@ -181,9 +181,9 @@ log: { level: DEBUG }
   });
 
   test('there must be somebody to join', () => {
-    const why = 'list the members under peers, and this node with them';
+    const why = 'list the members under peers, including this node';
     expect(mistakesOf('nodeId: 1\ndataDir: d\njoin: true\n')).toEqual([
-      `3:1: there is nobody to join: ${why}`,
+      `3:1: there are no peers to join: ${why}`,
     ]);
   });
 
@@ -249,11 +249,11 @@ log: debug
     expect(mistakesOf(text).map((mistake) => mistake.slice(0, 76))).toEqual([
       '1:1: nodeId is missing: it must be a whole number from 0 to 4294967295',
       '1:12: clusterId is "a b": it must be a name of 1 to 64 letters, digits, dots',
-      '2:1: there is no setting "nodeID": did you mean "nodeId"?',
+      '2:1: unknown setting "nodeID": did you mean "nodeId"?',
       '3:9: dataDir is empty: it must be the path of a directory',
       '4:17: client.port is 99999: it must be a whole number from 0 to 65535',
-      '4:24: there is no setting "client.addres": did you mean "address"?',
-      '6:35: there is no setting "peers[0].rol": did you mean "role"?',
+      '4:24: unknown setting "client.addres": did you mean "address"?',
+      '6:35: unknown setting "peers[0].rol": did you mean "role"?',
       '7:11: two members have id 1: line 6 has it already; every member needs its o',
       '7:20: peers[1].host is "a:2": it must be a host name or an IP address, witho',
       '7:33: peers[1].port is "x": it must be a whole number from 1 to 65535',
@@ -261,13 +261,13 @@ log: debug
       '11:3: the shortest session timeout (5000 ms) is longer than the longest (400',
       '13:9: heartbeatTicks (100) is not below electionTicksMin (100): followers mu',
       '14:25: fourLetterWords[1] is "xxxx": it must be a four-letter word (conf, co',
-      '15:6: log is "debug": it must be a group with the keys level, format',
+      '15:6: log is "debug": it must be a mapping with the keys level, format',
     ]);
   });
 
   test.each([
     ['nodeId: 4', '1:9: node 4 is not a member: the list of members must hold this node too'],
-    ['nodeId: 1', '3:18: port 2888 is both for clients and for the other nodes'],
+    ['nodeId: 1', '3:18: port 2888 is used for both clients and peers'],
     ['nodeId: 2', '3:18: client.port is 2888, but peers say 2182 for this node'],
   ])('%s does not fit the members', (nodeId, expected) => {
     const text = `${nodeId}
@@ -293,7 +293,7 @@ peers:
     expect(
       mistakesOf(`${base}digest: { algorithm: SHA-256, superUser: 'ann:7RJfAeI=' }\n`),
     ).toEqual([
-      '3:42: no password makes this the super user: it must be user:hash, ' +
+      '3:42: no password can match this super user: it must be user:hash, ' +
         'with the 44 characters of SHA-256 in base64',
     ]);
     expect(mistakesOf(`${base}digest: { superUser: ${'x'.repeat(28)} }\n`)).toHaveLength(1);
@@ -327,7 +327,7 @@ peers:
 
   test('a key that is written twice is a mistake beside the others', () => {
     expect(mistakesOf('nodeId: 1\nnodeId: 2\ndataDir: [7]\n')).toEqual([
-      '2:1: a key is written twice: keep one of them',
+      '2:1: duplicate key: keep one of them',
       '3:10: dataDir is a list: it must be the path of a directory',
     ]);
   });
@@ -338,8 +338,6 @@ peers:
 
   test('a file that is not there is named', () => {
     const file = join(scratchDirectory(), 'none.yaml');
-    expect(() => loadConfig(file)).toThrow(
-      /none\.yaml:1:1: it cannot be read: there is no such file/,
-    );
+    expect(() => loadConfig(file)).toThrow(/none\.yaml:1:1: cannot read the file: no such file/);
   });
 });

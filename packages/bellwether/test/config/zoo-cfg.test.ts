@@ -87,7 +87,7 @@ describe('an ensemble', () => {
     expect(config).toMatchObject({ start: 'founds', reconfig: 'refused' });
     expect(config.dataDir).toMatch(/data\/bellwether$/);
     expect(notes.map((note) => note.what)).toEqual([
-      'not needed here: initLimit, the second port of the servers',
+      'not needed here: initLimit, the election ports',
     ]);
   });
 
@@ -162,11 +162,11 @@ describe('an ensemble', () => {
   });
 
   test.each([
-    ['zoo1:2888', 'does not have the right number of parts'],
-    ['zoo1:2888:3888:leader', '"leader" is not a role; write participant or observer'],
+    ['zoo1:2888', 'has the wrong number of parts'],
+    ['zoo1:2888:3888:leader', '"leader" is not a role; use participant or observer'],
     ['zoo1:2888:x', '"x" is not a port (1 to 65535)'],
     ['zoo1:2888:70000', '"70000" is not a port (1 to 65535)'],
-    ['zoo1:2888:3888:participant:9', 'does not have the right number of parts'],
+    ['zoo1:2888:3888:participant:9', 'has the wrong number of parts'],
     ['zoo1:2888:3888;1;x', '";x" is not a client port'],
     ['zoo1:2888:3888;1;2;3', 'there are too many semicolons'],
     ['2001:db8::1:2888:3888', 'an IPv6 address has to stand in brackets'],
@@ -175,7 +175,7 @@ describe('an ensemble', () => {
     ['zoo1:2888:3888;a:b:1', '";a:b:1" is not a client port'],
     ['a b:2888:3888', '"a b" is not a host name or address'],
     ['', '"" is not a host name or address'],
-    ['zoo1:1:2|zoo2', 'does not have the right number of parts'],
+    ['zoo1:1:2|zoo2', 'has the wrong number of parts'],
   ])('server.1=%s is refused', (value, expected) => {
     const text = `dataDir=DATA\nclientPort=2181\nserver.1=${value}\nserver.2=b:1:2\n`;
     try {
@@ -209,7 +209,7 @@ describe('groups and weights', () => {
     const text = `${base}${serversOf(count)}${lines}`;
     const what = `groups and weights are not used: a majority of the ${count} voters decides`;
     expect(warningsOf({ text, myid: '0' })).toEqual([
-      [count + 3, what, `it goes on after any ${borne} of them failed`],
+      [count + 3, what, `the cluster tolerates the failure of any ${borne} of them`],
     ]);
   });
 
@@ -223,7 +223,7 @@ describe('groups and weights', () => {
   test('that bear a loss which a majority does not are refused', () => {
     const text = `${base}${serversOf(7)}group.1=0:1:2:3:4\ngroup.2=5\ngroup.3=6\n`;
     expect(mistakesOf({ text, myid: '1' })).toEqual([
-      [10, 'these groups outlive the loss of the servers 0, 1, 2, 3, 4 together'],
+      [10, 'these groups survive the loss of servers 0, 1, 2, 3, 4 together'],
     ]);
   });
 
@@ -271,7 +271,7 @@ describe('a server on its own', () => {
       peerListen: { address: 'a', port: 2888 },
     });
     expect(warningsOf({ text, myid: '1' })).toEqual([
-      [1, 'this node\'s id is "1"', 'the only server line says 0, which holds'],
+      [1, 'this node\'s id is "1"', 'the id 0 of the only server line is used instead'],
     ]);
   });
 });
@@ -375,7 +375,7 @@ admin.commandURL=commands\n`;
     expect(load(input).config.session.timeoutMsMin).toBe(40);
     expect(warningsOf(input)[0]?.slice(0, 2)).toEqual([
       4,
-      'tickTime is written twice (before in line 3)',
+      'tickTime is set twice (also in line 3)',
     ]);
   });
 
@@ -394,7 +394,7 @@ admin.commandURL=commands\n`;
     const text = `${base}${key}=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n`;
     expect(load({ text }).config.digest.superUser).toBe('super:D/InIHSb7yEEbrWz8b9l71RjZJU=');
     const stronger = `${text}DigestAuthenticationProvider.digestAlg=SHA-256\n`;
-    expect(mistakesOf({ text: stronger })).toEqual([[3, 'no password makes this the super user']]);
+    expect(mistakesOf({ text: stronger })).toEqual([[3, 'no password can match this super user']]);
     const weaker = `${base}DigestAuthenticationProvider.digestAlg=MD5\n`;
     expect(mistakesOf({ text: weaker })).toEqual([
       [3, 'DigestAuthenticationProvider.digestAlg is "MD5"'],
@@ -409,13 +409,13 @@ leaderServes=no\naudit.impl.class=org.X\n`;
       [
         4,
         'metricsProvider.className=org.X has no effect',
-        'metrics are told by mntr, and to Prometheus by its own provider',
+        'metrics are available from mntr and the Prometheus provider',
       ],
       [6, 'leaderServes=no has no effect', 'the leader serves clients too'],
       [
         7,
         'audit.impl.class=org.X has no effect',
-        'the audit log is written to a file, in ZooKeeper’s form',
+        'the audit log is written to a file, in ZooKeeper’s format',
       ],
     ]);
   });
@@ -482,13 +482,13 @@ snapshot.compression.method=gz\nclient.secure=true\nsslQuorum=false\n`;
   test('an unknown key is warned about by name and line', () => {
     const text = `${base}maxClientCnxn=60\nwhatever.this=1\nadminPort=9990\n`;
     expect(warningsOf({ text })).toEqual([
-      [3, 'there is no setting "maxClientCnxn"', 'did you mean "maxClientCnxns"?'],
-      [4, 'there is no setting "whatever.this"', 'it has no effect'],
-      [5, 'there is no setting "adminPort"', 'did you mean "admin.serverPort"?'],
+      [3, 'unknown setting "maxClientCnxn"', 'did you mean "maxClientCnxns"?'],
+      [4, 'unknown setting "whatever.this"', 'it has no effect'],
+      [5, 'unknown setting "adminPort"', 'did you mean "admin.serverPort"?'],
     ]);
   });
 
-  test('data of a ZooKeeper server is left alone, with a warning', () => {
+  test('ZooKeeper data in server is left alone, with a warning', () => {
     const data = scratchDirectory({ 'version-2/snapshot.0': '' });
     const file = join(scratchDirectory({ z: `clientPort=1\ndataDir=${data}\n` }), 'z');
     const { config, warnings } = loadConfig(file);
@@ -508,9 +508,9 @@ server.4294967296=a:1:2\nserver.1=a:1:2\nserver.2=a:1:2\ndynamicConfigFile=/does
       [2, 'clientPort is "0x10"'],
       [3, 'clientPortAddress is "a b"'],
       [4, 'minSessionTimeout is "-2"'],
-      [5, '"server.4294967296" has no possible id'],
+      [5, '"server.4294967296" has an invalid id'],
       [7, 'two members have address a port 1'],
-      [8, 'dynamicConfigFile cannot be read (there is no such file or directory)'],
+      [8, 'dynamicConfigFile cannot be read (no such file or directory)'],
     ]);
   });
 
@@ -523,7 +523,7 @@ server.4294967296=a:1:2\nserver.1=a:1:2\nserver.2=a:1:2\ndynamicConfigFile=/does
   });
 
   test.each(['', 'one', '1 2', '-1'])('myid %j is refused', (myid) => {
-    expect(mistakesOf({ text: ensemble, myid })).toEqual([[1, `"${myid}" is not a node's id`]]);
+    expect(mistakesOf({ text: ensemble, myid })).toEqual([[1, `"${myid}" is not a valid node id`]]);
   });
 
   test('myid must be one of the servers', () => {
@@ -535,7 +535,7 @@ server.4294967296=a:1:2\nserver.1=a:1:2\nserver.2=a:1:2\ndynamicConfigFile=/does
       [2, "clientPort is 2181, but this node's server line says 2182"],
     ]);
     expect(mistakesOf({ text: 'dataDir=DATA\nclientPort=5\nserver.1=a:5:6\n', myid: '1' })).toEqual(
-      [[2, 'port 5 is both for clients and for the other nodes']],
+      [[2, 'port 5 is used for both clients and peers']],
     );
   });
 });

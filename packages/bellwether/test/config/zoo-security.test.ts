@@ -25,9 +25,9 @@ function mistakesOf(lines: string): readonly string[] {
 }
 
 const AUTH = 'org.apache.zookeeper.server.auth';
-const REFUSED = 'this asks for protection that is not there';
+const REFUSED = 'unsupported security settings';
 const END =
-  'sslQuorum=true has the nodes prove who they are; remove the rest only if the cluster may go without';
+  'sslQuorum=true authenticates the nodes; remove the other keys only if the cluster is safe without them';
 const STORES = 'ssl.keyStore.location=/k.jks\nssl.trustStore.location=/t.jks';
 const QUORUM_STORES = STORES.replaceAll('ssl.', 'ssl.quorum.');
 const files = (password?: string) => ({
@@ -43,7 +43,7 @@ authProvider.1=${AUTH}.SASLAuthenticationProvider
 authProvider.2=com.example.Own`;
     expect(mistakesOf(lines)).toEqual([
       `3: ${REFUSED}: SASL between nodes without TLS (quorum.auth.enableSasl, quorum.auth.learnerRequireSasl); ` +
-        `classes of Java that tell who a client is (authProvider.2). ${END}`,
+        `custom Java authentication classes (authProvider.2). ${END}`,
     ]);
   });
 
@@ -113,7 +113,7 @@ authProvider.2=com.example.Own`;
     ['secureClientPort=2281', 'ssl.keyStore.location and ssl.trustStore.location are missing'],
     [
       'secureClientPort=2281\nssl.clientAuth=none',
-      'TLS is asked for, and ssl.keyStore.location is missing',
+      'TLS is enabled, but ssl.keyStore.location is missing',
     ],
     ['sslQuorum=true', 'ssl.quorum.keyStore.location and ssl.quorum.trustStore.location'],
     [`secureClientPort=2281\n${STORES}\nssl.ocsp=true`, 'ssl.ocsp is true'],
@@ -165,7 +165,10 @@ sessionRequireClientSASLAuth=true\nsuperUser=ann\nSASLAuthenticationProvider.sup
 
   test.each([
     ['enforce.auth.enabled=true', '3: enforce.auth.schemes is missing'],
-    ['enforce.auth.enabled=true\nenforce.auth.schemes=kerberos', '4: "kerberos" is no scheme here'],
+    [
+      'enforce.auth.enabled=true\nenforce.auth.schemes=kerberos',
+      '4: "kerberos" is not a supported scheme',
+    ],
   ])('that nobody could satisfy is a mistake: %s', (lines, expected) => {
     const advice = 'list those that clients may use: digest, sasl, x509, ip';
     expect(mistakesOf(lines)).toEqual([`${expected}: ${advice}`]);

@@ -71,9 +71,9 @@ describe('the life of a release, while a client writes', () => {
     await outputOf(release('maxClientCnxns=100'));
     await untilVoters(3);
     expect(before.map(({ preStop }) => preStop?.output.trim().split('\n').at(-1))).toEqual([
-      'ready to stop; handed over to node 1',
+      'ready to stop; transferred leadership to node 1',
       'ready to stop',
-      'ready to stop; handed over to node 0',
+      'ready to stop; transferred leadership to node 0',
     ]);
     expect(before.map(({ container }) => container.exitCode)).toEqual([0, 0, 0]);
     await witness.expectUnharmed('rolling restart');

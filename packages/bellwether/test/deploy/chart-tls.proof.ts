@@ -29,7 +29,7 @@ describe('a release that speaks only TLS', () => {
     await plane.ask('POST', `/apis/batch/v1/namespaces/${NAMESPACE}/jobs`, job);
     await until('it has run', () => runner.history[0]?.container.isRunning === false);
     const { exitCode, output } = runner.pod('zk-members').container;
-    expect([exitCode, output]).toEqual([0, 'no node runs: nothing to do\n']);
+    expect([exitCode, output]).toEqual([0, 'no node is running: nothing to do\n']);
   });
 
   it('begins with one pod, and the names that the chart asks cert-manager for', async () => {

@@ -5,9 +5,9 @@ import {
   isReady,
   leaderOf,
   type NodeView,
+  tableOf,
 } from '../../src/tools/dev/cluster-view.ts';
 import { screenFor } from '../../src/tools/dev/screen.ts';
-import { tableOf } from '../../src/tools/dev/table.ts';
 
 function view(id: number, report?: Partial<NodeReport>): NodeView {
   const full: NodeReport = {
@@ -53,7 +53,7 @@ describe('who leads', () => {
     const more = [view(1, { role: 'leader', appliedIndex: 300 }), view(2, {})];
     const after = [view(1), view(2, { role: 'leader', term: 2, leaderId: 2 })];
     expect(changesBetween(before, more)).toEqual([]);
-    expect(changesBetween(more, after)).toEqual(['node 2 leads (term 2)']);
+    expect(changesBetween(more, after)).toEqual(['node 2 is the leader (term 2)']);
     expect(changesBetween(after, [view(1), view(2)])).toEqual(['no leader']);
   });
 });

@@ -201,7 +201,7 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
     three.start();
     await expect
       .poll(health, PATIENTLY)
-      .toContain('hold different histories, and refuse each other');
+      .toContain('have different histories and reject each other');
 
     await on(one, 'Conflicting histories');
     expect(await book.shell('bellwether inspect given-up.backup')).toContain('checksums match');

@@ -47,6 +47,6 @@ describe('bellwether measure', { timeout: 90_000 }, () => {
     const dev = startDev(scratchDirectory(), await freePort());
     await dev.until(READY);
     const args = ['--server', dev.clients(), '--kill', '2', '--data', scratchDirectory()];
-    await expect(measure(...args)).rejects.toThrow(/names no process of node \d: --kill needs/);
+    await expect(measure(...args)).rejects.toThrow(/has no pid for node \d: --kill needs/);
   });
 });

@@ -32,7 +32,7 @@ const KNOWN: ReadonlySet<number> = new Set(
 export interface Expectation {
   /** Frames that come whole, the first one included. */
   readonly frames: number;
-  /** The first frame: undefined when it can't be read as one. */
+  /** The first frame: undefined when cannot be read as one. */
   readonly greeting: ConnectRequest | undefined;
   /** xids in the order in which they are to be answered. */
   readonly inTurn: readonly number[];

@@ -85,8 +85,8 @@ describe('the health of a cluster', () => {
     expect(health.problems.map(({ what }) => what)).toEqual([
       'node 1 has 1,020 MiB left on its disk',
       'node 2 lags by 12,300 entries',
-      'node 2 waits for its disk',
-      'node 3 answers, and follows no leader',
+      'node 2 is stalled by its disk',
+      'node 3 is up, but has no leader',
       'node 3 has no connection to node 2',
     ]);
   });
@@ -105,7 +105,9 @@ describe('the health of a cluster', () => {
       [3, 'voter', 'leaves'],
       [4, 'learner', 'joins'],
     ]);
-    expect(problemsIn(health)[0]).toMatch(/node 4 .*: start it: it votes once it keeps up$/);
+    expect(problemsIn(health)[0]).toMatch(
+      /node 4 .*: start it: it will vote once it has caught up$/,
+    );
   });
 
   test('tells a server of another cluster from a member', async () => {
@@ -114,15 +116,15 @@ describe('the health of a cluster', () => {
     expect(health.voters).toBe(3);
     expect(health.problems.map(({ what }) => what)).toEqual([
       'node 1 at 10.0.0.1:2181 and node 7 at 10.0.0.7:2187 both lead',
-      'node 7 at 10.0.0.7:2187 is no member of this cluster',
+      'node 7 at 10.0.0.7:2187 is not a member of this cluster',
     ]);
   });
 
   test('when nobody answers is what is wrong with each server that was named', async () => {
-    const health = await healthOf(silence(1, 'there is no host of this name'), silence(2));
+    const health = await healthOf(silence(1, 'unknown host'), silence(2));
     expect(health.status).toBe('down');
     expect(problemsIn(health)).toEqual([
-      '10.0.0.1:2181 does not answer: there is no host of this name: look at it',
+      '10.0.0.1:2181 does not answer: unknown host: look at it',
       '10.0.0.2:2182 does not answer: connection refused: look at it',
     ]);
   });
@@ -172,7 +174,7 @@ test('the text has the verdict first, and advice below the table', async () => {
   const sinceMs = Date.parse('2026-03-01T10:00:00.250Z');
   const text = healthText({ ...health, leader: { ...health.leader!, sinceMs } }, sinceMs + 90_000);
   expect(text).toBe(`works, but see below: node 1 leads since 2026-03-01T10:00:00Z (90 s)
-2 of 3 voters are there: none may fail, 1 when all are well
+2 of 3 voters are there: none may fail (1 when all are up)
 
 node  clients        role      behind  state
 1     10.0.0.1:2181  leader    0       serving

@@ -56,7 +56,7 @@ test('not while another one is down, behind or without a leader', async () => {
   const behind = await verdictOn(2, cluster(3, { 3: answerOf(3, { applied: 60 }) }));
   expect(behind).toMatchObject({ canStop: false, reason: 'node 3 lags by 40 entries' });
   const lost = await verdictOn(2, cluster(3, { 3: answerOf(3, { mode: null }) }));
-  expect(lost).toMatchObject({ canStop: false, reason: 'node 3 follows no leader yet' });
+  expect(lost).toMatchObject({ canStop: false, reason: 'node 3 has no leader yet' });
 });
 
 test('of five, two at once only when that is asked for', async () => {
@@ -96,7 +96,7 @@ test('takes the word of the others for a node that can not be asked', async () =
     verdictOn(2, [leaderThat(committed), caughtUp, unreached]);
   expect(await judged(99_000)).toMatchObject({ canStop: true });
   expect(await judged(20_000)).toMatchObject({ reason: 'node 3 lags by 80,000 entries' });
-  expect(await judged(undefined)).toMatchObject({ reason: 'nobody can say how node 3 is' });
+  expect(await judged(undefined)).toMatchObject({ reason: 'the state of node 3 is unknown' });
 });
 
 test('does not rely on an unreachable node that its peers report as empty', async () => {

@@ -124,7 +124,7 @@ describe.skipIf(SERVER === 'zookeeper')('a named group', { timeout: 120_000 }, (
       method: 'POST',
     });
     expect([unmeant.status, (await groups('remove', 'solr')).code]).toEqual([403, 2]);
-    expect((await groups('remove', 'solr', '--yes')).out).toBe('group solr is removed\n');
+    expect((await groups('remove', 'solr', '--yes')).out).toBe('group solr was removed\n');
     expect((await groups('remove', 'solr', '--yes')).err).toContain('there is no group solr');
   });
 

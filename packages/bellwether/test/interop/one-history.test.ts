@@ -133,7 +133,7 @@ describe.skipIf(SERVER === 'zookeeper')('a cluster whose disks fail', { timeout:
     expect(files()).toEqual(before);
   });
 
-  it('refuses a node of another history, and says how to keep either', async () => {
+  it('refuses a node of another history, and shows how to keep either history', async () => {
     showLogs();
     const [one, two, three] = nodes;
     await three.stop();

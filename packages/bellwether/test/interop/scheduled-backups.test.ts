@@ -60,7 +60,9 @@ it(
 
         await outcomeOf('delete', '/topic', atGroup);
         const restore = ['restore', join(kept, files.at(-1)!), '--subtree=/topic', '--yes'];
-        expect((await outcomeOf(...restore, server)).err).toContain('has no lasting znode /topic');
+        expect((await outcomeOf(...restore, server)).err).toContain(
+          'has no persistent znode /topic',
+        );
         expect(await outcomeOf(...restore, `--group=${GROUP}`, server)).toMatchObject({ code: 0 });
         expect((await outcomeOf('get', '/topic', atGroup)).out).toContain('events');
         expect((await outcomeOf(...restore, atGroup)).out).toContain('nothing to restore');

@@ -122,7 +122,7 @@ describe('bellwether import', () => {
     expect(report).toMatchObject({ nextZxid: '0x500000000' });
     expect(report.notes[0]).toContain('epoch 4');
     const { report: alone } = await imported(older);
-    expect(alone.notes[0]).toContain('name the directories of a majority');
+    expect(alone.notes[0]).toContain('give the directories of a majority');
   });
 
   test('a server whose last log is still empty is not taken for one that lags', async () => {

@@ -117,7 +117,7 @@ describe('the figures of a live cluster', () => {
   it('cannot be had of something else that speaks HTTP', async () => {
     const url = await saying({});
     await expect(withLiveCluster(assumedScenario(), url)).rejects.toThrow(
-      /does not answer like a node of Bellwether: Unknown command: figures/,
+      /is not a Bellwether admin server: Unknown command: figures/,
     );
   });
 });

@@ -150,7 +150,7 @@ describe('bellwether plan', () => {
     const file = join(scratchDirectory({ taken: 'by a file' }), 'taken', 'report.html');
     const { code, err: errors } = await plan('--html', file);
     expect(code).toBe(1);
-    expect(errors).toMatch(/cannot write .*: choose another place/);
+    expect(errors).toMatch(/cannot write .*: choose another path/);
   });
 });
 
@@ -217,7 +217,7 @@ describe('bellwether plan with zones', () => {
     const text = ['nodeId: 1', 'dataDir: d', 'replaceDeadAfterMs: 5000', 'peers:', ...peers];
     const file = join(scratchDirectory({ 'node.yaml': text.join('\n') }), 'node.yaml');
     const { out } = await plan('--config', file);
-    expect(out).toMatch(/^3 nodes in 3 zones, 1 more to stand in/);
-    expect(out).toMatch(/^c +2 +3 +the cluster goes on$/m);
+    expect(out).toMatch(/^3 nodes in 3 zones, 1 on standby/);
+    expect(out).toMatch(/^c +2 +3 +the cluster continues$/m);
   });
 });

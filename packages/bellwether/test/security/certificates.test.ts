@@ -121,7 +121,7 @@ describe('bellwether certificates', () => {
     writeFileSync(join(directory, 'client-web.pem'), foreign);
     const refused = await outcomeOf('certificates', '--out', directory, '--client', 'web');
     expect(refused.code).toBe(1);
-    expect(refused.err).toContain('there is a file that this CA has not made');
+    expect(refused.err).toContain('the file exists and was not issued by this CA');
     expect(readFileSync(join(directory, 'client-web.pem'))).toEqual(foreign);
 
     writeFileSync(join(directory, 'ca-key.pem'), readFileSync(join(other, 'ca-key.pem')));

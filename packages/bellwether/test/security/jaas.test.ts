@@ -30,7 +30,7 @@ describe('a JAAS file', () => {
     const text = `Server { ${DIGEST} required user_a="1\${secret}2"; };`;
     expect(usersIn(text, new Map([['secret', 'xyz']])).users).toEqual({ a: '1xyz2' });
     expect(usersIn(text).findings).toEqual([
-      'jaas.conf:1:1: a value names the property secret: write the value itself, or set -Dsecret=...',
+      'jaas.conf:1:1: a value refers to the undefined property secret: use a literal value, or set -Dsecret=...',
     ]);
   });
 
@@ -74,7 +74,7 @@ describe('a JAAS file', () => {
     ]);
     const section = `Server { ${DIGEST} required user_a="b"; };`;
     expect(usersIn(`${section}\n${section}`).findings).toEqual([
-      'jaas.conf:2:1: there are two sections Server: join them, or remove one',
+      'jaas.conf:2:1: there are two sections Server: merge them, or remove one',
     ]);
   });
 });

@@ -73,7 +73,7 @@ HOST=$(hostname)
     const { values, findings } = flagsOf({ JVMFLAGS: '-Denv=1' }, text);
     expect(values).toEqual({ env: '1' });
     const sentence = (line: number): string =>
-      `/conf/java.env:${line}:1: what JVMFLAGS gets here is not known without a shell: ` +
+      `/conf/java.env:${line}:1: this value of JVMFLAGS cannot be determined without a shell: ` +
       'write JVMFLAGS="..." without conditions and commands, or put the settings in zoo.cfg';
     expect(findings).toEqual([1, 3, 5, 6].map(sentence));
   });

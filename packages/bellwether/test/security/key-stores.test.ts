@@ -151,14 +151,14 @@ describe('a mistake is one sentence that names the file and what to do', () => {
       `${path}: the password is wrong: correct it in the settings`,
     );
     expect(mistakeOf({ keyStore: { path } })).toBe(
-      `${path}: it is protected by a password: write that into the settings`,
+      `${path}: it is protected by a password: set the password in the settings`,
     );
   });
 
   test('a file that is not there, or may not be read', () => {
     const path = join(scratchDirectory(), 'none.pem');
     expect(mistakeOf({ keyStore: { path } })).toBe(
-      `${path}: it can't be read (there is no such file or directory): ` +
+      `${path}: cannot be read (no such file or directory): ` +
         'correct the path in the settings, or let this user read the file',
     );
     const keyStore = { path: storePath('keytool.p12'), passwordPath: path };
@@ -172,17 +172,17 @@ describe('a mistake is one sentence that names the file and what to do', () => {
   test.skipIf(process.getuid?.() === 0)('a file of somebody else', () => {
     const path = write('key.pem', storeText('ec.key'));
     chmodSync(path, 0);
-    expect(mistakeOf({ keyStore: { path } })).toContain('this user may not do that');
+    expect(mistakeOf({ keyStore: { path } })).toContain('permission denied');
   });
 
   test('no private key, no certificate, one of another key', () => {
     const [key, crt] = [storePath('ec.key'), storePath('ec.crt')];
-    expect(mistakeOf({ keyStore: { path: crt } })).toContain('there is no private key in it');
-    expect(mistakeOf({ keyStore: { path: key } })).toContain('there is no certificate in it');
+    expect(mistakeOf({ keyStore: { path: crt } })).toContain('it contains no private key');
+    expect(mistakeOf({ keyStore: { path: key } })).toContain('it contains no certificate');
     const path = write('both.pem', storeText('ec.key') + storeText('rsa.crt'));
     expect(mistakeOf({ keyStore: { path } })).toBe(
-      `${path}: its certificate doesn't belong to the private key: ` +
-        'put the certificate there that was issued for this key',
+      `${path}: the certificate does not match the private key: ` +
+        'use the certificate that was issued for this key',
     );
   });
 
@@ -193,7 +193,7 @@ describe('a mistake is one sentence that names the file and what to do', () => {
 
   test('other formats, with the command that converts them', () => {
     expect(mistakeOf({ keyStore: { path: storePath('keytool.bcfks') } })).toBe(
-      `${storePath('keytool.bcfks')}: it is in the format BCFKS, which is not read here: ` +
+      `${storePath('keytool.bcfks')}: the BCFKS format is not supported: ` +
         `convert it with: keytool -importkeystore -srckeystore ${storePath('keytool.bcfks')} ` +
         `-srcstoretype BCFKS -destkeystore ${storePath('keytool.bcfks')}.p12 -deststoretype PKCS12 ` +
         '-providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider ' +

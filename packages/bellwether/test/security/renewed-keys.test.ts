@@ -20,7 +20,7 @@ function watch(files: KeyFiles) {
       renewed.push(material);
       told?.();
     },
-    onTrouble: (text) => {
+    onError: (text) => {
       troubles.push(text);
       told?.();
     },
@@ -62,12 +62,12 @@ describe('files that are replaced', () => {
     await keys.check();
     await keys.check();
     expect(troubles).toEqual([
-      `${path}: its certificate doesn't belong to the private key: put the certificate there that ` +
-        'was issued for this key (what was there before stays in use)',
+      `${path}: the certificate does not match the private key: put the certificate there that ` +
+        'was issued for this key (the previous files stay in use)',
     ]);
     rmSync(path);
     await keys.check();
-    expect(troubles[1]).toContain('there is no such file');
+    expect(troubles[1]).toContain('no such file');
     expect(keys.material).toBe(before);
     writeFileSync(path, pairOf('ec'));
     await keys.check();
@@ -109,13 +109,13 @@ test('who can not use new files says so by an error, and the old ones stay', asy
     onRenewed: () => {
       throw new Error('not that one');
     },
-    onTrouble: (text) => troubles.push(text),
+    onError: (text) => troubles.push(text),
   });
   onTestFinished(() => keys.close());
   const before = keys.material;
   writeFileSync(path, pairOf('rsa'));
   await keys.check();
-  expect(troubles).toEqual(['not that one (what was there before stays in use)']);
+  expect(troubles).toEqual(['not that one (the previous files stay in use)']);
   expect(keys.material).toBe(before);
 });
 

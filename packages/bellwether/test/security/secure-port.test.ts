@@ -132,7 +132,9 @@ describe('a port for TLS', () => {
     const socket = connectPlain({ host: HOST, port: server.server.secureAddress!.port });
     socket.write('ruok');
     expect(await socket.toArray()).toEqual([]);
-    expect(server.lines.join('\n')).toContain('it speaks in clear, and this port takes TLS only');
+    expect(server.lines.join('\n')).toContain(
+      'the client uses plaintext, but this port accepts only TLS',
+    );
     const { ca } = certificates.tlsFor();
     const secure = connect({ host: HOST, port: server.port, ca });
     await new Promise((resolve) => secure.on('error', () => undefined).once('close', resolve));
@@ -151,7 +153,7 @@ describe('a port for TLS', () => {
     copyFileSync(renewed.ca, certificates.ca);
     await expect
       .poll(() => server.lines.join('\n'), { timeout: 15_000 })
-      .toContain('renewed certificates are used');
+      .toContain('loaded renewed certificates');
     const after = await client(renewed.tlsFor('ann'));
     await after.create('/a', 'x');
     expect((await before.getData('/a')).data.toString()).toBe('x');

@@ -11,7 +11,7 @@ import { scratchDirectory } from '../support/scratch.ts';
 export const IDS = [1, 2, 3] as const;
 export const DEADLINE_MS = 90_000;
 /** The ports of one machine, in a row. */
-const PORTS = ['client', 'quorum', 'orders', 'election'] as const;
+const PORTS = ['client', 'quorum', 'commands', 'election'] as const;
 
 /** A process that ends with the test. */
 export function started(...command: readonly [string, ...string[]]): ServerProcess {

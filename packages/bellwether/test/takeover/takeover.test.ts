@@ -72,7 +72,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     await expectRefusal(site, ['--check'], /ZooKeeper runs again/);
     await nodes[0]!.end('SIGTERM');
     const again = site.follow(1);
-    await again.waitForOutput(/a server of the old ensemble runs/);
+    await again.waitForOutput(/a server of the old ensemble is running/);
     await again.waitForOutput(/serving=true/);
   });
 
@@ -98,10 +98,10 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     const key = readControlKey(join(site.directory, 'takeover.key'));
     const node = new RemoteNode(config.members[0]!, { config, key, portOffset: 1 });
     onTestFinished(() => node.close());
-    const { summary } = await node.order('finish', { gone: [] });
+    const { summary } = await node.command('finish', { gone: [] });
     old.log('/unnoticed', [1, 3]);
     const plan = { ...summary!, index: 3 * EPOCH_1, isComplete: true, proposedZxid: 0 };
-    await expect(node.order('stage', { plan })).rejects.toThrow('ZooKeeper still writes');
+    await expect(node.command('stage', { plan })).rejects.toThrow('ZooKeeper still writes');
 
     expect(await site.takeover()).toMatchObject({ code: 0 });
     await expectOnEveryNode(site, ['first', 'later', 'unnoticed']);
@@ -127,12 +127,12 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     for (const member of config.members) {
       const node = new RemoteNode(member, { config, key, portOffset: 1 });
       onTestFinished(() => node.close());
-      const { summary } = await node.order('finish', { gone: [] });
+      const { summary } = await node.command('finish', { gone: [] });
       const plan = { ...summary!, index: 2 * EPOCH_1, isComplete: false, proposedZxid: 0 };
-      await expect(node.order('serve', { plan, gone: [] })).rejects.toThrow(
+      await expect(node.command('serve', { plan, gone: [] })).rejects.toThrow(
         'does not have the state',
       );
-      await node.order('stage', { plan });
+      await node.command('stage', { plan });
     }
     for (const node of nodes) await node.end('SIGKILL');
     // Node 1 had taken the first step of `serve`.
@@ -140,9 +140,11 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
       join(config.dataDir, 'staged', 'takeover.json'),
       join(config.dataDir, 'takeover.json'),
     );
-    await Promise.all(IDS.map((id) => site.follow(id).waitForOutput(/waiting for orders/)));
+    await Promise.all(
+      IDS.map((id) => site.follow(id).waitForOutput(/waiting for the takeover command/)),
+    );
     const { out, err } = await site.takeover();
-    expect(out, err).toContain('NOT KNOWN whether any came after 0x100000001');
+    expect(out, err).toContain('UNKNOWN whether any came after 0x100000001');
     await expectOnEveryNode(site, ['first']);
     expect(existsSync(join(config.dataDir, 'staged'))).toBe(false);
   });

@@ -15,9 +15,9 @@ import type { BackupContent } from '../../zookeeper/backup-format/backup-content
 import type { HistoryReport } from '../../zookeeper/history/changes.ts';
 import type { AdminOptions } from './admin-options.ts';
 
-/** The node has answered, and not with what was asked for. */
+/** The node answered with an error. */
 export class AdminRefusal extends UserError {
-  /** undefined: it is not the node's own word, but perhaps that of a proxy. */
+  /** Undefined if the response did not come from the node itself, but perhaps from a proxy. */
   readonly httpStatus: number | undefined;
 
   constructor(message: string, httpStatus: number | undefined) {
@@ -32,8 +32,8 @@ const GROUP_PATH = /\/groups\/([^/]+)$/;
 const TOO_OLD = 'this node is too old for whole-cluster backups: upgrade it';
 
 /**
- * The admin commands `snapshot`, `restore` and `groups` of one node. It throws UserErrors, and a
- * ClusterError for a whole-cluster backup that fails on its way.
+ * Client for one node's admin commands. Throws UserError, or ClusterError if a whole-cluster backup
+ * fails in transit.
  */
 export class AdminLink {
   readonly name: string;
@@ -46,19 +46,19 @@ export class AdminLink {
     this.#options = options;
   }
 
-  /** The named group whose commands it reaches; null for the default group. */
+  /** The named group that this link addresses; null for the default group. */
   get group(): string | null {
     return GROUP_PATH.exec(this.#endpoint.path)?.[1] ?? null;
   }
 
-  /** The commands of another group, at the same node. */
+  /** A link to another group on the same node. */
   ofGroup(group: string | null): AdminLink {
     const top = this.#endpoint.path.replace(GROUP_PATH, '');
     const path = group === null ? top : `${top}/groups/${group}`;
     return new AdminLink({ ...this.#endpoint, path }, this.#options);
   }
 
-  /** Gives `use` the default group and all named ones, or `only` one of these, as they arrive. */
+  /** Streams a backup of all groups, or of the group `only`, to `use`. */
   async cluster<T>(only: string | undefined, use: (image: Image) => Promise<T>): Promise<T> {
     const query = new URLSearchParams({
       all: 'true',
@@ -89,12 +89,12 @@ export class AdminLink {
     throw new UserError(`${this.name}: ${TOO_OLD}`);
   }
 
-  /** Gives `use` the cluster's state as it arrives. */
+  /** Streams a snapshot of the current tree to `use`. */
   snapshot<T>(use: (content: BackupContent) => Promise<T>): Promise<T> {
     return this.#download('snapshot?streaming=true', use);
   }
 
-  /** The same for a past state. */
+  /** Streams a snapshot of a past tree to `use`. */
   snapshotAt<T>(point: string, use: (content: BackupContent) => Promise<T>): Promise<T> {
     return this.#download(`snapshot_at?at=${encodeURIComponent(point)}`, use);
   }
@@ -120,7 +120,6 @@ export class AdminLink {
     }
   }
 
-  /** @returns the fields of the answer */
   async restore(query: URLSearchParams, body?: Body): Promise<JsonFields> {
     const response = await this.#ask('POST', `restore?${query.toString()}`, body);
     const fields = await fieldsOf(response);
@@ -128,20 +127,22 @@ export class AdminLink {
     throw this.#refusal(response, fields);
   }
 
-  /** All groups, behind the change that `query` asks for. */
+  /** Applies the change in `query`, if any, and returns all groups. */
   async groups(query = new URLSearchParams()): Promise<readonly GroupReport[]> {
     const response = await this.#ask(query.size > 0 ? 'POST' : 'GET', `groups?${query.toString()}`);
     const fields = await fieldsOf(response);
     if (Array.isArray(fields['groups'])) return fields['groups'] as GroupReport[];
     if (response.statusCode !== 200) throw this.#refusal(response, fields);
-    throw new UserError(`${this.name}: this server knows no groups: it is too old, or ZooKeeper`);
+    throw new UserError(
+      `${this.name}: this server does not support groups: it is too old, or it is ZooKeeper`,
+    );
   }
 
   async *#chunksOf(response: IncomingMessage): Body {
     try {
       yield* response;
     } catch {
-      throw new UserError(`${this.name}: the backup broke off before its end: try again`);
+      throw new UserError(`${this.name}: the backup was interrupted: try again`);
     }
   }
 
@@ -159,14 +160,14 @@ export class AdminLink {
       return response;
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
-      const why = body === undefined ? error.message : `the connection broke off (${error.reason})`;
+      const why = body === undefined ? error.message : `the connection was lost (${error.reason})`;
       throw new UserError(`${this.name}: ${why}`);
     }
   }
 
   #refusal({ statusCode }: IncomingMessage, { error }: JsonFields): AdminRefusal {
     const isOwn = typeof error === 'string';
-    let why = isOwn ? error : `it answers HTTP ${statusCode}, and does not say why`;
+    let why = isOwn ? error : `HTTP status ${statusCode} without an error message`;
     if (statusCode === 501) why = 'this node is too old for backups and restores: upgrade it';
     if (why.startsWith('Unknown command')) why += ' (this node is too old, or lacks that group)';
     const { auth, sasl } = this.#options;

@@ -8,7 +8,7 @@ import { serverOption, type ServerOptions, TLS_GROUP } from '../server-option.ts
 
 /** The options of every command that uses an admin server. */
 export interface AdminOptions extends ServerOptions, LoginOptions {
-  /** TLS for the admin server, where it differs from that of the client port. */
+  /** TLS settings for the admin server, if they differ from those of the client port. */
   readonly adminTls?: ServerTls;
   /** Milliseconds. */
   readonly timeout: number;
@@ -21,12 +21,12 @@ export interface ClusterOptions extends AdminOptions {
 
 type Flags = Partial<Record<'ca' | 'cert' | 'key' | `admin${'Ca' | 'Cert' | 'Key'}`, string>>;
 
-/** Adds the logins, and TLS for the admin server alone. */
+/** Adds the login options and the admin server's own TLS options. */
 export function withAdminAccess(command: Command): Command {
   for (const [name, text] of [
     ['ca', 'use HTTPS for the admin server, and trust this CA (default: --ca)'],
     ['cert', 'the certificate for the admin server (default: --cert)'],
-    ['key', 'key of --admin-cert, if it is in another file'],
+    ['key', 'private key for --admin-cert, if in a separate file'],
   ] as const) {
     const option = new Option(`--admin-${name} <file>`, text).helpGroup(TLS_GROUP);
     command.addOption(option.env(`BELLWETHER_ADMIN_${name.toUpperCase()}`));
@@ -51,9 +51,9 @@ async function useAdminTls(_: Command, command: Command): Promise<void> {
 export function withCluster(command: Command): Command {
   command
     .addOption(serverOption())
-    .option('--admin <url>', 'the admin server to ask, in place of --server', urlArgument)
-    .option('--timeout <ms>', 'how long the node may be silent', timeoutArgument, 60_000)
-    .option('--json', 'for programs', false);
+    .option('--admin <url>', 'the admin server to use, instead of --server', urlArgument)
+    .option('--timeout <ms>', 'how long to wait for data from the node', timeoutArgument, 60_000)
+    .option('--json', 'print JSON', false);
   return withAdminAccess(command);
 }
 

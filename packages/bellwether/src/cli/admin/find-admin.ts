@@ -13,9 +13,9 @@ const SURVEY_MS_MAX = 5_000;
 const OFFLINE = '\n"backup --from" and "restore --to" work on data directories, without a cluster';
 
 /**
- * The admin server of a node that serves: one on this machine, else the first that can be reached.
+ * Finds the admin server of a serving node, preferring one on this machine.
  *
- * @param otherWay added to the message when there is none
+ * @param otherWay appended to the error message if there is none
  * @throws UserError
  */
 export async function findAdmin(
@@ -42,9 +42,9 @@ export async function findAdmin(
 function whyNone(serving: readonly ServerAnswer[], otherWay: string): string {
   const closed = serving.find(({ view }) => view?.admin);
   if (closed !== undefined) {
-    return `the admin servers are for their own machines only: run this on ${closed.server.host}, or see docs/operating/backup.md`;
+    return `the admin servers accept only local connections: run this on ${closed.server.host}, or see docs/operating/backup.md`;
   }
   return serving.some(({ view }) => view === undefined)
-    ? 'the servers do not say where their admin servers are: name one with --admin HOST:PORT'
-    : `no node has an admin server: give one "admin: { port: 8080 }" (zoo.cfg: admin.serverPort)${otherWay}`;
+    ? 'the servers do not report their admin addresses: specify one with --admin HOST:PORT'
+    : `no node has an admin server: configure "admin: { port: 8080 }" (zoo.cfg: admin.serverPort)${otherWay}`;
 }

@@ -23,27 +23,27 @@ export async function findLeaderAdmin(options: AdminOptions): Promise<LeaderAdmi
   if (leader === undefined) {
     const who = health.leader?.node;
     throw new UserError(
-      `${who === null || who === undefined ? 'the leader' : `node ${who} leads, and`} can't be asked from here: ` +
-        'name all servers with --server',
+      `${who === null || who === undefined ? 'the leader' : `the leader, node ${who},`} is unreachable from here: ` +
+        'list all servers in --server',
     );
   }
   if (leader.view === undefined) {
     throw new UserError(
-      'the leader does not say where its admin server is (Apache ZooKeeper has none that can do this): ' +
-        'name it with --admin',
+      'the leader does not report its admin address (Apache ZooKeeper does not support this command): ' +
+        'specify it with --admin',
     );
   }
   const { admin, node } = leader.view;
   if (admin === null) {
     throw new UserError(
-      `node ${node} leads and has no admin server: give it one (admin: { port: 8080 }), ` +
-        'or stop the node with SIGTERM, which hands over too',
+      `the leader, node ${node}, has no admin server: configure one (admin: { port: 8080 }), ` +
+        'or stop the node with SIGTERM, which also transfers leadership',
     );
   }
   const endpoint = await reportedEndpoint(admin, leader.server, options);
   if (endpoint !== undefined) return { health, endpoint };
   throw new UserError(
-    `node ${node} leads, and its admin server is for its own machine only: run this on ` +
+    `the admin server of the leader, node ${node}, accepts only local connections: run this on ` +
       `${leader.server.host}, or see admin.address and admin.changes in docs/reference/configuration.md`,
   );
 }

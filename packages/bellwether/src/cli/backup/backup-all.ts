@@ -10,11 +10,11 @@ import {
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
-import { removingOnSignal } from '../moving-trouble.ts';
+import { removingOnSignal } from '../file-work.ts';
 import { clusterFields, clusterText, survivorNotes } from './cluster-text.ts';
 import { counted } from './restore-text.ts';
 
-/** A command's result, for people and for programs. */
+/** A command's result, as text and as JSON fields. */
 export interface Report {
   readonly text: string;
   readonly fields: object;
@@ -22,7 +22,7 @@ export interface Report {
   readonly warnings: readonly string[];
 }
 
-/** `backup --all`. The file is as it was when it throws. */
+/** Runs `backup --all`. On failure, an existing file is left unchanged. */
 export async function backUpAll(
   wanted: string,
   options: ClusterOptions & { readonly from?: readonly string[] },
@@ -40,7 +40,7 @@ export async function backUpAll(
   return reportOf(saved, [...from].join(', '), survivorNotes(survivors.report));
 }
 
-/** Ctrl-C leaves nothing behind. */
+/** Removes the unfinished file on Ctrl-C. */
 export function saveAll(image: Image, file: string, progress: Progress): Promise<SavedCluster> {
   return removingOnSignal(unfinishedPath(file), () => saveClusterBackup(image, file, progress));
 }

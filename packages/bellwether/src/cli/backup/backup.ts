@@ -17,7 +17,7 @@ import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { withPastTree } from '../history/past-tree.ts';
-import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
+import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { backUpAll, type Report } from './backup-all.ts';
 import { counted } from './restore-text.ts';
 
@@ -32,27 +32,27 @@ export interface BackupOptions extends ClusterOptions {
 interface BackupReport extends SavedBackup {
   readonly from: string;
   readonly notes: readonly string[];
-  /** The named groups of the cluster, where the file has the default one. */
+  /** The named groups that a backup of the default group omits. */
   readonly groupsLeftOut?: readonly string[];
 }
 
 const GROUPS_NAMED = 5;
 
-/** @throws UserError; the file is as it was then */
+/** @throws UserError; an existing file is then left unchanged */
 export async function runBackup(wanted: string, options: BackupOptions): Promise<number> {
-  if (wanted === '') throw new UserError('name a file to write', EXIT_USAGE);
+  if (wanted === '') throw new UserError('missing output file', EXIT_USAGE);
   if (options.group !== undefined && options.at === undefined) {
     throw new UserError("--group needs --at; name a group's port with --server", EXIT_USAGE);
   }
   const progress = new ProgressLine();
-  const report = await explainingFiles(async () =>
+  const report = await withFileErrors(async () =>
     options.all
       ? await backUpAll(wanted, options, progress)
       : reportOf(await backUp(wanted, options, progress)),
   ).finally(() => progress.end());
   const out = isStandardOutput(wanted) ? process.stderr : process.stdout;
   out.write(`${options.json ? JSON.stringify(report.fields, undefined, 2) : report.text}\n`);
-  // JSON on standard error has to stay JSON, and has the warnings in its notes.
+  // JSON on standard error must stay valid; its notes include the warnings.
   if (options.json && out === process.stderr) return EXIT_DONE;
   for (const warning of report.warnings) process.stderr.write(`warning: ${warning}\n`);
   return EXIT_DONE;
@@ -85,13 +85,13 @@ async function backUp(
   }
   const link = new AdminLink(await findAdmin(options), options);
   const saved = await link.snapshot((content) => save(content, wanted, progress));
-  // ZooKeeper, and a release without groups, refuse the question.
+  // ZooKeeper and releases without groups reject this request.
   const groups = link.group === null ? await link.groups().catch(() => []) : [];
   const leftOut = groups.length > 0 && { groupsLeftOut: groups.map(({ name }) => name) };
   return { ...saved, from: link.name, notes: [], ...leftOut };
 }
 
-/** Writes a backup where the user wants it; Ctrl-C leaves nothing behind. */
+/** Writes a backup to `wanted`, and removes the unfinished file on Ctrl-C. */
 export function save(
   content: BackupContent,
   wanted: string,

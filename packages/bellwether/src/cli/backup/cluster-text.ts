@@ -11,7 +11,7 @@ export const nameOfGroup = (name: string | null): string => name ?? '(default)';
 const digits = (count: number): string => count.toLocaleString('en-US');
 const timeText = (ms: number): string => (ms === 0 ? '-' : new Date(ms).toISOString());
 
-/** What a whole-cluster backup holds. `head` comes first, in the same columns as its own rows. */
+/** Describes a whole-cluster backup. The rows of `head` come first, in the same columns. */
 export function clusterText(
   { clusterId, createdMs, groups }: ClusterSummary,
   head: readonly (readonly string[])[] = [],
@@ -27,13 +27,12 @@ function groupRow({ name, zxid, znodes, sessions, nodes, portOffset }: GroupSumm
   return [nameOfGroup(name), zxidText(zxid), digits(znodes), digits(sessions), where, port];
 }
 
-/** The same for programs. */
 export function clusterFields(summary: ClusterSummary): object {
   const groups = summary.groups.map((group) => ({ ...group, zxid: zxidText(group.zxid) }));
   return { ...summary, groups };
 }
 
-/** The copy that is taken of each group, and what may be missing from it. */
+/** Shows which copy of each group is used, and what may be missing from it. */
 export function survivorsText(report: SurvivorReport): string {
   const rows = report.groups.map((group) => [
     nameOfGroup(group.name),
@@ -65,7 +64,8 @@ function lossNotes(group: SurvivingGroup): readonly string[] {
   const name = nameOfGroup(group.name);
   const unread = voters.filter((id) => !votersRead.includes(id)).map(serverIdOf);
   const nodes = `${unread.length === 1 ? 'node' : 'nodes'} ${unread.join(', ')}`;
-  const why = voters.length === 0 ? 'its log names no voters' : `no whole log of ${nodes} was read`;
+  const why =
+    voters.length === 0 ? 'its log names no voters' : `no complete log of ${nodes} was read`;
   const damaged = `${name}: damage makes ${entries(unusableEntries)} after entry ${lastIndex} unusable`;
   return [
     `${name}: ${why}, so later writes may have been acknowledged`,
@@ -80,7 +80,7 @@ function undecidedNote({ name, undecidedEntries }: SurvivingGroup): readonly str
 
 const entries = (count: number): string => counted(count, 'log entry').replace('entrys', 'entries');
 
-/** The same for programs, with the ids that people give their servers. */
+/** The report as JSON fields, with server ids as users configure them. */
 export function survivorFields(report: SurvivorReport): SurvivorReport {
   const groups = report.groups.map((group) => ({
     ...group,

@@ -6,7 +6,7 @@ import { survivingServers, treeInitialState } from '../../tools/backup/tree-repl
 import { checkIsFree } from '../../tools/migrate/initial-directory.ts';
 import { ownTargetIn } from '../../tools/migrate/sources.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
-import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
+import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { survivorFields, survivorsText } from './cluster-text.ts';
 
 export interface RecoverOptions {
@@ -26,15 +26,15 @@ export async function runRecover(
 ): Promise<number> {
   if (options.to === undefined && !options.inPlace && !options.check) {
     const advice = 'add --to DIR or --in-place, or --check to see what would be recovered';
-    throw new UserError(`the new cluster's data needs a place: ${advice}`, EXIT_USAGE);
+    throw new UserError(`missing destination for the new cluster's data: ${advice}`, EXIT_USAGE);
   }
   const say = (text: string): void => void (options.json || process.stdout.write(`${text}\n`));
-  const fields = await explainingFiles(() => recover(paths, options, say));
+  const fields = await withFileErrors(() => recover(paths, options, say));
   if (options.json) process.stdout.write(`${JSON.stringify(fields, undefined, 2)}\n`);
   return EXIT_DONE;
 }
 
-/** @returns the report for programs */
+/** @returns the JSON report */
 async function recover(
   paths: readonly string[],
   options: RecoverOptions,
@@ -49,7 +49,7 @@ async function recover(
     say(UNCHANGED);
     return { recovered: false, ...survivorFields(report) };
   }
-  if (!options.yes) await confirm('make a new cluster from this state', options);
+  if (!options.yes) await confirm('create a new cluster from this state', options);
   const inPlace = options.inPlace ? paths.map(ownTargetIn) : [];
   const targets = [...new Set([...to, ...inPlace])];
   const zxids = new Map<string | null, string>();
@@ -65,9 +65,9 @@ async function recover(
       },
     ),
   );
-  for (const name of report.lostGroups) say(`Group ${name} begins empty.`);
+  for (const name of report.lostGroups) say(`Group ${name} starts empty.`);
   for (const path of originals) say(`The original files are in ${path}.`);
-  say(`Recovered into ${targets.join(', ')}; zxids go on from ${zxids.get(null)}.`);
+  say(`Recovered into ${targets.join(', ')}; zxids continue from ${zxids.get(null)}.`);
   say('Start each initial member of the new cluster on a copy. Do not run recover again for them.');
   const fields = survivorFields(report);
   const groups = fields.groups.map((group) => ({ ...group, zxid: zxids.get(group.name) }));

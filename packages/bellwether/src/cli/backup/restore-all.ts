@@ -1,4 +1,3 @@
-/* Restores a whole-cluster backup into the running cluster, one group after the other. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupLabel, type Manifest, type SavedGroup } from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
@@ -27,7 +26,7 @@ import {
   type LiveRestoreOptions,
   savingPresent,
   sendTree,
-  type Telling,
+  type Reporter,
 } from './restore-cluster.ts';
 import { counted, planFields, planText } from './restore-text.ts';
 
@@ -45,7 +44,7 @@ interface GroupPlan {
 
 interface Plan {
   readonly groups: readonly GroupPlan[];
-  /** The queries that add the groups which the cluster lacks. */
+  /** For each group that the cluster lacks, the query that adds it. */
   readonly additions: ReadonlyMap<string, URLSearchParams>;
   /** The groups of the cluster that are not restored. */
   readonly untouched: readonly string[];
@@ -53,11 +52,16 @@ interface Plan {
 
 const POLL_MS = 100;
 
-/** Says what will be lost, asks, saves what is there, and restores. @returns the report for programs */
+/**
+ * Restores a whole-cluster backup into the running cluster, group by group. First shows what will
+ * be lost, asks for confirmation and saves the current state.
+ *
+ * @returns the JSON report
+ */
 export async function restoreAll(
   file: InputFile,
   options: RestoreAllOptions,
-  { progress, say }: Telling,
+  { progress, say }: Reporter,
 ): Promise<object> {
   const link = await linkOf(options);
   const plan = await planOf(file, link, options, progress);
@@ -74,7 +78,7 @@ export async function restoreAll(
     pathOf: clusterBackupPath,
     write: (path) => link.cluster(options.group, (image) => saveAll(image, path, progress)),
   });
-  say(`The present state is saved in ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
+  say(`The current state was saved to ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
   const results = await carryOut(plan, file, link, options, { progress, say });
   return { groups: groups.map((it) => ({ ...it, ...results.get(it.name) })), untouched, saved };
 }
@@ -83,7 +87,7 @@ async function linkOf(options: RestoreAllOptions): Promise<AdminLink> {
   const link = new AdminLink(await findAdmin(options), options);
   if (link.group === null || link.group === options.group) return link.ofGroup(null);
   const advice = `add --group ${link.group} to restore it alone, or name the default group's port`;
-  throw new UserError(`the server is that of group ${link.group}: ${advice}`, EXIT_USAGE);
+  throw new UserError(`the server belongs to group ${link.group}: ${advice}`, EXIT_USAGE);
 }
 
 /** Holds one tree of the backup in memory at a time. Reading it to its end verifies the file. */
@@ -123,7 +127,7 @@ async function planOf(
   };
 }
 
-/** It gets its old nodes if the cluster has all of them, and every node otherwise. */
+/** The group gets its former nodes if all of them are members, and every node otherwise. */
 function additionOf({ name, nodes, portOffset }: SavedGroup, cluster: Manifest): URLSearchParams {
   const query = new URLSearchParams({
     add: name,
@@ -143,17 +147,17 @@ function textOf({ groups, additions, untouched }: Plan): string {
       query === undefined ? '' : `, to be added at port ${query.get('port')} on ${nodes}`;
     return `group ${nameOfGroup(name)}${added}\n${planText(backup, losses).replaceAll(/^(?=.)/gm, '  ')}`;
   });
-  const others = untouched.length === 0 ? [] : [`left as they are: ${untouched.join(', ')}\n`];
+  const others = untouched.length === 0 ? [] : [`left unchanged: ${untouched.join(', ')}\n`];
   return [...sections, ...others].join('\n');
 }
 
-/** The default group goes last: its ACLs decide who may go on. */
+/** The default group is restored last, because its ACLs authorize the other steps. */
 async function carryOut(
   { groups, additions }: Plan,
   file: InputFile,
   link: AdminLink,
   options: RestoreAllOptions,
-  { progress, say }: Telling,
+  { progress, say }: Reporter,
 ): Promise<ReadonlyMap<string | null, object>> {
   const results = new Map<string | null, object>();
   const added: string[] = [];
@@ -205,7 +209,7 @@ async function untilRestorable(link: AdminLink, options: RestoreAllOptions): Pro
   }
 }
 
-/** Names the group in a refusal. */
+/** Prefixes an error message with the group's name. */
 async function about<T>(group: string | null, work: Promise<T>): Promise<T> {
   try {
     return await work;

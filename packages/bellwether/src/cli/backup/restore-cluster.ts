@@ -31,21 +31,21 @@ export interface LiveRestoreOptions extends ClusterOptions {
   readonly above?: number;
 }
 
-/** How a restore tells a person what it does. */
-export interface Telling {
+/** Where a restore reports its progress and messages. */
+export interface Reporter {
   readonly progress: Progress;
   readonly say: (text: string) => void;
 }
 
 /**
- * Says what will be lost, asks, saves what is there, and restores.
+ * Shows what will be lost, asks for confirmation, saves the current state, and restores.
  *
- * @returns what programs are told
+ * @returns the JSON report
  */
 export async function restoreCluster(
   file: InputFile,
   options: LiveRestoreOptions,
-  { progress, say }: Telling,
+  { progress, say }: Reporter,
 ): Promise<object> {
   const { link, summary, losses } = await plan(file, options, progress);
   const zxids = { backup: summary.zxid, present: losses.present.zxid };
@@ -53,7 +53,7 @@ export async function restoreCluster(
   say(planText(summary, losses));
   if (options.check) return planFields(summary, losses);
   if (!options.yes) await confirm('replace all znodes of the cluster', options);
-  // Only now: a person may have thought for a long time.
+  // Save only after the confirmation, which may have taken a long time.
   const saved = await link.snapshot((content) =>
     savingPresent(file, options.save, {
       name: `before-restore-${timeStamp()}-${content.zxid.toString(16)}.snapshot`,
@@ -61,7 +61,7 @@ export async function restoreCluster(
       write: (path) => save(content, path, progress),
     }),
   );
-  say(`The present state is saved in ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
+  say(`The current state was saved to ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
   progress.begin('restoring', file.bytes);
   const chunks = unpacked(file, (bytes) => progress.add(bytes));
   const { zxid, sessionsEnded } = await sendTree(link, chunks, zxids, options);
@@ -74,7 +74,7 @@ interface Zxids {
   readonly present: number;
 }
 
-/** @throws DataError when zxids cannot go on from there */
+/** @throws DataError if no higher zxid is available */
 const lowestZxidAfter = ({ backup, present }: Zxids, { above = 0 }: LiveRestoreOptions): number =>
   zxidAfterRestore(backup, Math.max(present, above));
 
@@ -101,12 +101,12 @@ export async function sendTree(
   return { zxid, sessionsEnded: Number(answer['sessions_ended']) };
 }
 
-/** Tests the caller's rights and the members. @throws UserError */
+/** Checks the caller's permissions and the members. @throws UserError */
 export async function checkRestore(link: AdminLink, options: LiveRestoreOptions): Promise<void> {
   await link.restore(new URLSearchParams([...queryOf(options), ['check', 'true']]));
 }
 
-/** The backup's tree is in memory only for so long. */
+/** A separate function, so that the backup's tree can be freed when it returns. */
 async function plan(
   file: InputFile,
   options: LiveRestoreOptions,
@@ -127,13 +127,13 @@ function queryOf({ above, absent }: LiveRestoreOptions): URLSearchParams {
 }
 
 interface PresentState {
-  /** Of the file, unless the user names one. */
+  /** The default file name. */
   readonly name: string;
   readonly pathOf: (wanted: string) => string;
   readonly write: (path: string) => Promise<{ readonly file: string }>;
 }
 
-/** Saves the present state at `wanted`, or beside the backup that replaces it. @returns the file */
+/** Saves the current state to `wanted`, or next to the backup. @returns the file */
 export async function savingPresent(
   file: InputFile,
   wanted: string | undefined,
@@ -144,12 +144,12 @@ export async function savingPresent(
     const beside = isFile && !isOpenAs(file.path, 0) ? dirname(file.path) : '.';
     const path = pathOf(wanted ?? join(beside, name));
     if (isFile && existsSync(path) && followLinks(path) === followLinks(file.path)) {
-      throw new DataError(`${path} is the backup that is to be restored`);
+      throw new DataError(`${path} is the backup being restored`);
     }
     return (await write(path)).file;
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
-    const advice = 'Say with --save where the present state is to go.';
+    const advice = 'Use --save to choose where the current state is saved.';
     throw new UserError(`${error.message}\n${advice} ${UNCHANGED}`);
   }
 }

@@ -7,13 +7,13 @@ import type { BackupSummary } from '../../zookeeper/backup-format/backup-reader.
 type Rows = readonly (readonly string[])[];
 
 const FUZZY =
-  'ZooKeeper wrote this file while its tree changed: it has only some writes of that moment';
+  'ZooKeeper wrote this file while its tree was changing, so it has only some of the writes from that time';
 const ROOT_ACL = 'the ACL of / changes, and with it who may back up and restore';
 
 export const counted = (count: number, what: string): string =>
   `${count.toLocaleString('en-US')} ${what}${count === 1 ? '' : 's'}`;
 
-/** What a restore is going to do. Without `losses` it goes into new nodes. */
+/** Describes what a restore will do. `losses` is absent for a restore into new nodes. */
 export function planText(backup: BackupSummary, losses?: Losses): string {
   const rows = [
     ['backup', stateText(backup)],
@@ -24,7 +24,6 @@ export function planText(backup: BackupSummary, losses?: Losses): string {
   return `${textTable(rows).join('\n')}\n`;
 }
 
-/** The same for programs. */
 export function planFields(backup: BackupSummary, losses?: Losses): object {
   const present = losses && { ...losses.present, zxid: zxidText(losses.present.zxid) };
   return { backup: { ...backup, zxid: zxidText(backup.zxid) }, ...losses, present };

@@ -22,10 +22,10 @@ import {
 } from '../../zookeeper/backup-format/cluster-file.ts';
 import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import { restoreSubtree, type SubtreeRestoreOptions } from '../history/restore-subtree.ts';
-import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
+import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { clusterFields, clusterText } from './cluster-text.ts';
 import { restoreAll } from './restore-all.ts';
-import { restoreCluster, type Telling } from './restore-cluster.ts';
+import { restoreCluster, type Reporter } from './restore-cluster.ts';
 import { planFields, planText } from './restore-text.ts';
 
 export interface RestoreOptions extends SubtreeRestoreOptions {
@@ -44,7 +44,7 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
     progress.end();
     if (!json) out.write(`${text}\n`);
   };
-  const fields = await explainingFiles(() => {
+  const fields = await withFileErrors(() => {
     if (subtree !== undefined) return restoreSubtree(file, subtree, options, { progress, say });
     return restoreFile(file, options, { progress, say });
   }).finally(() => progress.end());
@@ -57,28 +57,28 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
 async function restoreFile(
   path: string,
   options: RestoreOptions,
-  telling: Telling,
+  reporter: Reporter,
 ): Promise<object> {
   const to = options.to === undefined ? undefined : resolve(options.to);
   if (to !== undefined) checkIsFree(to);
   const file = await openInput(path);
   if (await isClusterBackup(file)) {
-    if (to === undefined) return await restoreAll(file, options, telling);
-    return await restoreAllToDirectory(file, to, options, telling);
+    if (to === undefined) return await restoreAll(file, options, reporter);
+    return await restoreAllToDirectory(file, to, options, reporter);
   }
   if (options.group !== undefined) {
     const advice = "it holds one tree, so name the group's port with --server";
     throw new UserError(`--group needs a whole-cluster backup: ${advice}`, EXIT_USAGE);
   }
-  if (to === undefined) return await restoreCluster(file, options, telling);
-  return await restoreDirectory(file, to, options, telling);
+  if (to === undefined) return await restoreCluster(file, options, reporter);
+  return await restoreDirectory(file, to, options, reporter);
 }
 
 async function restoreAllToDirectory(
   file: InputFile,
   to: string,
   options: RestoreOptions,
-  { progress, say }: Telling,
+  { progress, say }: Reporter,
 ): Promise<object> {
   const summary = await verifyClusterBackup(await openClusterBackup(file, progress));
   say(`${clusterText(summary)}\n`);
@@ -93,7 +93,7 @@ async function restoreAllToDirectory(
     }),
   });
   await removingOnSignal(unfinishedDirectory(to), () => writeInitialDirectories([to], cluster));
-  say(`${to} is ready; zxids go on from ${groups[0]?.zxid} in the default group.`);
+  say(`${to} is ready; zxids continue from ${groups[0]?.zxid} in the default group.`);
   say('Give a copy to every initial member, or run the same command on each.');
   return { backup, to, groups };
 }
@@ -102,7 +102,7 @@ async function restoreDirectory(
   file: InputFile,
   to: string,
   { check, clusterId = CLUSTER_ID_DEFAULT, above = 0 }: RestoreOptions,
-  { progress, say }: Telling,
+  { progress, say }: Reporter,
 ): Promise<object> {
   const backup = await loadBackup(file, progress);
   const { summary } = backup;
@@ -110,12 +110,12 @@ async function restoreDirectory(
   say(planText(summary));
   if (check) return planFields(summary);
   const coordinator = coordinatorOf(backup, zxid);
-  // The cluster's time never goes back, so it must not begin in the future.
+  // Cluster time never goes backwards, so it must not start in the future.
   const timeMs = Math.min(summary.newestMs, Date.now());
   await removingOnSignal(unfinishedDirectory(to), () =>
     writeInitialDirectory(to, { coordinator, clusterId, origin: 'restore', timeMs }, progress),
   );
-  say(`${to} is ready; zxids go on from ${zxidText(zxid)}.`);
-  say('Give a copy to every founder, or start one node with it and let the others join.');
+  say(`${to} is ready; zxids continue from ${zxidText(zxid)}.`);
+  say('Give a copy to every initial member, or start one node with it and let the others join.');
   return { ...planFields(summary), to, zxid: zxidText(zxid), stateDigest: coordinator.digest() };
 }

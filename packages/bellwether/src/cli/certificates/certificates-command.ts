@@ -7,23 +7,27 @@ const DAYS_DEFAULT = 825;
 const DAYS_MAX = 36_500;
 
 const CERTIFICATES_HELP = `
-DIR gets a certificate authority (ca.pem, and ca-key.pem, which signs), or has one already: then it is
-used again. Each node and each client gets a file with its key and its certificate. To renew them, run
-the same command again and replace the files; servers notice it by themselves.
+Creates a certificate authority in DIR (ca.pem and its signing key, ca-key.pem), or reuses the one
+that is there. Each node and client gets one file with its key and certificate. To renew them, run
+the same command again and replace the files; servers reload them automatically.
 
 HOST is the name under which the others reach the node, as in the list of members. Add each name and
 address that clients use: --node db1.example.com,10.0.0.1,localhost`;
 
-/** bellwether certificates: for whoever has no certificate authority. */
+/** bellwether certificates: for users without a certificate authority. */
 export function addCertificates(program: Command, onExitCode: (code: number) => void): void {
   program
     .command('certificates')
-    .description('make a certificate authority, and certificates for nodes and clients')
-    .requiredOption('--out <dir>', 'where the files go')
-    .option('--node <host,alias...>', 'a node: its name, and what else it is reached by', nodes)
+    .description('create a certificate authority, and certificates for nodes and clients')
+    .requiredOption('--out <dir>', 'output directory')
+    .option(
+      '--node <host,alias...>',
+      "a node's host name, and its other names and addresses",
+      nodes,
+    )
     .option('--client <name...>', 'a client; its ACLs then name x509:CN=<name>', clients)
-    .option('--days <n>', 'how long they are valid', daysArgument, DAYS_DEFAULT)
-    .option('--json', 'for programs', false)
+    .option('--days <n>', 'validity period in days', daysArgument, DAYS_DEFAULT)
+    .option('--json', 'print JSON', false)
     .addHelpText('after', CERTIFICATES_HELP)
     .action(async (options: CertificatesOptions) => {
       const { makeCertificates } = await import('./certificates.ts');
@@ -46,7 +50,7 @@ function nodes(
 }
 
 function clients(text: string, before: readonly string[] = []): readonly string[] {
-  // It becomes a part of a file's name, and of an id in ACLs.
+  // The name becomes part of a file name and of an ACL id.
   if (/^[\w@][\w.@-]{0,63}$/.test(text)) return [...before, text];
-  throw new InvalidArgumentError('Take up to 64 letters, digits and . _ @ -');
+  throw new InvalidArgumentError('Use up to 64 letters, digits and . _ @ -');
 }

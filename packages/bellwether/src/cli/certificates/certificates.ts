@@ -7,21 +7,21 @@ import { KeyFileError } from '../../tls/key-file-error.ts';
 
 export interface CertificatesOptions {
   readonly out: string;
-  /** For each node its name, and what else it is reached by. */
+  /** For each node, its host name followed by its aliases. */
   readonly node?: readonly (readonly string[])[];
   readonly client?: readonly string[];
   readonly days: number;
   readonly json: boolean;
 }
 
-/** Where ZooKeeper's clients look for TLS, as a rule. */
+/** The conventional TLS port for ZooKeeper clients. */
 const SECURE_PORT = 2281;
 
-/** @throws UserError with what to do */
+/** @throws UserError */
 export function makeCertificates(options: CertificatesOptions): number {
   const subscribers = subscribersOf(options);
   if (subscribers.length === 0) {
-    throw new UserError('nothing to make: name nodes by --node, or clients by --client', 2);
+    throw new UserError('nothing to create: specify --node or --client', 2);
   }
   try {
     const authority = new Authority(resolve(options.out), options.days, Date.now());
@@ -39,7 +39,7 @@ function subscribersOf({ node = [], client = [] }: CertificatesOptions): readonl
   const clients = client.map((name) => ({ kind: 'client', name, hosts: [] }) as const);
   const names = [...nodes, ...clients].map(({ kind, name }) => `--${kind} ${name}`);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
-  if (twice !== undefined) throw new UserError(`${twice} is there twice: leave one out`, 2);
+  if (twice !== undefined) throw new UserError(`${twice} is given twice: remove one`, 2);
   return [...nodes, ...clients];
 }
 
@@ -63,9 +63,9 @@ function jsonOf(authority: Authority, files: readonly IssuedFile[]): string {
 function textOf(authority: Authority, files: readonly IssuedFile[]): string {
   const { certificateFile, keyFile, isNew } = authority;
   const rows = [
-    ['file', 'what it is', 'valid until'],
-    [certificateFile, isNew ? 'new CA' : 'CA, as it was', dayOf(authority.endMs)],
-    [keyFile, 'its key: signs new certificates, so keep it away from the servers', ''],
+    ['file', 'contents', 'valid until'],
+    [certificateFile, isNew ? 'new CA' : 'existing CA', dayOf(authority.endMs)],
+    [keyFile, 'CA key: signs new certificates, so keep it off the servers', ''],
     ...files.map((each) => [each.file, whatIs(each), dayOf(each.endMs)]),
   ];
   const node = files.find(({ kind }) => kind === 'node');
@@ -82,10 +82,10 @@ function whatIs({ kind, name, hosts, isRenewed }: IssuedFile): string {
   return `${isRenewed ? 'renewed: ' : ''}key and certificate of ${whom}`;
 }
 
-/** Without quotes where none are needed. */
+/** Quotes a path only if YAML requires it. */
 const yamlText = (path: string): string => (/^[\w./-]+$/.test(path) ? path : JSON.stringify(path));
 
-/** TLS for clients on a port of its own, and between the nodes. */
+/** Example settings for TLS between nodes, and for clients on a separate port. */
 function nodeSettings(own: string, ca: string): readonly string[] {
   const stores = (prefix: string): readonly string[] => [
     `  ${prefix}.keyStore.location=${own}`,
@@ -93,7 +93,7 @@ function nodeSettings(own: string, ca: string): readonly string[] {
   ];
   return [
     '',
-    'Copy its own file and ca.pem to each node, and name them in its configuration. In YAML:',
+    "Copy ca.pem and each node's own file to that node, and add them to its configuration. In YAML:",
     '  tls:',
     `    key: ${yamlText(own)}`,
     `    ca: ${yamlText(ca)}`,

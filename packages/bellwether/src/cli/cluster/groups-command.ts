@@ -8,13 +8,14 @@ const GROUPS_HELP = `
 A group is a tree with its own leader, sessions and client port, on the nodes of this cluster. Every
 other command works on a group when --server names the group's port.
 
-A node is asked at its admin server, which takes changes from its own machine only unless
-admin.changes says otherwise. See docs/concepts/groups.md.`;
+The command uses a node's admin server, which accepts only local changes unless admin.changes
+allows others. See docs/concepts/groups.md.`;
 
 const nodesOption = (): Option =>
-  new Option('--nodes <id,...>', 'where it lives (default: on all members)').argParser(idsArgument);
+  new Option('--nodes <id,...>', 'the nodes that host the group (default: all members)').argParser(
+    idsArgument,
+  );
 
-/** bellwether groups list, add, move, remove. */
 export function addGroups(program: Command, onExitCode: (code: number) => void): void {
   const groups = program
     .command('groups')
@@ -22,20 +23,20 @@ export function addGroups(program: Command, onExitCode: (code: number) => void):
     .addHelpText('after', GROUPS_HELP);
   const list = groups
     .command('list', { isDefault: true })
-    .description('show the groups; exit code 1 when one does not serve at the node that is asked');
+    .description('show the groups; exit code 1 if one is not serving on the contacted node');
   const add = groups
     .command('add <NAME>')
     .description('create a group, and wait until it serves')
-    .option('--port <port>', 'for its clients (default: a free one)', portArgument)
+    .option('--port <port>', 'client port (default: a free one)', portArgument)
     .addOption(nodesOption());
   const move = groups
     .command('move <NAME>')
-    .description('have a group live on other nodes; it serves meanwhile')
+    .description('move a group to other nodes while it keeps serving')
     .addOption(nodesOption());
   const remove = groups
     .command('remove <NAME>')
     .description('remove a group, with all of its znodes, on all nodes')
-    .option('--yes', 'it is meant: the data can only come back from a backup', false);
+    .option('--yes', 'confirm; the data can then be recovered only from a backup', false);
   for (const command of [list, add, move, remove]) {
     withCluster(command).action(async () => {
       const { runGroups } = await import('./groups.ts');

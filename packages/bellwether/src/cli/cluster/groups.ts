@@ -21,7 +21,7 @@ const STATES: Readonly<Record<GroupReport['state'], string>> = {
   serving: 'serving',
   moving: 'moving',
   noLeader: 'no leader',
-  noPort: 'port is taken',
+  noPort: 'port in use',
   opening: 'opening',
   elsewhere: 'on other nodes',
 };
@@ -35,10 +35,7 @@ export async function runGroups(
   options: GroupsOptions,
 ): Promise<number> {
   if (action === 'remove' && options.yes !== true) {
-    throw new UserError(
-      'this erases all znodes of the group: add --yes if it is meant',
-      EXIT_USAGE,
-    );
+    throw new UserError('this erases all znodes of the group: add --yes to confirm', EXIT_USAGE);
   }
   const link = new AdminLink(await findAdmin(options, ''), options);
   const query = new URLSearchParams(action === 'list' ? {} : { [action]: name });
@@ -46,13 +43,13 @@ export async function runGroups(
   if (options.nodes !== undefined) query.set('nodes', options.nodes.join(','));
   const all = await link.groups(query);
   const groups = action === 'list' ? all : await onceWell(link, name, options.timeout);
-  const none = action === 'remove' ? `group ${name} is removed` : 'there are no groups';
+  const none = action === 'remove' ? `group ${name} was removed` : 'there are no groups';
   const text = groups.length === 0 ? none : tableOf(groups);
   process.stdout.write(`${options.json ? JSON.stringify({ groups }, undefined, 2) : text}\n`);
   return groups.every(isWell) ? EXIT_DONE : EXIT_FAILED;
 }
 
-/** The group of that name, if there is one: when it serves, or when the time is over. */
+/** Waits until the named group is serving or the timeout expires, and returns it if it exists. */
 async function onceWell(link: AdminLink, name: string, timeoutMs: number): Promise<GroupReport[]> {
   const untilMs = performance.now() + timeoutMs;
   for (let polls = 1; ; polls += 1) {

@@ -9,18 +9,17 @@ const MEMBERS_HELP = `
 Without a command, the members are listed. docs/operating/membership.md explains how nodes join and leave.`;
 
 const ADD_HELP = `
-Start the node with "join: true" in its configuration, before or after this. A voter learns first, and
-votes by itself once it has kept up for two seconds. For a member that is there already, this changes
-its address or its role.`;
+Start the node with "join: true" in its configuration, before or after this. A new voter starts
+as a learner, and is promoted once it has kept up for two seconds. For an existing member, this
+changes its address or role.`;
 
-/** bellwether members: list, add, remove. */
 export function addMembers(program: Command, onExitCode: (code: number) => void): void {
   const members = program
     .command('members')
-    .description('list the members of a cluster, add one, remove one, while it runs')
+    .description('list, add and remove the members of a running cluster')
     .addHelpText('after', MEMBERS_HELP);
-  withServers(members.command('list', { isDefault: true }), 'how long all of it may take', 2_000)
-    .description('show the members, and how many may be lost')
+  withServers(members.command('list', { isDefault: true }), 'overall timeout', 2_000)
+    .description('show the members, and how many failures are tolerated')
     .allowExcessArguments()
     .action(async (options: MembersOptions, command: Command) => {
       const [unknown] = command.args;
@@ -33,11 +32,11 @@ export function addMembers(program: Command, onExitCode: (code: number) => void)
     'how long to wait for an answer',
     10_000,
   )
-    .description('make a node a member, or change one')
+    .description('add a member, or change an existing one')
     .argument('<id>', 'its nodeId', memberIdArgument)
-    .argument('<host:port>', 'where its peers reach it', peerAddressArgument)
-    .requiredOption('--client <[address:]port>', 'where clients reach it')
-    .option('--learner', 'it receives everything and never votes', false)
+    .argument('<host:port>', 'its peer address', peerAddressArgument)
+    .requiredOption('--client <[address:]port>', 'its client address')
+    .option('--learner', 'receive the log, but never vote', false)
     .option('--replace <id>', 'the member that it replaces once it can vote', memberIdArgument)
     .addHelpText('after', ADD_HELP)
     .action(async (id: number, address: string, options: AddOptions) => {
@@ -49,7 +48,7 @@ export function addMembers(program: Command, onExitCode: (code: number) => void)
     'how long to wait for an answer',
     10_000,
   )
-    .description('take nodes out of the cluster, running or not')
+    .description('remove members, whether or not they are running')
     .argument('<id...>', 'their nodeIds', memberIdsArgument)
     .action(async (ids: readonly number[], options: MembersOptions) => {
       const { removeMembers } = await import('./members.ts');
@@ -61,7 +60,7 @@ export function addMembers(program: Command, onExitCode: (code: number) => void)
 function withServers(command: Command, timeoutHelp: string, timeoutMs: number): Command {
   return command
     .addOption(serverOption())
-    .option('--json', 'for programs', false)
+    .option('--json', 'print JSON', false)
     .option('--timeout <ms>', timeoutHelp, timeoutArgument, timeoutMs);
 }
 

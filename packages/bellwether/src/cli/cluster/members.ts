@@ -18,7 +18,7 @@ export interface MembersOptions extends ClientOptions {
 
 export interface AddOptions extends MembersOptions, Joining {}
 
-/** @returns 1 when so many voters don't answer that nothing can be decided */
+/** @returns 1 if too few voters answer to form a quorum */
 export async function listMembers(options: MembersOptions): Promise<number> {
   const { health, report } = await findMembers(options.server, options.timeout);
   if (report === undefined) throw new UserError(whyUnknown(health));
@@ -31,18 +31,18 @@ export async function listMembers(options: MembersOptions): Promise<number> {
 
 function whyUnknown(health: ClusterHealth): string {
   if (health.status === 'down') return whyDown(health);
-  return 'this server is on its own: it has no members to show';
+  return 'this server is standalone: it has no members to show';
 }
 
-/** @throws UserError when it can't be or the cluster refuses, with what to do about it */
+/** @throws UserError if the change is invalid or the cluster rejects it */
 export async function addMember(id: number, address: string, options: AddOptions): Promise<number> {
-  // Mistakes in the arguments are reported before a server is asked.
+  // Report invalid arguments before contacting a server.
   memberJoins(id, address, options, []);
   const members = await deciders(options.server, options.timeout);
   return await decide(memberJoins(id, address, options, members), options);
 }
 
-/** @throws UserError when it can't be or the cluster refuses, with what to do about it */
+/** @throws UserError if the change is invalid or the cluster rejects it */
 export async function removeMembers(
   ids: readonly number[],
   options: MembersOptions,
@@ -52,7 +52,7 @@ export async function removeMembers(
 
 async function decide({ change, notes }: MemberChange, options: MembersOptions): Promise<number> {
   const { data } = await withClient(options, (client) => client.reconfig(change), whyMembersStay);
-  const { version, members } = readMemberList(Buffer.from(data ?? []).toString()) ?? NOBODY;
+  const { version, members } = readMemberList(Buffer.from(data ?? []).toString()) ?? NO_MEMBERS;
   const ids = members.map(({ id }) => id);
   const text = options.json
     ? JSON.stringify({ versionText: version, version, members: ids }, undefined, 2)
@@ -61,4 +61,4 @@ async function decide({ change, notes }: MemberChange, options: MembersOptions):
   return 0;
 }
 
-const NOBODY: MemberList = { version: '0', members: [] };
+const NO_MEMBERS: MemberList = { version: '0', members: [] };

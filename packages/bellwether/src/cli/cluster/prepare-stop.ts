@@ -11,37 +11,37 @@ import { transferByLeader } from './transfer.ts';
 
 export type PrepareStopOptions = Omit<UpgradeCheckOptions, 'node'> & AdminOptions;
 
-/** Under load a successor may be behind for a moment. */
+/** Under load, a successor may lag briefly. */
 const HAND_OVER_MS_MAX = 5_000;
 const AGAIN_MS = 200;
 
 /**
- * Makes the best of a stop that can be delayed, but not refused.
+ * Prepares for a stop that can be delayed but not prevented.
  *
- * @returns 1 if the cluster still needs the node when the time is over
+ * @returns 1 if the cluster still needs the node when the wait expires
  */
 export async function prepareStop(options: PrepareStopOptions): Promise<number> {
   const [server, ...more] = options.server;
   if (server === undefined || more.length > 0) {
-    throw new UserError('name only the node that is to stop with --server', EXIT_USAGE);
+    throw new UserError('--server must name only the node to be stopped', EXIT_USAGE);
   }
-  const look = async (): Promise<NodeView | undefined> =>
+  const fetchView = async (): Promise<NodeView | undefined> =>
     (await askServer(server, performance.now() + options.timeout)).view;
-  const view = await look();
+  const view = await fetchView();
   const isWorthWaiting =
     view !== undefined && view.mode !== null && view.voters.length >= VOTERS_FOR_RESTARTS;
   const reason = isWorthWaiting ? (await awaitVerdict(options)).reason : null;
-  const handedTo = await handOver(await look(), options);
+  const handedTo = await handOver(await fetchView(), options);
   const ready = reason === null;
   const words = ready ? 'ready to stop' : `the cluster still needs it: ${reason}`;
   const text = options.json
     ? JSON.stringify({ ready, reason, handedTo }, undefined, 2)
-    : `${words}${handedTo === null ? '' : `; handed over to node ${handedTo}`}`;
+    : `${words}${handedTo === null ? '' : `; transferred leadership to node ${handedTo}`}`;
   process.stdout.write(`${text}\n`);
   return ready ? EXIT_DONE : EXIT_FAILED;
 }
 
-/** @returns who leads instead; null where nothing was handed over */
+/** @returns the new leader, or null if leadership was not transferred */
 async function handOver(
   view: NodeView | undefined,
   options: PrepareStopOptions,
@@ -55,7 +55,7 @@ async function handOver(
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       if (performance.now() < untilMs) continue;
-      process.stderr.write(`it hands over when it is stopped: ${error.message}\n`);
+      process.stderr.write(`the node will transfer leadership when it stops: ${error.message}\n`);
       return null;
     }
   }

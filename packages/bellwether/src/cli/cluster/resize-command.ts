@@ -17,19 +17,19 @@ const COUNT_MAX = 15;
 const RESIZE_HELP = `
 New members need not run yet: each votes once it has caught up. Voters are removed only while all nodes
 that stay are up and have everything that was committed. When the command has succeeded, the removed
-nodes can be stopped. Run again, it changes nothing.
+nodes can be stopped. The command is idempotent.
 
-Exit codes: 0 done, 1 refused or not done in time, 2 wrong arguments.`;
+Exit codes: 0 success, 1 refused or timed out, 2 invalid arguments.`;
 
-/** bellwether members scale, and sync: they say who the members shall be, not what changes. */
+/** bellwether members scale and sync, which take the desired membership instead of a change. */
 export function addResize(members: Command, onExitCode: (code: number) => void): void {
   const scale = members
     .command('scale')
-    .description('add or remove numbered nodes until there are so many')
+    .description('add or remove numbered nodes until the cluster has this many')
     .argument('<count>', `1 to ${COUNT_MAX}`, (text) => wholeArgument(text, 1, COUNT_MAX))
-    .requiredOption('--address <host:port>', 'where peers reach node {id}', patternArgument)
+    .requiredOption('--address <host:port>', 'peer address of node {id}', patternArgument)
     .option('--first-id <id>', 'the lowest id', memberIdArgument, 1)
-    .option('--upgrade-check', 'refuse also if the voter with the highest id cannot be stopped')
+    .option('--upgrade-check', 'also refuse if the voter with the highest id cannot be stopped')
     .addOption(spareOption())
     .option('--if-running', 'do nothing if the SRV name of --server has no records');
   withResizeOptions(scale).action(async (count: number, options: ScaleOptions) => {
@@ -38,9 +38,9 @@ export function addResize(members: Command, onExitCode: (code: number) => void):
   });
   const sync = members
     .command('sync')
-    .description('make the nodes that a name in DNS stands for the members')
-    .argument('<name>', 'of SRV records, or with several addresses')
-    .option('--peer-port <port>', 'where peers reach new members', portArgument, PEER_PORT_DEFAULT);
+    .description('set the members to the nodes that a DNS name resolves to')
+    .argument('<name>', 'an SRV name, or a name with several addresses')
+    .option('--peer-port <port>', 'peer port of new members', portArgument, PEER_PORT_DEFAULT);
   withResizeOptions(sync).action(async (name: string, options: SyncOptions) => {
     const { syncMembers } = await import('./resize.ts');
     onExitCode(await syncMembers(name, options));
@@ -49,18 +49,19 @@ export function addResize(members: Command, onExitCode: (code: number) => void):
 
 function withResizeOptions(command: Command): Command {
   return withLogin(command, 'superUser')
-    .option('--client <port>', 'where clients reach new members', portArgument, CLIENT_PORT_DEFAULT)
-    .option('--dry-run', 'only say what would change', false)
+    .option('--client <port>', 'client port of new members', portArgument, CLIENT_PORT_DEFAULT)
+    .option('--dry-run', 'only show what would change', false)
     .option('--wait <ms>', 'how long to wait for a cluster that is not ready', waitArgument, 10_000)
     .option('--password-file <file>', 'log in as "super", with the password in this file')
     .addOption(serverOption())
-    .option('--json', 'for programs', false)
+    .option('--json', 'print JSON', false)
     .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 10_000)
     .addHelpText('after', RESIZE_HELP);
 }
 
 function patternArgument(text: string): string {
-  if (!text.includes('{id}')) throw new InvalidArgumentError('Write it like db{id}.example:2888.');
+  if (!text.includes('{id}'))
+    throw new InvalidArgumentError('Use a pattern like db{id}.example:2888.');
   peerAddressArgument(text.replaceAll('{id}', '1'));
   return text;
 }

@@ -13,9 +13,9 @@ import { withClient } from '../with-client.ts';
 import type { MembersOptions } from './members.ts';
 
 interface ResizeOptions extends MembersOptions {
-  /** Port for clients of the new members. */
+  /** Client port of the new members. */
   readonly client: number;
-  /** Milliseconds: for the cluster to bear the change, and again for those who leave to be gone. */
+  /** Milliseconds to wait until the change is safe, and again until the removals are complete. */
   readonly wait: number;
   readonly passwordFile?: string;
   readonly dryRun: boolean;
@@ -24,7 +24,7 @@ interface ResizeOptions extends MembersOptions {
 }
 
 export interface ScaleOptions extends ResizeOptions {
-  /** host:port for peers, with `{id}` in it. */
+  /** Peer address pattern: host:port with `{id}` in it. */
   readonly address: string;
   readonly firstId: number;
 }
@@ -46,23 +46,23 @@ interface Resized {
 }
 
 const AGAIN_MS = 500;
-const LOOK_MS_MAX = 3_000;
+const CHECK_MS_MAX = 3_000;
 
-/** Makes `count` nodes with consecutive ids the members. @throws UserError when that is refused */
+/** Sets the members to `count` nodes with consecutive ids. @throws UserError if refused */
 export async function scaleMembers(count: number, options: ScaleOptions): Promise<number> {
   const { firstId, address, client, server } = options;
-  if (server.length === 0) return tell({ members: [], added: [], removed: [] }, options);
+  if (server.length === 0) return printResult({ members: [], added: [], removed: [] }, options);
   const ids = Array.from({ length: count }, (_, at) => firstId + at);
   const wanted = ids.map((id) => ({ id, address: address.replaceAll('{id}', `${id}`), client }));
-  return tell(await resize(wanted, options), options);
+  return printResult(await resize(wanted, options), options);
 }
 
-/** Makes the nodes that DNS has under `name` the members. @throws UserError when that is refused */
+/** Sets the members to the nodes that `name` resolves to. @throws UserError if refused */
 export async function syncMembers(name: string, options: SyncOptions): Promise<number> {
   const wanted = (await namedNodes(name, options.client)).map(({ id, host, port }) => {
     return { id, address: `${host}:${options.peerPort}`, client: port };
   });
-  return tell(await resize(wanted, options), options);
+  return printResult(await resize(wanted, options), options);
 }
 
 async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promise<Resized> {
@@ -72,7 +72,7 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
     const restart = options.upgradeCheck ? restartObstacle(now, members, options.spare) : undefined;
     return resizeObstacle(now, members) ?? restart;
   });
-  // A node on its own tells no list.
+  // A standalone node reports no member list.
   const present = report?.members.map(({ id }) => id) ?? [loneId(health)];
   const joining = wanted.filter(({ id }) => !present.includes(id));
   const removed = present.filter((id) => !members.includes(id));
@@ -83,7 +83,7 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
   });
   if (options.dryRun) return resized;
   if (lines.length + removed.length > 0) {
-    // What was judged is what is changed.
+    // Change only the membership version that was checked.
     const fromConfig = report === undefined ? -1 : Number.parseInt(report.version, 16);
     const change = { joining: lines.join(','), leaving: removed.join(','), fromConfig };
     const server = serversThatStay(options.server, health, members);
@@ -93,11 +93,11 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
       whyMembersStay,
     );
   }
-  await waitFor(options, 'decided, but not done', (now) => stillVoting(now, members));
+  await waitFor(options, 'accepted, but not yet complete', (now) => stillVoting(now, members));
   return resized;
 }
 
-/** One that leaves may close the connection before it has answered. All that were named, where none of them stays. */
+/** Prefers servers that remain members: one that is removed may disconnect before it answers. */
 function serversThatStay(
   named: readonly Server[],
   { nodes }: ClusterHealth,
@@ -112,7 +112,7 @@ function serversThatStay(
 
 function loneId({ leader }: ClusterHealth): number {
   if (typeof leader?.node === 'number') return leader.node;
-  throw new UserError('the server does not tell its members: allow the four-letter word view');
+  throw new UserError('the server does not report its members: enable the four-letter word view');
 }
 
 function loginOf({ passwordFile }: ResizeOptions): { readonly auth?: string } {
@@ -123,15 +123,15 @@ function loginOf({ passwordFile }: ResizeOptions): { readonly auth?: string } {
   }
 }
 
-/** Whoever stops the removed nodes earlier may stop the majority that has to commit their removal. */
+/** Stopping removed nodes too early may stop the majority that has to commit their removal. */
 function stillVoting(health: ClusterHealth, members: readonly number[]): Obstacle | undefined {
   const advice = 'keep all nodes running, start the new ones, and run this again';
   if (health.leader === null) return { reason: 'there is no leader', advice };
   const voting = health.nodes.filter(({ role, phase }) => role === 'voter' && phase !== null);
-  const stranger = [health.leader, ...voting].find(
+  const removedVoter = [health.leader, ...voting].find(
     ({ node }) => node !== null && !members.includes(node),
   );
-  return stranger && { reason: `node ${stranger.node} still votes`, advice };
+  return removedVoter && { reason: `node ${removedVoter.node} still votes`, advice };
 }
 
 async function waitFor(
@@ -140,24 +140,24 @@ async function waitFor(
   obstacleIn: (health: ClusterHealth) => Obstacle | undefined,
 ): Promise<FoundMembers> {
   const untilMs = performance.now() + wait;
-  for (let told = ''; ; await sleep(AGAIN_MS)) {
-    const found = await findMembers(server, Math.min(timeout, LOOK_MS_MAX));
+  for (let lastReason = ''; ; await sleep(AGAIN_MS)) {
+    const found = await findMembers(server, Math.min(timeout, CHECK_MS_MAX));
     const obstacle = obstacleIn(found.health);
     if (obstacle === undefined) return found;
     const { reason, advice } = obstacle;
     if (performance.now() > untilMs) throw new UserError(`${otherwise}: ${reason}\n  ${advice}`);
-    if (reason !== told) process.stderr.write(`waiting: ${reason}\n`);
-    told = reason;
+    if (reason !== lastReason) process.stderr.write(`waiting: ${reason}\n`);
+    lastReason = reason;
   }
 }
 
-function tell(resized: Resized, { json, dryRun }: ResizeOptions): number {
+function printResult(resized: Resized, { json, dryRun }: ResizeOptions): number {
   const { members, added, removed } = resized;
   const would = dryRun ? 'would be ' : '';
   const lines = [
     ...(added.length > 0 ? [`${would}added: ${added.join(', ')}`] : []),
     ...(removed.length > 0 ? [`${would}removed: ${removed.join(', ')}`] : []),
-    members.length > 0 ? `members: ${members.join(', ')}` : 'no node runs: nothing to do',
+    members.length > 0 ? `members: ${members.join(', ')}` : 'no node is running: nothing to do',
   ];
   process.stdout.write(`${json ? JSON.stringify(resized, undefined, 2) : lines.join('\n')}\n`);
   return EXIT_DONE;

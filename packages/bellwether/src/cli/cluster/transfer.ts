@@ -9,49 +9,49 @@ import type { AdminOptions } from '../admin/admin-options.ts';
 import { findLeaderAdmin } from '../admin/leader-admin.ts';
 
 export interface TransferOptions extends AdminOptions {
-  /** Admin servers, instead of the one that the leader names. */
+  /** Admin servers to try, instead of the one that the leader reports. */
   readonly admin?: readonly Server[];
-  /** Where a leader may be that no server has named, if no server was named either. */
+  /** The admin server to fall back to when `--server` was not given and no leader is found. */
   readonly usualAdmin?: Server;
-  /** Id of the node that is to lead. */
+  /** Id of the new leader. */
   readonly to?: number;
-  /** Below which the admin servers have their commands. */
+  /** URL path prefix of the admin commands. */
   readonly path: string;
   readonly json: boolean;
 }
 
 interface Answer {
   readonly error: string | null;
-  /** `noLeader` while none is known. */
+  /** Equals `noLeader` if no leader is known. */
   readonly leader?: number;
-  /** 0 when absent. */
+  /** The id that stands for "no leader"; 0 if absent. */
   readonly noLeader?: number;
-  /** The node that was wanted leads already, and nothing was done. */
+  /** The requested node was already the leader. */
   readonly already?: true | undefined;
 }
 
-/** Who leads in the end. */
-type Led = Pick<Answer, 'already'> & { readonly leader: number };
+/** The leader after the transfer. */
+type NewLeader = Pick<Answer, 'already'> & { readonly leader: number };
 
 /**
- * Has the leader hand over.
+ * Transfers leadership.
  *
- * @returns 0 once another node leads
- * @throws UserError that says why it was not done
+ * @returns 0 once the new leader has taken over
+ * @throws UserError with the reason for a failure
  */
 export async function transfer(options: TransferOptions): Promise<number> {
   const { admin } = options;
   const { leader, already = false } = await (admin === undefined
     ? transferByLeader(options)
     : transferByAny(admin, options));
-  const words = `node ${leader} leads${already ? ' already' : ''}`;
+  const words = `node ${leader} is ${already ? 'already ' : ''}the leader`;
   const text = options.json ? JSON.stringify({ leader }, undefined, 2) : words;
   process.stdout.write(`${text}\n`);
   return 0;
 }
 
 /** Finds the leader, and asks its admin server. @throws UserError */
-export async function transferByLeader(options: TransferOptions): Promise<Led> {
+export async function transferByLeader(options: TransferOptions): Promise<NewLeader> {
   const { to, usualAdmin } = options;
   const found = await findLeaderAdmin(options).catch(async (error: unknown) => {
     if (usualAdmin === undefined) throw error;
@@ -59,17 +59,17 @@ export async function transferByLeader(options: TransferOptions): Promise<Led> {
   });
   if ('leader' in found) return found;
   const { health, endpoint } = found;
-  // It has happened already, by this very command if its answer was lost.
+  // An earlier attempt may have succeeded although its response was lost.
   if (to !== undefined && to === health.leader?.node) return { leader: to, already: true };
   if (to !== undefined) checkSuccessor(to, health);
   const answer = await askToHandOver(endpoint, options);
   if (answer.error === null) return ledBy(answer);
-  throw new UserError(`node ${health.leader?.node} does not hand over: ${answer.error}`);
+  throw new UserError(`node ${health.leader?.node} did not transfer leadership: ${answer.error}`);
 }
 
-const ledBy = ({ leader = 0, already }: Answer): Led => ({ leader, already });
+const ledBy = ({ leader = 0, already }: Answer): NewLeader => ({ leader, already });
 
-/** @throws UserError for one that can't lead */
+/** @throws UserError if the node cannot become leader */
 function checkSuccessor(id: number, { nodes }: ClusterHealth): void {
   const successor = nodes.find(({ node }) => node === id);
   if (successor === undefined) {
@@ -84,15 +84,20 @@ function checkSuccessor(id: number, { nodes }: ClusterHealth): void {
   }
 }
 
-/** Asks one admin server after the other until the leader's is found. */
-async function transferByAny(servers: readonly Server[], options: TransferOptions): Promise<Led> {
+/** Tries each admin server until it reaches the leader's. */
+async function transferByAny(
+  servers: readonly Server[],
+  options: TransferOptions,
+): Promise<NewLeader> {
   const reasons: string[] = [];
   for (const server of servers) {
     const answer = await askToHandOver(namedEndpoint(server, options.path, options), options);
     const { error, leader, noLeader = 0 } = answer;
     if (error === null) return ledBy(answer);
     const isKnown = leader !== undefined && leader !== noLeader;
-    const who = isKnown ? `node ${leader} leads; name its admin server too` : 'no leader is known';
+    const who = isKnown
+      ? `node ${leader} is the leader; add its admin server`
+      : 'no leader is known';
     const hint = error === 'not leading' ? `: ${who}` : '';
     reasons.push(`${nameOf(server)}: ${error}${hint}`);
     if (error !== 'not leading') break;
@@ -112,7 +117,7 @@ async function askToHandOver(endpoint: AdminEndpoint, options: TransferOptions):
   } as const;
   try {
     const fields = await fieldsOf(await askAdmin(endpoint, request));
-    return { error: 'this is not an admin server of Bellwether', ...fields };
+    return { error: 'this is not a Bellwether admin server', ...fields };
   } catch (error) {
     if (!(error instanceof NoAnswer)) throw error;
     return { error: error.message };

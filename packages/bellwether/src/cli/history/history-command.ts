@@ -25,9 +25,8 @@ To undo an accidental delete:
   bellwether backup before.snapshot --at ZXID
   bellwether restore before.snapshot --subtree /app
 
-You need the rights for a backup. See docs/operating/point-in-time.md.`;
+You need the same permissions as for a backup. See docs/operating/point-in-time.md.`;
 
-/** bellwether history. */
 export function addHistory(program: Command, onExitCode: (code: number) => void): void {
   const { burstsListedDefault, burstsListedMax } = POINT_IN_TIME_LIMITS;
   const limitArgument = (text: string): number => wholeArgument(text, 1, burstsListedMax);

@@ -16,7 +16,7 @@ import {
   timeText,
 } from '../../zookeeper/history/point-in-time.ts';
 import { counted } from '../backup/restore-text.ts';
-import { explainingFiles } from '../moving-trouble.ts';
+import { withFileErrors } from '../file-work.ts';
 import { type HistorySource, linkToHistory } from './past-tree.ts';
 
 export interface HistoryOptions extends HistorySource, Omit<ChangeQuery, 'path'> {
@@ -54,7 +54,7 @@ async function askNode(options: HistoryOptions & ChangeQuery): Promise<Found> {
 
 function readDirectory(from: string, query: HistoryOptions & ChangeQuery): Promise<Found> {
   const progress = new ProgressLine();
-  return explainingFiles(async () => {
+  return withFileErrors(async () => {
     const history = storedHistory(from, query.group, progress);
     return { from, ...(await searchHistory(history, query, OWNER_OF_FILES)) };
   }).finally(() => progress.end());
@@ -87,7 +87,7 @@ function rowOf({ first, session, kind, count, path }: Burst): readonly string[] 
 function undoText({ first, count, path }: Burst): readonly string[] {
   const quoted = /^[\w./:@=-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
   return [
-    `The largest deletion took ${counted(count, 'znode')} at ${timeText(first.timeMs)}. To undo it, with the same servers and group:`,
+    `The largest deletion removed ${counted(count, 'znode')} at ${timeText(first.timeMs)}. To undo it, with the same servers and group:`,
     `  bellwether backup before.snapshot --at ${zxidBefore(first)}`,
     `  bellwether restore before.snapshot --subtree ${quoted}`,
   ];

@@ -31,7 +31,8 @@ export async function findGroup(link: AdminLink, name: string): Promise<GroupRep
 }
 
 /**
- * Gives `use` the tree as it was at `point`, from a node or from the first directory that has it.
+ * Passes the tree as of `point` to `use`. It comes from a node, or from the first directory that
+ * has it.
  *
  * @throws UserError; DataError; StorageError
  */

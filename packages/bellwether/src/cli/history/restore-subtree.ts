@@ -18,7 +18,7 @@ import { isWithin } from '../../zookeeper/history/changes.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { serversArgument } from '../arguments.ts';
-import type { LiveRestoreOptions, Telling } from '../backup/restore-cluster.ts';
+import type { LiveRestoreOptions, Reporter } from '../backup/restore-cluster.ts';
 import { affectedText, counted, planFields, planText } from '../backup/restore-text.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { withClient } from '../with-client.ts';
@@ -28,19 +28,19 @@ export type SubtreeRestoreOptions = LiveRestoreOptions &
   Omit<SubtreeOptions, 'path'> & { readonly group?: string };
 
 const SURVEY_MS_MAX = 5_000;
-const RESUME = 'The subtree may be restored in part. Run the same command again to finish.';
+const RESUME = 'The subtree may be partly restored. Run the same command again to finish.';
 
 /**
- * Says what the cluster lacks of a subtree, asks, and writes it.
+ * Shows what is missing from a subtree, asks for confirmation, and writes it.
  *
- * @returns the report for programs
+ * @returns the JSON report
  * @throws UserError; DataError; ZookeeperFileError
  */
 export async function restoreSubtree(
   file: string,
   path: string,
   options: SubtreeRestoreOptions,
-  { progress, say }: Telling,
+  { progress, say }: Reporter,
 ): Promise<object> {
   if (isWithin(path, SYSTEM_ROOT)) {
     throw new UserError(`${SYSTEM_ROOT} belongs to the servers, and is not restored`, EXIT_USAGE);
@@ -51,7 +51,7 @@ export async function restoreSubtree(
   const saved = new SavedTree(state);
   if (!saved.has(path)) {
     const zxid = zxidText(summary.zxid);
-    throw new UserError(`the backup (zxid ${zxid}) has no lasting znode ${path}. ${UNCHANGED}`);
+    throw new UserError(`the backup (zxid ${zxid}) has no persistent znode ${path}. ${UNCHANGED}`);
   }
   const using = <T>(work: (client: Client) => Promise<T>): Promise<T> =>
     withClient({ ...options, server }, work, explain);
@@ -82,7 +82,7 @@ export async function restoreSubtree(
   return fields;
 }
 
-/** The group that `--group` names, or else the one at `--server`, and where its clients connect. */
+/** Finds the target group (`--group`, or else the one at `--server`) and its client addresses. */
 async function targetOf(options: SubtreeRestoreOptions) {
   const { server, timeout } = options;
   const { answers } = await observe(server, Math.min(timeout, SURVEY_MS_MAX));

@@ -8,9 +8,8 @@ import {
 import { UserError } from '../../common/user-error.ts';
 import { forTerminal, nameForTerminal, statLines, textOf } from './text.ts';
 
-/** Where a command writes to. */
 export interface Output {
-  /** Escapes what a terminal would act upon; a pipe gets the bytes as they are. */
+  /** Control characters are escaped on a terminal; a pipe gets the raw bytes. */
   readonly isTerminal: boolean;
   write(text: string | Uint8Array): void;
 }
@@ -26,7 +25,7 @@ export interface GetOptions {
 }
 
 export interface SetOptions {
-  /** Refused when the znode has another one by then. */
+  /** The request fails unless the znode has this version. */
   readonly ifVersion?: number;
 }
 
@@ -49,11 +48,11 @@ export interface ListOptions {
 export interface WatchOptions {
   readonly recursive: boolean;
   readonly json: boolean;
-  /** Ends after as many events. */
+  /** Stop after this many events. */
   readonly count?: number;
 }
 
-/** The data of a znode; a line end behind it on a terminal only. */
+/** Prints a znode's data, followed by a newline only on a terminal. */
 export async function get(
   client: Client,
   path: string,
@@ -69,7 +68,7 @@ export async function get(
   output.write(text === '' || text.endsWith('\n') ? text : `${text}\n`);
 }
 
-/** Text as it is, and anything else in base64. */
+/** UTF-8 data as text, and anything else as base64. */
 function dataForJson({ data }: DataAndStat): Readonly<Record<string, string | null>> {
   if (data === null) return { data: null };
   const text = textOf(data);
@@ -87,7 +86,7 @@ export async function set(
   output.write(`version ${stat.version}\n`);
 }
 
-/** Tells the path, which the server completes for a sequential znode. */
+/** Prints the created path, which the server extends for a sequential znode. */
 export async function create(
   client: Client,
   path: string,
@@ -113,12 +112,12 @@ export async function remove(
 ): Promise<void> {
   if (!recursive) return client.delete(path, version === undefined ? {} : { version });
   if (version !== undefined)
-    throw new UserError('--if-version and --recursive exclude each other', 2);
-  if ((await client.exists(path)) === null) throw new UserError(`there is no ${path}`);
+    throw new UserError('--if-version cannot be combined with --recursive', 2);
+  if ((await client.exists(path)) === null) throw new UserError(`${path} does not exist`);
   await client.deleteTree(path);
 }
 
-/** Names in their order; with `long`, the size and children of each that the user may read. */
+/** Prints the sorted names; with `long`, also the size and child count of each readable znode. */
 export async function list(
   client: Client,
   path: string,
@@ -163,7 +162,7 @@ function rowOf(name: string, stat: Stat | null): string {
   return `${kind} ${sizes}  ${new Date(mtime).toISOString()}  ${nameForTerminal(name)}`;
 }
 
-/** Tells each change until the signal aborts, or as many were seen as were asked for. */
+/** Prints each change until the signal aborts or `count` is reached. */
 export async function watch(
   client: Client,
   path: string,

@@ -1,21 +1,21 @@
 import { isClientError } from '@bellwether/client';
 import { nameForTerminal } from './text.ts';
 
-/** What a refusal means for somebody who named a znode, and what to do; undefined for others. */
+/** Explains an error about a znode and suggests a remedy; undefined for other errors. */
 export function explain(error: Error): string | undefined {
   if (!isClientError(error)) return undefined;
   const path = nameForTerminal(error.path ?? 'the znode');
   switch (error.code) {
     case 'noNode':
-      return `there is no ${path}: "ls" shows what there is, "create --parents" makes all of it`;
+      return `${path} does not exist: "ls" lists znodes, and "create --parents" creates missing parents`;
     case 'nodeExists':
-      return `${path} is there already: "set" changes it`;
+      return `${path} already exists: "set" changes it`;
     case 'notEmpty':
       return `${path} has children: --recursive deletes them too`;
     case 'badVersion':
-      return `${path} has another version by now: "get --stat" shows it`;
+      return `${path} has a different version: "get --stat" shows it`;
     case 'noChildrenForEphemerals':
-      return `${path}: nothing can be below an ephemeral`;
+      return `${path}: an ephemeral znode cannot have children`;
     default:
       return undefined;
   }

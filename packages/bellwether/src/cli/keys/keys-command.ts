@@ -24,17 +24,17 @@ import {
 } from './actions.ts';
 import { explain } from './explain.ts';
 
-/** How the commands on znodes reach the servers, and where they write to. */
+/** The environment of the znode commands: the command line or the shell. */
 export interface KeysPlace {
-  /** Options that a command needs for that; none in the shell, which has a client. */
+  /** Connection options; none in the shell, which already has a client. */
   options(): readonly Option[];
   withClient(options: ClientOptions, work: (client: Client) => Promise<void>): Promise<void>;
   readonly output: Output;
-  /** Aborts when a watch is to end. */
+  /** Returns a signal that ends a watch. */
   untilInterrupted(): AbortSignal;
-  /** What a znode is to hold, from what was typed. */
+  /** Converts the DATA argument to the znode's data. */
   dataOf(typed: string | undefined): Uint8Array | string;
-  /** What may be typed for that. */
+  /** Help text of the DATA argument. */
   readonly dataHelp: string;
   /** Whether the session outlives the command, so that it may own ephemerals. */
   readonly keepsSession: boolean;
@@ -61,7 +61,7 @@ export const ONE_COMMAND: KeysPlace = {
     return controller.signal;
   },
   dataOf: (typed) => (typed === undefined || typed === '-' ? readStandardInput(typed) : typed),
-  dataHelp: 'what it is to hold; "-" reads standard input',
+  dataHelp: 'the data; "-" reads standard input',
   keepsSession: false,
 };
 
@@ -73,29 +73,29 @@ export function addKeys(program: Command, place: KeysPlace = ONE_COMMAND): void 
 
 function addReading(program: Command, place: KeysPlace): void {
   const { output } = place;
-  define(program, place, 'get', 'print what a znode holds')
-    .argument('<path>', 'which', pathArgument)
+  define(program, place, 'get', 'print the data of a znode')
+    .argument('<path>', 'the znode', pathArgument)
     .option('--stat', 'also print its version, sizes and times', false)
-    .option('--json', 'for programs', false)
+    .option('--json', 'print JSON', false)
     .action((path: string, options: GetOptions & ClientOptions) =>
       place.withClient(options, (client) => get(client, path, options, output)),
     );
   define(program, place, 'ls', 'list the children of a znode')
-    .argument('[path]', 'which', pathArgument, '/')
+    .argument('[path]', 'the znode', pathArgument, '/')
     .option(
       '-l, --long',
       'bytes, children and last change of each; e: ephemeral, ?: unreadable',
       false,
     )
-    .option('--json', 'for programs', false)
+    .option('--json', 'print JSON', false)
     .action((path: string, options: ListOptions & ClientOptions) =>
       place.withClient(options, (client) => list(client, path, options, output)),
     );
   define(program, place, 'watch', 'print each change of a znode, until Ctrl-C')
-    .argument('<path>', 'which', pathArgument)
-    .option('-r, --recursive', 'also of all znodes below it', false)
-    .option('--json', 'a line of JSON for each', false)
-    .option('--count <n>', 'end after this many changes', (text) =>
+    .argument('<path>', 'the znode', pathArgument)
+    .option('-r, --recursive', 'also watch all descendants', false)
+    .option('--json', 'print one JSON line per change', false)
+    .option('--count <n>', 'exit after this many changes', (text) =>
       wholeArgument(text, 1, VERSION_MAX),
     )
     .action((path: string, options: WatchOptions & ClientOptions) =>
@@ -108,20 +108,21 @@ function addReading(program: Command, place: KeysPlace): void {
 function addWriting(program: Command, place: KeysPlace): void {
   const { output } = place;
   const whole = (max: number) => (text: string) => wholeArgument(text, 0, max);
-  define(program, place, 'set', 'change what a znode holds')
-    .argument('<path>', 'which', pathArgument)
+  define(program, place, 'set', 'set the data of a znode')
+    .argument('<path>', 'the znode', pathArgument)
     .argument('[data]', place.dataHelp)
     .option('--if-version <n>', 'only if it has this version', whole(VERSION_MAX))
     .action((path: string, data: string | undefined, options: SetOptions & ClientOptions) =>
       place.withClient(options, (client) => set(client, path, place.dataOf(data), options, output)),
     );
-  const creating = define(program, place, 'create', 'make a znode')
-    .argument('<path>', 'where')
+  const creating = define(program, place, 'create', 'create a znode')
+    .argument('<path>', 'the new znode')
     .argument('[data]', place.dataHelp)
     .option('-p, --parents', 'also create missing parents', false)
-    .option('-s, --sequential', 'the server appends a number that rises', false)
+    .option('-s, --sequential', 'append an increasing sequence number', false)
     .option('--ttl <ms>', 'delete it when nothing has changed for this long', whole(TTL_MS_MAX));
-  if (place.keepsSession) creating.option('-e, --ephemeral', 'it goes with this shell', false);
+  if (place.keepsSession)
+    creating.option('-e, --ephemeral', 'delete it when this shell exits', false);
   creating.action(
     (path: string, data: string | undefined, options: CreateOptions & ClientOptions) =>
       place.withClient(options, (client) =>
@@ -129,8 +130,8 @@ function addWriting(program: Command, place: KeysPlace): void {
       ),
   );
   define(program, place, 'delete', 'delete a znode')
-    .argument('<path>', 'which', pathArgument)
-    .option('-r, --recursive', 'also everything below it', false)
+    .argument('<path>', 'the znode', pathArgument)
+    .option('-r, --recursive', 'also delete all descendants', false)
     .option('--if-version <n>', 'only if it has this version', whole(VERSION_MAX))
     .action((path: string, options: DeleteOptions & ClientOptions) =>
       place.withClient(options, (client) => remove(client, path, options)),
@@ -148,15 +149,18 @@ export function define(
   return command;
 }
 
-/** Completion leaves a slash behind a znode that has children. */
+/** Strips the trailing slash that completion adds to a znode with children. */
 function pathArgument(text: string): string {
   return text.replace(/(?<=.)\/+$/, '');
 }
 
-/** @throws UserError when somebody sits there who does not know that they are to type it */
+/**
+ * @throws UserError if DATA was omitted on a terminal, where waiting for input would look like a
+ *   hang
+ */
 function readStandardInput(typed: '-' | undefined): Uint8Array {
   if (typed === undefined && process.stdin.isTTY) {
-    throw new UserError('say what it is to hold: set PATH DATA, or "-" for standard input', 2);
+    throw new UserError('missing DATA: use "set PATH DATA", or "-" for standard input', 2);
   }
   return readFileSync(0);
 }

@@ -5,16 +5,16 @@ import { UserError } from '../../common/user-error.ts';
 import { nameOf } from '../../remote/ask-word.ts';
 import { type ClientOptions, withClient } from '../with-client.ts';
 import { type Output, STANDARD_OUTPUT } from './actions.ts';
-import { complete } from './completion.ts';
 import { explain } from './explain.ts';
-import { addKeys, type KeysPlace } from './keys-command.ts';
-import { splitWords } from './words.ts';
+import { addKeys, define, type KeysPlace, ONE_COMMAND } from './keys-command.ts';
 
 const HELP = `
   exit                            leave; Ctrl-D does the same
 Tab completes commands and paths. Quotes keep words together: set /greeting "hello world"`;
 
-/** Ends a znode's data with a line end, so that the next answer begins a line in a pipe too. */
+/**
+ * Adds a newline after znode data, so that the next result starts on its own line in a pipe too.
+ */
 const LINES: Output = {
   isTerminal: STANDARD_OUTPUT.isTerminal,
   write(text) {
@@ -24,9 +24,9 @@ const LINES: Output = {
 };
 
 /**
- * Reads commands on znodes, line by line, with one session for all of them.
+ * Reads znode commands line by line, and runs them in one session.
  *
- * @returns 1 when a command of a file or pipe could not be done; a person has seen it
+ * @returns 1 if a command from a file or pipe failed; always 0 on a terminal
  */
 export async function shell(options: ClientOptions): Promise<number> {
   let failures = 0;
@@ -40,7 +40,7 @@ export async function shell(options: ClientOptions): Promise<number> {
 class Shell {
   readonly #terminal: Interface;
   readonly #place: KeysPlace;
-  /** Ends the command that runs. */
+  /** Aborts the running command. */
   #interruption: AbortController | undefined;
 
   constructor(client: Client, { server }: ClientOptions) {
@@ -50,10 +50,10 @@ class Shell {
       output: LINES,
       untilInterrupted: () => (this.#interruption ??= new AbortController()).signal,
       dataOf: (typed) => {
-        if (typed === undefined) throw new UserError('say what it is to hold: set PATH DATA', 2);
+        if (typed === undefined) throw new UserError('missing DATA: use "set PATH DATA"', 2);
         return typed;
       },
-      dataHelp: 'what it is to hold',
+      dataHelp: 'the data',
       keepsSession: true,
     };
     const names = this.#program().commands.map((command) => command.name());
@@ -65,7 +65,7 @@ class Shell {
     });
   }
 
-  /** @returns how many commands could not be done */
+  /** @returns the number of failed commands */
   async run(): Promise<number> {
     let failures = 0;
     this.#terminal.on('SIGINT', () => this.#interrupt());
@@ -79,7 +79,7 @@ class Shell {
     return failures;
   }
 
-  /** Ends what runs; with nothing running, the shell. */
+  /** Aborts the running command, or exits the shell if there is none. */
   #interrupt(): void {
     if (this.#interruption === undefined) this.#terminal.close();
     else this.#interruption.abort();
@@ -100,7 +100,7 @@ class Shell {
     }
   }
 
-  /** A new one for each line: commander keeps what was given before. */
+  /** Each line needs a new program, because commander remembers earlier options. */
   #program(): Command {
     const program = new Command()
       .name('')
@@ -111,4 +111,67 @@ class Shell {
     addKeys(program, this.#place);
     return program;
   }
+}
+
+export function addShell(program: Command, onExitCode: (code: number) => void): void {
+  define(
+    program,
+    ONE_COMMAND,
+    'shell',
+    'run znode commands in one session, with path completion',
+  ).action(async (options: ClientOptions) => onExitCode(await shell(options)));
+}
+
+/** The result of a readline completer: the candidates, and the text that they complete. */
+export type Completion = [endings: string[], typed: string];
+
+/** Completes command names, and znode paths after them. */
+export async function complete(
+  line: string,
+  commands: readonly string[],
+  client: Pick<Client, 'getChildren'>,
+): Promise<Completion> {
+  const typed = line.slice(line.lastIndexOf(' ') + 1);
+  if (typed === line) return [startingWith(typed, commands), typed];
+  const slash = typed.lastIndexOf('/');
+  if (slash < 0) return [typed === '' ? ['/'] : [], typed];
+  const above = typed.slice(0, slash);
+  try {
+    const { children } = await client.getChildren(above === '' ? '/' : above);
+    const paths = children.toSorted().map((name) => `${above}/${name}`);
+    return [startingWith(typed, paths), typed];
+  } catch {
+    // The parent is missing or unreadable.
+    return [[], typed];
+  }
+}
+
+const startingWith = (typed: string, all: readonly string[]): string[] =>
+  all.filter((each) => each.startsWith(typed));
+
+/**
+ * Splits a line into words as a shell does, with quotes and backslash escapes.
+ *
+ * @throws UserError if a quote is not closed
+ */
+export function splitWords(line: string): readonly string[] {
+  const words: string[] = [];
+  const pattern = /\s*((?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+)\s*/y;
+  while (pattern.lastIndex < line.trimEnd().length) {
+    const at = pattern.lastIndex;
+    const word = pattern.exec(line)?.[1];
+    if (word === undefined) throw new UserError(`unterminated quote: ${line.slice(at).trim()}`, 2);
+    words.push(unquoted(word));
+  }
+  return words;
+}
+
+function unquoted(word: string): string {
+  return word.replaceAll(
+    /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)/g,
+    (_all, single, double, escaped) => {
+      const text = (single ?? escaped) as string | undefined;
+      return text ?? (double as string).replaceAll(/\\(.)/g, '$1');
+    },
+  );
 }

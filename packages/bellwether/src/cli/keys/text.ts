@@ -2,7 +2,7 @@ import type { Stat } from '@bellwether/client';
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The text that the bytes are, exactly; undefined when they are none. */
+/** Decodes UTF-8; undefined if the bytes are invalid. */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
     return strict.decode(bytes);
@@ -12,21 +12,20 @@ export function textOf(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * What somebody wrote into a znode, for a terminal: letters stay letters, and what a terminal would
- * act upon is shown as `\x1b`. Line ends and tabs stay. Bytes that are no text are shown in
- * hexadecimal.
+ * Makes znode data safe for a terminal. Control characters other than newlines and tabs are escaped
+ * (`\x1b`), and data that is not UTF-8 is shown in hexadecimal.
  */
 export function forTerminal(bytes: Uint8Array): string {
   const text = textOf(bytes);
   return text === undefined ? Buffer.from(bytes).toString('hex') : escaped(text, /[^\P{C}\n\t]/gu);
 }
 
-/** The same for a path or a name, which stays on its line. */
+/** Makes a path or name safe for a terminal; newlines and tabs are escaped too. */
 export function nameForTerminal(name: string): string {
   return escaped(name, /\p{C}/gu);
 }
 
-/** Control characters, and marks that turn the direction of what follows, are among `\p{C}`. */
+/** `\p{C}` includes control characters and bidirectional marks. */
 function escaped(text: string, pattern: RegExp): string {
   return text.replaceAll(pattern, (char) => {
     const code = char.codePointAt(0)!.toString(16);
@@ -34,7 +33,6 @@ function escaped(text: string, pattern: RegExp): string {
   });
 }
 
-/** What a znode's Stat tells a person, a line each. */
 export function statLines(stat: Stat): readonly string[] {
   const when = (ms: number, zxid: number): string =>
     `${new Date(ms).toISOString()}, zxid 0x${zxid.toString(16)}`;

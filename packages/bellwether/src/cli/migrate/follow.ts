@@ -10,7 +10,7 @@ import { LeaderDialer } from '../../tools/takeover/dial-leader.ts';
 import { FollowingNode } from '../../tools/takeover/following-node.ts';
 import { readOldServers } from '../../tools/takeover/old-servers.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
-import { explainingFiles } from '../moving-trouble.ts';
+import { withFileErrors } from '../file-work.ts';
 import { logFindings, runNode } from '../serve/serve.ts';
 import { asArgument, linkOf, type LinkOptions } from './takeover-link.ts';
 
@@ -20,7 +20,7 @@ export interface FollowOptions extends LinkOptions {
 }
 
 /**
- * Follows until the takeover, and then runs the node until it is told to stop.
+ * Follows ZooKeeper until the takeover, then runs the node until it is stopped.
  *
  * @throws ConfigError; UserError
  */
@@ -30,8 +30,8 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   const { config } = loaded;
   const link = linkOf(config, options);
   const log = createLogger(config.log, 'follow');
-  // That ZooKeeper's data is not read holds for `serve` alone.
-  const warnings = loaded.warnings.filter(({ what }) => !what.startsWith('data of a ZooKeeper'));
+  // The warning that ZooKeeper's data is not read applies only to `serve`.
+  const warnings = loaded.warnings.filter(({ what }) => !what.startsWith('ZooKeeper data in'));
   logFindings({ ...loaded, warnings }, log);
   outliveReaders();
   const peers = config.security?.peers;
@@ -42,22 +42,22 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   const oldPaths = options.zookeeperData ?? oldPathsBeside(config, options.config);
   let server: RunningServer | undefined;
   const isServing = (): boolean => server?.status().isServing ?? false;
-  // What is on disk bears an end at any moment.
+  // The data on disk is crash-safe.
   const leaveSignals = onStopSignals(() => process.exit(EXIT_DONE));
   const node = new FollowingNode({ link, servers, oldPaths, dialer, log, isServing });
   startConsensusAhead();
-  await explainingFiles(() => node.run()).finally(leaveSignals);
+  await withFileErrors(() => node.run()).finally(leaveSignals);
   return await runNode(config, { supervised: false, onStarted: (started) => (server = started) });
 }
 
-/** A node that is started with a zoo.cfg has its directories within those of ZooKeeper. */
+/** A node started from a zoo.cfg keeps its directories inside ZooKeeper's. */
 function oldPathsBeside(
   { dataDir, dataLogDir = dataDir }: ServerConfig,
   file: string,
 ): readonly string[] {
   const snapshots = join(dirname(dataDir), 'version-2');
   if (!existsSync(snapshots)) return [];
-  // A young 3.4 has no snapshot: only its settings say that the two directories belong together.
+  // A new 3.4 server has no snapshot, so only its zoo.cfg links the two directories.
   const hasSnapshot = readdirSync(snapshots).some((name) => name.startsWith('snapshot.'));
   return hasSnapshot ? [...new Set([dirname(dataDir), dirname(dataLogDir)])] : [file];
 }

@@ -11,7 +11,7 @@ import {
 } from '../../tools/migrate/import.ts';
 import { withStreamsRead } from '../../tools/migrate/input-file.ts';
 import { findSources } from '../../tools/migrate/sources.ts';
-import { explainingFiles, removingOnSignal } from '../moving-trouble.ts';
+import { withFileErrors, removingOnSignal } from '../file-work.ts';
 
 export interface ImportCommandOptions extends Pick<ImportOptions, 'sessions' | 'clusterId'> {
   readonly to?: string;
@@ -22,14 +22,14 @@ export interface ImportCommandOptions extends Pick<ImportOptions, 'sessions' | '
 
 const number = (value: number): string => value.toLocaleString('en-US');
 
-/** @throws UserError; nothing is there then */
+/** @throws UserError; nothing has been written then */
 export async function runImport(
   paths: readonly string[],
   options: ImportCommandOptions,
 ): Promise<number> {
   const { check, skipDamaged, sessions, clusterId, json } = options;
   if (options.to === undefined && !check) {
-    throw new UserError('say where the data is to go: --to DIR; or --check', 2);
+    throw new UserError('missing destination: add --to DIR, or --check', 2);
   }
   const to = check || options.to === undefined ? undefined : resolve(options.to);
   const progress = new ProgressLine();
@@ -37,7 +37,7 @@ export async function runImport(
   const asked = { progress, to, clusterId, damage, sessions, nowMs: Date.now() } as const;
   const work = async (): Promise<ImportReport> =>
     importEnsemble(findSources(await withStreamsRead(paths)), asked);
-  const report = await explainingFiles(() =>
+  const report = await withFileErrors(() =>
     to === undefined ? work() : removingOnSignal(unfinishedDirectory(to), work),
   ).finally(() => progress.end());
   const text = json
@@ -49,8 +49,8 @@ export async function runImport(
 
 const DIGESTS = {
   matches: 'matches: the tree is exactly what the server had',
-  differs: 'DIFFERS from that of the server',
-  unknown: 'not known: ZooKeeper writes it from 3.6 on',
+  differs: 'DIFFERS from the digest of the server',
+  unknown: 'unknown: ZooKeeper writes it only since 3.6',
 } as const;
 
 function textOf(
@@ -65,15 +65,15 @@ function textOf(
     ['from', report.source],
     ['znodes', number(report.znodes)],
     ['sessions', `${number(sessions)}${dropped}`],
-    ...(gone === 0 ? [] : [['deleted', `${number(gone)} ephemerals of sessions that are gone`]]),
-    ['last zxid', `${report.lastZxid}; the cluster goes on from ${report.nextZxid}`],
+    ...(gone === 0 ? [] : [['deleted', `${number(gone)} ephemerals of ended sessions`]]),
+    ['last zxid', `${report.lastZxid}; the cluster continues from ${report.nextZxid}`],
     ['digest', DIGESTS[digest]],
     ['state', `${stateDigest}, the same wherever this is imported`],
     ...report.notes.map((note) => ['note', note]),
   ];
   const end =
     to === undefined
-      ? 'Nothing was changed. Without --check this goes to the directory of --to.'
-      : `${to} is ready. Give a copy to every founder, or start one node with it and let the others join.`;
+      ? 'Nothing was changed. To import, replace --check with --to DIR.'
+      : `${to} is ready. Give a copy to every initial member, or start one node with it and let the others join.`;
   return [...textTable(rows), '', end].join('\n');
 }

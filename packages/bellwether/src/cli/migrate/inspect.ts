@@ -7,7 +7,7 @@ import { inspect, type InspectionReport } from '../../tools/migrate/inspect.ts';
 import type { PathEvent } from '../../tools/migrate/path-history.ts';
 import { findSources } from '../../tools/migrate/sources.ts';
 import { inspectClusterBackup } from '../backup/inspect-all.ts';
-import { explainingFiles } from '../moving-trouble.ts';
+import { withFileErrors } from '../file-work.ts';
 
 export interface InspectOptions {
   readonly path?: string;
@@ -25,13 +25,16 @@ export async function showInspection(
   options: InspectOptions,
 ): Promise<number> {
   const progress = new ProgressLine();
-  const text = await explainingFiles(async () => {
+  const text = await withFileErrors(async () => {
     const inputs = await withStreamsRead(paths);
     const ofBackup = await inspectClusterBackup(inputs, options, progress);
     if (ofBackup !== undefined) return ofBackup;
     const [source, other] = findSources(inputs);
     if (source === undefined || other !== undefined) {
-      throw new UserError(`${paths.join(' and ')} are of two servers: inspect one at a time`, 2);
+      throw new UserError(
+        `${paths.join(' and ')} belong to different servers: inspect one at a time`,
+        2,
+      );
     }
     const report = await inspect(source, { ...options, progress });
     return options.json ? jsonOf(report) : textOf(report, options);
@@ -49,8 +52,8 @@ function jsonOf({ lastChangeMs, history, digest, ...report }: InspectionReport):
 
 const DIGESTS = {
   matches: 'matches: the tree is exactly what the server had',
-  differs: 'DIFFERS from that of the server: something is missing, or was changed',
-  unknown: 'not known: the files have none for their last change',
+  differs: 'DIFFERS from the digest of the server: something is missing, or was changed',
+  unknown: 'unknown: the files have no digest for their last change',
 } as const;
 
 function textOf(report: InspectionReport, { path }: InspectOptions): string {
@@ -95,12 +98,12 @@ function sessionLines({ sessions }: InspectionReport): readonly string[] {
   return [
     '',
     ...textTable([['session', 'timeout', 'ephemerals'], ...rows], ['left', 'right', 'right']),
-    ...(more > 0 ? [`and ${number(more)} more: --json has them all`] : []),
+    ...(more > 0 ? [`and ${number(more)} more: --json lists them all`] : []),
   ];
 }
 
 function historyLines(path: string, events: readonly PathEvent[]): readonly string[] {
-  if (events.length === 0) return ['', `${shown(path)}: the logs that are left say nothing of it`];
+  if (events.length === 0) return ['', `${shown(path)}: no changes in the remaining logs`];
   const rows = events.map(({ timeMs, zxid, session, what }) => [
     dateOf(timeMs),
     zxid,
@@ -110,7 +113,7 @@ function historyLines(path: string, events: readonly PathEvent[]): readonly stri
   return ['', ...textTable([['time', 'zxid', 'session', shown(path)], ...rows])];
 }
 
-/** What clients named a znode stays text on a terminal. */
+/** Escapes control characters in a znode's name. */
 const shown = (path: string): string =>
   // eslint-disable-next-line no-control-regex
   path.replace(/[\u0000-\u001F\u007F-\u009F]/g, (character) =>

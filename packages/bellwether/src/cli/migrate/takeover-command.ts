@@ -5,22 +5,21 @@ import type { FollowOptions } from './follow.ts';
 import type { TakeoverCommandOptions } from './takeover.ts';
 
 const FOLLOW_HELP = `
-HOSTS are all servers of an ensemble of ZooKeeper 3.4 to 3.9, with commas between them: HOST, or
-HOST:2888:3888 with the two ports of its server.N line. Nothing is changed or restarted there.
+HOSTS lists all servers of a ZooKeeper 3.4 to 3.9 ensemble, separated by commas: HOST, or
+HOST:2888:3888 with the two ports of its server.N line. They need no change or restart.
 
 Run this on every new node in place of "bellwether serve". It keeps a copy of the ensemble's state until
-"bellwether takeover", and then serves. Started again after that, it serves at once (docs/migrating/takeover.md).`;
+"bellwether takeover", and then serves. If restarted after that, it serves at once (docs/migrating/takeover.md).`;
 
 const TAKEOVER_HELP = `
-Run this once, on any node, while all of them run "bellwether follow". It checks the nodes, and waits for
-you to stop the servers of ZooKeeper. Then the nodes go on from the same state, and clients keep their
-sessions. If it is cut short, run it again (docs/migrating/takeover.md).
-
-With --check the exit code is 1 if something stands against a takeover, or ZooKeeper is back after it.`;
+Run this once, on any node, while all of them run "bellwether follow". It checks the nodes, and
+waits for you to stop the ZooKeeper servers. The nodes then continue from the same state, and clients
+keep their sessions. If it is interrupted, run it again (docs/migrating/takeover.md).
+With --check, the exit code is 1 if something blocks the takeover, or ZooKeeper runs again after it.`;
 
 export function addTakeover(program: Command, onExitCode: (code: number) => void): void {
   withLink(program.command('follow <HOSTS>'))
-    .description('run a node that follows an ensemble of ZooKeeper until it takes over')
+    .description('run a node that follows a ZooKeeper ensemble until it takes over')
     .option(
       '--zookeeper-data <path...>',
       'dataDir or zoo.cfg of old servers, if not that of --config',
@@ -32,16 +31,16 @@ export function addTakeover(program: Command, onExitCode: (code: number) => void
       onExitCode(await follow(hosts, options));
     });
   withLink(program.command('takeover'))
-    .description('have the nodes that follow ZooKeeper take its place')
-    .option('--check', 'only show how the nodes are, and what stands against it', false)
+    .description('replace ZooKeeper with the nodes that follow it')
+    .option('--check', 'only show the status of the nodes, and what blocks the takeover', false)
     .option('--wait <ms>', 'how long to wait for ZooKeeper to stop', timeoutArgument, 600_000)
-    .option('--gone <host,...>', "old servers that don't answer, and are down for good")
+    .option('--gone <host,...>', 'unreachable old servers that are permanently down')
     .option(
       '--accept-loss',
-      'go on without the logs of a majority: the last writes may be lost',
+      'continue without the logs of a majority: the last writes may be lost',
       false,
     )
-    .option('--json', 'for programs', false)
+    .option('--json', 'print JSON', false)
     .addHelpText('after', TAKEOVER_HELP)
     .action(async (options: TakeoverCommandOptions) => {
       const { runTakeover } = await import('./takeover.ts');
@@ -51,14 +50,14 @@ export function addTakeover(program: Command, onExitCode: (code: number) => void
 
 function withLink(command: Command): Command {
   return command
-    .requiredOption('--config <file>', 'the settings of this node: YAML or zoo.cfg')
+    .requiredOption('--config <file>', 'the configuration of this node: YAML or zoo.cfg')
     .requiredOption(
       '--secret-file <file>',
       'secret that authorizes the takeover, the same on all nodes',
     )
     .option(
       '--port-offset <n>',
-      'nodes take orders at their port for peers plus this',
+      'offset of the control port from the peer port',
       portArgument,
       PORT_OFFSET_DEFAULT,
     );

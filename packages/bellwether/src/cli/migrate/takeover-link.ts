@@ -3,7 +3,7 @@ import { UserError } from '../../common/user-error.ts';
 import { type ControlLink, readControlKey } from '../../tools/takeover/control-link.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 
-/** What `follow` and `takeover` are both told. */
+/** The options shared by `follow` and `takeover`. */
 export interface LinkOptions {
   readonly config: string;
   readonly secretFile: string;
@@ -20,7 +20,7 @@ export function linkOf(config: ServerConfig, options: LinkOptions): ControlLink 
   }
   if (config.start === 'joins') {
     throw new UserError(
-      `${options.config}: only founders take over; add this node to the cluster afterwards`,
+      `${options.config}: only initial members can take over; add this node to the cluster afterwards`,
       2,
     );
   }
@@ -31,7 +31,7 @@ export function linkOf(config: ServerConfig, options: LinkOptions): ControlLink 
   };
 }
 
-/** What `read` refuses was asked for wrongly. */
+/** Converts a DataError from `read` into a usage error. */
 export function asArgument<T>(read: () => T): T {
   try {
     return read();

@@ -3,7 +3,7 @@ import { EXIT_DONE, EXIT_FAILED } from '../../common/exit-codes.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { loadConfig } from '../../config/load-config.ts';
 import { clusterText } from '../../tools/takeover/control-link.ts';
-import type { NodeStatus } from '../../tools/takeover/orders.ts';
+import type { NodeStatus } from '../../tools/takeover/commands.ts';
 import { RemoteNode } from '../../tools/takeover/remote-node.ts';
 import { runningServers, survey, type Survey, type Terms } from '../../tools/takeover/survey.ts';
 import { type TakenOver, takeOver } from '../../tools/takeover/takeover.ts';
@@ -96,23 +96,23 @@ function reportOf({ plan, tookMs }: TakenOver): object {
 function reportLines({ plan, tookMs }: TakenOver): readonly string[] {
   const last = zxidText(plan.zxid);
   const proposed =
-    plan.proposedZxid > plan.zxid ? `; the leader had come to ${zxidText(plan.proposedZxid)}` : '';
+    plan.proposedZxid > plan.zxid ? `; the leader had reached ${zxidText(plan.proposedZxid)}` : '';
   const rows = [
     ['znodes', number(plan.znodes)],
     ['sessions', number(plan.sessions)],
-    ['last zxid', `${last}; the cluster goes on from ${zxidText(plan.index)}`],
+    ['last zxid', `${last}; the cluster continues from ${zxidText(plan.index)}`],
     [
       'digest',
       plan.digest === 'matches'
         ? "matches ZooKeeper's"
-        : 'not known: it comes with each write, from 3.6 on',
+        : 'unknown: ZooKeeper sends it with each write since 3.6',
     ],
     ['state', `${plan.stateDigest} on every node`],
     [
       'writes',
       plan.isComplete
         ? 'all that were acknowledged: the logs of a majority were read'
-        : `NOT KNOWN whether any came after ${last}${proposed}`,
+        : `UNKNOWN whether any came after ${last}${proposed}`,
     ],
     ['took', `${number(tookMs)} ms until every node served`],
   ];

@@ -12,23 +12,25 @@ const MEASURE_HELP = `
 Writes and reads are sent to every node at a fixed rate, whether or not earlier ones were answered. They
 go to znodes below /bellwether-measure, which are removed at the end.
 
---kill needs the nodes of a "bellwether dev --restart", in order, and its --data directory: whoever leads
-is killed with SIGKILL, both of its processes at once, as soon as the one before is back.`;
+--kill needs the nodes of a "bellwether dev --restart", in order, and its --data directory: both
+processes of the leader are killed with SIGKILL as soon as the previous leader is back.`;
 
 export function addMeasure(program: Command, onExitCode: (code: number) => void): void {
   withLogin(program.command('measure'))
-    .description('measure from outside how available a running cluster is')
+    .description('measure the availability of a running cluster as clients see it')
     .addOption(everyServerOption())
-    .addOption(timeOption('--for <time>', 'how long', '1m'))
-    .option('--rate <n>', 'writes, and reads, a second on every node', rateArgument, 100)
+    .addOption(timeOption('--for <time>', 'duration', '1m'))
+    .option('--rate <n>', 'writes and reads per second on each node', rateArgument, 100)
     .option('--kill <n>', 'kill the leader this many times, instead of --for', killsArgument)
     .option(
       '--data <dir>',
       'directory of the "bellwether dev" whose leaders are killed',
       '.bellwether',
     )
-    .addOption(timeOption('--settle <time>', 'between a cluster that is whole and a kill', '500ms'))
-    .option('--json', 'for programs', false)
+    .addOption(
+      timeOption('--settle <time>', 'pause between full recovery and the next kill', '500ms'),
+    )
+    .option('--json', 'print JSON', false)
     .addHelpText('after', MEASURE_HELP)
     .action(async (options: MeasureOptions) => {
       const { showMeasurement } = await import('./measure.ts');

@@ -8,14 +8,14 @@ import { measure } from '../../tools/measure/measurement.ts';
 
 export interface MeasureOptions extends LoginOptions {
   readonly server: readonly Server[];
-  /** ms. */
+  /** Milliseconds. */
   readonly for: number;
-  /** A second, on every node. */
+  /** Requests per second on each node. */
   readonly rate: number;
-  /** How many leaders to kill; undefined: none. */
+  /** Number of leaders to kill. */
   readonly kill?: number;
   readonly data: string;
-  /** ms. */
+  /** Milliseconds. */
   readonly settle: number;
   readonly json: boolean;
 }
@@ -39,7 +39,7 @@ export async function showMeasurement(options: MeasureOptions): Promise<number> 
     onKill: (done, { node, recoveriesMs }) => {
       const waited = recoveriesMs.map((ms) => formatDuration(ms)).join(', ');
       process.stderr.write(
-        `${done}/${kills}: node ${node + 1} killed, writes again after ${waited}\n`,
+        `${done}/${kills}: node ${node + 1} killed, writes resumed after ${waited}\n`,
       );
     },
   });

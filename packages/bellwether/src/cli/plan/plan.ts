@@ -9,7 +9,7 @@ import { KNOBS } from '../../tools/plan/knobs.ts';
 import { withLiveCluster } from '../../tools/plan/live-cluster.ts';
 import { planPlots } from '../../tools/plan/plan-charts.ts';
 import { planHtml } from '../../tools/plan/plan-html.ts';
-import { planJson } from '../../tools/plan/plan-json.ts';
+import { planJson, planText } from '../../tools/plan/plan-text.ts';
 import { planReport, type PlanReport } from '../../tools/plan/plan-report.ts';
 import {
   assumedScenario,
@@ -18,7 +18,6 @@ import {
   withConfig,
   withOptions,
 } from '../../tools/plan/plan-scenario.ts';
-import { planText } from '../../tools/plan/plan-text.ts';
 import {
   configuredLayout,
   LAYOUT_KNOBS,
@@ -28,12 +27,12 @@ import {
 } from '../../tools/plan/plan-zones.ts';
 import { textbookText } from '../../tools/plan/textbook-text.ts';
 
-/** As commander names them: those of KNOBS are texts, in camel case. */
+/** The options of KNOBS arrive as strings, under camel-case names. */
 export interface PlanOptions extends TlsFlags {
   readonly config?: string;
   /** URL of an admin server. */
   readonly measured?: string;
-  /** The zone of each voter, with commas between. */
+  /** The zone of each voter, separated by commas. */
   readonly placement?: string;
   readonly checkZones?: boolean;
   readonly model: 'default' | 'textbook';
@@ -48,9 +47,9 @@ export interface PlanOptions extends TlsFlags {
 }
 
 /**
- * Says how available a cluster will be.
+ * Prints the predicted availability of a cluster.
  *
- * @throws ConfigError; UserError when the input cannot be or the report cannot be written
+ * @throws ConfigError; UserError if the input is invalid or the report cannot be written
  */
 export async function plan(options: PlanOptions): Promise<number> {
   if (options.model === 'textbook') {
@@ -89,7 +88,7 @@ async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
   if (options.config !== undefined) {
     const { config } = loadConfig(options.config);
     scenario = withConfig(scenario, config);
-    // A file with discovery knows no node but its own.
+    // A configuration with discovery lists only its own node.
     if (!config.discovery) scenario = withLayout(scenario, configuredLayout(config), 'configured');
   }
   if (options.measured !== undefined)
@@ -98,7 +97,7 @@ async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
   const rival = LAYOUT_KNOBS.find((name) => texts.has(name));
   if (options.placement !== undefined) {
     if (rival !== undefined)
-      throw new UserError(`--placement names the voters: leave --${rival} out`, 2);
+      throw new UserError(`--placement defines the voters: omit --${rival}`, 2);
     scenario = withLayout(scenario, writtenLayout(options.placement), 'given');
   }
   scenario = withOptions(scenario, texts);
@@ -114,7 +113,7 @@ function textsOf(options: PlanOptions): ReadonlyMap<string, string> {
   return texts;
 }
 
-/** As commander makes of "zone-mtbf". */
+/** Converts an option name as commander does: "zone-mtbf" becomes "zoneMtbf". */
 function camelCase(name: string): string {
   return name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
 }
@@ -140,6 +139,6 @@ function writeReport(file: string, text: string): void {
     writeFileSync(file, text);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new UserError(`cannot write ${file} (${reason}): choose another place`);
+    throw new UserError(`cannot write ${file} (${reason}): choose another path`);
   }
 }

@@ -5,19 +5,19 @@ import { ConfigError, type Finding, formatFinding } from '../../config/findings.
 import { loadConfig, type LoadedConfig } from '../../config/load-config.ts';
 
 /**
- * Says whether a node could be started with these settings, and starts nothing.
+ * Validates a configuration without starting a node.
  *
- * @throws ConfigError with every mistake, unless it is told as JSON
+ * @throws ConfigError with all errors, unless they are printed as JSON
  */
 export async function checkConfig(file: string, form: 'text' | 'json'): Promise<number> {
-  if (form === 'text') return tell(await withKeys(loadConfig(file)));
+  if (form === 'text') return printText(await withKeys(loadConfig(file)));
   try {
     const { config, warnings, notes } = await withKeys(loadConfig(file));
     const members = config.members.map(({ id }) => serverIdOf(id));
-    return tellJson(EXIT_DONE, [...warnings, ...notes], serverIdOf(config.nodeId), members);
+    return printJson(EXIT_DONE, [...warnings, ...notes], serverIdOf(config.nodeId), members);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return tellJson(EXIT_USAGE, error.findings);
+    return printJson(EXIT_USAGE, error.findings);
   }
 }
 
@@ -33,18 +33,18 @@ async function withKeys(loaded: LoadedConfig): Promise<LoadedConfig> {
   return { ...loaded, warnings: [...loaded.warnings, ...found] };
 }
 
-function tell({ config, warnings, notes }: LoadedConfig): number {
+function printText({ config, warnings, notes }: LoadedConfig): number {
   for (const note of notes) process.stderr.write(`note: ${formatFinding(note)}\n`);
   for (const warning of warnings) process.stderr.write(`warning: ${formatFinding(warning)}\n`);
   const count = config.members.length === 1 ? '1 member' : `${config.members.length} members`;
   const members = config.discovery?.name ?? count;
   process.stdout.write(
-    `the configuration is fine: node ${serverIdOf(config.nodeId)} of ${members}\n`,
+    `the configuration is valid: node ${serverIdOf(config.nodeId)} of ${members}\n`,
   );
   return EXIT_DONE;
 }
 
-function tellJson(
+function printJson(
   exitCode: number,
   findings: readonly Finding[],
   node: number | null = null,

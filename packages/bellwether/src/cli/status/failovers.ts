@@ -3,7 +3,7 @@ import { FAILOVER_PHASES } from '@bellwether/cluster/internal';
 import { textTable } from '../../common/text/text-table.ts';
 import type { FailoversJson } from '../../node/reports/failover-report.ts';
 import { askWord, nameOf, type Server } from '../../remote/ask-word.ts';
-import { isAnotherMake } from '../../remote/server-answer.ts';
+import { isApacheZooKeeper } from '../../remote/server-answer.ts';
 
 export interface FailoversOptions {
   readonly server: readonly Server[];
@@ -15,7 +15,7 @@ export interface FailoversOptions {
 const HEADINGS = ['at', 'cause', 'leader', 'term', 'suspect', 'confirm', 'elect', 'catch up'];
 const HEADINGS_END = ['serve', 'total ms'];
 
-/** @returns 1 when any of the servers did not answer */
+/** @returns 1 if any server did not answer */
 export async function showFailovers(options: FailoversOptions): Promise<number> {
   const answers = await Promise.all(
     options.server.map((server) => answerOf(server, options.timeout)),
@@ -29,26 +29,26 @@ export async function showFailovers(options: FailoversOptions): Promise<number> 
   return known.length < answers.length ? 1 : 0;
 }
 
-/** The answer, or why there is none. */
+/** Returns the server's answer, or an error message. */
 async function answerOf(server: Server, timeoutMs: number): Promise<FailoversJson | string> {
   try {
     const text = await askWord(server, 'fovr', timeoutMs);
     if (text.startsWith('{')) return JSON.parse(text) as FailoversJson;
     if (/not in the whitelist/.test(text)) {
-      return `${nameOf(server)}: does not answer fovr: allow it with fourLetterWords`;
+      return `${nameOf(server)}: fovr is not whitelisted: enable it in fourLetterWords`;
     }
-    return `${nameOf(server)}: is no server of Bellwether`;
+    return `${nameOf(server)}: not a Bellwether server`;
   } catch (error) {
     const reason = (await isZooKeeper(server, timeoutMs))
-      ? 'is Apache ZooKeeper, which keeps no record of them'
+      ? 'is Apache ZooKeeper, which does not record failovers'
       : (error as Error).message;
     return `${nameOf(server)}: ${reason}`;
   }
 }
 
-/** It hangs up on a word that it does not know. */
+/** ZooKeeper closes the connection on an unknown word. */
 async function isZooKeeper(server: Server, timeoutMs: number): Promise<boolean> {
-  return isAnotherMake(await askWord(server, 'srvr', timeoutMs).catch(() => ''));
+  return isApacheZooKeeper(await askWord(server, 'srvr', timeoutMs).catch(() => ''));
 }
 
 /** One node's failovers as text, oldest first. */

@@ -9,7 +9,7 @@ export interface HealthOptions extends ServerOptions {
   readonly timeout: number;
 }
 
-/** Shows how a cluster is; the exit code tells it to programs that watch over it. */
+/** Prints the cluster's health. The exit code is meant for monitoring systems. */
 export async function showHealth({ server, timeout, json }: HealthOptions): Promise<number> {
   const health = await clusterHealth(server, timeout);
   process.stdout.write(json ? `${JSON.stringify(health, undefined, 2)}\n` : healthText(health));

@@ -5,7 +5,7 @@ import type { ServerOptions } from '../server-option.ts';
 export interface StatusOptions extends ServerOptions {
   /** A four-letter word. */
   readonly word: string;
-  /** The settings of a node on this machine, which is asked instead of `server`. */
+  /** The configuration of a local node, which is queried instead of `server`. */
   readonly config?: string;
   readonly json: boolean;
   /** Milliseconds. */
@@ -15,13 +15,13 @@ export interface StatusOptions extends ServerOptions {
 interface Answer {
   readonly server: string;
   readonly serving: boolean;
-  /** What it said; empty when it said nothing. */
+  /** The response; empty if there was none. */
   readonly text: string;
-  /** Why it said nothing. */
+  /** The reason why there was no response. */
   readonly error: string | null;
 }
 
-/** @returns 1 when any of the servers did not answer or does not serve */
+/** @returns 1 if any server did not answer or is not serving */
 export async function showStatus(options: StatusOptions): Promise<number> {
   const { config, word, json, timeout } = options;
   const servers = config === undefined ? options.server : [await serverOf(config)];
@@ -34,7 +34,7 @@ export async function showStatus(options: StatusOptions): Promise<number> {
   return answers.every(({ serving }) => serving) ? 0 : 1;
 }
 
-/** With the node's own keys, if it accepts only TLS. @throws ConfigError */
+/** The node's address, with its own keys if it accepts only TLS. @throws ConfigError */
 async function serverOf(file: string): Promise<Server> {
   const { loadConfig } = await import('../../config/load-config.ts');
   const { configuredPlace } = await import('../../node/own-address.ts');
@@ -49,7 +49,7 @@ function show(answers: readonly Answer[]): void {
   }
 }
 
-/** Lines like "Mode: leader", "zk_znode_count 5" and "clientPort=2181", by their names. */
+/** Parses lines like "Mode: leader", "zk_znode_count 5" and "clientPort=2181". */
 function withValues(
   answer: Answer,
 ): Answer & { readonly values: Readonly<Record<string, string>> } {
@@ -64,7 +64,7 @@ async function answerOf(asked: Server, word: string, timeoutMs: number): Promise
   try {
     const text = await askWord(asked, word, timeoutMs);
     if (/not in the whitelist/.test(text)) {
-      return { ...silence, error: `does not answer ${word}: allow it with fourLetterWords` };
+      return { ...silence, error: `${word} is not whitelisted: enable it in fourLetterWords` };
     }
     return { server, serving: !/not currently serving/.test(text), text, error: null };
   } catch (error) {

@@ -10,23 +10,23 @@ import { stopVerdict, type StopVerdict } from '../../remote/cluster-check/stop-v
 import type { ServerOptions } from '../server-option.ts';
 
 export interface UpgradeCheckOptions extends ServerOptions {
-  /** Id of the node that is to stop; the one server that is named when undefined. */
+  /** Id of the node to be stopped; the one server that is named when undefined. */
   readonly node?: number;
   readonly spare?: number;
-  /** For how long to ask again until it can, milliseconds. */
+  /** How long to retry, in milliseconds. */
   readonly wait: number;
   readonly json: boolean;
-  /** For each question, milliseconds. */
+  /** Timeout of each check, in milliseconds. */
   readonly timeout: number;
 }
 
 const AGAIN_MS = 1_000;
 
 /**
- * Says whether a node can be stopped now.
+ * Checks whether a node can be stopped now.
  *
  * @returns 0 if it can, 1 if not
- * @throws UserError when it is not clear which node is meant, or nobody knows it
+ * @throws UserError if the node is ambiguous or unknown
  */
 export async function upgradeCheck(options: UpgradeCheckOptions): Promise<number> {
   const verdict = await awaitVerdict(options);
@@ -35,21 +35,24 @@ export async function upgradeCheck(options: UpgradeCheckOptions): Promise<number
   return verdict.canStop ? EXIT_DONE : EXIT_FAILED;
 }
 
-/** The first yes, or the last no when the time is over. Says on standard error what it waits for. */
+/**
+ * Returns the first yes, or the last no when the wait expires. Prints the reasons to standard
+ * error.
+ */
 export async function awaitVerdict(options: UpgradeCheckOptions): Promise<StopVerdict> {
   const untilMs = performance.now() + options.wait;
-  let told: string | null = null;
+  let lastReason: string | null = null;
   for (;;) {
     const verdict = await judgeTwice(options);
     const { canStop, reason } = verdict;
     if (canStop || performance.now() + AGAIN_MS > untilMs) return verdict;
-    if (reason !== told) process.stderr.write(`waiting: ${reason}\n`);
-    told = reason;
+    if (reason !== lastReason) process.stderr.write(`waiting: ${reason}\n`);
+    lastReason = reason;
     await sleep(AGAIN_MS);
   }
 }
 
-/** A node that ended a moment ago may still count as heard: only what holds for longer than that is a yes. */
+/** A node that just died may still count as reachable, so a yes must hold for longer than that. */
 async function judgeTwice(options: UpgradeCheckOptions): Promise<StopVerdict> {
   const first = await judge(options);
   if (!first.canStop) return first;
@@ -61,7 +64,7 @@ async function judge({ server, node, spare, timeout }: UpgradeCheckOptions): Pro
   const [first, ...more] = server;
   if (first === undefined || (node === undefined && more.length > 0)) {
     throw new UserError(
-      'several servers are named: say with --node which one is to stop',
+      'several servers are given: use --node to choose the one to be stopped',
       EXIT_USAGE,
     );
   }
@@ -75,14 +78,14 @@ async function judge({ server, node, spare, timeout }: UpgradeCheckOptions): Pro
     const ids = health.nodes.flatMap((one) => one.node ?? []).join(', ');
     if (ids === '')
       throw new UserError(
-        'the servers do not tell their ids: name only the one that is to stop, without --node',
+        'the servers do not report their ids: give only the one to be stopped, without --node',
       );
     throw new UserError(`there is no node ${node}: the members are ${ids}`);
   }
   return stopVerdict(health, found, spare);
 }
 
-/** It may have been named in another way than the members name it. */
+/** Matches by id where possible, since the user may have used another name than the member list. */
 function serverIn(
   { nodes }: ClusterHealth,
   { answers }: Observation,
@@ -98,6 +101,8 @@ function textOf(verdict: StopVerdict): string {
   if (!canStop) return `no: ${reason}\n  ${advice}\n`;
   const others = order.filter((id) => id !== node);
   const last =
-    leads && others.length > 0 ? `; it leads: take it last, after ${others.join(', ')}` : '';
+    leads && others.length > 0
+      ? `; it is the leader: stop it last, after ${others.join(', ')}`
+      : '';
   return `yes: ${nodeName(verdict)} can be stopped${last}\n`;
 }

@@ -1,7 +1,7 @@
 import { fstatSync } from 'node:fs';
 import { formatJson, formatMessage, type LogLine } from './line-format.ts';
 
-/** As sd-daemon(3) has them. The journal takes them off, and keeps them as the priority of the line. */
+/** The priority prefixes of sd-daemon(3), which the journal strips and records. */
 const PREFIXES: Readonly<Record<string, string>> = {
   error: '<3>',
   warn: '<4>',
@@ -10,9 +10,9 @@ const PREFIXES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Whether what is written to `descriptor` goes to systemd's journal.
+ * Checks whether `descriptor` is connected to systemd's journal.
  *
- * @param stream JOURNAL_STREAM, `device:inode`: a process inherits it also when its output is redirected
+ * @param stream JOURNAL_STREAM (`device:inode`), which is inherited even if output is redirected
  */
 export function isJournal(stream: string | undefined, descriptor: number): boolean {
   if (stream === undefined) return false;
@@ -20,7 +20,7 @@ export function isJournal(stream: string | undefined, descriptor: number): boole
   return stream === `${dev}:${ino}`;
 }
 
-/** Lines with their priority. Text goes without time and level, which the journal has itself. */
+/** Formats lines with a priority prefix. Text omits time and level, which the journal records. */
 export function forJournal(format: 'text' | 'json'): (line: LogLine) => string {
   const rest = format === 'json' ? formatJson : formatMessage;
   return (line) => `${PREFIXES[line.level] ?? ''}${rest(line)}`;

@@ -8,7 +8,7 @@ export interface LogLine {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** What users write has a place in a line, but must not fill the disk. */
+/** Limits client-supplied text, so that it cannot fill the disk. */
 const TEXT_LENGTH_MAX = 2_000;
 
 /** `2026-12-24T19:05:51.123Z WARN  server: request too long length=2000000` */
@@ -16,7 +16,7 @@ export function formatText(line: LogLine): string {
   return `${line.time} ${line.level.toUpperCase().padEnd(5)} ${formatMessage(line)}`;
 }
 
-/** The same without time and level. */
+/** A line without time and level. */
 export function formatMessage({ area, message, fields }: LogLine): string {
   const pairs = Object.entries(fields)
     .filter(([, value]) => value !== undefined)
@@ -24,15 +24,15 @@ export function formatMessage({ area, message, fields }: LogLine): string {
   return `${area}: ${oneLine(cut(message))}${pairs.join('')}`;
 }
 
-/** One JSON object with the same. A field that is called as one of the line's own keys can't hide it. */
+/** One JSON object. Fields cannot override the line's own keys. */
 export function formatJson({ fields, ...own }: LogLine): string {
   const line = { ...own, ...fields, ...own };
   return oneLine(JSON.stringify(line, (_key, value: unknown) => jsonValue(value)));
 }
 
 /**
- * The same for lines that tell the same. A client that comes again has another port and another session, and is
- * the same client.
+ * The key under which repeats are counted. It ignores the port and session of a client, which
+ * change when the client reconnects.
  */
 export function keyOf(message: string, fields: LogLine['fields']): string {
   const { client, sessionId: _, ...others } = fields;
@@ -63,8 +63,8 @@ function cut(text: string): string {
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /**
- * Nobody whose words are in a log can write lines of it, or do anything to the terminal on which it is read:
- * control characters and marks that turn the direction of text are shown by their numbers, as JSON does it.
+ * Escapes control characters and bidirectional marks as JSON does, so that logged text can neither
+ * forge log lines nor manipulate a terminal.
  */
 function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/gu, (character) => {

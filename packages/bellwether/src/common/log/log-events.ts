@@ -3,36 +3,36 @@ import type { LogLevel } from './logger.ts';
 
 export interface LogRule {
   readonly level: LogLevel;
-  /** What an operator does about it; nothing has to be done when absent. */
+  /** The remedy for an operator; absent if no action is needed. */
   readonly advice?: string;
   /**
-   * What is taken for a line that repeats: the same again ('same', when absent), any other of this event, or of this
-   * event and the same peer, or none, since each is a step of what happens.
+   * Which lines count as repeats: identical ones ('same', the default), all of this event ('any'),
+   * all of this event and peer ('peer'), or none.
    */
   readonly repeats?: 'same' | 'any' | 'peer' | 'none';
-  /** What is over with it, for the same peer: how often it was so before is not told any more. */
+  /** The event that this one resolves for the same peer. Its pending repeat count is dropped. */
   readonly ends?: LogNoteEvent;
-  /** The log may end here: what was counted is told before. */
-  readonly isFarewell?: true;
+  /** The process may exit after this event, so pending repeat counts are written first. */
+  readonly mayBeLast?: true;
 }
 
 const STEP = { level: 'info', repeats: 'none' } as const;
 const NOTE = { level: 'info' } as const;
-const PORT = 'restart the node, and see what else happens on its machine';
+const PORT = 'restart the node, and check its machine for other problems';
 
 /**
- * What a node says in its log, by the names that alerts and collectors go by: they stay. docs/reference/log-events.md has the same
- * with what each means.
+ * The server's log events. Alerts and collectors depend on these names, so they never change.
+ * docs/reference/log-events.md explains each.
  */
 const OWN_EVENTS = {
   adminPortFailed: { level: 'error', advice: PORT },
-  auditFailed: { level: 'error', advice: 'see that the file of the audit log can be written' },
+  auditFailed: { level: 'error', advice: 'make sure that the audit log file is writable' },
   backupFailed: { level: 'warn' },
   backupRestored: { level: 'warn', repeats: 'none' },
   backupTaken: STEP,
   badFrame: {
     level: 'warn',
-    advice: "find the program at that address: it doesn't speak ZooKeeper's protocol here",
+    advice: 'find the program at that address: it is not using the ZooKeeper protocol',
   },
   certificateEnded: { level: 'error' },
   certificateEnds: { level: 'warn' },
@@ -41,29 +41,32 @@ const OWN_EVENTS = {
   clientPortFailed: { level: 'error', advice: PORT },
   copyDropped: {
     level: 'warn',
-    advice: 'if it repeats, look at the old servers with "bellwether inspect"',
+    advice: 'if it repeats, check the old servers with "bellwether inspect"',
   },
   clientsSpread: { ...NOTE, repeats: 'any' },
   connectionsShed: STEP,
   dashboardChange: STEP,
-  dashboardFailed: { level: 'error', advice: 'report it: the page and the cluster go on' },
+  dashboardFailed: {
+    level: 'error',
+    advice: 'report this bug; the dashboard and the cluster keep running',
+  },
   discovered: STEP,
   discoveryWaits: {
     level: 'warn',
-    advice: 'if it lasts, see to the records in DNS and the other nodes',
+    advice: 'if this persists, check the DNS records and the other nodes',
   },
   diskFills: {
     level: 'warn',
-    advice: 'make room or enlarge it: a node with a full disk does not serve',
+    advice: 'free up space or enlarge the disk: a node with a full disk stops serving',
     repeats: 'none',
   },
   electionTook: STEP,
   following: STEP,
   groupClosed: STEP,
   groupDiffers: { level: 'warn', advice: 'correct the settings, or use "bellwether groups move"' },
-  groupNotAdded: { level: 'warn', advice: 'see to the reason: the node tries again' },
+  groupNotAdded: { level: 'warn', advice: 'fix the cause; the node will retry' },
   groupOpened: STEP,
-  groupPortTaken: { level: 'error', advice: 'free the port: the node tries again' },
+  groupPortTaken: { level: 'error', advice: 'free the port; the node will retry' },
   groupsChanged: STEP,
   handedOver: STEP,
   handOverAsked: STEP,
@@ -72,7 +75,7 @@ const OWN_EVENTS = {
   leadership: STEP,
   leaderOutOfReach: {
     level: 'warn',
-    advice: 'see with "bellwether health" which nodes are down or cut off',
+    advice: 'run "bellwether health" to see which nodes are down or unreachable',
     repeats: 'any',
   },
   listening: STEP,
@@ -82,7 +85,7 @@ const OWN_EVENTS = {
   },
   loginMissing: {
     level: 'warn',
-    advice: 'give the client a user, or take its scheme out of client.requiredSchemes',
+    advice: 'give the client credentials, or remove the scheme from client.requiredSchemes',
   },
   notAMember: {
     level: 'warn',
@@ -92,32 +95,35 @@ const OWN_EVENTS = {
   notFollowing: { level: 'warn' },
   noLeader: {
     level: 'error',
-    advice: 'start the nodes that are away, or repair the network to them',
+    advice: 'start the nodes that are down, or repair the network',
     repeats: 'none',
   },
   metricsPortFailed: { level: 'error', advice: PORT },
   operatorRefused: { level: 'warn' },
-  quotaExceeded: { level: 'warn', advice: 'delete what is not needed there, or raise the quota' },
+  quotaExceeded: { level: 'warn', advice: 'delete unneeded znodes, or raise the quota' },
   reconfigRefused: { level: 'warn' },
   reportFailed: { level: 'error', advice: 'the node keeps running; check the logged error' },
-  replyTooLong: { level: 'warn', advice: 'have the client ask for less at once' },
+  replyTooLong: { level: 'warn', advice: 'request less data at once' },
   requestTooLong: {
     level: 'warn',
     advice: 'store less in one znode, or raise limits.frameBytesMax on all nodes',
   },
   restoring: { level: 'warn' },
-  scheduledBackupFailed: { level: 'error', advice: 'remove the cause; it is tried again' },
+  scheduledBackupFailed: { level: 'error', advice: 'fix the cause; the backup will be retried' },
   scheduledBackupTaken: STEP,
   sessionExpired: NOTE,
   sessionInvalid: NOTE,
   sessionMoved: NOTE,
   settings: { level: 'warn' },
   settingsNote: NOTE,
-  slowClient: { level: 'warn', advice: 'look at the client: it hangs, or its network does' },
-  stateDiffers: { level: 'error', advice: 'keep the folder damaged/, and report it' },
+  slowClient: {
+    level: 'warn',
+    advice: 'check the client and its network: it is not reading its replies',
+  },
+  stateDiffers: { level: 'error', advice: 'keep the directory damaged/, and report this bug' },
   stopped: STEP,
-  stopping: { ...STEP, isFarewell: true },
-  systemdNotTold: { level: 'warn', advice: 'see that this user can run systemd-notify' },
+  stopping: { ...STEP, mayBeLast: true },
+  systemdNotTold: { level: 'warn', advice: 'make sure that this user can run systemd-notify' },
   takingOver: STEP,
   tooManyConnections: {
     level: 'warn',
@@ -129,21 +135,24 @@ const OWN_EVENTS = {
   },
   unrecoverable: {
     level: 'error',
-    advice: 'start the node again once the cause is gone',
-    isFarewell: true,
+    advice: 'fix the cause, then restart the node',
+    mayBeLast: true,
   },
   zookeeperIsBack: {
     level: 'error',
-    advice: 'stop it, and disable it: clients that reach it see another state',
+    advice: 'stop and disable ZooKeeper: clients that reach it see different data',
   },
 } as const satisfies Readonly<Record<string, LogRule>>;
 
-/** What the consensus tells. */
+/** The events of the consensus half. */
 const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   aloneWithoutPort: { level: 'warn', advice: 'free the port before other nodes join' },
-  deadNodeRemoved: { level: 'warn', advice: 'replace it: the cluster survives fewer failures now' },
-  deadNodeReplaced: { level: 'warn', advice: 'repair it: it is a standby when it is back' },
-  diskFull: { level: 'error', advice: 'make room or enlarge the disk', repeats: 'none' },
+  deadNodeRemoved: {
+    level: 'warn',
+    advice: 'replace it: the cluster now tolerates fewer failures',
+  },
+  deadNodeReplaced: { level: 'warn', advice: 'repair it: it will rejoin as a standby' },
+  diskFull: { level: 'error', advice: 'free up space or enlarge the disk', repeats: 'none' },
   diskHasSpace: STEP,
   fileDamaged: { level: 'warn', advice: 'the node repairs it; check the disk', repeats: 'none' },
   fileRepaired: STEP,
@@ -158,25 +167,35 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   peerTls: NOTE,
   peerUnreachable: {
     level: 'warn',
-    advice: 'start that node, or let this one through to its port',
+    advice: 'start that node, or allow connections to its peer port',
     repeats: 'peer',
   },
-  rebuilding: { level: 'warn', advice: 'keep the folder damaged/ for a report', repeats: 'none' },
+  rebuilding: {
+    level: 'warn',
+    advice: 'keep the directory damaged/ for a bug report',
+    repeats: 'none',
+  },
   rebuilt: STEP,
   slowFlush: {
     level: 'warn',
-    advice: 'give the log a disk of its own (dataLogDir), or a faster one',
+    advice: 'put the log on a dedicated (dataLogDir) or faster disk',
     repeats: 'any',
   },
-  snapshotFailed: { level: 'warn', advice: 'see that the disk has room: the log grows until then' },
+  snapshotFailed: {
+    level: 'warn',
+    advice: 'check the free disk space: the log grows until a snapshot succeeds',
+  },
   snapshotMoved: STEP,
-  stalled: { level: 'warn', advice: 'look at the disk, memory and processor of this machine' },
+  stalled: { level: 'warn', advice: 'check the disk, memory and CPU of this machine' },
   founderAwaited: {
     level: 'warn',
-    advice: 'start that node; if it has an import, give this one a copy',
+    advice: 'start that node; if it has imported data, copy that data to this node',
   },
   damageFound: { level: 'error', advice: 'check the disk of this machine' },
-  historyConflict: { level: 'error', advice: '`bellwether health` says how to keep either' },
+  historyConflict: {
+    level: 'error',
+    advice: '`bellwether health` shows how to keep either history',
+  },
   identityStored: STEP,
   repairBlocked: { level: 'error' },
   repairDone: STEP,

@@ -12,28 +12,28 @@ export type LogFormat = (typeof LOG_FORMATS)[number];
 export interface LogSettings {
   /** Messages below it are dropped. */
   readonly level: LogLevel;
-  /** One line of text, or one JSON object a line. */
+  /** One line of text or one JSON object per message. */
   readonly format: LogFormat;
 }
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
- * One line per message, and one with a count for those that repeat. Not for the hot path: what happens for every
- * operation is counted, not logged.
+ * Writes one line per message, and summarizes repeats with a count. Not for the hot path:
+ * per-operation events are counted in metrics instead.
  */
 export interface Logger {
-  /** With the name, the level and the advice that the catalogue of events has. */
+  /** Logs an event with the level and advice from LOG_EVENTS. */
   event(event: LogEvent, message: string, fields?: LogFields): void;
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /** The same log under the name of another part of the program. */
+  /** Returns a logger for another component, with the same settings and sink. */
   area(name: string): Logger;
 }
 
-/** Where lines go, and what time it is; replaced in tests. */
+/** The destination and clock of a logger; replaced in tests. */
 export interface LogSink {
   write(line: string): void;
   nowMs(): number;
@@ -56,8 +56,8 @@ export function createLogger(settings: LogSettings, area: string, sink?: LogSink
   return loggerOf(settings, area, standardError, repeatsOfProcess);
 }
 
-/** A line before it has a time. */
-type Said = Pick<LogLine, 'message' | 'fields'> & LogRule;
+/** A message and its rule, before it gets a timestamp. */
+type Entry = Pick<LogLine, 'message' | 'fields'> & LogRule;
 
 function loggerOf(
   settings: LogSettings,
@@ -68,31 +68,31 @@ function loggerOf(
   const levelMin = LOG_LEVELS.indexOf(settings.level);
   const usual = settings.format === 'json' ? formatJson : formatText;
   const format = sink.isJournal ? forJournal(settings.format) : usual;
-  const say = (said: Said, event?: LogEvent): void => {
-    const { level, message, advice, ends } = said;
-    if (said.isFarewell) repeated.flush();
-    if (ends !== undefined) repeated.end(`${area} ${ends}`, peerKey(said.fields));
+  const emit = (entry: Entry, event?: LogEvent): void => {
+    const { level, message, advice, ends } = entry;
+    if (entry.mayBeLast) repeated.flush();
+    if (ends !== undefined) repeated.end(`${area} ${ends}`, peerKey(entry.fields));
     if (LOG_LEVELS.indexOf(level) < levelMin) return;
     const write: WriteLine = (counted) => {
       const time = new Date(sink.nowMs()).toISOString();
-      const { advice: ownAdvice = advice, ...others } = said.fields;
+      const { advice: ownAdvice = advice, ...others } = entry.fields;
       const fields = { ...others, ...counted, event, advice: ownAdvice };
       sink.write(`${format({ time, level, area, message, fields })}\n`);
     };
-    repeated.take(`${area} ${event ?? message}`, repeatKeyOf(said), write);
+    repeated.take(`${area} ${event ?? message}`, repeatKeyOf(entry), write);
   };
   return {
-    event: (event, message, fields = {}) => say({ ...LOG_EVENTS[event], message, fields }, event),
-    debug: (message, fields = {}) => say({ level: 'debug', message, fields }),
-    info: (message, fields = {}) => say({ level: 'info', message, fields }),
-    warn: (message, fields = {}) => say({ level: 'warn', message, fields }),
-    error: (message, fields = {}) => say({ level: 'error', message, fields }),
+    event: (event, message, fields = {}) => emit({ ...LOG_EVENTS[event], message, fields }, event),
+    debug: (message, fields = {}) => emit({ level: 'debug', message, fields }),
+    info: (message, fields = {}) => emit({ level: 'info', message, fields }),
+    warn: (message, fields = {}) => emit({ level: 'warn', message, fields }),
+    error: (message, fields = {}) => emit({ level: 'error', message, fields }),
     area: (name) => loggerOf(settings, name, sink, repeated),
   };
 }
 
-/** The same for lines that count as one; undefined for one that never repeats. */
-function repeatKeyOf({ message, fields, repeats = 'same' }: Said): string | undefined {
+/** Lines with the same key count as repeats; undefined for a line that is never suppressed. */
+function repeatKeyOf({ message, fields, repeats = 'same' }: Entry): string | undefined {
   if (repeats === 'none') return undefined;
   if (repeats === 'peer') return peerKey(fields);
   return repeats === 'any' ? '' : keyOf(message, fields);

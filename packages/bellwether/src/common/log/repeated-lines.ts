@@ -1,9 +1,9 @@
 import { realTime } from '@bellwether/basics';
 
-/** How often something was said since it was last written: the very same, or others like it. */
+/** The number of suppressed lines: identical ones, or others of the same kind. */
 export type Repeats = { readonly repeated: number } | { readonly others: number };
 
-/** Writes a line; of one that repeats, with the count of those that were held back. */
+/** Writes a line, with the number of suppressed repeats if there were any. */
 export type WriteLine = (repeats?: Repeats) => void;
 
 interface Counted {
@@ -18,17 +18,16 @@ interface Kind {
   timer: NodeJS.Timeout;
 }
 
-/** After this what repeats is told again, with its count; each time in a row twice as late. */
+/** Repeats are summarized after this window, which doubles for as long as they continue. */
 const WINDOW_MS_MIN = 10_000;
 const WINDOW_MS_MAX = 600_000;
-/** Different lines of one kind that are written within one window. */
+/** The number of distinct lines of one kind that are written per window. */
 export const LINES_MAX = 20;
 export const KINDS_MAX = 200;
 
 /**
- * Keeps a log readable while something happens again and again, however often: a line is written at
- * once, and counted from then on. Of many different lines of one kind some are written, and the
- * others are counted.
+ * Suppresses floods of log lines. A line is written the first time and counted after that. Beyond
+ * LINES_MAX distinct lines of one kind, the rest are only counted.
  */
 export class RepeatedLines {
   readonly #kinds = new Map<string, Kind>();
@@ -36,7 +35,7 @@ export class RepeatedLines {
 
   /**
    * @param kind groups the lines that are limited together in a flood
-   * @param key the same for lines that tell the same; undefined for one that is like no other
+   * @param key equal for repeats; undefined for a line that is unique
    */
   take(kind: string, key: string | undefined, write: WriteLine): void {
     const { lines, others } = this.#kinds.get(kind) ?? this.#begin(kind);
@@ -51,16 +50,16 @@ export class RepeatedLines {
     write();
   }
 
-  /** What such lines told is over. */
+  /** Forgets a line whose condition has ended. */
   end(kind: string, key: string): void {
     this.#kinds.get(kind)?.lines.delete(key);
   }
 
-  /** Writes all that is counted, and begins anew. */
+  /** Writes all pending counts and resets. */
   flush(): void {
     for (const kind of this.#kinds.values()) {
       realTime.clearTimeout(kind.timer);
-      tell(kind);
+      writeCounts(kind);
     }
     this.#kinds.clear();
   }
@@ -84,14 +83,14 @@ export class RepeatedLines {
   #onWindowEnd(name: string): void {
     const kind = this.#kinds.get(name);
     if (kind === undefined) return;
-    if (!tell(kind)) return void this.#kinds.delete(name);
+    if (!writeCounts(kind)) return void this.#kinds.delete(name);
     kind.windowMs = Math.min(kind.windowMs * 2, WINDOW_MS_MAX);
     kind.timer = this.#endLater(name, kind.windowMs);
   }
 }
 
-/** @returns whether there was anything to tell; what did not repeat is forgotten */
-function tell({ lines, others }: Kind): boolean {
+/** Writes the counts, and forgets lines that did not repeat. @returns whether any were written */
+function writeCounts({ lines, others }: Kind): boolean {
   for (const [key, line] of lines) {
     const { count: repeated } = line;
     line.count = 0;

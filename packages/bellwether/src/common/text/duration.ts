@@ -16,9 +16,9 @@ const UNITS_MS: ReadonlyMap<string, number> = new Map([
 export const DURATION_HELP = 'a number and a unit: us, ms, s, m, h, d, w, y (30d, 1.5h, 1h30m)';
 
 /**
- * Reads "50ms", "1.5h", "1h30m", "-5s" or "never" (Infinity).
+ * Parses "50ms", "1.5h", "1h30m", "-5s" or "never" (Infinity). Only 0 may omit the unit.
  *
- * @returns ms; undefined when it is no such text. A number without a unit is none, but 0.
+ * @returns milliseconds; undefined if the text is invalid
  */
 export function parseDuration(text: string): number | undefined {
   const trimmed = text.trim();
@@ -33,7 +33,7 @@ export function parseDuration(text: string): number | undefined {
   return match[1] === '-' ? -sum : sum;
 }
 
-/** For people: three digits and the unit that fits, "15.5 ms", "2.3 h", "51,200 years". */
+/** Formats with three digits and a suitable unit: "15.5 ms", "2.3 h", "51,200 years". */
 export function formatDuration(ms: number): string {
   if (ms === Infinity) return 'never';
   if (ms < 0) return `-${formatDuration(-ms)}`;

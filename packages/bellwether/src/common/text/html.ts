@@ -1,4 +1,4 @@
-/** For text between tags and in attributes. */
+/** Escapes text for elements and attributes. */
 export function escapeHtml(text: string): string {
   return text
     .replaceAll('&', '&amp;')
@@ -21,7 +21,7 @@ export function htmlTable(rows: readonly (readonly string[])[], highlighted?: nu
   return `<div class="table"><table>${head}<tbody>${lines.join('\n')}</tbody></table></div>`;
 }
 
-/** One file, nothing to load: it can be mailed, and opened without a network. */
+/** A self-contained page that can be mailed, and opened offline. */
 export function htmlPage(title: string, body: string): string {
   return `<!doctype html>
 <html lang="en">

@@ -6,7 +6,7 @@ export type Point = readonly [x: number, y: number];
 export interface Series {
   readonly name: string;
   readonly points: readonly Point[];
-  /** dots: a line with its points marked; bare points are for measurements. */
+  /** `dots` is a line with markers at its points. */
   readonly style: 'line' | 'dots' | 'dashed';
 }
 
@@ -14,9 +14,9 @@ export interface Axis {
   readonly title: string;
   readonly kind: ScaleKind;
   readonly format: (value: number) => string;
-  /** Where it begins and ends; without it, where the points do. */
+  /** Defaults to the range of the points. */
   readonly range?: readonly [number, number];
-  /** Marks at these values only. */
+  /** Explicit tick positions. */
   readonly marks?: readonly number[];
 }
 
@@ -26,9 +26,9 @@ export interface LineChart {
   readonly x: Axis;
   readonly y: Axis;
   readonly series: readonly Series[];
-  /** Where each line's name stands: at its end, or where it rises. */
+  /** Position of each line's label: at its end, or where it rises. */
   readonly labels: 'end' | 'rise';
-  /** A vertical line where the reader's own configuration is. */
+  /** A vertical line that marks the user's own configuration. */
   readonly here?: { readonly x: number; readonly label: string } | undefined;
 }
 
@@ -42,7 +42,7 @@ const LABEL_ROOM_MIN = 40;
 const LABEL_CHARACTER = 6.7;
 const LABEL_APART = 15;
 
-/** A drawing that stands alone, in light and in dark surroundings. */
+/** Renders a standalone SVG that supports light and dark themes. */
 export function lineChart(chart: LineChart): string {
   const right = WIDTH - (chart.labels === 'end' ? labelRoom(chart.series) : RIGHT);
   const all = chart.series.flatMap(({ points }) => points);
@@ -120,7 +120,7 @@ function drawSeries({ points, style }: Series, number: number, x: Scale, y: Scal
   return [curve, ...dots].join('\n');
 }
 
-/** Each name beside the end of its line, moved apart where ends lie close together. */
+/** Labels each line at its end, and spreads labels that would overlap. */
 function labelsAtEnd(series: readonly Series[], y: Scale, right: number): readonly string[] {
   const ends = series
     .map(({ name, points }, number) => ({ name, number, at: y.at(points.at(-1)?.[1] ?? 0) + 4 }))
@@ -136,9 +136,7 @@ function labelsAtEnd(series: readonly Series[], y: Scale, right: number): readon
   });
 }
 
-/**
- * Left of each line, each a little higher than the one before, so that neighbours do not collide.
- */
+/** Labels each line on its left, at staggered heights to avoid overlaps. */
 function labelsAtRise(chart: LineChart, x: Scale, y: Scale): readonly string[] {
   const tops = chart.series.map(({ points }) => Math.max(...points.map(([, value]) => value)));
   return chart.series.map(({ name, points }, number) => {
@@ -161,9 +159,7 @@ function px(value: number): string {
   return String(Math.round(value * 10) / 10);
 }
 
-/**
- * Told apart by those who see red and green alike too (after Okabe and Ito), in light and in dark.
- */
+/** A colour-blind-safe palette (after Okabe and Ito), for light and dark themes. */
 const COLOURS: readonly (readonly [light: string, dark: string])[] = [
   ['#0b62a4', '#62b0ee'],
   ['#c1530a', '#f09a4f'],

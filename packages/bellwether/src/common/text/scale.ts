@@ -1,6 +1,6 @@
 export type ScaleKind = 'linear' | 'log';
 
-/** Maps values to pixels, and knows where a person would put the marks. */
+/** Maps values to pixels, and chooses round tick positions. */
 export interface Scale {
   readonly at: (value: number) => number;
   readonly marks: readonly number[];
@@ -38,10 +38,7 @@ function linearMarks(from: number, to: number): readonly number[] {
   return marks;
 }
 
-/**
- * Powers of ten, with 2 and 5 between them where there is room; every second or third where there
- * is none.
- */
+/** Powers of ten. A short range gets ticks in between, and a long one skips powers. */
 function logMarks(from: number, to: number): readonly number[] {
   const decades = Math.log10(to / from);
   const factors = decades <= 1.5 ? [1, 2, 5] : decades <= 3 ? [1, 3] : [1];

@@ -1,10 +1,9 @@
 export type Alignment = 'left' | 'right';
 
 /**
- * Columns as wide as their widest cell, two spaces apart; the first row is the headings, and has a
- * cell for each column.
+ * Aligns rows in columns, two spaces apart. The first row determines the number of columns.
  *
- * @param alignments of the columns; left where none is given
+ * @param alignments for each column; left by default
  */
 export function textTable(
   rows: readonly (readonly string[])[],

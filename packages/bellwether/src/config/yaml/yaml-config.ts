@@ -35,19 +35,19 @@ import {
   settingsSchema,
   timingSchema,
 } from '../settings-schema.ts';
-import { pathSlip } from '../slips.ts';
+import { pathAdvice } from '../common-errors.ts';
 import { checkDiscovery, resolveDiscovery, withIdOfHost } from './yaml-discovery.ts';
 import { YamlDocument } from './yaml-document.ts';
 import { reportIssue, reportTemplates } from './yaml-issues.ts';
 import { withSuperPassword } from './yaml-super-password.ts';
 import { checkTls, resolveSecurity } from './yaml-tls.ts';
-import { asMeant } from './yaml-values.ts';
+import { coerce } from './yaml-values.ts';
 
 /**
- * Reads Bellwether's own settings.
+ * Parses a YAML configuration.
  *
- * @param file - for messages, and to resolve a relative `dataDir` against its directory
- * @returns undefined when `findings` has errors
+ * @param file for messages, and to resolve relative paths against its directory
+ * @returns undefined if `findings` has errors
  */
 export function readYamlConfig(
   text: string,
@@ -56,7 +56,7 @@ export function readYamlConfig(
 ): ServerConfig | undefined {
   const document = new YamlDocument(text, file, findings);
   if (document.value === undefined) return undefined;
-  const meant = asMeant(document.value ?? {}, settingsSchema, (path) => document.sourceOf(path));
+  const meant = coerce(document.value ?? {}, settingsSchema, (path) => document.sourceOf(path));
   const value = isRecord(meant) ? withIdOfHost(document, meant, findings) : meant;
   const parsed = settingsSchema.safeParse(value);
   reportTemplates(document, findings);
@@ -68,8 +68,8 @@ export function readYamlConfig(
 }
 
 /**
- * Rules between values, each applied to those parts that are well-formed by themselves: a mistake
- * in one place must not hide those in others.
+ * Checks the rules across values. Each rule runs on the parts that are valid in themselves, so that
+ * one error does not hide others.
  */
 function checkRules(
   document: YamlDocument,
@@ -148,7 +148,7 @@ function wellFormedPeers(
 function checkOwnClientPort(port: Placed<number>, own: MemberConfig, findings: Findings): void {
   if (own.clientPort === undefined || own.clientPort === port.value) return;
   const what = `client.port is ${port.value}, but peers say ${own.clientPort} for this node`;
-  findings.error(port.place, what, 'write the same port in both places');
+  findings.error(port.place, what, 'use the same port in both places');
 }
 
 function checkDirectory(
@@ -157,9 +157,13 @@ function checkDirectory(
   directory: unknown,
   findings: Findings,
 ): void {
-  const slip = typeof directory === 'string' ? pathSlip(directory) : undefined;
-  if (slip === undefined) return;
-  findings.error(document.placeOf(path), `${path.join('.')} is ${JSON.stringify(directory)}`, slip);
+  const advice = typeof directory === 'string' ? pathAdvice(directory) : undefined;
+  if (advice === undefined) return;
+  findings.error(
+    document.placeOf(path),
+    `${path.join('.')} is ${JSON.stringify(directory)}`,
+    advice,
+  );
 }
 
 function checkPeerListen(
@@ -179,8 +183,8 @@ function checkJoin(
   findings: Findings,
 ): void {
   if (root['join'] !== true || root['peers'] !== undefined) return;
-  const advice = 'list the members under peers, and this node with them';
-  findings.error(document.placeOfKey(['join']), 'there is nobody to join', advice);
+  const advice = 'list the members under peers, including this node';
+  findings.error(document.placeOfKey(['join']), 'there are no peers to join', advice);
 }
 
 function resolveSettings(settings: Settings, file: string): ServerConfig {
@@ -235,7 +239,7 @@ function resolveSettings(settings: Settings, file: string): ServerConfig {
   });
 }
 
-/** Only where it is asked for: it tells much to everybody who can reach it. */
+/** Off unless configured, because its reports need no login. */
 function resolveAdmin({ admin }: Settings): AdminConfig | undefined {
   if (admin === undefined) return undefined;
   const { address, port, path, changes, snapshot, restore, edits, names } = admin;

@@ -11,16 +11,16 @@ import {
   type YAMLParseError,
 } from 'yaml';
 import type { Findings, Place } from '../findings.ts';
-import { reportSpoilers } from './yaml-spoilers.ts';
+import { reportTemplate } from '../common-errors.ts';
 
 export type SettingPath = readonly (string | number)[];
 
-/** Spaces that don't break, as web pages have them, where YAML wants the others. */
+/** Non-breaking spaces pasted from web pages, in places where YAML needs ordinary ones. */
 const PASTED_SPACES = /(?<=^|[:,{[-])[ \u00A0]*\u00A0[ \u00A0]*/gm;
 
 const isFatal = ({ code }: YAMLParseError): boolean => code !== 'DUPLICATE_KEY';
 
-/** A YAML file whose values know where they were written. */
+/** A parsed YAML file that knows the position of each value. */
 export class YamlDocument {
   readonly file: string;
   /** Plain data; undefined when the file could not be read as YAML. */
@@ -33,11 +33,11 @@ export class YamlDocument {
     this.file = file;
     this.#document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
     const isOdd = this.#document.errors.some(isFatal) || this.#oddKey() !== undefined;
-    const isSpoilt = isOdd && reportSpoilers(text, file, findings);
-    this.value = isSpoilt ? undefined : this.#read(findings);
+    const isExplained = isOdd && reportSyntaxCause(text, file, findings);
+    this.value = isExplained ? undefined : this.#read(findings);
   }
 
-  /** Where the value at `path` is, or the nearest group around it that is there. */
+  /** The position of the value at `path`, or of its nearest existing parent. */
   placeOf(path: SettingPath): Place {
     for (let length = path.length; length > 0; length--) {
       const node: unknown = this.#document.getIn(path.slice(0, length), true);
@@ -46,7 +46,7 @@ export class YamlDocument {
     return this.#placeAt(this.#document.contents?.range[0] ?? 0);
   }
 
-  /** Where the key itself is, the last part of `path`. */
+  /** The position of the last key in `path`. */
   placeOfKey(path: SettingPath): Place {
     const parent: unknown = path.length > 1 ? this.#document.getIn(path.slice(0, -1), true) : null;
     const map = path.length > 1 ? parent : this.#document.contents;
@@ -57,13 +57,13 @@ export class YamlDocument {
     return this.placeOf(path);
   }
 
-  /** How a scalar is written, without its quotes; undefined when there is none. */
+  /** The source text of a scalar, without quotes. */
   sourceOf(path: SettingPath): string | undefined {
     const node: unknown = this.#document.getIn(path, true);
     return isScalar(node) && node.value !== null ? node.source : undefined;
   }
 
-  /** `{{ x }}` without quotes is a group whose key is a group. */
+  /** An unquoted `{{ x }}` parses as a mapping whose key is a mapping. */
   #oddKey(): Node | undefined {
     let odd: Node | undefined;
     visit(this.#document, {
@@ -88,12 +88,12 @@ export class YamlDocument {
     const { errors } = this.#document;
     for (const error of errors.filter((one) => !isFatal(one))) {
       const place = this.#placeAt(error.pos[0]);
-      findings.error(place, 'a key is written twice', 'keep one of them');
+      findings.error(place, 'duplicate key', 'keep one of them');
     }
-    // The first says where the file stops being YAML, and the others follow from that.
+    // Report only the first syntax error; the others follow from it.
     const first = errors.find(isFatal);
     if (first !== undefined) {
-      const what = `this is not YAML: ${first.message}`;
+      const what = `invalid YAML: ${first.message}`;
       findings.error(
         this.#placeAt(first.pos[0]),
         what,
@@ -104,22 +104,21 @@ export class YamlDocument {
     const odd = this.#oddKey();
     if (odd !== undefined) {
       const place = this.#placeAt(odd.range?.[0] ?? 0);
-      findings.error(place, 'a key is a group or a list', 'write the name of a setting');
+      findings.error(place, 'a key is a mapping or a list', 'use the name of a setting');
       return undefined;
     }
     const star = this.#brokenAlias();
     if (star !== undefined) {
       // It may be a password, so it is not shown.
-      const what =
-        'a value that begins with * stands for another one, and there is none of that name';
-      findings.error(this.#placeAt(star.range?.[0] ?? 0), what, 'put it in quotes if it is a text');
+      const what = 'a value that begins with * is an alias, but no anchor has that name';
+      findings.error(this.#placeAt(star.range?.[0] ?? 0), what, 'quote it if it is a string');
       return undefined;
     }
     try {
       return this.#document.toJS() as unknown;
     } catch (error) {
       const what = error instanceof Error ? error.message : String(error);
-      findings.error(this.#placeAt(0), what, 'write the values out');
+      findings.error(this.#placeAt(0), what, 'replace the aliases with their values');
       return undefined;
     }
   }
@@ -128,4 +127,30 @@ export class YamlDocument {
     const { line, col } = this.#lines.linePos(offset);
     return { file: this.file, line: Math.max(1, line), column: Math.max(1, col) };
   }
+}
+
+/**
+ * Finds the likely cause of a syntax error: template lines, tabs or Markdown fences. The parser
+ * often fails only several lines later.
+ *
+ * @returns whether any were found
+ */
+export function reportSyntaxCause(text: string, file: string, findings: Findings): boolean {
+  let isFound = false;
+  for (const [at, line] of text.split('\n').entries()) {
+    const place = { file, line: at + 1, column: line.search(/\S|$/) + 1 };
+    const code = line.replace(/(^|\s)#.*$/, '').trim();
+    if (code === '') continue;
+    // The rest of the line may hold a password.
+    if (reportTemplate(code, place, 'this line has a template placeholder', findings))
+      isFound = true;
+    else if (/^ *\t/.test(line)) {
+      findings.error(place, 'this line is indented with a tab', 'YAML allows only spaces');
+      isFound = true;
+    } else if (code.startsWith('```')) {
+      findings.error(place, `"${code}" is a Markdown fence`, 'remove it');
+      isFound = true;
+    }
+  }
+  return isFound;
 }

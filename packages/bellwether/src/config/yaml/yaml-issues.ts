@@ -2,12 +2,12 @@ import { kindOf, suggestion } from '@bellwether/basics';
 import { z } from 'zod';
 import type { Findings } from '../findings.ts';
 import { settingsSchema } from '../settings-schema.ts';
-import { reportTemplate } from '../slips.ts';
+import { reportTemplate } from '../common-errors.ts';
 import type { SettingPath, YamlDocument } from './yaml-document.ts';
 
 type Issue = z.core.$ZodIssue;
 
-/** Turns what the schema found into sentences with a place in the file. */
+/** Converts a schema issue into a finding with a position. */
 export function reportIssue(issue: Issue, document: YamlDocument, findings: Findings): void {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
   if (issue.code === 'unrecognized_keys') {
@@ -23,17 +23,13 @@ export function reportIssue(issue: Issue, document: YamlDocument, findings: Find
 }
 
 /**
- * Passwords may be anything, and are not for anybody's eyes. Some write one where the hash of the
- * super user belongs.
+ * Secret values are never shown. `superUser` is one, since users sometimes put a password there.
  */
 function isSecret(path: SettingPath): boolean {
   return path[0] === 'sasl' || /(password|superUser)$/i.test(String(path.at(-1)));
 }
 
-/**
- * Says of every value that a template has left that nobody has filled it in. Passwords may be
- * anything.
- */
+/** Reports unfilled template placeholders, except in passwords, which may contain anything. */
 export function reportTemplates(
   document: YamlDocument,
   findings: Findings,
@@ -53,10 +49,10 @@ export function reportTemplates(
 function reportUnknownKey(path: SettingPath, document: YamlDocument, findings: Findings): void {
   const key = String(path.at(-1));
   const advice = suggestion(key, keysAt(path.slice(0, -1)));
-  findings.error(document.placeOfKey(path), `there is no setting "${pathName(path)}"`, advice);
+  findings.error(document.placeOfKey(path), `unknown setting "${pathName(path)}"`, advice);
 }
 
-/** The keys that a group of settings may have. */
+/** The valid keys of the section at `path`. */
 function keysAt(path: SettingPath): readonly string[] {
   let schema: unknown = settingsSchema;
   for (const part of path) {
@@ -74,7 +70,7 @@ function unwrapped(schema: unknown): unknown {
   return schema instanceof z.ZodOptional ? schema.unwrap() : schema;
 }
 
-/** `peers[2].port`; the settings themselves have no name. */
+/** Formats a path like `peers[2].port`. */
 function pathName(path: SettingPath): string {
   if (path.length === 0) return 'the file';
   return path
@@ -95,7 +91,7 @@ function valueAt(root: unknown, path: SettingPath): unknown {
 function show(value: unknown): string {
   if (value === null) return 'empty';
   if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : 'a list';
-  if (typeof value === 'object') return 'a group of keys';
-  // JSON has no word for what YAML calls .inf and .nan.
+  if (typeof value === 'object') return 'a mapping';
+  // JSON cannot represent YAML's .inf and .nan.
   return typeof value === 'number' ? String(value) : JSON.stringify(value);
 }

@@ -6,7 +6,10 @@ import type { Findings } from '../findings.ts';
 import type { Settings } from '../settings-schema.ts';
 import type { YamlDocument } from './yaml-document.ts';
 
-/** `super:password`, with the first line of a file as the password. @throws Error that says what is wrong with it */
+/**
+ * Returns `super:password`, with the file's first line as the password. @throws Error with the
+ * reason
+ */
 export function readSuperLogin(path: string): string {
   let text: string;
   try {
@@ -19,7 +22,7 @@ export function readSuperLogin(path: string): string {
   return `super:${password}`;
 }
 
-/** The settings with the `digest.superUser` that `digest.superPasswordFile` stands for. */
+/** Converts `digest.superPasswordFile` to `digest.superUser`. */
 export function withSuperPassword(
   settings: Settings,
   document: YamlDocument,
@@ -29,14 +32,14 @@ export function withSuperPassword(
   if (superPasswordFile === undefined) return settings;
   const place = document.placeOf(['digest', 'superPasswordFile']);
   if (digest.superUser !== undefined) {
-    findings.error(place, 'there are both superUser and superPasswordFile', 'keep one of the two');
+    findings.error(place, 'superUser and superPasswordFile are both set', 'keep only one of them');
   }
   const path = resolve(dirname(document.file), superPasswordFile);
   try {
     const superUser = digestId(readSuperLogin(path), digest.algorithm ?? DIGEST_DEFAULT.algorithm);
     return { ...settings, digest: { ...digest, superUser } };
   } catch (error) {
-    findings.error(place, `${path} gives no password`, (error as Error).message);
+    findings.error(place, `cannot read a password from ${path}`, (error as Error).message);
     return settings;
   }
 }

@@ -12,14 +12,17 @@ import type { YamlDocument } from './yaml-document.ts';
 
 type Tls = NonNullable<Settings['tls']>;
 
-/** How a cluster comes to TLS, step by step, each a rolling restart. */
+/** The steps for enabling TLS between peers, each applied by a rolling restart. */
 const PEERS = {
   accepted: { call: 'plain', accept: 'both' },
   preferred: { call: 'tls', accept: 'both' },
   required: { call: 'tls', accept: 'tls' },
 } as const;
 
-/** One set of files for all; a port that is not named stays plain, except the peers'. */
+/**
+ * All ports share one set of files. The client port stays plaintext unless configured; peers
+ * default to TLS.
+ */
 export function resolveSecurity(settings: Settings, file: string): SecurityConfig | undefined {
   const { tls } = settings;
   if (tls === undefined) return undefined;
@@ -71,7 +74,7 @@ function adminOf({ admin = 'accepted', superSubject, clients, ciphers }: Tls, fi
   return { files, ciphers, callers, accept } satisfies AdminTlsConfig;
 }
 
-/** Certificates of others can only be judged by a CA. */
+/** Verifying other parties' certificates needs a CA. */
 export function checkTls(
   document: YamlDocument,
   root: Readonly<Record<string, unknown>>,
@@ -83,11 +86,16 @@ export function checkTls(
   const asksClients = clients !== undefined && (clients.certificates ?? 'need') !== 'none';
   const asksPeers = (root['peers'] ?? root['discovery']) !== undefined && peers !== 'off';
   if (ca === undefined && (asksClients || asksPeers)) {
-    const advice = 'name the file with the certificate of the CA that has signed them';
+    const advice =
+      'set it to the certificate of the CA that signs the certificates of peers and clients';
     findings.error(document.placeOfKey(['tls']), 'tls.ca is missing', advice);
   }
   if (clients !== undefined && clients.port === undefined && clients.plainPort !== 'both') {
-    const advice = 'name a port for TLS, or let the other port take both (plainPort: both)';
-    findings.error(document.placeOf(['tls', 'clients']), 'clients have no port for TLS', advice);
+    const advice = 'set a TLS port, or let the plaintext port accept both (plainPort: both)';
+    findings.error(
+      document.placeOf(['tls', 'clients']),
+      'there is no TLS port for clients',
+      advice,
+    );
   }
 }

@@ -1,42 +1,44 @@
 /*
- * Values as templates write them: numbers and booleans in quotes, "yes" for true, one word where a
- * list may stand, a number for a name. They are unambiguous once it is known what has to stand
- * there.
+ * Coerces values as templates write them: quoted numbers and booleans, "yes" for true, one word for
+ * a list, a number for a name. The schema makes them unambiguous.
  */
 import { z } from 'zod';
 import { booleanIn } from '../booleans.ts';
 import type { SettingPath } from './yaml-document.ts';
 
-/** A scalar as it is written in the file, where it is one. */
+/** Returns the source text of the scalar at `path`. */
 type Source = (path: SettingPath) => string | undefined;
 
-/** `value` as `schema` wants it, wherever it can only mean that; all else stays as it is. */
-export function asMeant(
+/**
+ * Coerces `value` to the types of `schema` where that is unambiguous, and leaves the rest
+ * unchanged.
+ */
+export function coerce(
   value: unknown,
   schema: unknown,
   sourceOf: Source,
   path: SettingPath = [],
 ): unknown {
-  if (schema instanceof z.ZodOptional) return asMeant(value, schema.unwrap(), sourceOf, path);
-  if (schema instanceof z.ZodPipe) return asMeant(value, schema.in, sourceOf, path);
+  if (schema instanceof z.ZodOptional) return coerce(value, schema.unwrap(), sourceOf, path);
+  if (schema instanceof z.ZodPipe) return coerce(value, schema.in, sourceOf, path);
   if (schema instanceof z.ZodObject && isRecord(value)) {
-    return fieldsAsMeant(value, schema.shape, sourceOf, path);
+    return coerceFields(value, schema.shape, sourceOf, path);
   }
   if (schema instanceof z.ZodRecord && isRecord(value)) {
     const entries = Object.entries(value).map(([key, one]): [string, unknown] => {
-      return [key, asMeant(one, schema.valueType, sourceOf, [...path, key])];
+      return [key, coerce(one, schema.valueType, sourceOf, [...path, key])];
     });
     return Object.fromEntries(entries);
   }
-  if (schema instanceof z.ZodArray) return listAsMeant(value, schema, sourceOf, path);
-  return scalarAsMeant(value, schema, () => sourceOf(path));
+  if (schema instanceof z.ZodArray) return coerceList(value, schema, sourceOf, path);
+  return coerceScalar(value, schema, () => sourceOf(path));
 }
 
 /**
- * A group of which all is commented out is none. An empty value may be one that got lost, and
- * stays.
+ * Drops a section that is entirely commented out. An empty scalar stays, since its value may have
+ * been lost.
  */
-function fieldsAsMeant(
+function coerceFields(
   value: Readonly<Record<string, unknown>>,
   shape: Readonly<Record<string, unknown>>,
   sourceOf: Source,
@@ -46,29 +48,29 @@ function fieldsAsMeant(
     const schema = Object.hasOwn(shape, key) ? shape[key] : undefined;
     const isGroup = schema instanceof z.ZodOptional && schema.unwrap() instanceof z.ZodObject;
     if (one === null && isGroup) return [];
-    return [[key, asMeant(one, schema, sourceOf, [...path, key])]];
+    return [[key, coerce(one, schema, sourceOf, [...path, key])]];
   });
   return Object.fromEntries(fields);
 }
 
-function listAsMeant(
+function coerceList(
   value: unknown,
   { element }: z.ZodArray,
   sourceOf: Source,
   path: SettingPath,
 ): unknown {
   if (Array.isArray(value)) {
-    return value.map((one, at) => asMeant(one, element, sourceOf, [...path, at]));
+    return value.map((one, at) => coerce(one, element, sourceOf, [...path, at]));
   }
   if (typeof value !== 'string' || element instanceof z.ZodObject) return value;
-  return value.split(',').map((one) => scalarAsMeant(one.trim(), element, () => undefined));
+  return value.split(',').map((one) => coerceScalar(one.trim(), element, () => undefined));
 }
 
-function scalarAsMeant(value: unknown, schema: unknown, source: () => string | undefined): unknown {
+function coerceScalar(value: unknown, schema: unknown, source: () => string | undefined): unknown {
   if (schema instanceof z.ZodString) return typeof value === 'string' ? value : (source() ?? value);
   if (typeof value !== 'string') return value;
   const text = value.trim();
-  // One kind of ours can be `never`: a time.
+  // The only custom schemas are durations, which may be `never`.
   if (schema instanceof z.ZodCustom && text === 'never') return Infinity;
   if (schema instanceof z.ZodNumber || schema instanceof z.ZodCustom) {
     return /^-?\d+$/.test(text) ? Number(text) : value;

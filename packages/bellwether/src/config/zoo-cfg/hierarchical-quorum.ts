@@ -1,22 +1,22 @@
-/** A voter of ZooKeeper's hierarchical quorums. */
+/** A voter in ZooKeeper's hierarchical quorums. */
 export interface WeighedVoter {
   readonly id: number;
   readonly group: number;
-  /** Above 0: a server of weight 0 is no voter. */
+  /** Positive: a server of weight 0 is not a voter. */
   readonly weight: number;
 }
 
-/** Above so many nobody counts all combinations; such quorums are taken for different ones. */
+/** Larger ensembles have too many subsets to compare, and are assumed to differ from a majority. */
 const COMPARED_VOTERS_MAX = 12;
 
-/** Whether these can decide: more than half of the weight, in more than half of the groups. */
+/** A quorum has more than half of the weight in more than half of the groups. */
 function isQuorum(present: readonly WeighedVoter[], voters: readonly WeighedVoter[]): boolean {
   const groups = [...new Set(voters.map(({ group }) => group))];
   const decided = groups.filter((group) => weightOf(present, group) * 2 > weightOf(voters, group));
   return decided.length * 2 > groups.length;
 }
 
-/** Whether the same combinations of voters can decide as with a majority of their number. */
+/** True if the hierarchical quorums are exactly the simple majorities. */
 export function isPlainMajority(voters: readonly WeighedVoter[]): boolean {
   if (voters.length > COMPARED_VOTERS_MAX) return false;
   for (let combination = 0; combination < 2 ** voters.length; combination++) {
@@ -26,7 +26,7 @@ export function isPlainMajority(voters: readonly WeighedVoter[]): boolean {
   return true;
 }
 
-/** Groups whose loss as a whole the hierarchical quorum outlives, and a majority does not. */
+/** The groups whose loss the hierarchical quorum survives, but a majority does not. */
 export function groupsThatCount(voters: readonly WeighedVoter[]): readonly number[] {
   const groups = [...new Set(voters.map(({ group }) => group))];
   return groups.filter((lost) => {

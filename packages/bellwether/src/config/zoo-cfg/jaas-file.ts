@@ -1,7 +1,7 @@
 import type { Findings, Place } from '../findings.ts';
 import { type JaasToken, jaasTokens } from './jaas-tokens.ts';
 
-/** One class that a section names, with what is written behind it. */
+/** One login module of a section, with its options. */
 export interface JaasModule {
   readonly className: string;
   readonly options: ReadonlyMap<string, string>;
@@ -15,18 +15,18 @@ export interface JaasSection {
 }
 
 const FLAGS = ['required', 'requisite', 'sufficient', 'optional'];
-const ADVICE = 'a section is written so: Server { CLASS required NAME="VALUE"; };';
+const ADVICE = 'a section looks like this: Server { CLASS required NAME="VALUE"; };';
 
-/** Ends the reading; what is wrong has been reported. */
+/** Aborts parsing after an error has been reported. */
 class Stop extends Error {}
 
 /**
- * Reads a file of `java.security.auth.login.config` (JAAS).
+ * Parses a JAAS file (`java.security.auth.login.config`).
  *
- * @param text with line feeds
+ * @param text with normalized line endings
  * @param file for messages
- * @param properties of the JVM, for `${name}` in values
- * @returns undefined when a mistake has ended it, which is reported
+ * @param properties JVM properties, for `${name}` in values
+ * @returns undefined after a syntax error, which is reported
  */
 export function readJaas(
   text: string,
@@ -98,8 +98,12 @@ class JaasReader {
     return value.replace(/\$\{([^{}]+)\}/g, (_all, name: string) => {
       const found = name === '/' ? '/' : this.#properties.get(name);
       if (found === undefined) {
-        const advice = `write the value itself, or set -D${name}=...`;
-        this.#findings.error(this.#place, `a value names the property ${name}`, advice);
+        const advice = `use a literal value, or set -D${name}=...`;
+        this.#findings.error(
+          this.#place,
+          `a value refers to the undefined property ${name}`,
+          advice,
+        );
       }
       return found ?? '';
     });
@@ -134,7 +138,7 @@ class JaasReader {
   /** A word may be a password, so it is not shown. */
   #fail(expected: string, { kind, text, line }: JaasToken): never {
     const found = kind === 'word' ? 'another word' : kind === 'end' ? text : `"${text}"`;
-    const what = `${expected} should stand here, not ${found}`;
+    const what = `expected ${expected}, found ${found}`;
     this.#findings.error({ file: this.#file, line, column: 1 }, what, ADVICE);
     throw new Stop();
   }

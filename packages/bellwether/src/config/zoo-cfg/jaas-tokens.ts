@@ -1,5 +1,8 @@
 export interface JaasToken {
-  /** word: also a text in quotes, without them. sign: one of `{ } = ;`, or what does not belong here. */
+  /**
+   * word: includes quoted strings, without their quotes. sign: one of `{ } = ;`, or an invalid
+   * character.
+   */
   readonly kind: 'word' | 'sign' | 'end';
   readonly text: string;
   /** From 1. */
@@ -7,8 +10,8 @@ export interface JaasToken {
 }
 
 /**
- * What Java's login configuration is made of, as its StreamTokenizer is set up: one slash is enough for
- * a comment, and a text in quotes ends with its line at the latest.
+ * Mirrors the StreamTokenizer of Java's JAAS parser: one slash starts a comment, and a quoted
+ * string ends at the end of its line at the latest.
  */
 const TOKEN =
   /\/\*[^]*?(?:\*\/|$)|\/.*|"((?:\\[^]|[^"\\\r\n])*)"?|([\w$.*\u00A0-\uFFFF-]+)|[^\0-\x20]/g;

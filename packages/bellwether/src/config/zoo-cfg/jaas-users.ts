@@ -1,7 +1,7 @@
 import type { Findings, Place } from '../findings.ts';
 import { type JaasModule, readJaas } from './jaas-file.ts';
 
-/** What ZooKeeper's server looks for, unless `zookeeper.sasl.serverconfig` names another one. */
+/** ZooKeeper's default section; `zookeeper.sasl.serverconfig` overrides it. */
 const SERVER_SECTION = 'Server';
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 const USER_OPTION = 'user_';
@@ -9,16 +9,16 @@ const USER_OPTION = 'user_';
 export interface JaasOptions {
   /** ZooKeeper's `zookeeper.sasl.serverconfig`. */
   readonly section?: string | undefined;
-  /** The JVM's, by name. */
+  /** JVM properties. */
   readonly properties?: ReadonlyMap<string, string> | undefined;
 }
 
 /**
- * Those who can prove themselves to the server by SASL DIGEST-MD5, as a JAAS file has them.
+ * Reads the SASL DIGEST-MD5 users from a JAAS file.
  *
- * @param text with line feeds
+ * @param text with normalized line endings
  * @param file for messages
- * @returns passwords by name
+ * @returns passwords by user name
  */
 export function readJaasUsers(
   text: string,
@@ -34,7 +34,7 @@ export function readJaasUsers(
     findings.error({ file, line: 1, column: 1 }, `there is no section ${name}`, advice);
   }
   if (second !== undefined) {
-    findings.error(second.place, `there are two sections ${name}`, 'join them, or remove one');
+    findings.error(second.place, `there are two sections ${name}`, 'merge them, or remove one');
   }
   return new Map(section?.modules.flatMap((module) => usersOf(module, findings)));
 }
@@ -49,17 +49,17 @@ function usersOf(module: JaasModule, findings: Findings): readonly (readonly [st
     .filter(([option]) => option.startsWith(USER_OPTION))
     .map(([option, password]) => [option.slice(USER_OPTION.length), password] as const);
   if (users.length === 0) {
-    findings.warn(place, 'no user is named', `write ${USER_OPTION}NAME="PASSWORD" for each`);
+    findings.warn(place, 'no users are defined', `add ${USER_OPTION}NAME="PASSWORD" for each`);
   }
   return users;
 }
 
 function refuse(className: string, place: Place, findings: Findings): void {
   if (className.endsWith('Krb5LoginModule')) {
-    const advice = `let clients prove themselves by TLS certificates (x509) or by DIGEST-MD5 (${DIGEST_MODULE})`;
+    const advice = `authenticate clients with TLS certificates (x509) or DIGEST-MD5 (${DIGEST_MODULE})`;
     findings.error(place, 'Kerberos is not supported', advice);
     return;
   }
-  const advice = `only ${DIGEST_MODULE} is known here`;
-  findings.error(place, `${className} is a class of Java`, advice);
+  const advice = `only ${DIGEST_MODULE} is supported`;
+  findings.error(place, `${className} is an unsupported Java class`, advice);
 }

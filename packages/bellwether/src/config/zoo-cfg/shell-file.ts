@@ -7,9 +7,11 @@ export interface Assignment {
 }
 
 export interface ShellFile {
-  /** In their order; a later one of the same name replaces the earlier. */
+  /** In file order; a later assignment to the same name overrides an earlier one. */
   readonly assignments: readonly Assignment[];
-  /** What only a shell could tell: conditions, loops, answers of programs. */
+  /**
+   * Assignments that only a shell could evaluate: in conditions or loops, or from command output.
+   */
   readonly unread: readonly Pick<Assignment, 'name' | 'line'>[];
 }
 
@@ -18,7 +20,7 @@ interface Statement {
   readonly line: number;
 }
 
-/** Blanks, a comment, a word with all its quotes, or a character that ends a word. */
+/** Matches white space, a comment, a word including its quotes, or a character that ends a word. */
 const TOKEN =
   /(?:[ \t\r]|\\\n)+|#.*|((?:'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]|[^\s'"\\;&|<>()])+)|[^]/g;
 const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=([^]*)$/;
@@ -26,9 +28,9 @@ const OPENING = /^(?:if|for|while|until|case|\{)$/;
 const CLOSING = /^(?:fi|done|esac|\})$/;
 
 /**
- * Takes plain assignments and exports out of a shell file, and runs nothing.
+ * Extracts plain assignments and exports from a shell script without running it.
  *
- * @param known variables that the file may use
+ * @param known variables that the script may use
  */
 export function readShellFile(text: string, known: ReadonlyMap<string, string>): ShellFile {
   const variables = new Map(known);
@@ -60,7 +62,7 @@ function* statementsOf(text: string): Generator<Statement> {
   let start = 1;
   let line = 1;
   for (const [token, word] of text.matchAll(TOKEN)) {
-    // What another program gets or answers is a word that no assignment looks like.
+    // Pipes, redirections and subshells become words that are not assignments.
     if (word !== undefined || /^[&|<>()'"]$/.test(token)) {
       if (words.length === 0) start = line;
       words.push(token);
@@ -75,7 +77,7 @@ function* statementsOf(text: string): Generator<Statement> {
 
 const PIECE = /'([^']*)'|"((?:\\[^]|[^"\\])*)"|((?:\\[^]|[^\\'"])+)/g;
 
-/** What a shell would make of a word; undefined when it takes a shell to know. */
+/** Expands a word as a shell would; undefined if that needs a real shell. */
 function valueOf(raw: string, variables: ReadonlyMap<string, string>): string | undefined {
   const pieces = Array.from(raw.matchAll(PIECE), ([, single, double, bare]) => {
     if (single !== undefined) return single;
@@ -85,7 +87,7 @@ function valueOf(raw: string, variables: ReadonlyMap<string, string>): string | 
   return pieces.includes(undefined) ? undefined : pieces.join('');
 }
 
-/** @param escapable what a backslash in front of it protects, and vanishes */
+/** @param escapable the characters that a backslash escapes */
 function expanded(
   text: string,
   escapable: RegExp,

@@ -1,54 +1,53 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { suggestion } from '@bellwether/basics';
-import { isHost, PORT_MAX } from '../../common/addresses.ts';
+import { isHost, type ListenConfig, PORT_MAX } from '../../common/addresses.ts';
 import type { MemberConfig, PeerListenConfig } from '../../node/node-config.ts';
 import { FOUR_LETTER_WORDS } from '../../zookeeper/reports/four-letter-words.ts';
-import type { ServerConfig, SessionConfig } from '../../zookeeper/server-config.ts';
+import {
+  type AuditConfig,
+  READ_GUARANTEES,
+  type ServerConfig,
+  type SessionConfig,
+} from '../../zookeeper/server-config.ts';
 import { readZooBackups } from '../backup-settings.ts';
 import { checkMembers, checkPortsDiffer, checkSession, type Placed } from '../checks.ts';
 import { completeConfig } from '../complete-config.ts';
-import { FOUR_LETTER_WORDS_DEFAULT } from '../defaults.ts';
+import { AUDIT_DEFAULT, FOUR_LETTER_WORDS_DEFAULT } from '../defaults.ts';
 import { readZooDigest } from '../digest-settings.ts';
 import type { Findings } from '../findings.ts';
 import { resolveWords, withReadOnlyWord } from '../four-letter-words.ts';
 import { readProperties } from '../properties.ts';
 import { readZooRetention } from '../retention.ts';
 import { readZooScrub } from '../scrub.ts';
-import { pathSlip } from '../slips.ts';
+import { pathAdvice } from '../common-errors.ts';
 import { SPREAD_MODES } from '../value-rules.ts';
 import { readZooZone } from '../zone-settings.ts';
-import { readZooAudit } from './zoo-audit.ts';
-import { addDynamicConfig } from './zoo-dynamic.ts';
+import { addDynamicConfig, nodeIdIn, readZooMembers, type ZooMember } from './zoo-members.ts';
 import { readZooGroups } from './zoo-groups.ts';
-import { readZooHealth } from './zoo-health.ts';
-import { readJavaProperties, settingsAmong } from './zoo-java.ts';
-import { reportZooKeys, reportZooSlip } from './zoo-keys.ts';
-import { readZooAdmin, readZooLimits, readZooReadOnly } from './zoo-limits.ts';
-import { nodeIdIn, readZooMembers, type ZooMember } from './zoo-members.ts';
+import { readJavaProperties, settingsAmong } from './java-flags.ts';
+import { reportZooKeys, reportZooPlaceholders } from './zoo-keys.ts';
+import { readZooAdmin, readZooLimits, readZooReadOnly, readZooTiming } from './zoo-limits.ts';
 import { readZooMetrics } from './zoo-metrics.ts';
 import { readNodeId } from './zoo-my-id.ts';
-import { readZooReads } from './zoo-reads.ts';
-import { readRequiredSchemes } from './zoo-required-schemes.ts';
-import { readZooSasl } from './zoo-sasl.ts';
+import { readRequiredSchemes, readZooSasl } from './zoo-sasl.ts';
 import { refuseMissingProtection } from './zoo-security.ts';
 import { ZooSettings } from './zoo-settings.ts';
-import { readZooTiming } from './zoo-timing.ts';
 import { readZooSecurity } from './zoo-tls.ts';
 
-/** ZooKeeper's, in ms. */
+/** ZooKeeper's default, in ms. */
 const TICK_TIME_DEFAULT = 3_000;
 const SESSION_TICKS_MIN = 2;
 const SESSION_TICKS_MAX = 20;
 const INT_MAX = 2 ** 31 - 1;
-/** Data of a ZooKeeper server lies in `version-2` beside it and is left alone. */
+/** ZooKeeper's own data is next to it in `version-2`, and is never touched. */
 const DATA_SUBDIRECTORY = 'bellwether';
 
 /**
- * Reads an existing ZooKeeper configuration (`zoo.cfg`) and the `myid` file it points to. Every key
- * has a say in `findings` unless it means the same here.
+ * Parses a ZooKeeper `zoo.cfg` and its `myid` file. Every key that does not have the same effect
+ * here is reported in `findings`.
  *
- * @returns undefined when `findings` has errors
+ * @returns undefined if `findings` has errors
  */
 export function readZooConfig(
   text: string,
@@ -60,7 +59,7 @@ export function readZooConfig(
   settings.add(readProperties(text, file, findings));
   addDynamicConfig(settings, file, findings);
   const all = settings.properties();
-  for (const property of all) reportZooSlip(property, findings);
+  for (const property of all) reportZooPlaceholders(property, findings);
   reportZooKeys(all, findings);
   const dataDir = readDataDir(settings, findings);
   const dataLogDir = readDataLogDir(settings, findings);
@@ -97,7 +96,7 @@ export function readZooConfig(
     client: { address: client.address, port: client.port.value },
     peerListen,
     members: resolveMembers(members, nodeId.value, client.port.value),
-    // ZooKeeper's servers that are to join list the members, and themselves: they can't win an election.
+    // A joining ZooKeeper server lists the members and itself, so it cannot win an election.
     start: 'founds',
     firstElection:
       settings.choice('bellwether.firstElection', ['majority', 'all']) ??
@@ -126,7 +125,7 @@ function readOwnKeys(settings: ZooSettings, findings: Findings) {
   const zone = readZooZone(settings, findings);
   return {
     ...zone,
-    spread: settings.choice('bellwether.spread', SPREAD_MODES),
+    spread: settings.renamedChoice('bellwether.spread', SPREAD_MODES),
     retention: readZooRetention(settings),
     ...readZooBackups(settings, findings),
     selfRepair: settings.switch('bellwether.selfRepair'),
@@ -149,17 +148,17 @@ function readDataDir(settings: ZooSettings, findings: Findings): Placed<string> 
   }
   const place = property.valuePlace;
   if (findings.hasErrorAt(place)) return undefined;
-  const slip = pathSlip(property.value);
-  if (slip !== undefined) {
-    findings.error(place, `dataDir is "${property.value}"`, slip);
+  const advice = pathAdvice(property.value);
+  if (advice !== undefined) {
+    findings.error(place, `dataDir is "${property.value}"`, advice);
     return undefined;
   }
   const value = resolve(property.value);
   if (hasZooKeeperData(value)) {
     const own = join(value, DATA_SUBDIRECTORY);
-    const empty = ', and begins without znodes unless "bellwether import" has made that directory';
+    const empty = ', and starts empty unless "bellwether import" creates that directory';
     const advice = `this node keeps its own data in ${own}${existsSync(own) ? '' : empty}`;
-    findings.warn(place, `data of a ZooKeeper server in ${value} is not read`, advice);
+    findings.warn(place, `ZooKeeper data in ${value} is not read`, advice);
   }
   return { value, place };
 }
@@ -168,9 +167,9 @@ function readDataDir(settings: ZooSettings, findings: Findings): Placed<string> 
 function readDataLogDir(settings: ZooSettings, findings: Findings): string | undefined {
   const directory = settings.text('dataLogDir');
   if (directory === undefined || directory.value === '') return undefined;
-  const slip = findings.hasErrorAt(directory.place) ? undefined : pathSlip(directory.value);
-  if (slip !== undefined) {
-    findings.error(directory.place, `dataLogDir is "${directory.value}"`, slip);
+  const advice = findings.hasErrorAt(directory.place) ? undefined : pathAdvice(directory.value);
+  if (advice !== undefined) {
+    findings.error(directory.place, `dataLogDir is "${directory.value}"`, advice);
   }
   return resolve(directory.value);
 }
@@ -180,11 +179,11 @@ const subdirectoryOf = (directory: string | undefined): string | undefined =>
 
 interface ZooClient {
   readonly address: string | undefined;
-  /** undefined: clients come by TLS alone. */
+  /** undefined: clients use only TLS. */
   readonly port: Placed<number | undefined>;
 }
 
-/** From the own server line, or else from clientPort and clientPortAddress. */
+/** Taken from this node's server line, or else from clientPort and clientPortAddress. */
 function readClient(
   settings: ZooSettings,
   own: ZooMember | undefined,
@@ -201,12 +200,12 @@ function readClient(
   if (own !== undefined && ownPort !== undefined) {
     if (port !== undefined && port !== ownPort) {
       const what = `clientPort is ${port}, but this node's server line says ${ownPort}`;
-      findings.error(property?.place ?? own.place, what, 'write the same port in both places');
+      findings.error(property?.place ?? own.place, what, 'use the same port in both places');
     }
     const placed = { value: ownPort, place: own.place };
     return { address: own.clientAddress ?? address?.value, port: placed };
   }
-  // A node that doesn't know which line is its own has been told so already.
+  // If this node's own line is unknown, that error has already been reported.
   const isUnknown = own === undefined && settings.serverLines.length > 0;
   const isSecure = (own?.secureClient ?? settings.property('secureClientPort')) !== undefined;
   if (property === undefined && !isUnknown && !isSecure) {
@@ -222,7 +221,7 @@ function readPeerListen(
 ): PeerListenConfig | undefined {
   if (own === undefined) return undefined;
   const onAll = settings.switch('quorumListenOnAllIPs') === true;
-  // ZooKeeper has a server that is alone listen for no peers, so its address may be anybody's.
+  // A standalone ZooKeeper opens no peer port, so the address in its line may be unusable.
   const isAlone =
     settings.serverLines.length === 1 && settings.switch('standaloneEnabled') !== false;
   const { host, port } = own.config;
@@ -269,10 +268,10 @@ function readWords(settings: ZooSettings, findings: Findings): readonly string[]
   const words = list.value.split(',').flatMap((word) => word.trim().toLowerCase() || []);
   for (const word of words) {
     if (word === '*' || FOUR_LETTER_WORDS.includes(word)) continue;
-    const what = `there is no four-letter word "${word}"`;
+    const what = `unknown four-letter word "${word}"`;
     findings.warn(list.place, what, suggestion(word, FOUR_LETTER_WORDS));
   }
-  // Always answered, as in ZooKeeper: scripts that start and stop it depend on that.
+  // Always enabled, as in ZooKeeper, whose start and stop scripts depend on it.
   return resolveWords([...words, 'srvr']);
 }
 
@@ -283,4 +282,45 @@ function resolveMembers(
 ): readonly MemberConfig[] {
   if (members.length > 0) return members.map(({ config }) => config).sort((a, b) => a.id - b.id);
   return [{ id: nodeId, role: 'voter', host: '127.0.0.1', port: 0, clientPort }];
+}
+
+/** The file name in ZooKeeper's sample logging configuration. */
+const AUDIT_FILE = 'zookeeper_audit.log';
+
+/** The audit log goes to ZOO_LOG_DIR if that is set, and otherwise to the data directory. */
+export function readZooAudit(settings: ZooSettings, dataDir: string): AuditConfig | undefined {
+  if (settings.switch('audit.enable') !== true) return undefined;
+  const directory = process.env['ZOO_LOG_DIR'] || dataDir;
+  return { ...AUDIT_DEFAULT, file: join(directory, AUDIT_FILE) };
+}
+
+/** ZooKeeper has no such port, so its keys are our own. */
+export function readZooHealth(settings: ZooSettings, findings: Findings): ListenConfig | undefined {
+  const port = settings.whole('bellwether.healthPort', 0, PORT_MAX);
+  const address = settings.text('bellwether.healthAddress');
+  if (address !== undefined && !isHost(address.value)) {
+    const what = `bellwether.healthAddress is "${address.value}"`;
+    findings.error(address.place, what, 'it must be a host name or an IP address');
+  }
+  if (port !== undefined) return { address: address?.value, port };
+  if (address !== undefined && settings.property('bellwether.healthPort') === undefined) {
+    const what = 'bellwether.healthAddress has no effect';
+    findings.warn(address.place, what, 'add bellwether.healthPort');
+  }
+  return undefined;
+}
+
+/** ZooKeeper has no linearizable reads, so the keys are our own. */
+export function readZooReads(
+  settings: ZooSettings,
+  findings: Findings,
+): Pick<ServerConfig, 'reads' | 'linearizablePort'> {
+  const linearizablePort = settings.whole('bellwether.linearizablePort', 1, PORT_MAX);
+  const given = settings.text('bellwether.reads');
+  const reads = READ_GUARANTEES.find((known) => known === given?.value.toLowerCase());
+  if (given !== undefined && reads === undefined) {
+    const advice = `it must be one of ${READ_GUARANTEES.join(', ')}`;
+    findings.error(given.place, `bellwether.reads is "${given.value}"`, advice);
+  }
+  return { reads, linearizablePort };
 }

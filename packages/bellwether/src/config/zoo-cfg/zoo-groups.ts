@@ -10,12 +10,10 @@ const KEY = /^(?:group|weight)\.(\d+)$/;
 const WEIGHT_MAX = 1_000_000;
 
 /**
- * Reads `group.N` and `weight.N`, by which some voters count more than others. Here a majority of
- * the voters decides, whoever they are. That is said where it is something else, and refused where
- * it would bear less.
+ * Reads ZooKeeper's hierarchical quorums (`group.N`, `weight.N`). Bellwether always uses a simple
+ * majority: a difference causes a warning, or an error if fewer failures would be tolerated.
  *
- * @returns the members; one that weighs nothing is a learner, as it is in ZooKeeper but for its
- *   name
+ * @returns the members; one with weight 0 becomes a learner, which is its effect in ZooKeeper
  */
 export function readZooGroups(
   settings: ZooSettings,
@@ -52,29 +50,29 @@ function weightOf(settings: ZooSettings, id: number): number {
   return settings.whole(`weight.${serverIdOf(id)}`, 0, WEIGHT_MAX) ?? 1;
 }
 
-/** The group of each node; undefined when a line is wrong. */
+/** The group of each node; undefined if a line is invalid. */
 function readGroups(
   lines: readonly Property[],
   members: readonly ZooMember[],
   findings: Findings,
 ): ReadonlyMap<number, number> | undefined {
   const groups = new Map<number, number>();
-  let isRight = true;
+  let isValid = true;
   const refuse = (line: Property, advice: string): void => {
     findings.error(line.valuePlace, `${line.key} is "${line.value}"`, advice);
-    isRight = false;
+    isValid = false;
   };
   for (const line of lines.filter(({ key }) => key.startsWith('group'))) {
     for (const part of line.value.split(':').map((text) => text.trim())) {
       const id = nodeIdOf(Number(part));
-      if (!/^\d+$/.test(part)) refuse(line, 'write the ids of servers, with colons: 1:2:3');
+      if (!/^\d+$/.test(part)) refuse(line, 'use server ids separated by colons: 1:2:3');
       else if (!members.some(({ config }) => config.id === id)) {
         refuse(line, `there is no server.${part}`);
       } else if (groups.has(id)) refuse(line, `server ${part} is in another group already`);
       else groups.set(id, Number(KEY.exec(line.key)?.[1]));
     }
   }
-  return isRight ? groups : undefined;
+  return isValid ? groups : undefined;
 }
 
 function reportGroupless(line: Property, id: number, findings: Findings): void {
@@ -89,12 +87,12 @@ function reportOtherQuorum(
   const [group] = groupsThatCount(voters);
   if (group !== undefined) {
     const lost = voters.filter((voter) => voter.group === group).map(({ id }) => id);
-    const what = `these groups outlive the loss of the servers ${lost.join(', ')} together`;
-    const advice = `here a majority of all ${voters.length} voters decides, which does not; remove the groups if that is fine`;
+    const what = `these groups survive the loss of servers ${lost.join(', ')} together`;
+    const advice = `Bellwether needs a majority of all ${voters.length} voters, which does not; remove the groups to accept that`;
     return findings.error(line.place, what, advice);
   }
-  const borne = Math.ceil(voters.length / 2) - 1;
-  const advice = `it goes on after any ${borne} of them failed`;
+  const tolerated = Math.ceil(voters.length / 2) - 1;
+  const advice = `the cluster tolerates the failure of any ${tolerated} of them`;
   const what = `groups and weights are not used: a majority of the ${voters.length} voters decides`;
   findings.warn(line.place, what, advice);
 }

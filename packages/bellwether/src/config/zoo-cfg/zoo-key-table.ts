@@ -33,9 +33,9 @@ export const USED: readonly string[] = [
   'quorumListenOnAllIPs',
   'reconfigEnabled',
   'dynamicConfigFile',
-  // ZooKeeper writes it into that file.
+  // ZooKeeper writes this key into the dynamic configuration file.
   'version',
-  // Ours: ZooKeeper passes over them, so that one file does for both.
+  // Bellwether's own keys. ZooKeeper ignores them, so one file works for both.
   'bellwether.backups.directory',
   'bellwether.backups.everyMs',
   'bellwether.backups.keep',
@@ -58,11 +58,14 @@ export const USED: readonly string[] = [
   'bellwether.zone',
 ];
 
-/** Keys that nobody misses, by what takes their place. One that ends with a dot or an underscore stands for a family. */
-export const NEEDLESS: readonly string[] = [
-  // Values are written when somebody asks for them.
+/**
+ * Keys that Bellwether does not need, grouped by the reason. A trailing dot or underscore marks a
+ * prefix.
+ */
+export const UNNEEDED: readonly string[] = [
+  // Metrics are rendered on request.
   'metricsProvider.',
-  // Snapshots and the log are looked after by themselves.
+  // Snapshots and log files are managed automatically.
   'autopurge.',
   'snapCount',
   'snapSizeLimitInKb',
@@ -77,7 +80,7 @@ export const NEEDLESS: readonly string[] = [
   'digest.enabled',
   'serializeLastProcessedZxid.enabled',
   'closeSessionTxn.enabled',
-  // Followers catch up at their own pace, and failures are found by heartbeats.
+  // Followers catch up at their own pace, and heartbeats detect failures.
   'initLimit',
   'connectToLearnerMasterLimit',
   'cnxTimeout',
@@ -92,13 +95,13 @@ export const NEEDLESS: readonly string[] = [
   'observerMaster.',
   'observerMasterPort',
   'tcpKeepAlive',
-  // There is one election, and it needs no port.
+  // There is one election algorithm, and it needs no port.
   'electionAlg',
   'electionPortBindRetry',
   'fastleader.',
   'peerType',
   'multiAddress.',
-  // Queues, buffers and threads have limits of their own.
+  // Queues, buffers and threads have their own limits.
   'connection_throttle_',
   'request_throttle_',
   'request_throttler.',
@@ -127,7 +130,7 @@ export const NEEDLESS: readonly string[] = [
   'sessionTrackerType',
   'disableAutoWatchReset',
   'request.timeout',
-  // Nothing has to be switched on for them, or there is nothing to switch.
+  // These features are always on, or do not exist.
   'extendedTypesEnabled',
   'emulate353TTLNodes',
   'localSessionsEnabled',
@@ -141,26 +144,26 @@ export const NEEDLESS: readonly string[] = [
   'enableEagerACLCheck',
 ];
 
-interface Missed {
+interface Unsupported {
   readonly instead: string;
-  /** Values that ask for what there is anyway. */
+  /** True for values that ask for what Bellwether does anyway. */
   readonly isMet?: (value: string) => boolean;
 }
 
 const isOn = (value: string): boolean => !isOff(value);
-const NO_METRICS = 'metrics are told by mntr, and to Prometheus by its own provider';
+const NO_METRICS = 'metrics are available from mntr and the Prometheus provider';
 
-/** Keys whose effect will be missed by whoever wrote them, and what happens instead. */
-export const MISSED: Readonly<Record<string, Missed>> = {
+/** Unsupported keys that would change behaviour, and what happens instead. */
+export const UNSUPPORTED: Readonly<Record<string, Unsupported>> = {
   leaderServes: { instead: 'the leader serves clients too', isMet: isOn },
   forceSync: { instead: 'every write is flushed before it is acknowledged', isMet: isOn },
   skipACL: { instead: 'access control lists are always checked', isMet: isOff },
   'audit.impl.class': {
-    instead: 'the audit log is written to a file, in ZooKeeper’s form',
+    instead: 'the audit log is written to a file, in ZooKeeper’s format',
     isMet: (value) => /\.(Slf4j|Log4j)AuditLogger$/.test(value),
   },
-  'db.autocreate': { instead: 'an empty dataDir is that of a new node', isMet: isOn },
-  'datadir.autocreate': { instead: 'a missing dataDir is made', isMet: isOn },
+  'db.autocreate': { instead: 'a node with an empty dataDir starts as a new node', isMet: isOn },
+  'datadir.autocreate': { instead: 'a missing dataDir is created', isMet: isOn },
   oraclePath: { instead: 'a majority of the voters decides' },
   'metricsProvider.className': {
     instead: NO_METRICS,
@@ -178,21 +181,21 @@ export function isGroupKey(key: string): boolean {
   return /^(group|weight)\.\d+$/.test(key);
 }
 
-/** The one of `names` that is this key, or the family that it belongs to. */
+/** The entry of `names` that equals `key` or is a prefix of it. */
 export function familyOf(key: string, names: readonly string[]): string | undefined {
   return names.find((name) => name === key || (isFamily(name) && key.startsWith(name)));
 }
 
-/** Whether a property of ZooKeeper's JVM has a say here: it counts as if the `zoo.cfg` had it. */
-export function isMeantFor(key: string): boolean {
+/** True if a JVM property is treated like the same key in `zoo.cfg`. */
+export function isSupportedProperty(key: string): boolean {
   return USED.includes(key) || hasEffect(key);
 }
 
 const isFamily = (name: string): boolean => /[._]$/.test(name);
 
-const ALL = [...USED, ...NEEDLESS, ...Object.keys(MISSED), ...Object.keys(SECURITY_KEYS)];
+const ALL = [...USED, ...UNNEEDED, ...Object.keys(UNSUPPORTED), ...Object.keys(SECURITY_KEYS)];
 
-/** All that can be written and meant, one of each family that people know. */
+/** Candidates for "did you mean": all full keys, and common examples of the prefixes. */
 export const ZOO_KEYS: readonly string[] = [
   ...ALL.filter((key) => !isFamily(key)),
   'server.1',
@@ -203,10 +206,10 @@ export const ZOO_KEYS: readonly string[] = [
 ];
 
 /**
- * The key that is meant by one in another case, or with the name that it has as a property of Java. What is
- * known already, or not known at all, stays as it is.
+ * Corrects a key's capitalization, and strips the system property prefix. Other keys are returned
+ * unchanged.
  */
-export function meantKey(key: string): string {
+export function canonicalKey(key: string): string {
   if (familyOf(key, ALL) !== undefined) return key;
   const name = key.replace(/^zookeeper\./i, '');
   if (NUMBERED.test(name)) return name.toLowerCase();

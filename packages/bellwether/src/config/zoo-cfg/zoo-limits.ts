@@ -4,17 +4,17 @@ import {
   isHost,
   PORT_MAX,
 } from '../../common/addresses.ts';
-import type { AdminConfig } from '../../node/node-config.ts';
+import type { AdminConfig, TimingConfig } from '../../node/node-config.ts';
 import { SERVER_LIMITS } from '../../zookeeper/limits.ts';
 import type { LimitsConfig } from '../../zookeeper/server-config.ts';
-import { ADMIN_ADDRESS_DEFAULT, LIMITS_DEFAULT } from '../defaults.ts';
+import { ADMIN_ADDRESS_DEFAULT, LIMITS_DEFAULT, TIMING_DEFAULT } from '../defaults.ts';
 import type { Findings } from '../findings.ts';
 import { CONTAINER_CHECK_MS_MIN, isAdminPath } from '../value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 const INT_MAX = 2 ** 31 - 1;
 
-/** Limits of a `zoo.cfg`. Where ZooKeeper's 0 or -1 means "no limit", ours holds. */
+/** Reads the limits. Where ZooKeeper's 0 or -1 means "no limit", Bellwether's default applies. */
 export function readZooLimits(settings: ZooSettings): LimitsConfig {
   return {
     ...LIMITS_DEFAULT,
@@ -35,7 +35,7 @@ export function readZooLimits(settings: ZooSettings): LimitsConfig {
   };
 }
 
-/** More than one connection may have, or a single one would stop all. */
+/** Must exceed the per-connection limit, or one connection could block all others. */
 function readOutstandingMax(settings: ZooSettings): number {
   const wanted = settings.whole('globalOutstandingLimit', 1, INT_MAX);
   if (wanted === undefined) return LIMITS_DEFAULT.outstandingMax;
@@ -47,8 +47,8 @@ export function readZooReadOnly(settings: ZooSettings): 'refused' | 'served' {
 }
 
 /**
- * ZooKeeper has its admin server unless it is switched off. It tells everybody much, so here it has
- * to be asked for: by its switch, or by its port.
+ * ZooKeeper starts its admin server by default. Its reports need no login, so here it must be
+ * enabled explicitly, by its switch or its port.
  */
 export function readZooAdmin(settings: ZooSettings, findings: Findings): AdminConfig | undefined {
   const port = settings.whole('admin.serverPort', 0, PORT_MAX);
@@ -88,4 +88,30 @@ function readAdminNames(settings: ZooSettings, findings: Findings): readonly str
     findings.error(text.place, `admin.names is "${text.value}"`, advice);
   }
   return names;
+}
+
+/**
+ * tickTime x syncLimit in ZooKeeper's sample file: the time after which a follower abandons a
+ * silent leader.
+ */
+const CUSTOMARY_MS = 2_000 * 5;
+const FACTOR_MAX = 20;
+
+/**
+ * ZooKeeper abandons a silent leader after `syncLimit` x `tickTime`. Bellwether's timeout is
+ * adaptive, so only its upper bound and the election timeout are scaled, by the ratio to the
+ * customary value. Shorter times have no effect.
+ *
+ * @param tickTimeMs ZooKeeper's tickTime, unrelated to Bellwether's tick
+ */
+export function readZooTiming(settings: ZooSettings, tickTimeMs: number): TimingConfig {
+  const limit = settings.whole('syncLimit', 1, INT_MAX);
+  if (limit === undefined) return TIMING_DEFAULT;
+  const factor = Math.min(FACTOR_MAX, Math.max(1, (limit * tickTimeMs) / CUSTOMARY_MS));
+  const { silenceMsMax, electionTicksMin } = TIMING_DEFAULT;
+  return {
+    ...TIMING_DEFAULT,
+    silenceMsMax: Math.round(silenceMsMax * factor),
+    electionTicksMin: Math.round(electionTicksMin * factor),
+  };
 }

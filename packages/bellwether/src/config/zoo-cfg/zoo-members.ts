@@ -4,9 +4,14 @@ import { nodeIdOf } from '../../common/server-id.ts';
 import { readZooServer, type ZooServer } from '../../common/server-line.ts';
 import type { MemberConfig } from '../../node/node-config.ts';
 import type { Findings, Place } from '../findings.ts';
-import type { Property } from '../properties.ts';
+import { type Property, readProperties } from '../properties.ts';
 import { NODE_ID_MAX } from '../value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { describeFileError } from '../../common/file-errors.ts';
+import { readSettingsFile } from '../../common/settings-file.ts';
+import { pathAdvice, templateIn } from '../common-errors.ts';
 
 export interface ZooMember {
   readonly config: MemberConfig;
@@ -15,14 +20,12 @@ export interface ZooMember {
   readonly place: Place;
 }
 
-/**
- * The `server.N` lines, in the order of the file; those with mistakes are reported and left out.
- */
+/** The `server.N` lines in file order. Invalid ones are reported and skipped. */
 export function readZooMembers(settings: ZooSettings, findings: Findings): ZooMember[] {
   return settings.serverLines.flatMap((line) => readMember(line, findings) ?? []);
 }
 
-/** The node that a key `server.N` is about. */
+/** The node id in a `server.N` key. */
 export function nodeIdIn(serverKey: string): NodeId {
   return nodeIdOf(Number(serverKey.slice('server.'.length)));
 }
@@ -31,7 +34,7 @@ function readMember(line: Property, findings: Findings): ZooMember | undefined {
   const id = nodeIdIn(line.key);
   if (id > NODE_ID_MAX) {
     const advice = `ids are whole numbers from 0 to ${NODE_ID_MAX}`;
-    findings.error(line.place, `"${line.key}" has no possible id`, advice);
+    findings.error(line.place, `"${line.key}" has an invalid id`, advice);
     return undefined;
   }
   const server = readZooServer(line.value);
@@ -49,4 +52,29 @@ function reportOtherAddresses(line: Property, server: ZooServer, findings: Findi
   if (server.otherAddresses.length === 0) return;
   const advice = `only the first is used, ${server.host} port ${server.port}`;
   findings.warn(line.valuePlace, `${line.key} has several addresses`, advice);
+}
+
+/**
+ * Adds the `dynamicConfigFile`, where ZooKeeper keeps the `server.N` lines when reconfig is used.
+ */
+export function addDynamicConfig(settings: ZooSettings, file: string, findings: Findings): void {
+  const property = settings.property('dynamicConfigFile');
+  if (property === undefined || templateIn(property.value) !== undefined) return;
+  const { value, valuePlace } = property;
+  const advice = pathAdvice(value);
+  if (advice !== undefined) {
+    return findings.error(valuePlace, `dynamicConfigFile is "${value}"`, advice);
+  }
+  // Relative to the working directory, as in ZooKeeper, or else to the zoo.cfg.
+  const path = existsSync(value) ? resolve(value) : resolve(dirname(file), value);
+  try {
+    settings.add(readProperties(readSettingsFile(path), path, findings));
+    if (settings.serverLines.length > 0) return;
+    // Otherwise a node that lost this file's contents would start as a standalone cluster.
+    const advice = 'add the server lines there, or remove this key if the server is standalone';
+    findings.error(valuePlace, `there are no server lines in ${path}`, advice);
+  } catch (error) {
+    const what = `dynamicConfigFile cannot be read (${describeFileError(error)})`;
+    findings.error(valuePlace, what, 'correct the path, or write the server lines here');
+  }
 }

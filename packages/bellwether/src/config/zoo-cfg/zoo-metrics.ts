@@ -7,14 +7,16 @@ import { METRICS_PREFIX, PREFIX_ERROR } from '../value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 const PROVIDER = /\.PrometheusMetricsProvider$/;
-const IN_CLEAR = 'metrics are told by HTTP only';
+const HTTP_ONLY = 'metrics are served only over HTTP';
 
-/** Keys with a meaning here that depends on their value, or on others: `readZooMetrics` says what there is to say. */
+/**
+ * Keys that `readZooMetrics` reports itself, because their effect depends on values or other keys.
+ */
 export const isOfPrometheus = ({ key, value }: Pick<Property, 'key' | 'value'>): boolean =>
   key === 'metricsProvider.httpsPort' ||
   (key === 'metricsProvider.className' && PROVIDER.test(value));
 
-/** ZooKeeper opens the port when its provider for Prometheus is named. */
+/** As in ZooKeeper, the port is opened if the Prometheus provider is configured. */
 export function readZooMetrics(
   settings: ZooSettings,
   findings: Findings,
@@ -33,17 +35,17 @@ export function readZooMetrics(
     const what = `metricsProvider.prefix is "${prefix.value}"`;
     findings.error(prefix.place, what, `it must be ${PREFIX_ERROR}`);
   }
-  const isProcessTold = settings.switch('metricsProvider.exportJvmInfo') !== false;
+  const exportsProcess = settings.switch('metricsProvider.exportJvmInfo') !== false;
   return {
     ...METRICS_DEFAULT,
     address: address?.value,
     port: port ?? METRICS_DEFAULT.port,
     prefix: prefix?.value ?? METRICS_DEFAULT.prefix,
-    process: isProcessTold ? 'included' : 'excluded',
+    process: exportsProcess ? 'included' : 'excluded',
   };
 }
 
-/** Whoever wants them by TLS alone must not get a port in clear without a word. */
+/** A user who asks for HTTPS only must not silently get a plaintext port. */
 function reportSecurePort(
   settings: ZooSettings,
   findings: Findings,
@@ -53,6 +55,6 @@ function reportSecurePort(
   if (secure === undefined) return;
   const what = `metricsProvider.httpsPort is ${secure.value}`;
   if (port === undefined) {
-    findings.error(secure.place, what, `${IN_CLEAR}: set metricsProvider.httpPort instead`);
-  } else findings.warn(secure.place, what, `${IN_CLEAR}, on metricsProvider.httpPort`);
+    findings.error(secure.place, what, `${HTTP_ONLY}: set metricsProvider.httpPort instead`);
+  } else findings.warn(secure.place, what, `${HTTP_ONLY}, on metricsProvider.httpPort`);
 }

@@ -11,10 +11,7 @@ import type { ZooSettings } from './zoo-settings.ts';
 /** The id of a server that has no `server.N` lines and no myid. */
 const STANDALONE_ID: NodeId = 1;
 
-/**
- * Which of the members this node is: the file `myid` in `dataDir` says so, unless it is the only
- * one.
- */
+/** Reads this node's id from `myid` in `dataDir`. A standalone server does not need the file. */
 export function readNodeId(
   dataDir: Placed<string> | undefined,
   members: readonly ZooMember[],
@@ -29,12 +26,12 @@ export function readNodeId(
   if (text !== undefined) return idIn(text, file, findings);
   if (lines === 0) return { value: STANDALONE_ID, place: settings.filePlace };
   const ids = members.map((member) => serverIdOf(member.config.id)).join(', ');
-  const advice = `write this node's id into it (one of ${ids})`;
-  findings.error(dataDir.place, `there is no file ${file}`, advice);
+  const advice = `create it with this node's id (one of ${ids})`;
+  findings.error(dataDir.place, `${file} does not exist`, advice);
   return undefined;
 }
 
-/** ZooKeeper runs a server that is listed alone whatever its myid says, and without one. */
+/** ZooKeeper runs the only listed server whatever its myid says, or without one. */
 function idOfOnlyServer(
   text: string | undefined,
   file: string,
@@ -45,7 +42,7 @@ function idOfOnlyServer(
   const { config, place } = only;
   const id = serverIdOf(config.id);
   if (text !== undefined && text !== String(id)) {
-    const advice = `the only server line says ${id}, which holds`;
+    const advice = `the id ${id} of the only server line is used instead`;
     findings.warn({ file, line: 1, column: 1 }, `this node's id is "${text.slice(0, 40)}"`, advice);
   }
   return { value: config.id, place };
@@ -55,8 +52,8 @@ function idIn(text: string, file: string, findings: Findings): Placed<NodeId> | 
   const place: Place = { file, line: 1, column: 1 };
   const id = Number(text);
   if (/^\d+$/.test(text) && id <= NODE_ID_MAX) return { value: nodeIdOf(id), place };
-  const advice = `it must hold a whole number from 0 to ${NODE_ID_MAX} and nothing else`;
-  findings.error(place, `"${text.slice(0, 40)}" is not a node's id`, advice);
+  const advice = `it must contain a whole number from 0 to ${NODE_ID_MAX} and nothing else`;
+  findings.error(place, `"${text.slice(0, 40)}" is not a valid node id`, advice);
   return undefined;
 }
 

@@ -5,12 +5,12 @@ import type { Property } from '../properties.ts';
 import { readJaasUsers } from './jaas-users.ts';
 import { jaasFileIn } from './java-flags.ts';
 import type { ZooSettings } from './zoo-settings.ts';
+import { AUTH_SCHEMES } from '../value-rules.ts';
 
-/** The users of SASL, and the super users among them. */
 export interface ZooSasl {
   readonly users: ReadonlyMap<string, string>;
   readonly superUsers: readonly string[];
-  /** Whether somebody who fails may go on as nobody. */
+  /** `goOn` lets a client continue unauthenticated after a failed login. */
   readonly onFailure: 'end' | 'goOn';
 }
 
@@ -18,9 +18,9 @@ const PROVIDER = /\.SASLAuthenticationProvider$/;
 const SUPER = 'super';
 
 /**
- * SASL as ZooKeeper has it: the users stand in the JAAS file that a property of Java names.
+ * Reads SASL settings as ZooKeeper does: a JVM property names the JAAS file with the users.
  *
- * @param java properties that ZooKeeper's scripts would give to its JVM
+ * @param java the JVM properties that ZooKeeper's scripts would set
  */
 export function readZooSasl(
   settings: ZooSettings,
@@ -48,7 +48,7 @@ function readUsers(
     const provider = settings.properties().find(({ value }) => PROVIDER.test(value));
     if (provider !== undefined) {
       const advice =
-        'name their JAAS file: SERVER_JVMFLAGS="-Djava.security.auth.login.config=..."';
+        'specify the JAAS file: SERVER_JVMFLAGS="-Djava.security.auth.login.config=..."';
       findings.warn(provider.place, 'SASL has no users', advice);
     }
     return new Map();
@@ -59,7 +59,28 @@ function readUsers(
     return readJaasUsers(readSettingsFile(file), file, findings, { section, properties });
   } catch (error) {
     const place = { file, line: 1, column: 1 };
-    findings.error(place, 'the JAAS file can’t be read', describeFileError(error));
+    findings.error(place, 'cannot read the JAAS file', describeFileError(error));
     return new Map();
   }
+}
+
+/** The schemes with which clients must authenticate (`enforce.auth.*`); undefined if none. */
+export function readRequiredSchemes(
+  settings: ZooSettings,
+  findings: Findings,
+): readonly string[] | undefined {
+  const needsSasl = settings.switch('sessionRequireClientSASLAuth') === true;
+  if (settings.switch('enforce.auth.enabled') !== true) return needsSasl ? ['sasl'] : undefined;
+  const list = settings.text('enforce.auth.schemes');
+  const schemes = (list?.value ?? '').split(',').flatMap((scheme) => scheme.trim() || []);
+  const place = list?.place ?? settings.property('enforce.auth.enabled')?.place;
+  const known: readonly string[] = AUTH_SCHEMES;
+  const unknown = schemes.find((scheme) => !known.includes(scheme));
+  if (place === undefined || (schemes.length > 0 && unknown === undefined)) return schemes;
+  const what =
+    unknown === undefined
+      ? 'enforce.auth.schemes is missing'
+      : `"${unknown}" is not a supported scheme`;
+  findings.error(place, what, `list those that clients may use: ${known.join(', ')}`);
+  return undefined;
 }

@@ -1,23 +1,24 @@
 /*
- * Every key of ZooKeeper's that has to do with who may do what, and with who can listen to it. docs/reference/configuration.md has
- * the same table, with reasons. What asks for protection that is not there is refused, never dropped.
+ * All of ZooKeeper's keys for authentication, authorization and encryption.
+ * docs/reference/configuration.md has the same table, with reasons. A key that asks for unsupported
+ * protection is an error, and is never ignored.
  */
 import { isOff } from '../booleans.ts';
 import type { Findings } from '../findings.ts';
 import type { Property } from '../properties.ts';
 
-/** What can be asked for and is not there. */
+/** The unsupported kinds of protection. */
 const BETWEEN_NODES = 'SASL between nodes without TLS';
-type Missing = typeof BETWEEN_NODES | 'classes of Java that tell who a client is';
+type Missing = typeof BETWEEN_NODES | 'custom Java authentication classes';
 
 /**
- * - works: it does here what it does there.
- * - no effect: nothing is less protected without it.
- * - anything else: the missing protection; a file that switches the key on is refused.
+ * - works: the key has the same effect as in ZooKeeper.
+ * - no effect: ignoring it does not weaken security.
+ * - anything else: the unsupported protection; enabling the key is an error.
  */
 export type SecurityVerdict = 'works' | 'no effect' | Missing;
 
-/** A key that ends with a dot stands for all that begin with it. */
+/** A trailing dot marks a prefix. */
 export const SECURITY_KEYS: Readonly<Record<string, SecurityVerdict>> = {
   '4lw.commands.whitelist': 'works',
   'admin.enableServer': 'works',
@@ -65,10 +66,10 @@ export const SECURITY_KEYS: Readonly<Record<string, SecurityVerdict>> = {
   'quorum.auth.enableSasl': 'SASL between nodes without TLS',
   'quorum.auth.learnerRequireSasl': 'SASL between nodes without TLS',
   'quorum.auth.serverRequireSasl': 'SASL between nodes without TLS',
-  'authProvider.': 'classes of Java that tell who a client is',
-  'ssl.authProvider': 'classes of Java that tell who a client is',
-  'ssl.context.supplier.class': 'classes of Java that tell who a client is',
-  'ssl.quorum.context.supplier.class': 'classes of Java that tell who a client is',
+  'authProvider.': 'custom Java authentication classes',
+  'ssl.authProvider': 'custom Java authentication classes',
+  'ssl.context.supplier.class': 'custom Java authentication classes',
+  'ssl.quorum.context.supplier.class': 'custom Java authentication classes',
 
   'client.certReload': 'no effect',
   'client.secure': 'no effect',
@@ -88,17 +89,17 @@ export const SECURITY_KEYS: Readonly<Record<string, SecurityVerdict>> = {
   sslQuorumReloadCertFiles: 'no effect',
 };
 
-/** Whether a key changes something here, or is refused. */
+/** True if a key takes effect or is rejected. */
 export function hasEffect(key: string): boolean {
   const verdict = SECURITY_KEYS[securityKeyOf(key) ?? ''];
   return verdict !== undefined && verdict !== 'no effect';
 }
 
-/** ZooKeeper's own classes: each is there without being named. */
+/** ZooKeeper's own providers, which are all built in. */
 const PROVIDER_CLASS =
   /^(org\.apache\.zookeeper\.server\.auth\.(Digest|IP|SASL|X509)AuthenticationProvider|x509)$/;
 
-/** The longest that fits stands for a key. */
+/** An exact match, or else the longest prefix. */
 function securityKeyOf(key: string): string | undefined {
   if (Object.hasOwn(SECURITY_KEYS, key)) return key;
   return Object.keys(SECURITY_KEYS)
@@ -106,7 +107,7 @@ function securityKeyOf(key: string): string | undefined {
     .sort((a, b) => b.length - a.length)[0];
 }
 
-/** What becomes of a key; undefined when it has nothing to do with security. */
+/** The verdict on a key; undefined if it is unrelated to security. */
 export function securityVerdictOn({ key, value }: Property): SecurityVerdict | undefined {
   const known = securityKeyOf(key);
   const isProvider = known === 'authProvider.' || known === 'ssl.authProvider';
@@ -115,12 +116,12 @@ export function securityVerdictOn({ key, value }: Property): SecurityVerdict | u
 }
 
 const ADVICE =
-  'sslQuorum=true has the nodes prove who they are; remove the rest only if the cluster may go without';
+  'sslQuorum=true authenticates the nodes; remove the other keys only if the cluster is safe without them';
 
 /**
- * One mistake that names all protection that is asked for and missing.
+ * Reports all unsupported protection in one error.
  *
- * @param hasPeerTls whether nodes show each other certificates: that protects as well as SASL
+ * @param hasPeerTls whether peers use mutual TLS, which protects as well as SASL
  */
 export function refuseMissingProtection(
   properties: readonly Property[],
@@ -139,5 +140,5 @@ export function refuseMissingProtection(
   if (first === undefined) return;
   const missing = [...asked].map(([what, keys]) => `${what} (${keys.join(', ')})`).join('; ');
   const advice = `${missing}. ${ADVICE}`;
-  findings.error(first.place, 'this asks for protection that is not there', advice);
+  findings.error(first.place, 'unsupported security settings', advice);
 }

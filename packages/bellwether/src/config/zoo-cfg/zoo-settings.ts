@@ -2,11 +2,11 @@ import { booleanIn } from '../booleans.ts';
 import type { Placed } from '../checks.ts';
 import type { Findings, Place } from '../findings.ts';
 import type { Property } from '../properties.ts';
-import { isServerKey, meantKey } from './zoo-key-table.ts';
+import { isServerKey, canonicalKey } from './zoo-key-table.ts';
 
-/** The keys of a `zoo.cfg`, read by their type; mistakes go to the findings. */
+/** Typed access to the keys of a `zoo.cfg`. Invalid values are reported to the findings. */
 export class ZooSettings {
-  /** For what is missing. */
+  /** The position reported for missing keys. */
   readonly filePlace: Place;
   readonly #findings: Findings;
   readonly #byKey = new Map<string, Property>();
@@ -17,13 +17,13 @@ export class ZooSettings {
     this.add(properties);
   }
 
-  /** Those of a second file; they hold over the first's. */
+  /** Adds properties, which override earlier ones. */
   add(properties: readonly Property[]): void {
     const isWritten = (key: string): boolean => properties.some((property) => property.key === key);
     for (const property of properties) {
-      const key = meantKey(property.key);
+      const key = canonicalKey(property.key);
       if (key !== property.key) {
-        const advice = 'write it like that: ZooKeeper itself passes over it';
+        const advice = 'use that spelling: ZooKeeper itself ignores this one';
         this.#findings.warn(property.place, `${property.key} is read as ${key}`, advice);
         if (isWritten(key)) continue;
       }
@@ -39,7 +39,7 @@ export class ZooSettings {
     return this.#byKey.get(key);
   }
 
-  /** The `server.N` lines, right or wrong. */
+  /** The `server.N` lines, including invalid ones. */
   get serverLines(): readonly Property[] {
     return this.properties().filter(({ key }) => isServerKey(key));
   }
@@ -49,7 +49,7 @@ export class ZooSettings {
     return property && { value: property.value, place: property.valuePlace };
   }
 
-  /** Whether something is switched on; undefined when it is missing, empty or wrong. */
+  /** A boolean; undefined if missing, empty or invalid. */
   switch(key: string): boolean | undefined {
     const property = this.#byKey.get(key);
     if (property === undefined || property.value === '') return undefined;
@@ -61,7 +61,7 @@ export class ZooSettings {
     return value;
   }
 
-  /** One of these words, in any letter case. Undefined when it is missing or wrong. */
+  /** One of `words`, case-insensitively; undefined if missing or invalid. */
   choice<Word extends string>(key: string, words: readonly Word[]): Word | undefined {
     const text = this.text(key);
     if (text === undefined || text.value === '') return undefined;
@@ -73,9 +73,19 @@ export class ZooSettings {
     return word;
   }
 
+  /** Like `choice`, for a table's keys or its deprecated values. Returns the value. */
+  renamedChoice<Word extends string>(
+    key: string,
+    table: Readonly<Record<string, Word>>,
+  ): Word | undefined {
+    const given = this.text(key)?.value.toLowerCase();
+    const deprecated = Object.values(table).find((word) => word === given);
+    return deprecated ?? table[this.choice(key, Object.keys(table)) ?? ''];
+  }
+
   /**
-   * A size in bytes, in decimal or hexadecimal, as Java takes it. More than `max` is `max`, and
-   * said. Undefined when it is missing or wrong.
+   * A size in bytes, decimal or hexadecimal as in Java. Larger values are lowered to `max` with a
+   * warning. Undefined if missing or invalid.
    */
   bytes(key: string, min: number, max: number): number | undefined {
     const property = this.#byKey.get(key);
@@ -88,15 +98,11 @@ export class ZooSettings {
       return undefined;
     }
     if (value <= max) return value;
-    this.#findings.warn(
-      place,
-      `${key} is ${value} bytes`,
-      `${max} is the most there is, and holds`,
-    );
+    this.#findings.warn(place, `${key} is ${value} bytes`, `the maximum of ${max} is used instead`);
     return max;
   }
 
-  /** A whole number from `min` to `max`; undefined when it is missing or wrong. */
+  /** An integer from `min` to `max`; undefined if missing or invalid. */
   whole(key: string, min: number, max: number): number | undefined {
     const property = this.#byKey.get(key);
     if (property === undefined) return undefined;

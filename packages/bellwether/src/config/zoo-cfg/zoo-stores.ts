@@ -1,17 +1,14 @@
 import type { StoreFile } from '../../tls/key-store.ts';
 import type { KeyFiles } from '../../tls/load-keys.ts';
-import { opensslCipher } from '../cipher-names.ts';
 import type { Findings } from '../findings.ts';
-import { pathSlip } from '../slips.ts';
+import { pathAdvice } from '../common-errors.ts';
 import type { ZooSettings } from './zoo-settings.ts';
+import { getCiphers } from 'node:tls';
 
-/**
- * ZooKeeper's keys are the same for clients, behind `ssl`, and between the nodes, behind
- * `ssl.quorum`.
- */
+/** ZooKeeper has the same keys under `ssl` for clients and under `ssl.quorum` for peers. */
 export type StorePrefix = 'ssl' | 'ssl.quorum';
 
-/** The stores that a `zoo.cfg` names. Their types are told by their content. */
+/** The key and trust stores of a `zoo.cfg`. Their formats are detected from their contents. */
 export function readZooStores(
   settings: ZooSettings,
   prefix: StorePrefix,
@@ -26,9 +23,9 @@ export function readZooStores(
 function readStore(settings: ZooSettings, key: string, findings: Findings): StoreFile | undefined {
   const location = settings.text(`${key}.location`);
   if (location === undefined || location.value === '') return undefined;
-  const slip = pathSlip(location.value);
-  if (slip !== undefined) {
-    findings.error(location.place, `${key}.location is "${location.value}"`, slip);
+  const advice = pathAdvice(location.value);
+  if (advice !== undefined) {
+    findings.error(location.place, `${key}.location is "${location.value}"`, advice);
   }
   return {
     path: location.value,
@@ -37,10 +34,10 @@ function readStore(settings: ZooSettings, key: string, findings: Findings): Stor
   };
 }
 
-/** What asks for more than certificates and lists in files can do is refused, never dropped. */
+/** Online revocation checks are unsupported. Asking for them is an error, and is never ignored. */
 const REFUSED: Readonly<Record<string, string>> = {
-  crl: 'revocation lists are not fetched: name files in YAML (tls.revocationLists)',
-  ocsp: 'nobody is asked whether a certificate is revoked: name lists in YAML (tls.revocationLists)',
+  crl: 'revocation lists are not fetched: list files in YAML (tls.revocationLists)',
+  ocsp: 'OCSP is not supported: list revocation files in YAML (tls.revocationLists)',
 };
 
 export function refuseRevocation(
@@ -56,7 +53,7 @@ export function refuseRevocation(
   }
 }
 
-/** By OpenSSL's names; undefined: those of Node.js. */
+/** Returns OpenSSL cipher names; undefined selects the defaults of Node.js. */
 export function readZooCiphers(
   settings: ZooSettings,
   prefix: StorePrefix,
@@ -68,13 +65,37 @@ export function readZooCiphers(
   const names = list.value.split(',').map((name) => name.trim());
   const ciphers = names.flatMap((name) => opensslCipher(name) ?? []);
   if (ciphers.length === 0) {
-    findings.error(list.place, `${key} has no cipher that is known here`, 'leave it out');
+    findings.error(list.place, `${key} has no supported cipher`, 'remove the key');
     return undefined;
   }
   const unknown = names.filter((name) => opensslCipher(name) === undefined);
   if (unknown.length > 0) {
-    const advice = 'the others of the list are used';
-    findings.warn(list.place, `${key} has ciphers that are not known here`, advice);
+    const advice = 'the other ciphers in the list are used';
+    findings.warn(list.place, `${key} has unsupported ciphers`, advice);
   }
   return ciphers.join(':');
+}
+
+const TLS_1_3 = /^TLS_(AES|CHACHA20)_/;
+
+/**
+ * Converts Java's (IANA) name of a cipher suite, such as `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`,
+ * to OpenSSL's. Returns undefined if OpenSSL lacks it.
+ */
+export function opensslCipher(name: string): string | undefined {
+  if (TLS_1_3.test(name)) return known(name);
+  const [, exchange = '', cipher = ''] = /^TLS_(.+)_WITH_(.+)$/.exec(name) ?? [];
+  if (cipher === '') return known(name);
+  const hasMode = cipher.includes('GCM') || cipher.includes('CCM') || cipher.includes('CHACHA20');
+  const plain = cipher
+    .replace(/^AES_(\d+)/, 'AES$1')
+    .replace(/^CHACHA20_POLY1305_SHA256$/, 'CHACHA20-POLY1305')
+    .replace(hasMode ? '' : '_CBC', '');
+  // With plain RSA key exchange, OpenSSL's name has no prefix.
+  const prefix = exchange === 'RSA' ? '' : `${exchange}-`;
+  return known(`${prefix}${plain}`.replaceAll('_', '-'));
+}
+
+function known(name: string): string | undefined {
+  return getCiphers().includes(name.toLowerCase()) ? name : undefined;
 }

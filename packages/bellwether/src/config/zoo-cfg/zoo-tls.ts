@@ -13,7 +13,7 @@ import { readZooCiphers, readZooStores, refuseRevocation, type StorePrefix } fro
 
 const CALLERS = ['need', 'want', 'none'] as const;
 
-/** TLS as a `zoo.cfg` has it: for clients, between the nodes, and for operators. */
+/** Reads the TLS settings for clients, peers and the admin server. */
 export function readZooSecurity(
   settings: ZooSettings,
   own: ZooMember | undefined,
@@ -59,7 +59,7 @@ function readSecurePort(
   return port === undefined ? undefined : { address, port };
 }
 
-/** The three steps by which an ensemble comes to TLS: both are taken, then used, then TLS alone. */
+/** An ensemble enables TLS in three steps: accept both, connect over TLS, then accept only TLS. */
 function readPeers(settings: ZooSettings, findings: Findings): PeerTlsConfig | undefined {
   const isUsed = settings.switch('sslQuorum') === true;
   const isUnified = settings.switch('portUnification') === true;
@@ -79,8 +79,8 @@ function readPeers(settings: ZooSettings, findings: Findings): PeerTlsConfig | u
 }
 
 /**
- * ZooKeeper's admin server uses the stores of the nodes. Where clients have certificates, it has to
- * recognize those, and so offers HTTPS with the clients' stores unless the file says otherwise.
+ * ZooKeeper's admin server uses the peers' stores. If clients have certificates it must recognize
+ * those, so by default it offers HTTPS with the clients' stores.
  */
 function readAdmin(
   settings: ZooSettings,
@@ -94,8 +94,8 @@ function readAdmin(
   if (!isForced && isUnified !== true) {
     if (isNeeded) {
       const place = placeOf(settings, ['admin.needClientAuth']);
-      const advice = 'add admin.forceHttps=true, or certificates can’t be asked for';
-      findings.error(place, 'admin.needClientAuth is true, and HTTPS is off', advice);
+      const advice = 'add admin.forceHttps=true, because client certificates need HTTPS';
+      findings.error(place, 'admin.needClientAuth is true, but HTTPS is off', advice);
     }
     if (clients === undefined || trustStore === undefined || isUnified === false) return undefined;
     return { files: clients.files, ciphers: clients.ciphers, callers: 'want', accept: 'both' };
@@ -127,12 +127,8 @@ function readTls(
     ...(files.trustStore === undefined && callers === 'need' ? ['trustStore'] : []),
   ].map((store) => `${prefix}.${store}.location`);
   if (missing.length > 0) {
-    const what = `TLS is asked for, and ${missing.join(' and ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
-    findings.error(
-      place,
-      what,
-      '"bellwether certificates" makes certificates for whoever has none',
-    );
+    const what = `TLS is enabled, but ${missing.join(' and ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
+    findings.error(place, what, '"bellwether certificates" can create certificates');
     return undefined;
   }
   return { files, callers, ciphers };
@@ -151,7 +147,7 @@ function readCallers(
   if (callers === undefined) {
     findings.error(text.place, `${key} is "${text.value}"`, `it must be ${CALLERS.join(', ')}`);
   } else if (prefix === 'ssl.quorum' && callers !== 'need') {
-    const advice = 'nodes always show each other certificates';
+    const advice = 'nodes always require certificates from each other';
     findings.warn(text.place, `${key}=${text.value} has no effect`, advice);
   }
   return prefix === 'ssl.quorum' ? 'need' : (callers ?? 'need');

@@ -13,7 +13,7 @@ export interface AdminEndpoint extends Server {
   readonly path: string;
   /** The connection does not leave this machine. */
   readonly isLocal: boolean;
-  /** The name under which its node was reached, if `host` is another. */
+  /** The name by which its node was reached, if different from `host`. */
   readonly nodeName?: string | undefined;
   readonly localAddress?: string | undefined;
   /** The user wrote `http://`. */
@@ -22,7 +22,7 @@ export interface AdminEndpoint extends Server {
 
 interface EndpointOptions {
   readonly server: readonly Server[];
-  /** TLS for the admin server, where it differs from that of the client port. */
+  /** TLS settings for the admin server, if they differ from those of the client port. */
   readonly adminTls?: ServerTls;
 }
 

@@ -36,7 +36,7 @@ export interface AdminRequest {
 
 export type JsonFields = Readonly<Record<string, unknown>>;
 
-const PORT = 'the port of its admin server';
+const PORT = 'its admin port';
 const JSON_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
@@ -66,9 +66,9 @@ export async function askAdmin(
 const TLS_ADVICE: Readonly<Partial<Record<TlsError['failure'], string>>> = {
   tlsServer: 'give the CA of the admin server with --admin-ca FILE, or use an https:// URL',
   plainServer: "run this on the node's machine, or accept plaintext with --admin http://HOST:PORT",
-  unknownAuthority: 'give its certificate with --ca FILE, or --admin-ca FILE',
-  certificateRequired: 'give yours with --cert FILE, or --admin-cert FILE',
-  wrongName: 'name the node, in --server or --admin, as its certificate does',
+  unknownAuthority: 'pass the CA certificate with --ca FILE, or --admin-ca FILE',
+  certificateRequired: 'pass a client certificate with --cert FILE, or --admin-cert FILE',
+  wrongName: 'use a name in --server or --admin that its certificate lists',
 };
 
 /** Reads a response and closes its connection. Anything but a JSON object has no fields. */

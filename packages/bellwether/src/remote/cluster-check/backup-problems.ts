@@ -11,7 +11,7 @@ export function backupProblems(views: readonly Pick<NodeView, 'backups'>[]) {
     : 'there is no good one yet';
   if (failure !== undefined) {
     const what = `the scheduled backup failed on node ${failure.node}: ${failure.reason}; ${good}`;
-    return [{ what, advice: 'remove the cause; the backup is tried again within a minute' }];
+    return [{ what, advice: 'fix the cause; the backup will be retried within a minute' }];
   }
   const advice = "it needs a leader and a directory that responds: see the leader's log";
   return isOverdue ? [{ what: `the scheduled backup is overdue: ${good}`, advice }] : [];

@@ -2,7 +2,7 @@ import { nameOf, type Server } from '../ask-word.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import { expiryNotes } from './expiries.ts';
 import { foundNodes } from './found-nodes.ts';
-import { type Link, linksInClear } from './links-in-clear.ts';
+import { type Link, plaintextLinks } from './plaintext-links.ts';
 import { nodeHealth, type NodeHealth } from './node-health.ts';
 import {
   layoutAmong,
@@ -16,36 +16,38 @@ import { ALIVE, type Quorum, quorumOf } from './quorum.ts';
 import { zonesReport, type ZonesReport } from './zones-report.ts';
 
 export interface LeaderHealth {
-  /** null where nobody says. */
+  /** null if unknown. */
   readonly node: number | null;
-  /** Where clients reach it; null where nobody says. */
+  /** Its client address; null if unknown. */
   readonly clients: string | null;
-  /** By its own clock, ms since 1970; null where it does not say. */
+  /** When it became leader, in ms since the epoch on its own clock; null if unknown. */
   readonly sinceMs: number | null;
 }
 
-/** How a whole cluster is: what `bellwether health` shows. */
+/** The result of `bellwether health`. */
 export interface ClusterHealth extends Quorum {
-  /** impaired: requests are answered, but somebody should look after it. down: nothing can be written. */
+  /** well: healthy. impaired: serving, but degraded. down: no writes are possible. */
   readonly status: 'well' | 'impaired' | 'down';
   readonly leader: LeaderHealth | null;
   /** In order of their ids. */
   readonly nodes: readonly NodeHealth[];
-  /** Connections between nodes that are without TLS; null when no node has TLS. */
+  /** Peer connections without TLS; null if no node has TLS. */
+  readonly plaintextLinks: readonly Link[] | null;
+  /** @deprecated the same as `plaintextLinks` */
   readonly linksInClear: readonly Link[] | null;
   /** null when no member has a zone. */
   readonly placement: ZonesReport | null;
   /** Certificates and revocation lists that expire soon and are not problems; absent when none. */
   readonly expiring?: readonly string[];
-  /** The gravest first. */
+  /** Most severe first. */
   readonly problems: readonly Problem[];
 }
 
 /**
- * Asks a cluster how it is.
+ * Checks the health of a cluster.
  *
- * @param servers one of them is enough where it knows the others
- * @param timeoutMs of all of it
+ * @param servers one is enough if it knows the others
+ * @param timeoutMs overall timeout
  */
 export async function clusterHealth(
   servers: readonly Server[],
@@ -54,7 +56,7 @@ export async function clusterHealth(
   return await healthIn(await observe(servers, timeoutMs));
 }
 
-/** What follows from the answers of the servers. */
+/** Derives the cluster's health from the servers' answers. */
 export async function healthIn(observation: Observation): Promise<ClusterHealth> {
   const { answers } = observation;
   const found = await foundNodes(observation);
@@ -65,18 +67,22 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const problems = problemsOf(nodes, quorum);
   const status = isServing ? (problems.length > 0 ? 'impaired' : 'well') : 'down';
   const leader = isServing ? leaderOf(all, answers) : null;
-  const inClear = linksInClear(answers);
+  const plaintext = plaintextLinks(answers);
   const layout = layoutAmong(answers);
   const away = all.flatMap(({ node, state }) => (ALIVE.has(state) ? [] : (node ?? [])));
   const placement = layout ? zonesReport(layout, { away, leader: leader?.node ?? null }) : null;
   const expiring = expiryNotes(answers);
-  const tls = { linksInClear: inClear, ...(expiring.length > 0 && { expiring }) };
+  const tls = {
+    plaintextLinks: plaintext,
+    linksInClear: plaintext,
+    ...(expiring.length > 0 && { expiring }),
+  };
   return { status, leader, ...quorum, nodes: all, ...tls, placement, problems };
 }
 
 function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]): LeaderHealth {
   const answer = leaderAmong(answers);
-  // Where it can't be asked itself, those who follow it know who it is.
+  // If the leader itself is unreachable, its followers know its id.
   const node = answer === undefined ? witnessAmong(answers)?.view?.leader : answer.id;
   const clients = answer === undefined ? undefined : nameOf(answer.server);
   const found = nodes.find((one) => one.clients === clients || one.node === node);
@@ -87,7 +93,7 @@ function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]
   };
 }
 
-/** Why nothing can be done with a cluster, and what to do about it. */
+/** Lists the problems of a cluster that is down, with their remedies. */
 export function whyDown({ problems }: ClusterHealth): string {
   return problems.map(({ what, advice }) => `${what}: ${advice}`).join('\n');
 }

@@ -5,22 +5,22 @@ import type { NodeView } from '../reports/node-view.ts';
 /** A line of /zookeeper/config. */
 export interface ListedMember extends ZooServer {
   readonly id: number;
-  /** Where clients reach it; undefined where nobody has said. */
+  /** Its client address; undefined if unknown. */
   readonly clients: Server | undefined;
-  /** Counts in decisions now. */
+  /** It currently counts towards the quorum. */
   readonly votes: boolean;
-  /** joins: it votes once it keeps up. leaves: it takes part until the others can do without it. */
+  /** joins: it will vote once it has caught up. leaves: it takes part until its removal commits. */
   readonly phase: 'member' | 'joins' | 'leaves';
 }
 
-/** What /zookeeper/config says. */
+/** The parsed contents of /zookeeper/config. */
 export interface MemberList {
-  /** As it stands there: hexadecimal. */
+  /** Hexadecimal. */
   readonly version: string;
   readonly members: readonly ListedMember[];
 }
 
-/** Undefined when the text has no members: the server is on its own. */
+/** Returns undefined if the text has no members, as on a standalone server. */
 export function readMemberList(text: string): MemberList | undefined {
   const lines = text.split('\n');
   const version = lines.find((line) => line.startsWith('version='))?.slice('version='.length);
@@ -29,7 +29,7 @@ export function readMemberList(text: string): MemberList | undefined {
   return { version, members };
 }
 
-/** The same as a node tells it, with who joins and who leaves just now. */
+/** The member list from a node's view, including members that are joining or leaving. */
 export function memberListOf(view: NodeView): MemberList | undefined {
   const list = readMemberList(view.configuration);
   if (list === undefined) return undefined;
@@ -56,14 +56,14 @@ function readMember(line: string): readonly ListedMember[] {
 
 function clientsOf({ host, clientAddress, clientPort }: ZooServer): Server | undefined {
   if (clientPort === undefined) return undefined;
-  // Where it listens on every address, its peers' is one of them.
+  // A server that listens on all interfaces is reachable at its peer host.
   const isAny = clientAddress === undefined || /^(0\.0\.0\.0|::)$/.test(clientAddress);
   return { host: isAny ? host : clientAddress, port: clientPort };
 }
 
 /**
- * A zoo.cfg rarely says where clients reach the others: on hosts of their own that is the same port everywhere, as a
- * rule.
+ * Guesses missing client addresses. A zoo.cfg rarely lists them, but servers on separate hosts
+ * usually use the same port.
  */
 export function withUsualPort({ version, members }: MemberList, port: number): MemberList {
   return {
@@ -76,10 +76,10 @@ export function withUsualPort({ version, members }: MemberList, port: number): M
 }
 
 /**
- * The list has the ports without TLS. Where a member is reached by TLS at another one, so are the others, as a rule,
- * unless they share a host.
+ * Guesses the TLS client addresses, which the list lacks. Members on separate hosts usually use the
+ * same TLS port.
  *
- * @param asked where the member `id` has answered by TLS
+ * @param asked the address at which member `id` answered over TLS
  */
 export function withTlsPort(
   { version, members }: MemberList,

@@ -1,4 +1,4 @@
-/* Problems of the data itself: two histories, repairs, and a quorum that does not come back. */
+/* Problems of the data itself: conflicting histories, repairs, and a lasting loss of quorum. */
 import type { NodeView } from '../reports/node-view.ts';
 import type { Problem } from './problems.ts';
 import type { Quorum } from './quorum.ts';
@@ -6,14 +6,14 @@ import type { Quorum } from './quorum.ts';
 /** Longer than a restart of a machine usually takes. */
 const QUORUM_GONE_MS = 5 * 60_000;
 
-export const MAKE_ROOM = 'make room or enlarge the disk: the node then resumes by itself';
+export const MAKE_ROOM = 'free up space or enlarge the disk: the node then resumes by itself';
 
 const PAGE = 'docs/operating/recovery.md';
 
 const nodesText = (ids: readonly number[]): string =>
   `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
 
-/** The nodes by the history that they hold; empty unless some refuse each other. */
+/** Groups the nodes by their history; empty unless some reject each other. */
 function historiesIn(views: readonly NodeView[]): ReadonlyMap<string, readonly number[]> {
   const held = new Map<number, string>();
   const refusing = views.filter(({ history }) => (history?.foreign.length ?? 0) > 0);
@@ -46,24 +46,24 @@ export function twoHistories(views: readonly NodeView[], { voters }: Quorum): re
       isLed || 2 * nodes.length > voters
         ? `stop ${nodesText(others)}, move the data away and start with an empty directory`
         : `stop all nodes and run "bellwether recover" on the data of ${nodesText(nodes)}`;
-    return `to keep that of ${nodesText(nodes)}, ${way}`;
+    return `to keep the history of ${nodesText(nodes)}, ${way}`;
   });
   return [
     {
-      what: `the nodes hold different histories, and refuse each other: ${held.join('; ')}`,
+      what: `the nodes have different histories and reject each other: ${held.join('; ')}`,
       advice: `${ways.join('; ')} (${PAGE})`,
     },
   ];
 }
 
-/** Whether one of the two nodes refuses the other for its history. */
+/** True if either node rejects the other because of its history. */
 export function areForeign(one: NodeView | undefined, other: NodeView | undefined): boolean {
   const refuses = (a?: NodeView, b?: NodeView): boolean =>
     a?.history?.foreign.some(({ node }) => node === b?.node) === true;
   return refuses(one, other) || refuses(other, one);
 }
 
-/** Whether the reason why the node does not serve is among these problems. */
+/** True if one of these problems explains why the node is not serving. */
 export const hasDataProblem = (view: NodeView | undefined): boolean =>
   view?.repair !== undefined || (view?.history?.foreign.length ?? 0) > 0;
 
@@ -86,7 +86,7 @@ export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly
 const CAUSES: Readonly<Record<string, string>> = {
   emptyDisk: 'has no data',
   damage: 'has damaged data',
-  diverged: "has another state than the majority's",
+  diverged: 'has diverged from the majority',
 };
 
 /** @param views of the nodes that answer, none of which serves */
@@ -97,7 +97,7 @@ export function lastingOutage(views: readonly NodeView[]): readonly Problem[] {
   return [
     {
       what: `there has been no quorum for ${Math.floor(longestMs / 60_000)} minutes`,
-      advice: `if a majority of the nodes is lost for good, stop the others and run "bellwether recover" on their data directories (${PAGE})`,
+      advice: `if a majority of the nodes is permanently lost, stop the others and run "bellwether recover" on their data directories (${PAGE})`,
     },
   ];
 }

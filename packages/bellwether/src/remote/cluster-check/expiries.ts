@@ -5,7 +5,10 @@ import type { ServerAnswer } from '../server-answer.ts';
 /** A certificate of the node is a problem when fewer days are left. */
 const CERTIFICATE_DAYS_MIN = 14;
 
-/** A client's certificate is not the cluster's problem, nor is a short-lived list that is kept fresh. */
+/**
+ * A client's certificate is not a cluster problem, nor is a short-lived revocation list that is
+ * renewed in time.
+ */
 function isProblem({ use, daysLeft, isOverdue }: CertificateExpiry): boolean {
   if (use === 'client') return false;
   return use === 'revocationList' ? isOverdue : daysLeft < CERTIFICATE_DAYS_MIN;
@@ -23,13 +26,11 @@ export function expiryProblems(node: string, view: NodeView | undefined) {
   const days = view?.certificateDaysLeft ?? Infinity;
   if (days >= CERTIFICATE_DAYS_MIN) return [];
   const what =
-    days < 0 ? 'has a certificate that has expired' : `has a certificate for ${days} days`;
-  return [
-    { what: `${node} ${what}`, advice: 'replace its file by a renewed one; the log names it' },
-  ];
+    days < 0 ? 'has an expired certificate' : `has a certificate that expires in ${days} days`;
+  return [{ what: `${node} ${what}`, advice: 'renew the certificate; the log names its file' }];
 }
 
-/** What expires within 30 days and does not impair the cluster; nodes share most of it. */
+/** Notes on expiries within 30 days that are not yet problems, without duplicates across nodes. */
 export function expiryNotes(answers: readonly ServerAnswer[]): readonly string[] {
   const all = answers
     .flatMap(({ view }) => view?.expiring ?? [])

@@ -4,12 +4,12 @@ import type { ListedMember } from './configuration-text.ts';
 import type { Observation } from './observation.ts';
 import { sameHostAmong } from './same-host.ts';
 
-/** A member with what it said, or a server that was named and is none. */
+/** A member with its answer, or a queried server that is not a member. */
 export interface FoundNode {
-  /** undefined for a server that is no member, and where nobody says which one it is. */
+  /** undefined if the server is not a member or cannot be identified. */
   readonly member: ListedMember | undefined;
   readonly answer: ServerAnswer | undefined;
-  /** As of now; null for a server that is no member. */
+  /** The current role; null for a non-member. */
   readonly role: 'voter' | 'learner' | null;
 }
 
@@ -19,7 +19,7 @@ export async function foundNodes({ list, answers }: Observation): Promise<readon
     return answers.map((answer) => ({ member: undefined, answer, role: 'voter' }));
   }
   const left = new Set(answers);
-  // Several servers of Apache ZooKeeper on one host: nobody tells which is which.
+  // Apache ZooKeeper servers that share a host cannot be told apart.
   const alike = list.members.filter(({ clients }) => clients === undefined);
   const found = list.members.flatMap((member): FoundNode[] => {
     const own = [...left].filter((answer) => isOf(member, answer));
@@ -33,7 +33,7 @@ export async function foundNodes({ list, answers }: Observation): Promise<readon
   const placed = new Set(found.map(({ member }) => member));
   const unplaced = alike.filter((member) => !placed.has(member));
   const idOf = ({ member }: FoundNode): number => member?.id ?? Number.MAX_SAFE_INTEGER;
-  return [...found, ...strangers(others, unplaced)].sort((a, b) => idOf(a) - idOf(b));
+  return [...found, ...unidentified(others, unplaced)].sort((a, b) => idOf(a) - idOf(b));
 }
 
 const kindOf = ({ votes }: ListedMember): 'voter' | 'learner' => (votes ? 'voter' : 'learner');
@@ -45,7 +45,7 @@ function isOf(member: ListedMember, { server, id, view }: ServerAnswer): boolean
   return member.clients !== undefined && nameOf(member.clients) === nameOf(server);
 }
 
-/** Leaves out members that were named in another way, as localhost for 127.0.0.1. */
+/** Drops duplicate answers from members that were given under an alias, such as localhost. */
 async function withoutOtherNames(
   answers: readonly ServerAnswer[],
   members: readonly ListedMember[],
@@ -60,8 +60,12 @@ async function withoutOtherNames(
   );
 }
 
-/** @param unplaced members that any of them may be */
-function strangers(
+/**
+ * Pairs the unidentified answers with members where possible.
+ *
+ * @param unplaced members that have no answer yet
+ */
+function unidentified(
   answers: readonly ServerAnswer[],
   unplaced: readonly ListedMember[],
 ): readonly FoundNode[] {

@@ -5,45 +5,46 @@ import { type ClusterHealth, healthIn } from './cluster-health.ts';
 import type { ListedMember } from './configuration-text.ts';
 import { type NodeHealth, type NodeState, stateText } from './node-health.ts';
 import { observe } from './observation.ts';
+import { toleranceText } from './quorum.ts';
 import { withZoneColumn, zoneLines, type ZonesReport } from './zones-report.ts';
 
 export interface ReportedMember extends ZooServer {
   readonly id: number;
   /** @deprecated the same as `role` */
   readonly kind: ZooServer['role'];
-  /** null where it has named none. */
+  /** null if it has no zone. */
   readonly zone: string | null;
-  /** Where clients reach it; null where nobody has said. */
+  /** Its client address; null if unknown. */
   readonly clients: string | null;
   readonly state: 'serving' | 'no answer' | 'not known';
-  /** What is behind `state`, in words. */
+  /** A description of `state`. */
   readonly detail: string;
 }
 
-/** Who the members of a cluster are: what `bellwether members` shows. */
+/** The result of `bellwether members`. */
 export interface MembersReport {
-  /** The version of the list, as /zookeeper/config has it: hexadecimal. */
+  /** The version of /zookeeper/config, in hexadecimal. */
   readonly versionText: string;
   /** @deprecated the same as `versionText`; the library's `version` is a number */
   readonly version: string;
   readonly members: readonly ReportedMember[];
-  /** How many voters more may fail; below 0 nothing can be decided. */
+  /** The number of further voter failures tolerated; negative without a quorum. */
   readonly tolerance: number;
   /** null when no member has a zone. */
   readonly placement: ZonesReport | null;
 }
 
-/** The same, with how the cluster was found. */
+/** The member report, with the cluster's health. */
 export interface FoundMembers {
   readonly health: ClusterHealth;
-  /** undefined where no server knows any: it is on its own, or nobody answers. */
+  /** undefined if the server is standalone, or no server answers. */
   readonly report: MembersReport | undefined;
 }
 
 /**
- * Asks a cluster who its members are, and each of them how it is.
+ * Fetches the member list and the state of each member.
  *
- * @param timeoutMs of all of it
+ * @param timeoutMs overall timeout
  */
 export async function findMembers(
   servers: readonly Server[],
@@ -91,11 +92,11 @@ function reportedMember(member: ListedMember, nodes: readonly NodeHealth[]): Rep
 
 const HEADINGS = ['node', 'address', 'clients', 'role', 'state'];
 
-/** For people: the members, and how many may be lost. */
+/** For people: the members, and how many failures are tolerated. */
 export function membersText({ version, members }: MembersReport, health: ClusterHealth): string {
   const { voters, votersAlive, tolerance } = health;
   const table = textTable(withZoneColumn([HEADINGS, ...members.map(cellsOf)], members));
-  const outlook = `of ${voters} voters ${votersAlive} are there: ${tolerance} more may be lost`;
+  const outlook = `${votersAlive} of ${voters} voters up; ${toleranceText(tolerance)}`;
   const [gravest] = health.problems;
   const summary =
     health.status === 'down' && gravest !== undefined

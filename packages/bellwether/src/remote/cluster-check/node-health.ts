@@ -5,33 +5,35 @@ import type { FoundNode } from './found-nodes.ts';
 import { behind, layoutAmong, leaderAmong, witnessAmong } from './observation.ts';
 
 /**
- * serving: requests are answered there. waiting: it answers, and follows no leader. heard: it can't be asked from here,
- * but others hear it. silent: it does not answer. unknown: nobody says where to ask it.
+ * - serving: it answers requests
+ * - waiting: it is reachable, but has no leader
+ * - heard: it is unreachable from here, but its peers hear from it
+ * - silent: it does not answer
+ * - unknown: its address is unknown
  */
 export type NodeState = 'serving' | 'waiting' | 'heard' | 'silent' | 'unknown';
 
-/** How one node was found. */
 export interface NodeHealth {
-  /** null for a server that does not say. */
+  /** null if the server does not report its id. */
   readonly node: number | null;
-  /** null where it has named none. */
+  /** null if it has no zone. */
   readonly zone: string | null;
-  /** Where clients reach it; null where nobody has said. */
+  /** Its client address; null if unknown. */
   readonly clients: string | null;
-  /** null for a server that is no member. */
+  /** null for a non-member. */
   readonly role: 'voter' | 'learner' | null;
-  /** joins: it votes once it keeps up. leaves: until the others can do without it. */
+  /** joins: it will vote once it has caught up. leaves: it takes part until its removal commits. */
   readonly phase: 'member' | 'joins' | 'leaves' | null;
   readonly state: NodeState;
-  /** leader, follower, observer, standalone; null while nothing is served there. */
+  /** leader, follower, observer or standalone; null while it is not serving. */
   readonly mode: string | null;
-  /** Entries that the leader had applied and this node has not; null where that is not known. */
+  /** Entries that the leader had applied and this node has not; null if unknown. */
   readonly behind: number | null;
-  /** Why it could not be asked, or why it has not finished starting. */
+  /** The reason why it is unreachable or still starting. */
   readonly reason: string | null;
-  /** Named groups that live there and do not serve; absent when there is none. */
+  /** The number of its named groups that are not serving; absent if none. */
   readonly groupsWaiting?: number;
-  /** The identity of the history that it holds; absent where it has none, or does not say. */
+  /** The identity of its history; absent if it has none or does not report it. */
   readonly history?: string;
   /** Absent unless it is repairing itself, or needs a repair. */
   readonly repair?: RepairView;
@@ -62,10 +64,10 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
   };
 }
 
-/** What nodes say of each other is a little old: under load this much is committed meanwhile. */
-const ENTRIES_ON_THE_WAY = 50_000;
+/** Reports about peers are slightly stale: under load, this many entries commit in the meantime. */
+const ENTRIES_IN_FLIGHT = 50_000;
 
-/** Entries that others had committed and this node had not, as one of them heard; null where nobody says. */
+/** The node's lag in committed entries, as reported by a peer; null if unknown. */
 function heardBehind(id: number, answers: readonly ServerAnswer[]): number | null {
   const view = witnessAmong(answers)?.view;
   const committed = view?.peers.find(({ node }) => node === id)?.committed ?? null;
@@ -73,10 +75,10 @@ function heardBehind(id: number, answers: readonly ServerAnswer[]): number | nul
   const newest = Math.max(view.applied, ...view.peers.map((peer) => peer.committed ?? 0));
   const entries = newest - committed;
   // A node with an empty log does not vote yet, however short the others' logs are.
-  return committed > 0 && entries <= ENTRIES_ON_THE_WAY ? 0 : entries;
+  return committed > 0 && entries <= ENTRIES_IN_FLIGHT ? 0 : entries;
 }
 
-/** Nodes hear each other many times a second. */
+/** Nodes hear from each other many times a second. */
 export const HEARD_MS_MAX = 1_000;
 
 function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): NodeState {
@@ -87,20 +89,22 @@ function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]
   return answer === undefined && seen === undefined ? 'unknown' : 'silent';
 }
 
-/** The state in words, for a table. */
+/** Describes the state for a table cell. */
 export function stateText({ state, reason, repair }: NodeHealth): string {
   if (repair !== undefined) return repair.phase === 'blocked' ? 'needs recovery' : 'repairing';
   switch (state) {
     case 'serving':
       return 'serving';
     case 'waiting':
-      return reason === null ? 'answers, without a leader' : 'starting';
+      return reason === null ? 'up, but no leader' : 'starting';
     case 'heard':
-      return reason === null ? 'heard by the others' : `heard by the others, from here ${reason}`;
+      return reason === null
+        ? 'reachable by peers'
+        : `reachable by peers, not from here (${reason})`;
     case 'silent':
       if (reason === null || reason.startsWith('no answer')) return reason ?? 'no answer';
       return `no answer (${reason})`;
     case 'unknown':
-      return 'not known';
+      return 'unknown';
   }
 }

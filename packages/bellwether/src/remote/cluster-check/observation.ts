@@ -12,24 +12,24 @@ import {
 } from './configuration-text.ts';
 import type { ZoneLayout } from './zone-layout.ts';
 
-/** What the servers of a cluster said, asked from here. */
+/** The answers of a cluster's servers, as seen from this machine. */
 export interface Observation {
-  /** Undefined for a server on its own, and where nobody may or can tell. */
+  /** Undefined for a standalone server, or if no server reports it. */
   readonly list: MemberList | undefined;
   readonly answers: readonly ServerAnswer[];
 }
 
-/** How long to wait for passing trouble: an election, entries that are on their way. */
+/** How long to wait for transient states, such as an election or entries in flight. */
 const SETTLE_MS_MAX = 1_500;
 const POLL_MS = 50;
 
-/** This part of the time is for the first answers; the rest is for second questions. */
+/** The share of the timeout for the first round of queries; the rest is for follow-ups. */
 const FIRST_SHARE = 0.75;
 
 /**
- * Asks the servers, and those that they name as members, all at once.
+ * Queries the servers, and the members that they list, in parallel.
  *
- * @param timeoutMs of all of it
+ * @param timeoutMs overall timeout
  */
 export async function observe(servers: readonly Server[], timeoutMs: number): Promise<Observation> {
   await prepareNames(servers.map(({ host }) => host));
@@ -40,7 +40,7 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
   let answers = await survey.answers();
   let list = newestList(answers);
   if (list === undefined) {
-    // Apache ZooKeeper tells its members to clients only.
+    // Apache ZooKeeper lists its members only to clients.
     list = await listForClients(answers, untilMs);
     survey.askMembers(list);
     answers = await survey.answers();
@@ -50,7 +50,10 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
   return { list: newestList(answers) ?? list, answers };
 }
 
-/** A node that is silent here may be heard by others: what those said before it was asked does not count. */
+/**
+ * Peers may still hear from a node that is silent here. Refetches their view, since the earlier one
+ * is stale.
+ */
 async function withFreshWitness(
   answers: readonly ServerAnswer[],
   untilMs: number,
@@ -61,10 +64,10 @@ async function withFreshWitness(
   return answers.map((answer) => (answer === witness ? { ...witness, view } : answer));
 }
 
-/** Asks every server once, and whom an answer names right when it comes. */
+/** Queries each server once, and each listed member as soon as an answer names it. */
 class Survey {
   readonly #untilMs: number;
-  /** A server that another one names is asked in the same way as that one. */
+  /** Discovered members are queried with the same TLS settings. */
   readonly #tls: ServerTls | undefined;
   readonly #asked = new Map<string, Promise<ServerAnswer>>();
   /** The member that is expected at each address that was guessed. */
@@ -106,21 +109,21 @@ class Survey {
     }
   }
 
-  /** A wrong guess is no problem of the cluster if its member has answered at another address. */
+  /** A wrongly guessed address is not a problem if its member answered at another one. */
   #isMiss({ server, state }: ServerAnswer, answers: readonly ServerAnswer[]): boolean {
     const id = this.#guessed.get(nameOf(server));
     return state === 'silent' && id !== undefined && answers.some(({ view }) => view?.node === id);
   }
 }
 
-/** The members as this server names them, and where they are asked. */
+/** This server's member list, with the addresses to query. */
 function listIn({ view, server }: ServerAnswer): MemberList | undefined {
   const list = view && memberListOf(view);
   return list && (server.tls === undefined ? list : withTlsPort(list, server, view.node));
 }
 
 function newestList(answers: readonly ServerAnswer[]): MemberList | undefined {
-  // The leader knows first how far a change has come.
+  // The leader is the first to know the progress of a membership change.
   const leader = leaderAmong(answers);
   const ordered = leader === undefined ? answers : [leader, ...answers];
   const lists = ordered.flatMap((answer) => listIn(answer) ?? []);
@@ -135,7 +138,7 @@ async function listForClients(
   const serving = answers.filter(({ state, mode }) => state === 'serving' && mode !== 'standalone');
   const [first] = serving;
   if (first === undefined) return undefined;
-  // Only Apache ZooKeeper is asked in this way, and a client takes a moment to load.
+  // Loaded lazily: only Apache ZooKeeper needs a client.
   const { Client } = await import('@bellwether/client');
   const servers = serving.map(({ server }) => nameOf(server)).join(',');
   const tls = first.server.tls?.options ?? false;
@@ -181,7 +184,7 @@ async function settle(
   return answers;
 }
 
-/** What was said last counts when time runs out. */
+/** Keeps the previous answer if the new query fails or times out. */
 async function askAgain(answer: ServerAnswer, untilMs: number): Promise<ServerAnswer> {
   const newer = await askServer(answer.server, untilMs);
   return newer.state === 'silent' ? answer : newer;
@@ -189,34 +192,37 @@ async function askAgain(answer: ServerAnswer, untilMs: number): Promise<ServerAn
 
 const termOf = ({ view }: ServerAnswer): number => view?.term ?? 0;
 
-/** The one that leads; of two, the one of the later term: the other does not know yet. */
+/** The leader. If two nodes claim to be, the one with the higher term: the other is stale. */
 export function leaderAmong(answers: readonly ServerAnswer[]): ServerAnswer | undefined {
   return answers
     .filter(({ mode }) => mode === 'leader' || mode === 'standalone')
     .sort((a, b) => termOf(b) - termOf(a))[0];
 }
 
-/** The node that knows best which nodes are heard: the leader, or a follower where the leader can't be asked. */
+/** The best source on peer connectivity: the leader, or a follower if the leader is unreachable. */
 export function witnessAmong(answers: readonly ServerAnswer[]): ServerAnswer | undefined {
   const leader = leaderAmong(answers);
   if (leader !== undefined) return leader.view && leader;
   return answers.find(({ state, view }) => state === 'serving' && view !== undefined);
 }
 
-/** Where the members are, by the node that knows best; a leader of an older release does not tell. */
+/**
+ * The zone layout from the leader or, if its release does not report one, from the most current
+ * node.
+ */
 export function layoutAmong(answers: readonly ServerAnswer[]): ZoneLayout | undefined {
   const views = answers.flatMap(({ view }) => (view?.layout === undefined ? [] : [view]));
   const [newest] = views.sort((a, b) => b.applied - a.applied);
   return leaderAmong(answers)?.view?.layout ?? newest?.layout;
 }
 
-/** Entries of the leader's that a server has yet to apply. */
+/** The number of entries by which a server lags the leader. */
 export function behind(leader: ServerAnswer, { progress }: ServerAnswer): number {
   if (leader.progress === undefined || progress === undefined) return 0;
   return entriesBehind(leader.progress, progress);
 }
 
-/** Whether those who answer are a majority, so that a leader may come. */
+/** True if the reachable servers are a majority, so that an election can succeed. */
 function mayElect(answers: readonly ServerAnswer[], list: MemberList | undefined): boolean {
   const voters = list?.members.filter(({ votes }) => votes).length ?? answers.length;
   return answers.filter(({ state }) => state !== 'silent').length > voters / 2;

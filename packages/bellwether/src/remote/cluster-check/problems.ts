@@ -15,25 +15,25 @@ import type { FoundNode } from './found-nodes.ts';
 import type { NodeHealth } from './node-health.ts';
 import type { Quorum } from './quorum.ts';
 
-/** Something that somebody should look after. */
+/** A condition that needs an operator's attention. */
 export interface Problem {
   readonly what: string;
   readonly advice: string;
 }
 
-/** A node with all that is known of it. */
+/** A node with its answer and its derived health. */
 export interface ExaminedNode extends FoundNode {
   readonly health: NodeHealth;
 }
 
-/** @returns the gravest first; none when all is well */
+/** @returns the problems, most severe first */
 export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): readonly Problem[] {
   const leaders = nodes.filter(({ health }) => isLeading(health));
   const isServing = nodes.some(({ health }) => health.state === 'serving');
   const isStarting = nodes.every(
     ({ health, answer }) => health.state === 'silent' || answer?.starting !== undefined,
   );
-  // Nobody is there to say more.
+  // Without any answer there is nothing more to report.
   if (nodes.every(({ health }) => health.state === 'silent')) return nodes.flatMap(silence);
   const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
   const histories = twoHistories(views, quorum);
@@ -47,11 +47,11 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
     ...nodes.flatMap((node) => [
       ...(isServing || isStarting ? [...silence(node), ...isolation(node)] : []),
       ...unfinishedStart(node),
-      ...strangeness(node),
+      ...nonMember(node),
       ...unimported(node),
       ...lag(node),
       ...waitingGroups(node.health),
-      ...strain(node),
+      ...stalled(node),
       ...fullDisk(node),
       ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
@@ -62,7 +62,7 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
 
 const isLeading = ({ mode }: NodeHealth): boolean => mode === 'leader' || mode === 'standalone';
 
-/** "node 3", or the address of one that does not say who it is. */
+/** "node 3", or the address if the id is unknown. */
 export function nodeName({ node, clients }: Pick<NodeHealth, 'node' | 'clients'>): string {
   return node === null ? (clients ?? 'a member') : `node ${node}`;
 }
@@ -71,7 +71,7 @@ function leaderless(nodes: readonly ExaminedNode[], quorum: Quorum): Problem {
   const { voters, votersAlive, tolerance } = quorum;
   const alive = `${votersAlive} of ${voters} voters ${votersAlive === 1 ? 'answers' : 'answer'}`;
   if (tolerance >= 0) {
-    const advice = 'see in their logs whether they reach each other at their own ports';
+    const advice = 'check their logs for failed peer connections';
     return { what: `no leader, though ${alive}`, advice };
   }
   const silent = nodes.filter(({ health }) => health.role === 'voter' && health.state === 'silent');
@@ -93,8 +93,8 @@ function anyOf(count: number, names: readonly string[]): string {
 function severalClusters(leaders: readonly ExaminedNode[]): Problem {
   const names = leaders.map(({ health }) => `${nodeName(health)} at ${health.clients}`);
   return {
-    what: `${names.join(' and ')} both lead`,
-    advice: 'they are of different clusters: name the servers of one with --server',
+    what: `${names.join(' and ')} are both leaders`,
+    advice: 'they belong to different clusters: list only one cluster in --server',
   };
 }
 
@@ -109,13 +109,13 @@ function silence({ health, member, answer }: ExaminedNode): readonly Problem[] {
   return [{ what, advice: isListed ? adviceOnMember(health) : (answer.failure?.advice ?? HUNG) }];
 }
 
-const HUNG = 'it may hang or be cut off: look at its machine, its network and its log';
+const HUNG = 'it may be hung or partitioned: check its machine, network and log';
 
-/** Its address is right: the members have it. */
+/** The address comes from the member list, so it is assumed to be correct. */
 function adviceOnMember({ phase, reason }: NodeHealth): string {
   // A proxy in front of a stopped node accepts the connection, then closes it.
   if (reason !== REFUSED && reason !== CLOSED) return HUNG;
-  if (phase === 'joins') return 'start it: it votes once it keeps up';
+  if (phase === 'joins') return 'start it: it will vote once it has caught up';
   return 'start it; the end of its log says why it stopped';
 }
 
@@ -128,7 +128,7 @@ function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
     answer.view === undefined
       ? ofOpening
       : 'check the DNS records, and start every node that they name';
-  return [{ what: `${nodeName(health)} does not serve yet: ${answer.starting}`, advice }];
+  return [{ what: `${nodeName(health)} is not serving yet: ${answer.starting}`, advice }];
 }
 
 function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
@@ -136,17 +136,17 @@ function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
   if (hasDataProblem(answer?.view)) return [];
   return [
     {
-      what: `${nodeName(health)} answers, and follows no leader`,
-      advice: 'see in its log whether it reaches the others at their own ports',
+      what: `${nodeName(health)} is up, but has no leader`,
+      advice: 'check its log for failed peer connections',
     },
   ];
 }
 
-function strangeness({ health }: ExaminedNode): readonly Problem[] {
+function nonMember({ health }: ExaminedNode): readonly Problem[] {
   if (health.role !== null || health.state === 'silent') return [];
   return [
     {
-      what: `${nodeName(health)} at ${health.clients} is no member of this cluster`,
+      what: `${nodeName(health)} at ${health.clients} is not a member of this cluster`,
       advice: 'add it with "bellwether members add", or stop it, or leave it out of --server',
     },
   ];
@@ -171,39 +171,42 @@ function lag({ health }: ExaminedNode): readonly Problem[] {
     {
       what: `${nodeName(health)} lags by ${digits(health.behind)} entries`,
       advice:
-        'it may be catching up after a start; else its disk, processor or network is too slow',
+        'it may be catching up after a restart; otherwise its disk, CPU or network is too slow',
     },
   ];
 }
 
-/** Of a node that serves itself. */
+/** Reports groups that are not serving on a node that is. */
 export function waitingGroups(health: NodeHealth): readonly Problem[] {
   const { state, groupsWaiting = 0 } = health;
   if (state !== 'serving' || groupsWaiting === 0) return [];
   return [
     {
       what: `${nodeName(health)} does not serve ${groupsWaiting} of its groups`,
-      advice: 'after a start, wait; else "bellwether groups list" on that node says why',
+      advice: 'if it just started, wait; otherwise run "bellwether groups list" on that node',
     },
   ];
 }
 
-const STRAINS: Readonly<Record<Stall, Problem>> = {
-  disk: { what: 'waits for its disk', advice: 'look at the disk: is it full, busy or failing?' },
+const STALLS: Readonly<Record<Stall, Problem>> = {
+  disk: {
+    what: 'is stalled by its disk',
+    advice: 'check whether the disk is full, busy or failing',
+  },
   service: {
-    what: 'does not get its work done',
-    advice: 'look at its memory and processor: is it swapping, or short of either?',
+    what: 'cannot keep up with its work',
+    advice: 'check whether it is swapping, or short of memory or CPU',
   },
   overload: {
-    what: 'gets too little of its processor',
-    advice: 'look at what else runs on that machine',
+    what: 'is starved of CPU',
+    advice: 'check what else is running on that machine',
   },
 };
 
-function strain({ health, answer }: ExaminedNode): readonly Problem[] {
+function stalled({ health, answer }: ExaminedNode): readonly Problem[] {
   const stall = answer?.view?.stall ?? null;
   if (stall === null || answer?.view?.repair?.cause === 'diskFull') return [];
-  const { what, advice } = STRAINS[stall];
+  const { what, advice } = STALLS[stall];
   return [{ what: `${nodeName(health)} ${what}`, advice }];
 }
 
@@ -217,12 +220,12 @@ function fullDisk({ health, answer }: ExaminedNode): readonly Problem[] {
   return [
     {
       what: `${nodeName(health)} has ${digits(freeBytes / 1024 ** 2)} MiB left on its disk`,
-      advice: 'make room: a node whose disk is full does not serve',
+      advice: 'free up space: a node with a full disk stops serving',
     },
   ];
 }
 
-/** Two nodes that both run, and have no way to each other. */
+/** Reports running nodes that cannot connect to each other. */
 function cutLinks(from: ExaminedNode, nodes: readonly ExaminedNode[]): readonly Problem[] {
   const { health, answer } = from;
   const lost = (answer?.view?.peers ?? []).filter(({ connected }) => !connected);
@@ -233,7 +236,7 @@ function cutLinks(from: ExaminedNode, nodes: readonly ExaminedNode[]): readonly 
     return [
       {
         what: `${nodeName(health)} has no connection to node ${node}`,
-        advice: `let it through to ${to.member.host}, port ${to.member.port}`,
+        advice: `allow it to connect to ${to.member.host}, port ${to.member.port}`,
       },
     ];
   });

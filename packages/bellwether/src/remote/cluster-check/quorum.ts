@@ -1,22 +1,22 @@
 import type { NodeHealth, NodeState } from './node-health.ts';
 
-/** How many failures a cluster bears. */
+/** The failure tolerance of a cluster. */
 export interface Quorum {
   readonly voters: number;
-  /** Voters that can decide together. */
+  /** Voters that count towards a quorum now. */
   readonly votersAlive: number;
-  /** How many more of them may fail; below 0 nothing can be decided. */
+  /** The number of further failures tolerated; negative without a quorum. */
   readonly tolerance: number;
-  /** The same with every voter alive. */
+  /** The tolerance with every voter up. */
   readonly toleranceMax: number;
 }
 
-/** A voter that nobody can ask may be well. */
+/** A voter whose address is unknown is assumed to be up. */
 export const ALIVE: ReadonlySet<NodeState> = new Set<NodeState>(['serving', 'heard', 'unknown']);
 
 /**
- * @param phase led: who follows no leader is of no use, and a majority is there whatever can be seen of it from here;
- *   electing: whoever answers can elect one
+ * @param phase led: a node without a leader does not count, and a majority is up even if it cannot
+ *   be seen from here. electing: every reachable node counts, since it can vote.
  */
 export function quorumOf(nodes: readonly NodeHealth[], phase: 'led' | 'electing'): Quorum {
   const voters = nodes.filter(({ role }) => role === 'voter');
@@ -31,4 +31,9 @@ export function quorumOf(nodes: readonly NodeHealth[], phase: 'led' | 'electing'
     tolerance: votersAlive - majority,
     toleranceMax: voters.length - majority,
   };
+}
+
+export function toleranceText(tolerance: number): string {
+  if (tolerance === 0) return 'no further failure tolerated';
+  return `${tolerance} more ${tolerance === 1 ? 'failure' : 'failures'} tolerated`;
 }

@@ -1,14 +1,14 @@
 import type { ClusterHealth } from './cluster-health.ts';
-import { flawOf, leaderless, type Obstacle, stopVerdict } from './stop-verdict.ts';
+import { obstacleOf, leaderless, type Obstacle, stopVerdict } from './stop-verdict.ts';
 
-/** With fewer, no node can stop without a pause: to wait for a better moment is of no use. */
+/** With fewer voters, every stop causes an outage, so waiting for a better moment is pointless. */
 export const VOTERS_FOR_RESTARTS = 3;
 
 /**
- * What stands in the way of having these members and no others; undefined when nothing does.
+ * Returns what prevents changing the members to `wanted`, if anything.
  *
- * The cluster itself only refuses a change after which no majority is alive. This asks for more, since nobody
- * watches: voters leave only while all nodes that stay are well.
+ * The cluster itself only rejects a change that leaves no live majority. This check is stricter,
+ * because it runs unattended: voters are removed only while all remaining nodes are healthy.
  */
 export function resizeObstacle(
   health: ClusterHealth,
@@ -23,18 +23,26 @@ export function resizeObstacle(
     const ids = voters.map(({ node }) => node).join(', ');
     return { reason: `none of the voters ${ids} would stay`, advice: 'are these the right ids?' };
   }
-  const [flaw] = staying.flatMap((node) => flawOf(node) ?? []);
-  return flaw && { ...flaw, reason: `fewer voters would carry the quorum, and ${flaw.reason}` };
+  const [obstacle] = staying.flatMap((node) => obstacleOf(node) ?? []);
+  return (
+    obstacle && {
+      ...obstacle,
+      reason: `fewer voters would carry the quorum, and ${obstacle.reason}`,
+    }
+  );
 }
 
-/** What `upgrade-check` has against a restart that begins with the highest id, as that of a StatefulSet does. */
+/**
+ * Runs `upgrade-check` for a rolling restart that starts at the highest id, as a StatefulSet's
+ * does.
+ */
 export function restartObstacle(
   health: ClusterHealth,
   wanted: readonly number[],
   spare: number | undefined,
 ): Obstacle | undefined {
   const voters = health.nodes.filter(({ role }) => role === 'voter');
-  // Where voters leave, all that stay have to be well anyway.
+  // If voters are removed, `resizeObstacle` already requires all remaining nodes to be healthy.
   const allStay = voters.every(({ node }) => node !== null && wanted.includes(node));
   if (!allStay || voters.length < VOTERS_FOR_RESTARTS) return undefined;
   const { node, reason, advice } = stopVerdict(health, voters.at(-1), spare);

@@ -2,13 +2,13 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lookUpAddresses, names as knownNames } from '@bellwether/basics';
 
-/** A name server that does not answer holds nobody up. */
+/** An unresponsive name server must not delay the check. */
 const LOOKUP_MS_MAX = 300;
 
-/** Tells whether two names are of the same host, as localhost and 127.0.0.1. */
+/** True if two names refer to the same host, such as localhost and 127.0.0.1. */
 type IsSameHost = (a: string, b: string) => boolean;
 
-/** Looks the names up. */
+/** Resolves the names, and returns a function that compares them. */
 export async function sameHostAmong(hosts: readonly string[]): Promise<IsSameHost> {
   const names = [...new Set(hosts)];
   const addresses = new Map(
@@ -25,7 +25,7 @@ async function addressesOf(name: string): Promise<readonly string[]> {
   return await Promise.race([found, sleep(LOOKUP_MS_MAX, [], { ref: false })]);
 }
 
-/** Whether a host of this name is the one that asks. */
+/** True if the name refers to this machine. */
 export async function isThisHost(name: string): Promise<boolean> {
   const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
   // The caller has just connected to it, so a slow or failed lookup falls back on that answer.

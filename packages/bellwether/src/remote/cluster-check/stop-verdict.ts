@@ -3,19 +3,19 @@ import type { ClusterHealth } from './cluster-health.ts';
 import type { NodeHealth } from './node-health.ts';
 import { nodeName, waitingGroups } from './problems.ts';
 
-/** Whether a node can be stopped now, and what else somebody has to know who restarts a whole cluster. */
+/** The result of `upgrade-check`. */
 export interface StopVerdict {
-  /** null for a server that does not say who it is. */
+  /** null if the server does not report its id. */
   readonly node: number | null;
-  /** Where clients reach it. */
+  /** Its client address. */
   readonly clients: string | null;
   readonly canStop: boolean;
-  /** It hands over when it is stopped. Taken last, that happens once. */
+  /** A leader transfers leadership when it stops. Stopping it last avoids a second transfer. */
   readonly leads: boolean;
-  /** What stands in the way; null when nothing does. */
+  /** The reason why it cannot be stopped; null if it can. */
   readonly reason: string | null;
   readonly advice: string | null;
-  /** The members as they are best taken: learners, followers, the leader. */
+  /** The recommended restart order: learners, followers, the leader. */
   readonly order: readonly number[];
 }
 
@@ -25,11 +25,11 @@ export interface Obstacle {
 }
 
 /**
- * Judges whether the cluster does without `node`.
+ * Decides whether the cluster can do without `node`.
  *
- * @param node undefined where nobody knows it, because nobody answers
- * @param spare how many more voters must be able to fail meanwhile; undefined: as many as when all the others
- *   are well
+ * @param node undefined if no server answers
+ * @param spare further failures to tolerate while it is down; by default, as many as with all other
+ *   voters healthy
  */
 export function stopVerdict(
   health: ClusterHealth,
@@ -64,8 +64,8 @@ function obstacleTo(
   const spareMax = others.length - majority;
   const spare = wantedSpare ?? spareMax;
   if (spare > spareMax) return tooMuchSpare(voters.length, spareMax);
-  const flaws = others.flatMap((one) => flawOf(one) ?? []);
-  return others.length - flaws.length >= majority + spare ? undefined : flaws[0];
+  const obstacles = others.flatMap((one) => obstacleOf(one) ?? []);
+  return others.length - obstacles.length >= majority + spare ? undefined : obstacles[0];
 }
 
 export function leaderless({ problems }: ClusterHealth): Obstacle {
@@ -80,7 +80,7 @@ function tooFewVoters(count: number): Obstacle {
   const what = count === 1 ? 'it is the only voter' : `there are only ${count} voters`;
   return {
     reason: `${what}: nothing can be written while it is down`,
-    advice: 'add nodes until there are three voters, or stop it when a pause does no harm',
+    advice: 'add nodes until there are three voters, or stop it when an outage is acceptable',
   };
 }
 
@@ -88,18 +88,18 @@ function tooMuchSpare(voters: number, spareMax: number): Obstacle {
   const most = spareMax === 0 ? 'none' : `${spareMax} at most`;
   return {
     reason: `while one of ${voters} voters is down, ${most} may fail`,
-    advice: `ask with --spare ${spareMax}`,
+    advice: `use --spare ${spareMax}`,
   };
 }
 
-const SOON = 'wait, and ask again';
-const unknownFlaw = (name: string): Obstacle => ({
-  reason: `nobody can say how ${name} is`,
-  advice: 'name all servers with --server, and the one that is to stop with --node',
+const SOON = 'wait, then try again';
+const unknownState = (name: string): Obstacle => ({
+  reason: `the state of ${name} is unknown`,
+  advice: 'list all servers in --server, and give the one to be stopped with --node',
 });
 
-/** What keeps a voter from standing in for another; undefined when nothing does. */
-export function flawOf(voter: NodeHealth): Obstacle | undefined {
+/** Returns why a voter cannot be relied on while another is down; undefined if it is healthy. */
+export function obstacleOf(voter: NodeHealth): Obstacle | undefined {
   const name = nodeName(voter);
   const { state, behind, reason } = voter;
   const [groups] = waitingGroups(voter);
@@ -108,10 +108,10 @@ export function flawOf(voter: NodeHealth): Obstacle | undefined {
     case 'serving':
     case 'heard':
       if (behind === 0 || (behind === null && state === 'serving')) return undefined;
-      if (behind === null) return unknownFlaw(name);
+      if (behind === null) return unknownState(name);
       return { reason: `${name} lags by ${digits(behind)} entries`, advice: SOON };
     case 'waiting':
-      return { reason: `${name} follows no leader yet`, advice: SOON };
+      return { reason: `${name} has no leader yet`, advice: SOON };
     case 'silent': {
       const why = reason === null ? '' : `: ${reason}`;
       return {
@@ -120,7 +120,7 @@ export function flawOf(voter: NodeHealth): Obstacle | undefined {
       };
     }
     case 'unknown':
-      return unknownFlaw(name);
+      return unknownState(name);
   }
 }
 

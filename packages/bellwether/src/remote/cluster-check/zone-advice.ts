@@ -1,14 +1,14 @@
 import type { Problem } from './problems.ts';
 import { type PlacedNode, standbysOf, type ZoneLayout, zonesOf } from './zone-layout.ts';
 
-/** How a cluster that runs is. */
+/** The current state of a running cluster. */
 export interface ZoneCondition {
-  /** Nodes that are of no use now. */
+  /** Nodes that are down or not serving. */
   readonly away: readonly number[];
   readonly leader: number | null;
 }
 
-/** What would make a cluster bear the loss of a zone, or write faster; the gravest first. */
+/** Advice on surviving the loss of a zone and on write latency, most important first. */
 export function zoneAdvice(layout: ZoneLayout, now: ZoneCondition): readonly Problem[] {
   const voters = layout.nodes.filter(({ votes }) => votes);
   return [
@@ -27,18 +27,18 @@ function crowded(voters: readonly PlacedNode[], all: readonly PlacedNode[]): rea
   return zonesOf(voters).flatMap((zone) => {
     const { length } = inZone(voters, zone);
     if (length * 2 < voters.length) return [];
-    const what = `zone ${zone} has ${length} of ${voters.length} voters: the quorum is lost with it`;
-    return [{ what, advice: howToThin(zone, voters, all) }];
+    const what = `zone ${zone} has ${length} of ${voters.length} voters: losing it loses the quorum`;
+    return [{ what, advice: rebalanceAdvice(zone, voters, all) }];
   });
 }
 
-function howToThin(
+function rebalanceAdvice(
   zone: string,
   voters: readonly PlacedNode[],
   all: readonly PlacedNode[],
 ): string {
   if (voters.length < 3 || zonesOf(all).length < 3) {
-    return 'it takes voters in three zones to survive the loss of any one';
+    return 'surviving the loss of any one zone needs voters in three zones';
   }
   const mostInOne = Math.ceil(voters.length / 2) - 1;
   const roomy = zonesOf(all).filter((other) => inZone(voters, other).length < mostInOne);
@@ -54,7 +54,7 @@ function leadersTogether(voters: readonly PlacedNode[]): readonly Problem[] {
     voters.filter((one) => one.mayLead).map((one) => one.zone),
   );
   if (zone === null || more.length > 0 || voters.every((one) => one.zone === zone)) return [];
-  const what = `only voters in zone ${zone} may lead: there is no leader without it`;
+  const what = `only voters in zone ${zone} may lead: without that zone there is no leader`;
   return [{ what, advice: 'give a voter in another zone a priority above 0' }];
 }
 
@@ -63,7 +63,7 @@ function unplaced(voters: readonly PlacedNode[]): readonly Problem[] {
   if (ids.length === 0) return [];
   const who = ids.length === 1 ? `node ${ids.join()} has` : `nodes ${ids.join(', ')} have`;
   const advice = 'set zone, bellwether.zone or BELLWETHER_ZONE there';
-  return [{ what: `${who} no zone, and may fail with any`, advice }];
+  return [{ what: `${who} no zone, and may fail together with any zone`, advice }];
 }
 
 function withoutStandby(
@@ -92,7 +92,7 @@ function farLeader(
   return [
     {
       what: `the leader is in zone ${own}, the majority in zone ${zone}: every write waits for both`,
-      advice: `have node ${better.node} lead, with "bellwether transfer"`,
+      advice: `make node ${better.node} the leader with "bellwether transfer"`,
     },
   ];
 }

@@ -7,19 +7,19 @@ import { canDecide, type PlacedNode, standbysOf, type ZoneLayout, zonesOf } from
 export interface ZoneReport {
   readonly zone: string;
   readonly voters: readonly number[];
-  /** Those that are up. */
+  /** Only those that are up. */
   readonly standbys: readonly number[];
   readonly hasLeader: boolean;
-  /** Whether the voters that are up in other zones can go on without it. */
+  /** The live voters in other zones can continue without this one. */
   readonly mayFail: boolean;
 }
 
-/** What `health`, `members` and `plan` tell of zones. */
+/** The zone section of `health`, `members` and `plan`. */
 export interface ZonesReport {
-  /** Whether any one zone may fail. */
+  /** The cluster survives the loss of any one zone. */
   readonly survivesZoneLoss: boolean;
   readonly zones: readonly ZoneReport[];
-  /** No problems: a cluster that is meant to be in one zone is well. */
+  /** Not counted as problems: a cluster that is meant to be in one zone is healthy. */
   readonly advice: readonly Problem[];
 }
 
@@ -47,24 +47,24 @@ export function zonesReport(layout: ZoneLayout, now = PLANNED): ZonesReport | nu
   return { survivesZoneLoss, zones, advice: zoneAdvice(layout, now) };
 }
 
-/** A table, its headings first. */
+/** The zone table, including its headings. */
 export function zoneRows({ zones }: ZonesReport): readonly (readonly string[])[] {
   const rows = zones.map(({ zone, voters, standbys, hasLeader, mayFail }) => {
-    const survival = hasLeader ? 'a node of another zone leads' : 'the cluster goes on';
+    const survival = hasLeader ? 'failover to another zone' : 'the cluster continues';
     const outcome = mayFail ? survival : 'the cluster stops';
     return [zone, voters.join(', ') || '-', standbys.join(', ') || '-', outcome];
   });
   return [['zone', 'voters', 'standbys', 'if it fails'], ...rows];
 }
 
-/** For a terminal, behind an empty line; nothing where there are no zones. */
+/** The zone section for a terminal, after a blank line; empty without zones. */
 export function zoneLines(report: ZonesReport | null): readonly string[] {
   if (report === null) return [];
   const advice = report.advice.flatMap((one) => [`note: ${one.what}`, `      ${one.advice}`]);
   return ['', ...textTable(zoneRows(report)), ...(advice.length === 0 ? [] : ['', ...advice])];
 }
 
-/** The rows of a table of nodes with their zones as the second column, if any has one. */
+/** Inserts the zone as the second column of a node table, if any node has one. */
 export function withZoneColumn(
   rows: readonly (readonly string[])[],
   nodes: readonly { readonly zone: string | null }[],

@@ -11,7 +11,7 @@ import {
   kindOfInput,
 } from '../../zookeeper/backup-format/file-content.ts';
 
-/** A backup that is whole, with the znodes that a restore brings back. */
+/** A verified backup, with the znodes that a restore brings back. */
 export interface LoadedBackup {
   readonly summary: BackupSummary;
   readonly state: ImportedState;
@@ -19,9 +19,8 @@ export interface LoadedBackup {
 
 const NO_BACKUP: Partial<Record<FileKind, string>> = {
   empty: 'it is empty',
-  log: 'this is a log of ZooKeeper: "bellwether import" takes its directory',
-  bellwether:
-    'this is a file of a node: "bellwether backup --from" makes a backup of its directory',
+  log: 'this is a ZooKeeper log: use "bellwether import" on its directory',
+  bellwether: 'this is a node data file: use "bellwether backup --from" on its directory',
 };
 
 /**
@@ -81,7 +80,7 @@ async function load(
   return { summary, state };
 }
 
-/** The state with which new nodes begin. */
+/** The initial state of new nodes. */
 export function coordinatorOf({ state }: LoadedBackup, zxid: number): Coordinator {
   const coordinator = new Coordinator();
   beginWith(coordinator, state, zxid);

@@ -6,43 +6,45 @@ import type { BackupContent } from '../../zookeeper/backup-format/backup-content
 import { BackupReader, type BackupSummary } from '../../zookeeper/backup-format/backup-reader.ts';
 import type { LoadedBackup } from './loaded-backup.ts';
 
-/** Znodes to which the same happens. */
+/** A count of znodes, with sample paths. */
 export interface Affected {
   count: number;
   /** The first few. */
   readonly paths: string[];
 }
 
-/** What a restore does to a cluster. */
+/** The effects of a restore on a cluster. */
 export interface Losses {
-  /** The cluster as it is: its sessions end, and its ephemerals go. */
+  /** The current state, whose sessions and ephemerals will be removed. */
   readonly present: BackupSummary;
   /** Not in the backup. */
   readonly deleted: Affected;
-  /** With other data or another ACL in the backup. */
+  /** The backup has different data or a different ACL. */
   readonly changed: Affected;
   /** In the backup only. */
   readonly created: Affected;
-  /** It decides who may back up and restore. */
+  /** The root's ACL decides who may back up and restore. */
   readonly rootAclChanges: boolean;
 }
 
 const PATHS_NAMED = 5;
 
-/** Compares a cluster, as it streams by, with a backup. @throws ZookeeperFileError; DataError */
+/**
+ * Compares a streamed snapshot of the cluster with a backup. @throws ZookeeperFileError; DataError
+ */
 export async function lossesOf(
   { state }: LoadedBackup,
   cluster: BackupContent,
   progress: Progress,
 ): Promise<Losses> {
   const [deleted, changed, created] = [none(), none(), none()];
-  const unmet = new Set<string>();
-  for (const { path } of state.allZnodes()) if (path !== CONFIG_PATH) unmet.add(path);
+  const unseen = new Set<string>();
+  for (const { path } of state.allZnodes()) if (path !== CONFIG_PATH) unseen.add(path);
   const saved = new ZnodeRecord();
   let rootAclChanges = false;
   const reader = new BackupReader("the cluster's state", ({ path, data, acls }) => {
     if (!state.read(path, saved)) return note(deleted, path);
-    unmet.delete(path);
+    unseen.delete(path);
     const hasSameAcl = isSameAcl(acls, saved.acls);
     if (path === '/') rootAclChanges = !hasSameAcl;
     if (!hasSameAcl || !isSameData(data, saved.data)) note(changed, path);
@@ -52,7 +54,7 @@ export async function lossesOf(
     reader.feed(chunk);
     progress.add(chunk.length);
   }
-  for (const path of unmet) note(created, path);
+  for (const path of unseen) note(created, path);
   return { present: reader.end(), deleted, changed, created, rootAclChanges };
 }
 

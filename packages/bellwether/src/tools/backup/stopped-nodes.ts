@@ -9,7 +9,7 @@ import { findOwnSource } from '../migrate/sources.ts';
 
 export interface BackupOfNodes {
   readonly content: BackupContent;
-  /** The directory that was taken. */
+  /** The directory that was used. */
   readonly from: string;
   readonly notes: readonly string[];
   /** The named groups, if the cluster has any. */
@@ -17,8 +17,9 @@ export interface BackupOfNodes {
 }
 
 /**
- * A backup of what a stopped cluster would go on with: the whole log of the node that would win an election
- * (Raft, section 5.4.1). Among a majority of the voters, that one has every acknowledged write.
+ * Backs up the state with which a stopped cluster would resume: the whole log of the node that
+ * would win an election (Raft, section 5.4.1). Among a majority of the voters, that node has every
+ * acknowledged write.
  *
  * @throws DataError; StorageError
  */
@@ -30,18 +31,19 @@ export async function backupOfNodes(
   const best = nodes.sort((a, b) => b.term - a.term || b.index - a.index)[0]!;
   const from = best.source.name;
   const identityOf = (directory: string) => readIdentity(new RealFileSystem(), directory);
-  const stranger = nodes.find(
+  const foreign = nodes.find(
     ({ clusterId, source, index }) =>
       clusterId !== best.clusterId ||
       (index > 0 && !areOfOneHistory(identityOf(source.name), identityOf(from))),
   );
-  if (stranger !== undefined) {
-    throw new DataError(`${from} and ${stranger.source.name} belong to different clusters`);
+  if (foreign !== undefined) {
+    throw new DataError(`${from} and ${foreign.source.name} belong to different clusters`);
   }
-  const twin = nodes.find((node) => node !== best && node.nodeId === best.nodeId);
-  if (twin !== undefined) {
-    // With dataLogDir, a copy of a data directory points at the log of the machine on which it lies.
-    throw new DataError(`${from} and ${twin.source.name} lead to the log of the same node`);
+  const duplicate = nodes.find((node) => node !== best && node.nodeId === best.nodeId);
+  if (duplicate !== undefined) {
+    // With dataLogDir, a copied data directory points to the log of the machine that it was copied
+    // to.
+    throw new DataError(`${from} and ${duplicate.source.name} refer to the log of the same node`);
   }
   const { coordinator, catalogue } = loadBellwether(best.source, progress, undefined, 'logged');
   const members = Buffer.from(coordinator.configuration().data ?? []).toString();
@@ -50,7 +52,7 @@ export async function backupOfNodes(
   );
   const read = voters.filter((id) => nodes.some(({ nodeId }) => nodeId === id)).length;
   const isMajority = voters.length === 0 || 2 * read > voters.length;
-  const note = `${read} of ${voters.length} voters may lack the newest writes: name the directories of a majority`;
+  const note = `${read} of ${voters.length} voters may lack the newest writes: give the directories of a majority`;
   const leftOut = catalogue.groups.size > 0 && { groupsLeftOut: [...catalogue.groups.keys()] };
   const content = await backupOf(freeze(coordinator));
   return { content, from, notes: isMajority ? [] : [note], ...leftOut };

@@ -26,11 +26,11 @@ export function storedHistory(
   const fileSystem = new RealFileSystem();
   const directory = findOwnSource(path).name;
   const owner = findDirectoryOwner(fileSystem, directory);
-  if (owner === undefined) throw new DataError(`${directory}: there is no log of Bellwether`);
+  if (owner === undefined) throw new DataError(`${directory}: no Bellwether log found`);
   const place = { fileSystem, directory, clusterId: owner.clusterId };
   const group = groupName === undefined ? undefined : findGroup(new LogHistory(place), groupName);
   if (groupName !== undefined && group === undefined) {
-    throw new DataError(`${directory} knows no group ${JSON.stringify(groupName)}`);
+    throw new DataError(`${directory} has no group ${JSON.stringify(groupName)}`);
   }
   const log = new LogHistory({ ...place, group });
   progress.begin('replaying the history', log.bytes);
@@ -60,7 +60,7 @@ function catalogueAt(log: LogHistory, base: HistoryBase): Catalogue {
   const reader = log.openSnapshot(base);
   const pieces: Uint8Array[] = [];
   try {
-    // The first chunk is the runtime's own.
+    // The first chunk belongs to the cluster runtime.
     reader?.readChunk();
     let chunk = reader?.readChunk();
     for (; chunk && isOfCatalogue(chunk); chunk = reader?.readChunk()) pieces.push(unmarked(chunk));

@@ -7,7 +7,7 @@ import { POINT_IN_TIME_LIMITS } from '../../zookeeper/history/limits.ts';
 import { type Affected, isSameAcl, isSameData, none, note } from './losses.ts';
 
 export interface SubtreeOptions {
-  /** The root of the subtree; the backup has it. */
+  /** The root of the subtree, which must exist in the backup. */
   readonly path: string;
   /** Existing znodes get the backup's data and ACL. */
   readonly overwrite: boolean;
@@ -19,26 +19,29 @@ export interface SubtreeOptions {
 export interface SubtreePlan {
   /** Ancestors of the subtree that the cluster lacks, parents first. */
   readonly ancestors: string[];
-  /** The cluster lacks these, and so all below them. */
+  /** The topmost znodes that the cluster lacks. */
   readonly missingRoots: string[];
-  /** All that are to be created. */
+  /** All znodes to be created. */
   readonly missing: Affected;
   readonly otherData: string[];
   readonly otherAcl: string[];
-  /** Existing znodes with other data or another ACL. */
+  /** Existing znodes with different data or a different ACL. */
   readonly different: Affected;
-  /** Ephemerals where the backup has a lasting znode. They stay, and nothing is created below them. */
+  /**
+   * Ephemerals where the backup has a persistent znode. They stay, and nothing is created below
+   * them.
+   */
   readonly ephemeral: Affected;
-  /** By how much the sequence counter of each parent falls short once its children are back. */
+  /** For each parent, the shortfall of its sequence counter after its children are restored. */
   readonly counters: Map<string, number>;
   equal: number;
-  /** Paths and data of the missing znodes. */
+  /** Total size of the paths and data of the missing znodes. */
   missingBytes: number;
 }
 
-/** Members and quotas are the cluster's own. */
+/** Holds the cluster's own members and quotas, which are never restored. */
 export const SYSTEM_ROOT = '/zookeeper';
-/** The client reads null as this. */
+/** The client returns this for null data. */
 const NO_DATA = new Uint8Array(0);
 const SEQUENTIAL_NAME = /\d{10}$/;
 
@@ -61,14 +64,14 @@ export class SavedTree {
     return znode;
   }
 
-  /** Their paths, sorted, so that sequential children come back in their order. */
+  /** Sorted paths, so that sequential children are restored in order. */
   children(path: string): string[] {
     const names = this.#state.tree.get(path)?.childNames() ?? [];
     const paths = names.sort().map((name) => `${path === '/' ? '' : path}/${name}`);
     return paths.filter((child) => child !== SYSTEM_ROOT);
   }
 
-  /** The path and all below it, each parent directly before its first child. */
+  /** The subtree in depth-first pre-order. */
   *subtree(root: string): Generator<string> {
     const levels = [[root].values()];
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
@@ -86,7 +89,7 @@ export class SavedTree {
 export const counterOf = ({ cversion, numChildren }: Stat): number =>
   ((cversion + numChildren) >>> 0) / 2;
 
-/** Reads the cluster's part of the subtree, and changes nothing. @throws ClientError */
+/** Compares the subtree with the cluster, without changing anything. @throws ClientError */
 export function planSubtree(
   client: Client,
   saved: SavedTree,

@@ -14,12 +14,12 @@ import { bytesOf, counterOf, type SavedTree, type SubtreePlan } from './subtree-
 
 /** Created and deleted in one transaction, which advances its parent's sequence counter. */
 const COUNTER_CHILD = 'bellwether-restore-counter';
-/** What an operation and an ACL entry add to a request besides their text, generously. */
+/** A generous estimate of the encoding overhead of one operation or ACL entry. */
 const OVERHEAD_BYTES = 48;
 
 /**
- * Carries out a plan with a client's ordinary writes, so that ACLs, quotas, watches and the audit
- * log treat them like any other. Every step can be repeated.
+ * Applies a plan with ordinary client writes, so that ACLs, quotas, watches and the audit log apply
+ * as usual. Every step is idempotent.
  */
 export class SubtreeWriter {
   /** Znodes that could not be written, because they or their parents were deleted meanwhile. */
@@ -35,7 +35,7 @@ export class SubtreeWriter {
     this.#progress = progress;
   }
 
-  /** Each znode has its ACL from its first moment. @throws ClientError */
+  /** Each znode is created with its final ACL. @throws ClientError */
   async create({ ancestors, missingRoots, missingBytes }: SubtreePlan): Promise<void> {
     const saved = this.#saved;
     function* missing(): Generator<ZnodeRecord> {
@@ -88,7 +88,7 @@ export class SubtreeWriter {
     this.#progress.add(znodes.reduce((sum, znode) => sum + bytesOf(znode), 0));
   }
 
-  /** @returns the position and the count of the znodes that are dealt with */
+  /** @returns the position and count of the znodes that were handled */
   async #createSome(znodes: readonly ZnodeRecord[]): Promise<[number, number]> {
     let bytes = 0;
     const some = znodes.filter(
@@ -97,7 +97,7 @@ export class SubtreeWriter {
     try {
       const multi = this.#client.multi();
       for (const znode of some) multi.create(znode.path, znode.data, optionsOf(znode));
-      // A transaction would make the request for the largest possible znode too long.
+      // Create a single znode without a transaction, whose overhead could exceed the frame limit.
       const [first] = some as [ZnodeRecord];
       await (some.length > 1
         ? multi.commit()
@@ -148,8 +148,13 @@ export class SubtreeWriter {
       try {
         return await write();
       } catch (error) {
-        const isPassing = isClientError(error, 'connectionLoss', 'sessionExpired', 'sessionMoved');
-        if (!isPassing || attempt === POINT_IN_TIME_LIMITS.attemptsMax) throw error;
+        const isTransient = isClientError(
+          error,
+          'connectionLoss',
+          'sessionExpired',
+          'sessionMoved',
+        );
+        if (!isTransient || attempt === POINT_IN_TIME_LIMITS.attemptsMax) throw error;
         // A server with a low frame limit closes the connection on a long request.
         this.#batchBytes = Math.max(POINT_IN_TIME_LIMITS.batchBytesMin, this.#batchBytes / 2);
       }

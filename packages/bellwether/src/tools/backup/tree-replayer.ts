@@ -25,7 +25,7 @@ import { coordinatorOf, loadTree } from './loaded-backup.ts';
 export const survivingServers = (paths: readonly string[]): Survivors =>
   new Survivors(paths.map(ownDirectoryIn), 'server', () => new TreeReplayer());
 
-/** Rebuilds a server's tree, and the catalogue that lies beside that of the default group. */
+/** Rebuilds a server's tree and, for the default group, the catalogue of groups. */
 class TreeReplayer implements Replayer {
   readonly catalogue = new Catalogue();
   readonly #coordinator = new Coordinator();
@@ -69,9 +69,9 @@ const ofProgram = (): DataError =>
   );
 
 /**
- * A tree begins without sessions and ephemerals, in an epoch above all earlier zxids.
+ * A restored tree starts without sessions and ephemerals, in an epoch above all earlier zxids.
  *
- * @param onTree is called with the first zxid of each group
+ * @param onTree called with the first zxid of each group
  */
 export function treeInitialState(
   aboveZxid: number,

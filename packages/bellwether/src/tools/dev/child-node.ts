@@ -4,7 +4,7 @@ import { PRIVATE_FILE } from '@bellwether/storage';
 import type { DevNode } from './dev-layout.ts';
 import { isNodeReport, type NodeReport } from './node-report.ts';
 
-/** How a process ended: one of the two is there. */
+/** Exactly one of the two fields is set. */
 export interface ChildExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -22,15 +22,14 @@ export interface ChildNode {
   kill(signal: NodeJS.Signals): void;
 }
 
-/** The program that runs a node; its arguments go before the settings file. */
+/** The program that runs a node. Its arguments precede the configuration file. */
 export interface NodeProgram {
   readonly args: readonly string[];
 }
 
 /**
- * Starts the process of `node`. What it prints goes straight to its log file: it needs no one to
- * read it, and nothing is lost when `bellwether dev` itself is killed. The channel to it has a
- * second use: its end tells the child that the parent is gone.
+ * Starts the process of `node`. Its output goes straight to its log file, so nothing is lost if
+ * `bellwether dev` is killed. The child detects its parent's death when the IPC channel closes.
  */
 export function startChild(node: DevNode, program: NodeProgram, events: ChildEvents): ChildNode {
   const log = openSync(node.logFile, 'a', PRIVATE_FILE.mode);
@@ -52,7 +51,7 @@ export function startChild(node: DevNode, program: NodeProgram, events: ChildEve
     if (isNodeReport(message)) events.onReport(message);
   });
   child.on('exit', (code, signal) => end({ code, signal }));
-  // It could not be started, or a signal could not be delivered to it.
+  // The process could not be started, or a signal could not be delivered.
   child.on('error', () => {
     if (child.pid === undefined) end({ code: 1, signal: null });
   });

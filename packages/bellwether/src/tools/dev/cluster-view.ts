@@ -1,14 +1,15 @@
 import type { NodeReport } from './node-report.ts';
+import { textTable } from '../../common/text/text-table.ts';
 
-/** What is known of one process. */
+/** The known state of one process. */
 export interface NodeView {
   readonly id: number;
-  /** undefined while it does not run. */
+  /** undefined while it is not running. */
   readonly pid: number | undefined;
   readonly clients: string;
-  /** The newest, of the process that runs now; undefined before its first. */
+  /** The latest report of the current process, if any. */
   readonly report: NodeReport | undefined;
-  /** Why it does not run. */
+  /** The reason why it is not running. */
   readonly ended: string | undefined;
 }
 
@@ -17,7 +18,7 @@ export interface LeaderView {
   readonly term: number;
 }
 
-/** The node that leads and serves. An old leader that does not know better has a lower term. */
+/** The serving leader. A deposed leader that has not noticed yet has a lower term. */
 export function leaderOf(nodes: readonly NodeView[]): LeaderView | undefined {
   let leader: LeaderView | undefined;
   for (const { id, report } of nodes) {
@@ -39,7 +40,7 @@ export function isReady(nodes: readonly NodeView[]): boolean {
   );
 }
 
-/** Sentences about what is different in `after`; figures are left to the table. */
+/** Describes the changes between two states. Counters are shown only in the table. */
 export function changesBetween(
   before: readonly NodeView[],
   after: readonly NodeView[],
@@ -54,7 +55,31 @@ export function changesBetween(
   const leader = leaderOf(after);
   const previous = leaderOf(before);
   if (leader?.id !== previous?.id || leader?.term !== previous?.term) {
-    lines.push(leader ? `node ${leader.id} leads (term ${leader.term})` : 'no leader');
+    lines.push(leader ? `node ${leader.id} is the leader (term ${leader.term})` : 'no leader');
   }
   return lines;
+}
+
+const HEADINGS = ['node', 'pid', 'clients', 'role', 'term', 'zxid', 'sessions', 'state'] as const;
+
+export function tableOf(nodes: readonly NodeView[]): readonly string[] {
+  return textTable([HEADINGS, ...nodes.map(cellsOf)]);
+}
+
+function cellsOf({ id, pid, clients, report, ended }: NodeView): readonly string[] {
+  return [
+    String(id),
+    String(pid ?? '-'),
+    clients,
+    report?.role ?? '-',
+    String(report?.term ?? '-'),
+    report ? `0x${(report.zxid ?? report.appliedIndex).toString(16)}` : '-',
+    String(report?.sessions ?? '-'),
+    ended ?? stateOf(report),
+  ];
+}
+
+function stateOf(report: NodeView['report']): string {
+  if (report === undefined) return 'starting';
+  return report.isServing ? 'serving' : 'waiting for a leader';
 }

@@ -10,10 +10,10 @@ const CLUSTER_FILE = 'cluster.json';
 const PIDS_FILE = 'pids';
 
 /**
- * How many nodes the cluster in `directory` has, or shall have.
+ * The size of the existing cluster in `directory`, or else the requested size.
  *
- * @param asked the --nodes that was given, if any
- * @throws UserError when the data is that of another number of nodes
+ * @param asked the value of --nodes, if given
+ * @throws UserError if the two differ
  */
 export function numberOfNodes(directory: string, asked: number | undefined): number {
   const kept = readKept(join(directory, CLUSTER_FILE));
@@ -21,7 +21,7 @@ export function numberOfNodes(directory: string, asked: number | undefined): num
   if (asked === undefined || asked === kept) return kept;
   throw new UserError(
     `${directory} holds the data of ${kept === 1 ? '1 node' : `${kept} nodes`}: start it with ` +
-      `--nodes ${kept}, or give another directory with --data, or remove ${directory} to begin anew`,
+      `--nodes ${kept}, or give another directory with --data, or remove ${directory} to start over`,
   );
 }
 
@@ -31,15 +31,15 @@ function readKept(file: string): number | undefined {
     const { nodes } = JSON.parse(readFileSync(file, 'utf8')) as { nodes?: unknown };
     if (typeof nodes === 'number' && Number.isInteger(nodes) && nodes > 0) return nodes;
   } catch {
-    // Falls through: whatever it is, it is not ours.
+    // Reported as damaged below.
   }
   throw new UserError(`${file} is damaged: give another directory with --data, or remove it`);
 }
 
 /**
- * Makes the directories and writes each node's settings.
+ * Creates the directories, and writes each node's configuration.
  *
- * @param spare one that may join them later
+ * @param spare a node that may join later
  */
 export function prepareDirectory(
   directory: string,
@@ -66,7 +66,7 @@ function writeSettings({ configFile }: DevNode, settings: string): void {
 
 /** A line "<node> <pid>" per running process. */
 export function writePids(directory: string, pids: ReadonlyMap<number, number>): void {
-  // Somebody has deleted the data of a cluster that runs: its nodes end by themselves, and say why.
+  // The directory was deleted while the cluster runs. The nodes will stop and report that.
   if (!existsSync(directory)) return;
   const lines = [...pids].sort(([a], [b]) => a - b).map(([id, pid]) => `${id} ${pid}\n`);
   writeFileSync(join(directory, PIDS_FILE), lines.join(''), PRIVATE_FILE);
@@ -76,7 +76,7 @@ export function removePids(directory: string): void {
   rmSync(join(directory, PIDS_FILE), { force: true });
 }
 
-/** What the last run left written, whether or not the processes are still there. */
+/** The pids from the last run, whether or not those processes still exist. */
 export function readPids(directory: string): ReadonlyMap<number, number> {
   const file = join(directory, PIDS_FILE);
   const pids = new Map<number, number>();

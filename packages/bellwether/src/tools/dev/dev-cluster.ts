@@ -5,19 +5,18 @@ import {
   type NodeProgram,
   startChild,
 } from './child-node.ts';
-import { changesBetween, isReady, leaderOf, type NodeView } from './cluster-view.ts';
+import { changesBetween, isReady, leaderOf, type NodeView, tableOf } from './cluster-view.ts';
 import { lastLines, removePids, writePids } from './data-directory.ts';
 import { clientsOf, DEV_HOST, type DevNode } from './dev-layout.ts';
 import { DEV_SUPER_USER } from './dev-limits.ts';
 import type { NodeReport } from './node-report.ts';
 import type { Screen } from './screen.ts';
-import { tableOf } from './table.ts';
 
 const LOG_LINES_SHOWN = 12;
 const STOP_MS_MAX = 8_000;
-/** A process that lived longer is started again after the shortest wait. */
+/** A process that ran longer than this restarts after the minimum delay. */
 const LIVED_MS_MIN = 10_000;
-/** Not at once: a process that starts takes a core, which the others need to elect a leader. */
+/** Not immediately: a starting process uses a core that the others need for the election. */
 const RESTART_MS_MIN = 250;
 const RESTART_MS_MAX = 10_000;
 
@@ -33,12 +32,12 @@ interface Member {
   readonly node: DevNode;
   child: ChildNode | undefined;
   view: NodeView;
-  /** Grows while the process keeps ending soon after its start. */
+  /** The restart delay, which grows while the process keeps exiting soon after its start. */
   restartMs: number;
   restartTimer: NodeJS.Timeout | undefined;
 }
 
-/** The processes of a local cluster, and what is known of them. */
+/** Supervises the processes of a local cluster. */
 export class DevCluster {
   readonly #options: DevClusterOptions;
   readonly #members: readonly Member[];
@@ -56,7 +55,7 @@ export class DevCluster {
     });
   }
 
-  /** Starts every process; resolves with the exit code when the last one has ended for good. */
+  /** Starts every process, and resolves with the exit code when the last one has stopped. */
   run(): Promise<number> {
     return new Promise((resolve) => {
       this.#onEnded = resolve;
@@ -64,7 +63,7 @@ export class DevCluster {
     });
   }
 
-  /** Stops every process. What does not end in time, or at a second call, is killed. */
+  /** Stops every process. After a timeout, or on a second call, they are killed. */
   stop(exitCode: number): void {
     if (this.#isStopping) {
       this.#signalAll('SIGKILL');
@@ -108,11 +107,11 @@ export class DevCluster {
     this.#afterExit(member, child, view.report);
   }
 
-  /** @param report the last one of the process that ended */
+  /** @param report the last report of the process that exited */
   #afterExit(member: Member, child: ChildNode | undefined, report: NodeReport | undefined): void {
     if (this.#options.whenChildEnds === 'restart') {
-      // A node that served has not failed to start: somebody killed it, and wants to see it come
-      // back.
+      // A node that was serving did not fail to start: it was killed on purpose, so restart it
+      // quickly.
       if (report?.isServing === true) member.restartMs = RESTART_MS_MIN;
       this.#restartLater(member, child);
     } else if (report === undefined && !this.#wasReady) {
@@ -142,7 +141,7 @@ export class DevCluster {
     }
   }
 
-  /** Changes what is known of a member and shows what that changes. */
+  /** Updates a member's state, and prints the changes. */
   #update(member: Member, change: Partial<NodeView>): void {
     const before = this.#views();
     member.view = { ...member.view, ...change };
@@ -159,14 +158,14 @@ export class DevCluster {
     const { nodes, screen } = this.#options;
     screen.line(`cluster ready: leader ${leader.id}, clients ${clientsOf(nodes)}`);
     const [first] = after;
-    screen.line(`ask how it is: bellwether health --server ${first?.clients}`);
+    screen.line(`check its health: bellwether health --server ${first?.clients}`);
     const probes = nodes.map(({ healthPort }) => `http://${DEV_HOST}:${healthPort}/heartbeat`);
     screen.line(`probes (also /live, /ready, /leader, /follower): ${probes.join(' ')}`);
     const pages = nodes.find(({ adminPort }) => adminPort > 0);
     if (pages === undefined) return;
     const [user, password] = DEV_SUPER_USER.split(':');
     screen.line(
-      `see it: http://${DEV_HOST}:${pages.adminPort}/ (user ${user}, password ${password})`,
+      `dashboard: http://${DEV_HOST}:${pages.adminPort}/ (user ${user}, password ${password})`,
     );
   }
 
@@ -181,7 +180,9 @@ export class DevCluster {
   #killLate(): void {
     for (const { child, view } of this.#members) {
       if (child === undefined) continue;
-      this.#options.screen.line(`node ${view.id} (pid ${view.pid}) does not stop and is killed`);
+      this.#options.screen.line(
+        `node ${view.id} (pid ${view.pid}) did not stop in time and was killed`,
+      );
       child.kill('SIGKILL');
     }
   }

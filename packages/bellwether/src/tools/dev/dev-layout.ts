@@ -6,7 +6,7 @@ import { DEV_SUPER_USER } from './dev-limits.ts';
 
 export const DEV_HOST = '127.0.0.1';
 
-/** One process of the local cluster: where it listens and where its files are. */
+/** The ports and files of one node of the local cluster. */
 export interface DevNode {
   readonly id: number;
   readonly clientPort: number;
@@ -21,18 +21,17 @@ export interface DevNode {
 }
 
 const PORT_MAX = 65_535;
-/** From a node's health port up to its client port: room for nine nodes and the spare one. */
+/** Offset of the health port below the client port; leaves room for nine nodes and the spare. */
 const HEALTH_PORT_BELOW = 10;
 
 /**
- * Clients' ports first, then the nodes' own, then those of their admin servers: with 2181 and three
- * nodes 2181-2183, 2184-2186 and 2187-2189. The health ports are 2171-2173, because groups take
- * ports above.
+ * Assigns client ports, then peer ports, then admin ports: 2181-2183, 2184-2186 and 2187-2189 by
+ * default. The health ports are 2171-2173, because groups use the ports above.
  */
 export function layOut(nodes: number, port: number, directory: string): readonly DevNode[] {
   const portMax = port + 2 * nodes - 1;
   if (portMax > PORT_MAX) {
-    throw new UserError(`${nodes} nodes from --port ${port} on need ports up to ${portMax}`, 2);
+    throw new UserError(`${nodes} nodes starting at --port ${port} need ports up to ${portMax}`, 2);
   }
   return Array.from({ length: nodes }, (_, position) => ({
     id: position + 1,
@@ -45,8 +44,8 @@ export function layOut(nodes: number, port: number, directory: string): readonly
 }
 
 /**
- * One more node, which nobody has started: to practise how members join. Undefined where no ports
- * are left for it.
+ * An extra node that is configured but not started, for practising membership changes. Undefined if
+ * no ports are left.
  */
 export function spareNode(nodes: readonly DevNode[], directory: string): DevNode | undefined {
   const first = nodes[0]?.clientPort ?? 0;
@@ -75,10 +74,10 @@ function filesOf(
 }
 
 /**
- * The settings of `node`, as `bellwether serve` reads them. Whatever an operator does can be tried,
- * since only this machine gets in.
+ * The YAML configuration of `node`. All administrative features are enabled, since it listens only
+ * on loopback.
  *
- * @param start joins: the others run already, and it waits until it is made a member
+ * @param start joins: the node waits to be added to the running cluster
  */
 export function settingsOf(
   node: DevNode,
@@ -97,7 +96,7 @@ export function settingsOf(
     peers: all.map(({ id, peerPort, clientPort }) => {
       return { id, host: DEV_HOST, port: peerPort, clientPort };
     }),
-    // Load programs open many connections, all from this one machine.
+    // Load generators open many connections, all from this machine.
     limits: { connectionsPerAddressMax: 0 },
     fourLetterWords: ['*'],
   };

@@ -1,4 +1,4 @@
 export const DEV_NODES_MAX = 9;
 
-/** Who may change the members of a local cluster, and write everywhere: for `--auth`. */
+/** The `--auth` login of a local cluster's super user. */
 export const DEV_SUPER_USER = 'super:dev';

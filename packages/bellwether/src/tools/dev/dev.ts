@@ -9,13 +9,13 @@ import { checkPorts, withFreeHttpPorts } from './ports.ts';
 import { type Screen, screenFor } from './screen.ts';
 
 export interface DevOptions {
-  /** undefined: as many as the data directory has, or three. */
+  /** Defaults to the size of the existing cluster, or three. */
   readonly nodes?: number;
   /** The first client port. */
   readonly port: number;
-  /** Directory of all data; relative to the current one. */
+  /** The data directory, relative to the working directory. */
   readonly data: string;
-  /** Start a node again when its process ends. */
+  /** Restart a node when its process exits. */
   readonly restart: boolean;
 }
 
@@ -24,10 +24,10 @@ const SERVE: NodeProgram = {
 };
 
 /**
- * Runs a local cluster until it is told to stop.
+ * Runs a local cluster until a signal stops it.
  *
  * @returns the exit code
- * @throws UserError when a port is taken or the data directory does not fit
+ * @throws UserError if a port is in use or the data directory does not match
  */
 export async function dev(options: DevOptions, program: NodeProgram = SERVE): Promise<number> {
   const count = numberOfNodes(options.data, options.nodes);
@@ -47,20 +47,18 @@ export async function dev(options: DevOptions, program: NodeProgram = SERVE): Pr
     screen,
   });
   outliveReaders();
-  const hearNoSignals = onStopSignals((signal) => {
+  const removeSignalHandlers = onStopSignals((signal) => {
     screen.line(`${signal}: stopping ${count === 1 ? 'the node' : `${count} nodes`}`);
     cluster.stop(0);
   });
   const exitCode = await cluster.run();
   screen.close();
-  hearNoSignals();
+  removeSignalHandlers();
   return exitCode;
 }
 
 function noteTolerance(count: number, screen: Screen): void {
   if (count % 2 === 1) return;
-  const failures = count / 2 - 1;
-  const tolerates = failures === 0 ? 'stop when either fails' : `go on after ${failures} failed`;
-  const instead = count === 2 ? 'one alone is as safe' : `so do ${count - 1}`;
-  screen.line(`note: ${count} nodes ${tolerates}, and ${instead}; an odd number is better`);
+  const what = `${count} nodes tolerate no more failures than ${count - 1}`;
+  screen.line(`note: ${what}; an odd number is better`);
 }

@@ -5,14 +5,17 @@ import { UserError } from '../../common/user-error.ts';
 import { readPids } from './data-directory.ts';
 import type { DevNode } from './dev-layout.ts';
 
-/** Nodes whose `bellwether dev` was killed stop by themselves; they get this long to do so. */
+/**
+ * Nodes stop on their own after their `bellwether dev` is killed. This is how long to wait for
+ * them.
+ */
 const WAIT_MS_MAX = 5_000;
 const POLL_MS = 50;
 
 /**
- * Two processes on the same data would destroy it, so those of an earlier run must have ended.
+ * Waits for the processes of an earlier run to exit; two processes would corrupt the same data.
  *
- * @throws UserError that names one that has not
+ * @throws UserError that names one that is still running
  */
 export async function awaitLeftovers(directory: string, nodes: readonly DevNode[]): Promise<void> {
   const pids = readPids(directory);
@@ -22,7 +25,7 @@ export async function awaitLeftovers(directory: string, nodes: readonly DevNode[
     if (waitedMs >= WAIT_MS_MAX) {
       const pid = pids.get(left.id);
       throw new UserError(
-        `node ${left.id} (pid ${pid}) already runs on ${directory}: stop the other ` +
+        `node ${left.id} (pid ${pid}) is already running on ${directory}: stop the other ` +
           '"bellwether dev", or give another directory with --data',
       );
     }
@@ -30,7 +33,7 @@ export async function awaitLeftovers(directory: string, nodes: readonly DevNode[
   }
 }
 
-/** Whether `pid` is that node's process, and not another one that got the same number since. */
+/** Checks the command line too, since the pid may have been reused. */
 function isRunning(node: DevNode, pid: number | undefined): boolean {
   return pid !== undefined && commandLine(pid).includes(node.configFile);
 }

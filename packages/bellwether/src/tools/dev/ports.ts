@@ -6,16 +6,16 @@ const PORT_MAX = 65_535;
 const PROPOSALS_MAX = 50;
 
 /**
- * Looks at every port before anything starts.
+ * Checks all ports before anything starts.
  *
- * @throws UserError that names those that are taken
+ * @throws UserError that lists those in use
  */
 export async function checkPorts(nodes: readonly DevNode[]): Promise<void> {
   const taken: string[] = [];
   for (const node of nodes) {
     if (!(await isFree(node.clientPort)))
       taken.push(`${node.clientPort} (clients of node ${node.id})`);
-    if (!(await isFree(node.peerPort))) taken.push(`${node.peerPort} (node ${node.id} itself)`);
+    if (!(await isFree(node.peerPort))) taken.push(`${node.peerPort} (peers of node ${node.id})`);
   }
   if (taken.length === 0) return;
   const ports = taken.length === 1 ? 'port' : 'ports';
@@ -27,7 +27,7 @@ export async function checkPorts(nodes: readonly DevNode[]): Promise<void> {
   );
 }
 
-/** The same nodes; an admin or health port that is taken is replaced by a free one. */
+/** Replaces admin and health ports that are in use with free ones. */
 export async function withFreeHttpPorts(nodes: readonly DevNode[]): Promise<readonly DevNode[]> {
   return await Promise.all(
     nodes.map(async (node) => ({
@@ -38,7 +38,7 @@ export async function withFreeHttpPorts(nodes: readonly DevNode[]): Promise<read
   );
 }
 
-/** A first port from which on all that are needed are free. */
+/** Finds a first port for which the whole range is free. */
 async function freeBase(nodes: readonly DevNode[]): Promise<number | undefined> {
   const first = nodes[0]?.clientPort ?? 0;
   for (let proposal = 1; proposal <= PROPOSALS_MAX; proposal++) {
@@ -53,7 +53,7 @@ async function freeBase(nodes: readonly DevNode[]): Promise<number | undefined> 
 
 const isFree = async (port: number): Promise<boolean> => (await tryPort(port)) !== undefined;
 
-/** Resolves with the port that could be opened; undefined when it is taken. */
+/** Resolves with the port that was opened; undefined if it is in use. */
 function tryPort(port: number): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -1,14 +1,14 @@
-/** Where `bellwether dev` shows what happens. */
+/** The output of `bellwether dev`. */
 export interface Screen {
-  /** A line that stays. */
+  /** Prints a permanent line. */
   line(text: string): void;
-  /** The table as it is now. */
+  /** Updates the table. */
   table(rows: readonly string[]): void;
-  /** Shows the last table for good. */
+  /** Draws the table a last time, and leaves it on the screen. */
   close(): void;
 }
 
-/** What is needed of standard output. */
+/** The parts of standard output that are used. */
 export interface Terminal {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -35,7 +35,7 @@ function plainScreen(terminal: Terminal): Screen {
 class LiveScreen implements Screen {
   readonly #terminal: Terminal;
   #rows: readonly string[] = [];
-  /** Lines of the terminal that the table takes now. */
+  /** The number of terminal lines that the table occupies. */
   #drawn = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -73,8 +73,7 @@ class LiveScreen implements Screen {
   }
 
   #draw(): void {
-    // A row that wraps would take two lines and spoil the next erasure.
-    // Some terminals do not know how wide they are, or say 0.
+    // A wrapped row would break the next erase. Some terminals report no width, or 0.
     const width = (this.#terminal.columns || COLUMNS_DEFAULT) - 1;
     for (const row of this.#rows) this.#terminal.write(`${row.slice(0, width)}\n`);
     this.#drawn = this.#rows.length;

@@ -5,12 +5,12 @@ import {
   sampleQuantile,
   unavailabilityEstimate,
 } from '@bellwether/availability';
-import type { NodeFigures } from './node-figures.ts';
+import type { FlushStats } from './flush-stats.ts';
 import type { Probe, ProbeKind } from './node-prober.ts';
 
-/** One kill, and what was seen of it. */
+/** The observations for one kill. */
 export interface Kill {
-  /** Since when all nodes had been up; until the kill nothing else went on. */
+  /** Start of the quiet period before the kill, in which all nodes were up. */
   readonly calmFromMs: number;
   readonly atMs: number;
   /** Position of the killed node among the servers. */
@@ -19,8 +19,8 @@ export interface Kill {
   readonly closedAfterMs: number;
   /** Until a write through each surviving node, sent after the kill, was acknowledged, ms. */
   readonly recoveriesMs: readonly number[];
-  /** What each node said of itself before. */
-  readonly figures: readonly (NodeFigures | undefined)[];
+  /** Each node's statistics before the kill. */
+  readonly figures: readonly (FlushStats | undefined)[];
 }
 
 export interface Samples {
@@ -31,7 +31,7 @@ export interface Samples {
   readonly maxMs: number;
 }
 
-/** A time in which no write was acknowledged through some node that was up. */
+/** A period in which a running node acknowledged no write. */
 export interface Window {
   readonly fromMs: number;
   readonly lengthMs: number;
@@ -46,12 +46,12 @@ export interface Measurement {
 }
 
 /**
- * A measurement without kills is cut into stretches this long: longer than outages usually are, so
- * that they are nearly independent. Fewer than this many say little.
+ * A measurement without kills is split into stretches of this length. They are longer than a
+ * typical outage, and so nearly independent. At least STRETCHES_MIN are used.
  */
 const STRETCH_MS = 1_000;
 const STRETCHES_MIN = 20;
-/** A gap between acknowledgements counts when it exceeds so many times what is usual. */
+/** A gap between acknowledgements counts as an outage above this multiple of the usual gap. */
 const GAP_FACTOR = 3;
 
 /** @returns undefined when there are none */
@@ -66,7 +66,7 @@ export function samplesOf(values: readonly number[]): Samples | undefined {
   };
 }
 
-/** Times that the probes of a kind took that were acknowledged, of chosen nodes or of all. */
+/** The latencies of successful probes of one kind, optionally filtered. */
 export function latenciesMs(
   probes: readonly Probe[],
   kind: ProbeKind,
@@ -77,14 +77,12 @@ export function latenciesMs(
     .map(({ sentMs, endedMs }) => endedMs - sentMs);
 }
 
-/**
- * The mean over the surviving nodes after one kill: what a client of any of them waits on average.
- */
+/** The mean recovery time of the surviving nodes after one kill. */
 export function recoveryMs({ recoveriesMs }: Kill): number {
   return recoveriesMs.reduce((sum, ms) => sum + ms, 0) / recoveriesMs.length;
 }
 
-/** The windows of unavailability: those that kills made, and gaps of other origin. */
+/** The windows of unavailability: those caused by kills, and other gaps. */
 export function windowsOf(measurement: Measurement): readonly Window[] {
   const { kills } = measurement;
   const killed = kills.map((kill) => ({ fromMs: kill.atMs, lengthMs: recoveryMs(kill) }));
@@ -95,19 +93,17 @@ export function windowsOf(measurement: Measurement): readonly Window[] {
   return [...killed, ...others].sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/** What a kill does to the nodes that survive it is in its own window already. */
+/** A gap right after a kill is already counted in that kill's window. */
 function isNear(killed: Window, fromMs: number, toMs: number): boolean {
   const aroundMs = 1_000;
   return toMs > killed.fromMs - 1 && fromMs < killed.fromMs + killed.lengthMs + aroundMs;
 }
 
-/**
- * Gaps between acknowledged writes of one node that are longer than its pace and latency explain.
- */
+/** Gaps between a node's acknowledged writes that the probe rate and latency do not explain. */
 function gapsOf({ probes, perSecond, kills }: Measurement): readonly Window[] {
   const periodMs = 1_000 / perSecond;
   const usual = samplesOf(latenciesMs(probes, 'write'));
-  // The median: outages are among the latencies themselves.
+  // Use the median, since outages inflate the mean latency.
   const limitMs = GAP_FACTOR * (periodMs + (usual?.medianMs ?? 0));
   const nodes = [...new Set(probes.map(({ node }) => node))];
   return nodes.flatMap((node) => {
@@ -118,7 +114,7 @@ function gapsOf({ probes, perSecond, kills }: Measurement): readonly Window[] {
     const died = kills.filter((kill) => kill.node === node).map(({ atMs }) => atMs);
     return acks.slice(1).flatMap((ack, i): Window[] => {
       const fromMs = acks[i] ?? ack;
-      // The clients of a node that was killed are expected to go elsewhere.
+      // Clients of a killed node are expected to move to another node.
       const isDead = died.some((atMs) => atMs >= fromMs - 1 && atMs <= ack);
       const lengthMs = ack - fromMs - periodMs;
       return !isDead && ack - fromMs > limitMs ? [{ fromMs, lengthMs }] : [];

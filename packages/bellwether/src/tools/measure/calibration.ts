@@ -4,16 +4,16 @@ import { latenciesMs, type Measurement, samplesOf } from './analysis.ts';
 import type { Probe } from './node-prober.ts';
 
 /**
- * What of the machine can be told from outside, from the calm before each kill, in which the killed
- * node led:
- * - a write through a follower takes two messages between nodes more than one through the leader;
- * - a read takes the way to the node and back alone;
- * - a write through the leader takes that, two hops into the consensus thread and back, two
- *   messages and a flush.
+ * Estimates the machine's parameters from the quiet period before each kill, when the killed node
+ * was the leader:
+ * - a write through a follower takes two more peer messages than one through the leader;
+ * - a read takes only the round trip to the node;
+ * - a write through the leader takes that round trip, two hops to the consensus thread and back,
+ *   two peer messages and a flush.
  *
- * Nodes are killed one at a time, so nothing has a common cause.
+ * Nodes are killed one at a time, so failures have no common cause.
  *
- * Means, not medians: means of parts add up to the mean of the whole, which is what is predicted.
+ * Uses means, not medians: the means of the parts add up to the mean that the model predicts.
  */
 export function calibrated(measurement: Measurement, voters: number): Scenario {
   const { scenario } = withValues(assumedScenario(), [['failures.commonShare', 0]], 'measured');
@@ -49,7 +49,7 @@ function calmProbes({ probes, kills }: Measurement): CalmProbes {
   return { atLeader, elsewhere };
 }
 
-/** Over all lives of all nodes, each flush counting alike. */
+/** The mean over all flushes of all processes. */
 function meanFlushMs({ kills }: Measurement): number | undefined {
   const all = kills.flatMap(({ figures }) => figures.flatMap((each) => each ?? []));
   const flushes = all.reduce((sum, each) => sum + each.flushes, 0);

@@ -8,7 +8,7 @@ const ASK_MS_MAX = 1_000;
 const POLL_MS = 20;
 const BACK_MS_MAX = 20_000;
 
-/** What `srvr` says of a node: "leader", "follower", ...; undefined while it does not serve. */
+/** The mode that `srvr` reports, such as "leader"; undefined while the node is not serving. */
 async function modeOf(server: Server): Promise<string | undefined> {
   try {
     return /^Mode: (\S+)/m.exec(await askWord(server, 'srvr', ASK_MS_MAX))?.[1];
@@ -24,11 +24,10 @@ export interface Leader {
 }
 
 /**
- * Kills a node as the loss of its machine would: with the process of its consensus, which would
- * hand over otherwise. Where the system does not say which that is (outside Linux), only the node's
- * main process.
+ * Kills both processes of a node, as a machine failure would; a surviving consensus process would
+ * transfer leadership. Outside Linux, only the main process can be found.
  */
-export function killWhole({ pid }: Leader): void {
+export function killBothProcesses({ pid }: Leader): void {
   for (const each of [pid, ...childrenOf(pid)]) process.kill(each, 'SIGKILL');
 }
 
@@ -53,11 +52,11 @@ export class LeaderKiller {
   }
 
   /**
-   * Waits until every node serves and one of them leads.
+   * Waits until every node is serving and one is the leader.
    *
-   * @throws UserError when that does not come about, or it is no cluster of `bellwether dev`
+   * @throws UserError on timeout, or if the cluster was not started by `bellwether dev`
    */
-  async untilWhole(): Promise<Leader> {
+  async untilHealthy(): Promise<Leader> {
     const deadlineMs = performance.now() + BACK_MS_MAX;
     for (;;) {
       const modes = await Promise.all(this.#servers.map(modeOf));
@@ -73,15 +72,16 @@ export class LeaderKiller {
     const pid = readPids(this.#directory).get(node + 1);
     if (pid !== undefined) return pid;
     throw new UserError(
-      `${this.#directory} names no process of node ${node + 1}: --kill needs the --data directory ` +
-        'of a running "bellwether dev", and --server its nodes in order',
+      `${this.#directory} has no pid for node ${node + 1}: --kill needs the --data directory ` +
+        'of a running "bellwether dev", and its nodes in order in --server',
       2,
     );
   }
 
   #explain(modes: readonly (string | undefined)[]): string {
     const down = modes.flatMap((mode, node) => (mode === undefined ? [String(node + 1)] : []));
-    const nodes = down.length === 0 ? 'no node leads' : `node ${down.join(', ')} does not serve`;
+    const nodes =
+      down.length === 0 ? 'there is no leader' : `node ${down.join(', ')} is not serving`;
     return `${nodes} after ${BACK_MS_MAX / 1_000} s: --kill needs "bellwether dev --restart"`;
   }
 }

@@ -20,18 +20,18 @@ import {
   windowsOf,
 } from './analysis.ts';
 
-/** Everything that `bellwether measure` tells. Times in ms. */
+/** The result of `bellwether measure`. Times are in ms. */
 export interface MeasureReport {
   readonly durationMs: number;
   readonly kills: number;
   readonly unavailability: Estimate;
-  /** The mean over the kills of what clients of surviving nodes waited. */
+  /** The mean wait of the surviving nodes' clients, over all kills. */
   readonly recovery: Estimate | undefined;
   readonly recoveries: Samples | undefined;
   readonly windows: Samples | undefined;
   readonly writes: Samples | undefined;
   readonly reads: Samples | undefined;
-  /** Through nodes that were not killed. */
+  /** Failed probes on nodes that were not killed. */
   readonly failed: { readonly writes: number; readonly reads: number };
   readonly predicted: PredictedRecovery | undefined;
   readonly scenario: Scenario;
@@ -40,7 +40,7 @@ export interface MeasureReport {
 export interface PredictedRecovery {
   readonly recoveryMs: number;
   readonly phasesMs: Readonly<Record<Phase, number>>;
-  /** With kills as far apart as they were. */
+  /** For the measured interval between kills. */
   readonly unavailability: number;
   /** inside: within the measured 95 % interval. near: within a quarter of the measured mean. */
   readonly verdict: 'inside' | 'near' | 'off';
@@ -48,7 +48,7 @@ export interface PredictedRecovery {
 
 const NEAR = 0.25;
 /**
- * After its death a node's clients cannot succeed until it is back; the measurement waits for that.
+ * Probes of a killed node are ignored for this long, since they cannot succeed until it is back.
  */
 const DEAD_MS = 30_000;
 
@@ -98,7 +98,6 @@ function predictedRecovery(
   };
 }
 
-/** For a terminal. */
 export function measureText(report: MeasureReport): string {
   const { durationMs, kills, failed, unavailability, predicted } = report;
   const leaders = kills === 1 ? '1 leader' : `${kills} leaders`;
@@ -109,7 +108,7 @@ export function measureText(report: MeasureReport): string {
     '',
     ...textTable(distributions(report), ['left', 'right', 'right', 'right', 'right', 'right']),
     '',
-    `failed through nodes that were up: ${failed.writes} writes, ${failed.reads} reads`,
+    `failures on nodes that were up: ${failed.writes} writes, ${failed.reads} reads`,
     ...(predicted === undefined ? [] : ['', VERDICTS[predicted.verdict]]),
     ...(unavailability.value === 0 ? ['', NOTHING_DOWN] : []),
   ];
@@ -117,7 +116,7 @@ export function measureText(report: MeasureReport): string {
 }
 
 const NOTHING_DOWN =
-  'Nothing was down. The upper end is what one stretch in twenty could have hidden (rule of three).';
+  'No outage was observed. The interval shows how much could have gone unnoticed (rule of three).';
 
 const VERDICTS: Readonly<Record<PredictedRecovery['verdict'], string>> = {
   inside: 'The predicted recovery lies within the interval of the measured one.',
@@ -157,7 +156,6 @@ function distributions(report: MeasureReport): readonly (readonly string[])[] {
   ];
 }
 
-/** For programs. */
 export function measureJson(report: MeasureReport): string {
   const finite = (_: string, value: unknown): unknown =>
     value === Infinity || value === -Infinity ? null : value;

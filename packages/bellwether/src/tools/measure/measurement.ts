@@ -5,10 +5,9 @@ import { askWord, nameOf, type Server } from '../../remote/ask-word.ts';
 import type { LoginOptions } from '../../remote/login.ts';
 import { NoAnswer } from '../../remote/no-answer.ts';
 import type { Kill, Measurement } from './analysis.ts';
-import { killWhole, type Leader, type LeaderKiller } from './leader-killer.ts';
-import { nodeFigures } from './node-figures.ts';
+import { killBothProcesses, type Leader, type LeaderKiller } from './leader-killer.ts';
+import { flushStats } from './flush-stats.ts';
 import { NodeProber, type Probe } from './node-prober.ts';
-import { pace } from './pacer.ts';
 
 /** Probes sent right after a kill would reach a process that is still dying. */
 const AFTER_KILL_MS = 1;
@@ -19,12 +18,12 @@ const ASK_MS_MAX = 2_000;
 export interface MeasureSettings {
   readonly servers: readonly Server[];
   readonly login: LoginOptions;
-  /** Writes, and as many reads, on every node. */
+  /** Writes per second on each node, and as many reads. */
   readonly perSecond: number;
-  /** How long, without kills. */
+  /** The duration if there are no kills. */
   readonly forMs: number;
   readonly kills: number;
-  /** Between a cluster that is whole and the next kill. */
+  /** The pause between full recovery and the next kill. */
   readonly settleMs: number;
   /** Undefined without kills. */
   readonly killer: LeaderKiller | undefined;
@@ -57,12 +56,12 @@ export async function measure(settings: MeasureSettings): Promise<Measurement> {
   }
 }
 
-/** Weeks, too, which a timer of Node.js does not hold. */
+/** Supports delays of weeks, which exceed the limit of a Node.js timer. */
 function longSleep(forMs: number): Promise<void> {
   return new Promise((resolve) => void setTimer(resolve, forMs));
 }
 
-/** Half a beat apart: on one connection a read that is sent with a write would wait for it. */
+/** Alternates reads and writes: on one connection, a read sent with a write would wait for it. */
 function paceProbes(prober: NodeProber, perSecond: number): () => void {
   let isWrite = false;
   return pace(2 * perSecond, () => {
@@ -80,12 +79,12 @@ async function start(prober: NodeProber, server: Server): Promise<void> {
   }
 }
 
-/** What the server says of itself tells more than a session that did not begin. */
+/** The server's status explains more than a failed session does. */
 async function whyNot(server: Server, { message }: Error): Promise<string> {
   try {
     const summary = await askWord(server, 'srvr', ASK_MS_MAX);
     if (!/not currently serving/.test(summary)) return message;
-    return 'no leader serves it: "bellwether health" tells more';
+    return 'it has no leader: see "bellwether health"';
   } catch (error) {
     return error instanceof NoAnswer ? error.message : message;
   }
@@ -99,18 +98,18 @@ async function killLeaders(
   if (killer === undefined) return [];
   const kills: Kill[] = [];
   while (kills.length < settings.kills) {
-    await killer.untilWhole();
+    await killer.untilHealthy();
     await allConnected(probers);
-    const figures = await Promise.all(settings.servers.map(nodeFigures));
+    const figures = await Promise.all(settings.servers.map(flushStats));
     const calmFromMs = performance.now();
-    // A different moment between two heartbeats, and between two probes, each time.
+    // Jitter, so that kills fall at different points between heartbeats and probes.
     await sleep(settings.settleMs * (0.75 + 0.5 * Math.random()));
-    const seen = await killAndWatch(await killer.untilWhole(), probers);
+    const seen = await killAndWatch(await killer.untilHealthy(), probers);
     const kill = { ...seen, calmFromMs, figures };
     kills.push(kill);
     settings.onKill(kills.length, kill);
   }
-  await killer.untilWhole();
+  await killer.untilHealthy();
   return kills;
 }
 
@@ -124,10 +123,10 @@ async function killAndWatch(
 ): Promise<Omit<Kill, 'calmFromMs' | 'figures'>> {
   const { node } = leader;
   const killed = probers[node];
-  if (killed === undefined) throw new UserError(`--server names no node ${node + 1}`);
+  if (killed === undefined) throw new UserError(`--server does not include node ${node + 1}`);
   const survivors = probers.filter((prober) => prober !== killed);
   const atMs = performance.now();
-  killWhole(leader);
+  killBothProcesses(leader);
   while (performance.now() < atMs + AFTER_KILL_MS) await Promise.resolve();
   const [closedAfterMs, ...recoveriesMs] = await Promise.all([
     closing(killed, atMs),
@@ -139,17 +138,14 @@ async function killAndWatch(
 async function closing(killed: NodeProber, atMs: number): Promise<number> {
   while (killed.lostMs < atMs) {
     if (performance.now() > atMs + CLOSE_MS_MAX) {
-      throw new UserError('the connection to a node that was killed stays open');
+      throw new UserError('the connection to a killed node did not close');
     }
     await sleep(0);
   }
   return killed.lostMs - atMs;
 }
 
-/**
- * Until the first write that was sent after the kill is acknowledged; the first one usually waits
- * for it.
- */
+/** The time until a write sent after the kill is acknowledged. The first one usually just waits. */
 async function recovery(prober: NodeProber, atMs: number): Promise<number> {
   for (;;) {
     const probe = await prober.probe('write');
@@ -159,4 +155,28 @@ async function recovery(prober: NodeProber, atMs: number): Promise<number> {
     }
     await sleep(1);
   }
+}
+
+/**
+ * Calls `onBeat` at a fixed rate, whether or not earlier requests have completed. A load that
+ * waited for responses would miss the outages (coordinated omission).
+ *
+ * @returns a function that stops it
+ */
+export function pace(perSecond: number, onBeat: () => void): () => void {
+  const periodMs = 1_000 / perSecond;
+  let dueMs = performance.now() + periodMs;
+  let timer: NodeJS.Timeout;
+  const wait = (): void => {
+    timer = setTimeout(beat, Math.max(0, dueMs - performance.now()));
+  };
+  const beat = (): void => {
+    dueMs += periodMs;
+    // This process itself was paused: skip the missed beats.
+    if (dueMs < performance.now() - 100 * periodMs) dueMs = performance.now() + periodMs;
+    onBeat();
+    wait();
+  };
+  wait();
+  return () => clearTimeout(timer);
 }

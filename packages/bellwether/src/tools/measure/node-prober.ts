@@ -16,7 +16,7 @@ import { ProbeError, ProbeSession } from './probe-session.ts';
 
 export type ProbeKind = 'write' | 'read';
 
-/** What became of one probe. Times are of performance.now(). */
+/** The result of one probe. Times are from performance.now(). */
 export interface Probe {
   /** Position of the node among the servers. */
   readonly node: number;
@@ -31,7 +31,7 @@ const RECONNECT_MS = 10;
 const OPEN_MS_MAX = 2_000;
 const DATA = new Uint8Array(16);
 
-/** Probes one node through one connection, which is made again when it is lost. */
+/** Probes one node over one connection, and reconnects when it is lost. */
 export class NodeProber {
   readonly #server: Server;
   readonly #login: LoginOptions;
@@ -57,10 +57,7 @@ export class NodeProber {
     return this.#lostMs;
   }
 
-  /**
-   * Connects, makes the znode to write to, and stays connected until it is stopped. @throws
-   * ProbeError
-   */
+  /** Connects, creates the probe znode, and stays connected until stopped. @throws ProbeError */
   async start(): Promise<void> {
     const session = await ProbeSession.open(this.#server, OPEN_MS_MAX, this.#login);
     await create(session, ROOT);
@@ -68,7 +65,7 @@ export class NodeProber {
     this.#keep(session);
   }
 
-  /** Never rejects: what became of it is reported. */
+  /** Never rejects; a failure is reported as the probe's outcome. */
   async probe(kind: ProbeKind): Promise<Probe> {
     const sentMs = performance.now();
     let outcome: Probe['outcome'] = 'failed';
@@ -85,7 +82,7 @@ export class NodeProber {
     return probe;
   }
 
-  /** Removes the znodes, as far as that is possible, and ends the session. */
+  /** Deletes the znodes if possible, and closes the session. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     const session = this.#session;
@@ -94,7 +91,7 @@ export class NodeProber {
       const remove = session.request(OpCode.delete, (writer) =>
         writeDeleteRequest(writer, { path, version: -1 }),
       );
-      // The last of the probers removes the root; whatever else remains harms nobody.
+      // The last prober deletes the root. Leftovers are harmless.
       await remove.catch(() => undefined);
     }
     await session.request(OpCode.closeSession, () => undefined).catch(() => undefined);

@@ -21,7 +21,7 @@ import { dialServer } from '../../remote/dial-server.ts';
 import { type LoginOptions, saslLoginOf } from '../../remote/login.ts';
 
 const LENGTH_BYTES = 4;
-/** The longest answer that is read; a peer that is no such server must not fill the memory. */
+/** The largest accepted reply, which limits the memory that a misbehaving server can use up. */
 const FRAME_BYTES_MAX = 4 * 1024 * 1024;
 const SESSION_TIMEOUT_MS = 30_000;
 const NEW_SESSION = {
@@ -33,10 +33,7 @@ const NEW_SESSION = {
   readOnly: false,
 } as const;
 
-/**
- * A request that came to nothing. indeterminate: the connection ended first, so it may have
- * happened.
- */
+/** A failed request. indeterminate: the connection closed first, so it may have been applied. */
 export class ProbeError extends Error {
   override readonly name = 'ProbeError';
   readonly outcome: 'refused' | 'indeterminate';
@@ -53,9 +50,8 @@ interface Waiting {
 }
 
 /**
- * One session on one server, without any of a client's help: it never reconnects and never tries
- * again, because what a client hides is what is to be seen here. Answers come in the order of the
- * requests.
+ * A bare session on one server. It never reconnects or retries, because a real client would hide
+ * the outages that are being measured. Replies arrive in request order.
  */
 export class ProbeSession {
   readonly #server: Server;
@@ -75,12 +71,12 @@ export class ProbeSession {
     );
     this.#socket.setNoDelay(true);
     this.#socket.on('data', (chunk: Buffer) => this.#onData(chunk));
-    // What went wrong does not matter: `close` follows.
+    // The error does not matter: `close` follows.
     this.#socket.on('error', () => undefined);
     this.#socket.on('close', () => this.#end());
   }
 
-  /** @throws ProbeError when the server is not there, or gives no session within `timeoutMs` */
+  /** @throws ProbeError if the server is unreachable, or grants no session within `timeoutMs` */
   static async open(server: Server, timeoutMs: number, login: LoginOptions): Promise<ProbeSession> {
     const session = new ProbeSession(server);
     const onLate = (): void => session.destroy();
@@ -99,7 +95,7 @@ export class ProbeSession {
     }
   }
 
-  /** Called once, when the connection has ended; at once if it has already. */
+  /** Calls `action` once when the connection closes, or immediately if it is closed. */
   onClosed(action: () => void): void {
     if (this.#isClosed) action();
     else this.#onClosed = action;

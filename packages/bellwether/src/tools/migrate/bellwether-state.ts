@@ -6,11 +6,10 @@ import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
 import { applyMarked, isOfCatalogue, unmarked } from '../../node/groups/catalogue-format.ts';
 import { applyEntry, type CommandWatcher } from '../../zookeeper/history/apply-entry.ts';
-import { openSteadily } from './open-steadily.ts';
 import { ReadOnlyFiles } from './read-only-files.ts';
 import type { BellwetherSource } from './sources.ts';
 
-/** What the data directory of a node comes to. */
+/** The state rebuilt from a node's data directory. */
 export interface BellwetherState {
   readonly coordinator: Coordinator;
   /** The named groups of the cluster. */
@@ -19,11 +18,11 @@ export interface BellwetherState {
   readonly nodeId: number;
   /** The term of the last entry that is known to be committed. */
   readonly lastTerm: number;
-  /** When the newest command was ordered; 0 when the log has none. */
+  /** The timestamp of the newest command; 0 if the log has none. */
   readonly lastTimeMs: number;
-  /** Entries behind it that a leader may yet have committed. */
+  /** The number of later entries, which a leader may or may not have committed. */
   readonly undecided: number;
-  /** 0: there is none. */
+  /** 0 if there is no snapshot. */
   readonly snapshotIndex: number;
   readonly firstIndex: number;
 }
@@ -31,9 +30,10 @@ export interface BellwetherState {
 const READ_BYTES = 4 * 2 ** 20;
 
 /**
- * Reads the data of a node, which may be running, and changes nothing.
+ * Reads the data of a node, which may be running, without changing it.
  *
- * @param entries logged: also those that it does not know to be committed, as it would as the next leader
+ * @param entries logged: also apply entries not known to be committed, as it would as the next
+ *   leader
  * @throws StorageError; DataError
  */
 export function loadBellwether(
@@ -42,7 +42,7 @@ export function loadBellwether(
   watcher?: CommandWatcher,
   entries: 'committed' | 'logged' = 'committed',
 ): BellwetherState {
-  const { log, clusterId, nodeId } = openSteadily(() => openLog(source));
+  const { log, clusterId, nodeId } = openWithRetries(() => openLog(source));
   try {
     const coordinator = new Coordinator();
     const snapshot = log.snapshot();
@@ -70,7 +70,7 @@ export function loadBellwether(
 
 type Owner = Pick<BellwetherState, 'clusterId' | 'nodeId'>;
 
-/** The last entry of a node's log, and whose it is. @throws StorageError; DataError */
+/** The last entry of a node's log, and the log's owner. @throws StorageError; DataError */
 export function logEndOf(source: BellwetherSource): EntryId & Owner {
   const { log, ...owner } = openLog(source);
   try {
@@ -84,7 +84,7 @@ export function logEndOf(source: BellwetherSource): EntryId & Owner {
 function openLog({ name }: BellwetherSource): Owner & { readonly log: LogStore } {
   const fileSystem = new ReadOnlyFiles();
   const owner = findDirectoryOwner(fileSystem, name);
-  if (owner === undefined) throw new DataError(`${name}: there is no log of Bellwether`);
+  if (owner === undefined) throw new DataError(`${name}: no Bellwether log found`);
   return { ...owner, log: LogStore.open({ fileSystem, directory: name, ...owner }) };
 }
 
@@ -93,7 +93,7 @@ function restore(state: DefaultGroup, log: LogStore, progress: Progress): void {
   if (reader === undefined) return;
   const { index }: SnapshotMetadata = reader.metadata;
   progress.begin('reading the snapshot', reader.bytes);
-  // The first chunk is the runtime's own.
+  // The first chunk belongs to the cluster runtime.
   reader.readChunk();
   function* chunks(from: SnapshotReader): Generator<Uint8Array> {
     for (let chunk = from.readChunk(); chunk !== undefined; chunk = from.readChunk()) {
@@ -126,8 +126,28 @@ export function restoreChunks(
   sink.end();
 }
 
-/** Ignores an entry that is about anything else. */
+/** Ignores entries that are not about the catalogue. */
 export function applyToCatalogue(catalogue: Catalogue, { kind, data }: Entry): void {
   const payload = data.subarray(COMMAND_HEADER_BYTES);
   if (kind === 'command' && isOfCatalogue(payload)) applyMarked(catalogue, payload);
+}
+
+const ATTEMPTS_MAX = 20;
+
+/**
+ * Opens files that a running node may be changing. Concurrent changes to segments can look like
+ * damage, so this retries; real damage gives the same error twice.
+ *
+ * @throws the error that `open` threw twice in a row, or at the last attempt
+ */
+export function openWithRetries<Opened>(open: () => Opened): Opened {
+  let before: string | undefined;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return open();
+    } catch (error) {
+      if (String(error) === before || attempt === ATTEMPTS_MAX) throw error;
+      before = String(error);
+    }
+  }
 }

@@ -4,7 +4,7 @@ import type { Progress } from '../../common/progress.ts';
 import type { Source, ZookeeperSource } from './sources.ts';
 import { readLog } from './zookeeper-state.ts';
 
-/** How far a server was. */
+/** The log position of one server. */
 interface Standing {
   readonly source: ZookeeperSource;
   /** The epoch of the last leader that it followed, or that ordered its last transaction. */
@@ -14,15 +14,15 @@ interface Standing {
 
 export interface BestSource {
   readonly source: ZookeeperSource;
-  /** The highest of all servers. */
+  /** The highest epoch of all servers. */
   readonly epoch: number;
-  /** Why it was taken, or what speaks against it, as sentences. */
+  /** Notes on why it was chosen, or on its risks. */
   readonly notes: readonly string[];
 }
 
 /**
- * One server may lack what was committed, or have what never was. An election of the ensemble would take the one with
- * the highest epoch, and then the highest zxid: so does this.
+ * Picks the server that would win an election: highest epoch, then highest zxid. Any other server
+ * may lack committed transactions, or have uncommitted ones.
  *
  * @throws DataError; ZookeeperFileError
  */
@@ -33,12 +33,12 @@ export async function bestSource(
   const standings: Standing[] = [];
   for (const source of sources) {
     if (source.kind === 'bellwether') {
-      throw new DataError(`${source.name} is Bellwether's own: start a node with it`);
+      throw new DataError(`${source.name} is already Bellwether data: start a node with it`);
     }
     standings.push(await standingOf(source, progress));
   }
   const [best, ...others] = standings.sort((a, b) => b.epoch - a.epoch || b.zxid - a.zxid);
-  if (best === undefined) throw new DataError('name the data directory of a server');
+  if (best === undefined) throw new DataError('missing data directory');
   const { source, epoch } = best;
   return { source, epoch, notes: notesOn(best, others) };
 }
@@ -47,27 +47,27 @@ function notesOn(best: Standing, others: readonly Standing[]): readonly string[]
   const textOf = ({ epoch, zxid }: Standing): string => `epoch ${epoch}, ${zxidText(zxid)}`;
   if (others.length > 0) {
     const rest = others.map((other) => `${other.source.name} (${textOf(other)})`).join(', ');
-    return [`an election would take ${best.source.name} (${textOf(best)}) before ${rest}`];
+    return [`an election would choose ${best.source.name} (${textOf(best)}) over ${rest}`];
   }
   if (best.source.currentEpoch === undefined) return [];
   return [
-    'this is one server of an ensemble, which may lack the newest writes: name the directories of a majority',
+    'this is one server of an ensemble, which may lack the newest writes: give the directories of a majority',
   ];
 }
 
-/** The last log with a transaction tells, or the newest snapshot where there is none behind it. */
+/** Uses the last log with a transaction, or the newest snapshot if that is later. */
 async function standingOf(source: ZookeeperSource, progress: Progress): Promise<Standing> {
   let zxid = source.snapshots.at(-1)?.zxid ?? 0;
   for (const log of source.logs.toReversed()) {
     let lastZxid = 0;
-    progress.begin(`looking at ${log.path}`, log.bytes);
-    // What is damaged is told of when it is read in earnest.
+    progress.begin(`scanning ${log.path}`, log.bytes);
+    // Damage is reported later, when the chosen source is loaded.
     await readLog(log, { progress, damage: 'skip' }, (transaction) => {
       lastZxid = Math.max(lastZxid, transaction.zxid);
     });
     zxid = Math.max(zxid, lastZxid);
     if (lastZxid > 0) break;
   }
-  // A server may have died between its log and the file with its epoch.
+  // A server may have crashed between writing its log and its epoch file.
   return { source, zxid, epoch: Math.max(source.currentEpoch ?? 0, epochOf(zxid)) };
 }

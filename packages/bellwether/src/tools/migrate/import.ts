@@ -16,11 +16,11 @@ import { type LoadOptions, loadZookeeper, type ZookeeperState } from './zookeepe
 
 export interface ImportOptions {
   readonly progress: Progress;
-  /** The new data directory; undefined: only says what would be. */
+  /** The new data directory; undefined for a dry run. */
   readonly to: string | undefined;
   readonly clusterId: string;
   readonly damage: LoadOptions['damage'];
-  /** recent: kept if the last transaction is so young that their clients may come back. */
+  /** recent: keep them if the last transaction is recent enough for their clients to return. */
   readonly sessions: 'keep' | 'drop' | 'recent';
   readonly nowMs: number;
 }
@@ -33,21 +33,21 @@ export interface ImportReport {
   readonly ephemeralsDeleted: number;
   /** The zxid of the last transaction that was read. */
   readonly lastZxid: string;
-  /** Where the cluster goes on: above all that any client has seen. */
+  /** Where the cluster continues: above all that any client has seen. */
   readonly nextZxid: string;
   readonly digest: Proof['digest'];
-  /** The digest of the imported state: equal wherever the same was imported. */
+  /** The digest of the imported state; equal on all nodes that import the same data. */
   readonly stateDigest: string;
   readonly notes: readonly string[];
 }
 
-/** After this no client waits for its session any more. */
+/** After this long, no client is expected to resume its session. */
 const RECENT_MS = 3_600_000;
 const PATHS_NAMED = 3;
 
 /**
- * Makes a data directory for the founders of a cluster of what servers of ZooKeeper have left. Their files stay as
- * they are, and when anything is wrong there is no directory.
+ * Creates a data directory for a cluster's initial members from ZooKeeper's files, which stay
+ * unchanged. On any error, no directory is created.
  *
  * @throws DataError; ZookeeperFileError; the system's error
  */
@@ -66,10 +66,10 @@ export async function importEnsemble(
   };
   const found = await loadZookeeper(best.source, { progress, damage, keepsSessions });
   const notes = [...best.notes, ...found.notes, ...checked(found, damage)];
-  // The name of a backup says nothing of its epoch.
+  // A backup's file name does not reveal its epoch.
   const epoch = Math.max(best.epoch, epochOf(found.lastZxid));
   const index = firstZxidOf(epoch + 1);
-  if (index > ZXID_MAX) throw new DataError(`epoch ${epoch} is beyond what can be counted`);
+  if (index > ZXID_MAX) throw new DataError(`epoch ${epoch} is too large`);
   const coordinator = settled(found, index);
   const timeMs = found.lastTimeMs;
   if (to !== undefined) {
@@ -89,7 +89,7 @@ export async function importEnsemble(
   };
 }
 
-/** What speaks against the result: reasons to refuse it, or notes where damage is to be skipped. */
+/** Throws on signs of data loss, or returns them as notes with --skip-damaged. */
 function checked(found: ZookeeperState, damage: LoadOptions['damage']): readonly string[] {
   const { gaps, proof, withoutAcl } = found;
   const [gap] = gaps;
@@ -98,13 +98,13 @@ function checked(found: ZookeeperState, damage: LoadOptions['damage']): readonly
       ? []
       : [`transactions are missing between ${zxidText(gap.after)} and ${zxidText(gap.before)}`]),
     ...(proof.digest === 'differs'
-      ? ['the tree is not what the server had: its digest differs, so logs are missing']
+      ? ['the digest differs from the one that the server recorded, so logs are missing']
       : []),
     ...(withoutAcl.length === 0 ? [] : [`no ACL is known for ${some(withoutAcl)}`]),
   ];
   if (problems.length === 0) return [];
   if (damage === 'skip' && withoutAcl.length === 0) return problems;
-  const advice = withoutAcl.length > 0 ? '' : ', or take what there is with --skip-damaged';
+  const advice = withoutAcl.length > 0 ? '' : ', or import what is readable with --skip-damaged';
   const refusal = `${problems.join('; ')}: use the directory of another server${advice}`;
   const read = `read: ${[found.snapshot ?? 'no snapshot', ...found.logs].join(', ')}`;
   throw new DataError([refusal, read, ...found.notes].join('\n'));

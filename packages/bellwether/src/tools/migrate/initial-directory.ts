@@ -7,18 +7,18 @@ import type { Coordinator } from '@bellwether/coordination';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
 
-/** The one tree with which the nodes of a new cluster begin. */
+/** The initial tree of a new cluster. */
 export interface InitialState {
   readonly coordinator: Coordinator;
   readonly clusterId: string;
   readonly origin: 'import' | 'restore';
-  /** No command that it covers was ordered later than this. */
+  /** An upper bound on the timestamps of its commands. */
   readonly timeMs: number;
 }
 
-/** Terms begin at 1; the first leader's is the next. */
+/** Terms begin at 1; the first leader gets the next one. */
 const TERM = 1;
-/** Of a znode in a snapshot, besides its path and data. */
+/** The size of a znode in a snapshot, excluding its path and data. */
 const RECORD_BYTES = 77;
 
 /** @throws DataError unless the path is an empty directory, or does not exist */
@@ -31,7 +31,7 @@ export function checkIsFree(directory: string): void {
 }
 
 /**
- * Makes the data that every founder of a cluster can begin with, as a whole or not at all.
+ * Atomically creates a data directory from which every initial member can start.
  *
  * @throws DataError; the system's error
  */
@@ -53,6 +53,6 @@ export async function writeInitialDirectory(
   const index = coordinator.lastAppliedIndex;
   const tree = { index, term: TERM, timeMs, chunks: chunks(), digest: coordinator.digest() };
   const cluster = { clusterId, origin, groups: [tree] };
-  // Another run may have been quicker.
+  // Check again before the rename: a concurrent run may have finished first.
   await writeInitialDirectories([directory], cluster, () => checkIsFree(directory));
 }

@@ -30,7 +30,7 @@ async function readIfStream(path: string): Promise<InputFile | undefined> {
     chunks.push(chunk as Buffer);
     bytes += (chunk as Buffer).length;
     if (bytes > HELD_BYTES_MAX) throw new DataError(`${name} exceeds 4 GiB: save it to a file`);
-    // An endless stream of something else is refused by its beginning.
+    // Reject unrelated data early, since the stream may be endless.
     if (isFirst && bytes >= SAMPLE_BYTES && !isWorthReading(Buffer.concat(chunks))) break;
   }
   return { path: name, bytes, content: Buffer.concat(chunks) };

@@ -15,7 +15,7 @@ export interface InspectedSession {
   readonly ephemerals: number;
 }
 
-/** What files hold, without who wrote them. */
+/** The part of the report that is common to both systems. */
 interface Content {
   readonly znodes: number;
   /** Bytes of all paths and data. */
@@ -29,14 +29,17 @@ export interface InspectionReport extends Content {
   readonly system: 'ZooKeeper' | 'Bellwether';
   readonly source: string;
   readonly lastZxid: string;
-  /** When that was; undefined when no log tells. */
+  /** The time of the last change; undefined if no log records it. */
   readonly lastChangeMs: number | undefined;
-  /** Whether the tree is the one that the server had: undefined for Bellwether, which proves it elsewhere. */
+  /**
+   * The result of ZooKeeper's digest check; undefined for Bellwether, which verifies its state in
+   * other ways.
+   */
   readonly digest: Proof['digest'] | undefined;
   readonly readFrom: readonly string[];
-  /** What is unusual about them, as sentences. */
+  /** Anything unusual about the files. */
   readonly notes: readonly string[];
-  /** What was done to the path that was asked for. */
+  /** The changes to the requested path. */
   readonly history: readonly PathEvent[] | undefined;
 }
 
@@ -44,12 +47,12 @@ export interface InspectOptions {
   readonly progress: Progress;
   /** How many subtrees the report lists. */
   readonly subtrees: number;
-  /** Whose history is wanted. */
+  /** The znode whose history is wanted. */
   readonly path?: string | undefined;
 }
 
 /**
- * Reads what is there, and changes nothing.
+ * Reads the files without changing them.
  *
  * @throws ZookeeperFileError; StorageError; DataError; the system's error
  */
@@ -73,9 +76,7 @@ async function inspectZookeeper(
   const goneNotes =
     ownerless.length === 0
       ? []
-      : [
-          `${ownerless.length} ephemerals of sessions that are gone: a server deletes them as it starts`,
-        ];
+      : [`${ownerless.length} ephemerals of ended sessions: a server deletes them at startup`];
   return {
     system: 'ZooKeeper',
     source: source.name,
@@ -89,7 +90,7 @@ async function inspectZookeeper(
   };
 }
 
-/** From all logs that are still there, also those that no start would read. */
+/** Searches all remaining logs, including those that a server would not replay. */
 async function zookeeperHistory(
   { logs }: ZookeeperSource,
   path: string,
@@ -113,7 +114,7 @@ function inspectBellwether(source: BellwetherSource, options: InspectOptions): I
   for (const { id, clientId, timeoutMs } of coordinator.sessions.values()) {
     sessions.set(clientId ?? BigInt(id), timeoutMs);
   }
-  const note = `${undecided} entries behind it, which a leader may or may not have committed`;
+  const note = `${undecided} later entries, which a leader may or may not have committed`;
   return {
     system: 'Bellwether',
     source: `${source.name}, ${ownerText(found)}`,
@@ -127,7 +128,7 @@ function inspectBellwether(source: BellwetherSource, options: InspectOptions): I
   };
 }
 
-/** An import that no node has begun with yet has no number. */
+/** An import has no node id until a node starts on it. */
 const ownerText = ({ nodeId, clusterId }: BellwetherState): string =>
   `${nodeId === 0 ? 'for any node' : `node ${serverIdOf(nodeId)}`} of cluster "${clusterId}"`;
 

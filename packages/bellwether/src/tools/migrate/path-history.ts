@@ -12,22 +12,24 @@ import { recordsOfRequest } from '../../zookeeper/audit/request-records.ts';
 import type { AppliedCommand, CommandWatcher } from '../../zookeeper/history/apply-entry.ts';
 import { clientSessionId } from '../../zookeeper/sessions/client-session-id.ts';
 
-/** Something that was done to a znode. */
+/** One change to a znode. */
 export interface PathEvent {
   readonly zxid: string;
   readonly timeMs: number;
-  /** Whose client did it. */
+  /** The session that made the change. */
   readonly session: string;
   readonly what: string;
 }
 
 const hex = (id: number | bigint): string => `0x${id.toString(16)}`;
 
-/** Finds what the transactions of ZooKeeper did to one znode. */
+/** Collects the changes to one znode from ZooKeeper's transactions. */
 export class ZookeeperHistory {
   readonly events: PathEvent[] = [];
   readonly #path: string;
-  /** Whose ephemeral it is: logs of before 3.6 do not say what goes with a session. */
+  /**
+   * The ephemeral's owner. Logs before 3.6 do not list the znodes that a closed session deletes.
+   */
   #owner: bigint | undefined;
 
   constructor(path: string) {
@@ -78,7 +80,7 @@ const WORDS: Readonly<Record<string, string>> = {
   setAcl: 'ACL set',
 };
 
-/** The same in the log of a node of Bellwether. */
+/** Collects the changes to one znode from a Bellwether log. */
 export class BellwetherHistory implements CommandWatcher {
   readonly events: PathEvent[] = [];
   readonly #path: string;

@@ -1,9 +1,9 @@
 import { type File, type FileSystem, MemoryFileSystem, RealFileSystem } from '@bellwether/storage';
-import { KeptFile } from './kept-file.ts';
+import { existsSync } from 'node:fs';
 
 /**
- * The system's files as they are: whatever is written, renamed or removed is so for its owner alone, in memory.
- * Nobody is locked out, so the files of a node that runs can be read.
+ * A copy-on-write view of the real file system: writes, renames and removals happen only in memory.
+ * It takes no locks, so the files of a running node can be read.
  */
 export class ReadOnlyFiles implements FileSystem {
   readonly #real = new RealFileSystem();
@@ -12,7 +12,7 @@ export class ReadOnlyFiles implements FileSystem {
   readonly #open = new Set<KeptFile>();
 
   makeDirectory(): void {
-    // What is not there has no files.
+    // A missing directory simply has no files.
   }
 
   list(path: string): string[] {
@@ -30,12 +30,12 @@ export class ReadOnlyFiles implements FileSystem {
     const kept = new KeptFile(path, file);
     this.#open.add(kept);
     const refuse = (): never => {
-      throw new Error(`${path} is only read`);
+      throw new Error(`${path} is read-only`);
     };
     return {
       size: () => kept.size(),
       read: (buffer, position) => {
-        // The segments wait while the snapshot is read.
+        // Segments stay open while the snapshot is read, and may be deleted meanwhile.
         for (const each of this.#open) each.keepIfRemoved();
         return kept.read(buffer, position);
       },
@@ -67,5 +67,43 @@ export class ReadOnlyFiles implements FileSystem {
 
   lock(): () => void {
     return () => undefined;
+  }
+}
+
+const PIECE_BYTES = 4 * 2 ** 20;
+
+/**
+ * Reads a file of a node that may be running. One second after deleting a file, the node starts
+ * truncating it, so a deleted file is copied into memory, last piece first.
+ */
+export class KeptFile {
+  readonly #path: string;
+  readonly #file: File;
+  #copy: Uint8Array | undefined;
+
+  constructor(path: string, file: File) {
+    this.#path = path;
+    this.#file = file;
+  }
+
+  keepIfRemoved(): void {
+    if (this.#copy !== undefined || existsSync(this.#path)) return;
+    const copy = new Uint8Array(this.#file.size());
+    for (let end = copy.length; end > 0; end -= PIECE_BYTES) {
+      const start = Math.max(0, end - PIECE_BYTES);
+      this.#file.read(copy.subarray(start, end), start);
+    }
+    this.#copy = copy;
+  }
+
+  size(): number {
+    return this.#copy?.length ?? this.#file.size();
+  }
+
+  read(buffer: Uint8Array, position: number): number {
+    if (this.#copy === undefined) return this.#file.read(buffer, position);
+    const part = this.#copy.subarray(position, position + buffer.length);
+    buffer.set(part);
+    return part.length;
   }
 }

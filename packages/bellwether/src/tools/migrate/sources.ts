@@ -8,23 +8,23 @@ import { Findings } from '../../config/findings.ts';
 import { readProperties } from '../../config/properties.ts';
 import { type InputFile, kindOfInput } from '../../zookeeper/backup-format/file-content.ts';
 
-/** A snapshot or a log of ZooKeeper. */
+/** A ZooKeeper snapshot or log file. */
 export interface StoredFile extends InputFile {
-  /** By its name; undefined when that says nothing. */
+  /** From its file name; undefined if the name has none. */
   readonly zxid: number | undefined;
 }
 
-/** What one server of ZooKeeper has left. Files are in the order of their zxids. */
+/** The files of one ZooKeeper server, sorted by zxid. */
 export interface ZookeeperSource {
   readonly kind: 'zookeeper';
   readonly name: string;
   readonly snapshots: readonly StoredFile[];
   readonly logs: readonly StoredFile[];
-  /** The epoch of the leader that it followed last; undefined for a server on its own. */
+  /** The epoch of its last leader; undefined for a standalone server. */
   readonly currentEpoch: number | undefined;
 }
 
-/** The data directory of a node of Bellwether. */
+/** A Bellwether data directory. */
 export interface BellwetherSource {
   readonly kind: 'bellwether';
   readonly name: string;
@@ -34,12 +34,12 @@ export type Source = ZookeeperSource | BellwetherSource;
 
 const SETTINGS = ['.cfg', '.conf', '.properties'];
 const OWN_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.(state|snap))$/;
-/** Where a node that is started with a zoo.cfg has its data. */
+/** The subdirectory in which a node started from a zoo.cfg keeps its data. */
 const OWN_SUBDIRECTORY = 'bellwether';
 
 /**
- * Finds what can be read at each path: a data directory, a `version-2`, a single file, or the zoo.cfg that names the
- * directories. A directory that has logs alone belongs to the one before it that has none.
+ * Finds the data at each path: a data directory, a `version-2`, a single file, or a zoo.cfg. A
+ * directory with only logs is merged with the preceding source if that has none.
  *
  * @throws DataError
  */
@@ -71,7 +71,7 @@ function findSource(path: string): Source {
   }
 }
 
-/** One snapshot or log, whatever it is called. */
+/** A single snapshot or log, under any name. */
 function ofFile(file: StoredFile): Source {
   const { path } = file;
   const kind = kindOfInput(file);
@@ -79,7 +79,7 @@ function ofFile(file: StoredFile): Source {
     throw new DataError(`${path}: this is a whole-cluster backup: use "bellwether restore"`);
   }
   if (kind === 'bellwether' && file.content !== undefined) {
-    throw new DataError(`${path}: this is one file of a node: name its data directory`);
+    throw new DataError(`${path}: this is a single file of a node: give its data directory`);
   }
   if (kind === 'bellwether') return { kind: 'bellwether', name: dirname(path) };
   const isLog = kind === 'log' || dataFileOf(basename(path))?.kind === 'log';
@@ -92,7 +92,7 @@ function bySettings(path: string): Source {
   const valueOf = (wanted: string): string | undefined =>
     properties.find(({ key }) => key.toLowerCase() === wanted.toLowerCase())?.value;
   const dataDir = valueOf('dataDir');
-  if (dataDir === undefined) throw new DataError(`${path}: it names no dataDir`);
+  if (dataDir === undefined) throw new DataError(`${path}: dataDir is missing`);
   const here = dirname(path);
   const logDir = valueOf('dataLogDir') || dataDir;
   return inDirectory(resolve(here, dataDir), [resolve(here, dataDir), resolve(here, logDir)]);
@@ -113,18 +113,21 @@ function inDirectory(name: string, directories: readonly string[]): Source {
   const own = ownIn(name);
   if (own !== undefined) return own;
   const expected =
-    'neither snapshot.* and log.* of ZooKeeper (in it or in version-2), nor data of Bellwether';
-  throw new DataError(`${name}: there is ${expected}`);
+    'neither ZooKeeper files (snapshot.* and log.*, here or in version-2) nor Bellwether data';
+  throw new DataError(`${name}: contains ${expected}`);
 }
 
-/** The data of a node, also where the files of the ZooKeeper before it lie beside them. @throws DataError */
+/** Finds Bellwether's data, even next to the files of a former ZooKeeper. @throws DataError */
 export function findOwnSource(path: string): BellwetherSource {
   const own = ownIn(resolve(path));
-  if (own === undefined) throw new DataError(`${path} is no data directory of Bellwether`);
+  if (own === undefined) throw new DataError(`${path} is not a Bellwether data directory`);
   return own;
 }
 
-/** The directory that holds a node's data, or would: a node may be empty, or have set it all aside. */
+/**
+ * The directory that holds or would hold a node's data. It may be empty, or have only quarantined
+ * files.
+ */
 export function ownDirectoryIn(path: string): string {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
     throw new DataError(`${path} is not a directory`);
@@ -134,7 +137,10 @@ export function ownDirectoryIn(path: string): string {
   return ownIn(resolve(path))?.name ?? (isBelow ? below : resolve(path));
 }
 
-/** Where a node with this `dataDir` expects its data. `myid` is the sign of a zoo.cfg. */
+/**
+ * The directory in which a node with this `dataDir` expects its data. A `myid` file implies a
+ * zoo.cfg.
+ */
 export function ownTargetIn(path: string): string {
   const directory = ownDirectoryIn(path);
   const isBare = ownIn(directory) === undefined && namesIn(directory).includes('myid');
@@ -167,6 +173,6 @@ function readEpoch(directories: readonly string[]): number | undefined {
     .find((path) => existsSync(path));
   if (file === undefined) return undefined;
   const text = readFileSync(file, 'utf8').trim();
-  // A crash may leave it empty; the zxids tell the epoch too.
+  // A crash may leave the file empty. The zxids also contain the epoch.
   return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
 }

@@ -1,24 +1,24 @@
 import type { ZnodeView } from '@bellwether/coordination';
 
-/** A znode with all that is below it. */
+/** A znode with its descendants. */
 export interface Subtree {
   readonly path: string;
   readonly znodes: number;
-  /** Bytes of all paths and data: what a server counts as its data size. */
+  /** Bytes of all paths and data, which is what a server reports as its data size. */
   readonly bytes: number;
 }
 
 type Sums = { znodes: number; bytes: number };
 
-/** A single znode this large is told of like a subtree. */
+/** A single znode this large is listed like a subtree. */
 const LARGE_BYTES = 10_000;
-/** Where one child has so much of a subtree, it is named in its place. */
+/** A child with at least this share of a subtree is listed instead of its parent. */
 const MOST = 0.9;
 
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 const depthOf = (path: string): number => path.split('/').length;
 
-/** The places where most of a tree is, the largest first. */
+/** The largest subtrees, in descending order. */
 export function largestSubtrees(znodes: Iterable<ZnodeView>, count: number): readonly Subtree[] {
   const sums = new Map<string, Sums>();
   const large = new Map<string, number>();
@@ -27,7 +27,7 @@ export function largestSubtrees(znodes: Iterable<ZnodeView>, count: number): rea
     if (path !== '/') add(sums, parentOf(path), 1, bytes);
     if (bytes >= LARGE_BYTES) large.set(path, bytes);
   }
-  // Each has counted its children; now all that is below, from the leaves up.
+  // So far each sum covers only direct children. Propagate the sums up from the leaves.
   const deepFirst = [...sums.keys()].sort((a, b) => depthOf(b) - depthOf(a));
   for (const path of deepFirst) {
     const { znodes: below, bytes } = sums.get(path)!;
@@ -46,13 +46,13 @@ function add(sums: Map<string, Sums>, path: string, znodes: number, bytes: numbe
 
 function pick(sums: ReadonlyMap<string, Sums>, count: number): readonly Subtree[] {
   const bySize = [...sums].sort(([a, x], [b, y]) => y.bytes - x.bytes || (a < b ? -1 : 1));
-  const told = new Set<string>();
+  const covered = new Set<string>();
   for (const [path, { bytes }] of bySize) {
     const above = sums.get(parentOf(path));
-    if (above !== undefined && bytes >= above.bytes * MOST) told.add(parentOf(path));
+    if (above !== undefined && bytes >= above.bytes * MOST) covered.add(parentOf(path));
   }
   return bySize
-    .filter(([path]) => path !== '/' && !told.has(path) && !path.startsWith('/zookeeper'))
+    .filter(([path]) => path !== '/' && !covered.has(path) && !path.startsWith('/zookeeper'))
     .slice(0, count)
     .map(([path, { znodes, bytes }]) => ({ path, znodes: znodes + 1, bytes }));
 }

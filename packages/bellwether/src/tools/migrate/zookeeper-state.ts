@@ -16,27 +16,30 @@ import type { StoredFile, ZookeeperSource } from './sources.ts';
 
 export interface LoadOptions {
   readonly progress: Progress;
-  /** skip: goes on behind transactions that can't be read. */
+  /** skip: continue after unreadable transactions. */
   readonly damage: 'refuse' | 'skip';
-  /** Asked at the end, with how many there are and when the last transaction was; absent: yes. */
+  /**
+   * Called after loading, with the session count and the time of the last transaction. Defaults to
+   * true.
+   */
   readonly keepsSessions?: (count: number, lastTimeMs: number) => boolean;
 }
 
-/** What the files of a server come to. */
+/** The state rebuilt from a server's files. */
 export interface ZookeeperState extends ReplayEnd {
-  /** Not finished yet. */
+  /** The caller must still call `finish` on it. */
   readonly state: ImportedState;
-  /** Time-outs in ms by id. */
+  /** Timeouts in ms by session id. */
   readonly sessions: ReadonlyMap<bigint, number>;
-  /** undefined: it began with an empty tree. */
+  /** undefined if the replay started from an empty tree. */
   readonly snapshot: string | undefined;
   readonly logs: readonly string[];
-  /** What was left out, as sentences: a snapshot that is not whole, a last transaction that is not. */
+  /** Notes on what was skipped, such as an incomplete snapshot or last transaction. */
   readonly notes: readonly string[];
 }
 
 /**
- * Brings the files of one server to the state in which it would start.
+ * Replays one server's files to the state with which it would start.
  *
  * @throws ZookeeperFileError; DataError; the system's error
  */
@@ -45,15 +48,15 @@ export async function loadZookeeper(
   options: LoadOptions,
 ): Promise<ZookeeperState> {
   const notes: string[] = [];
-  const { state, replay, snapshot } = await newestWhole(source, options, notes);
-  const logs = logsBehind(source.logs, snapshot?.zxid ?? 0);
+  const { state, replay, snapshot } = await newestIntact(source, options, notes);
+  const logs = logsFrom(source.logs, snapshot?.zxid ?? 0);
   const total = logs.reduce((sum, { bytes }) => sum + bytes, 0);
   options.progress.begin('reading the logs', total);
   const onTransaction = (transaction: Transaction): void => replay.apply(transaction);
   for (const log of logs) notes.push(...(await readLog(log, options, onTransaction)));
   const { sessions } = replay;
   const keepsSessions = options.keepsSessions?.(sessions.size, replay.lastTimeMs) ?? true;
-  // Their ephemerals go with them.
+  // This also deletes their ephemerals.
   if (!keepsSessions) sessions.clear();
   const names = logs.map(({ path }) => basename(path));
   return {
@@ -72,8 +75,8 @@ interface Begun {
   readonly snapshot: { readonly path: string; readonly zxid: number } | undefined;
 }
 
-/** The newest snapshot that is whole, else an older one: the logs have the rest. */
-async function newestWhole(
+/** Loads the newest intact snapshot. If that is an older one, the logs have the rest. */
+async function newestIntact(
   { name, snapshots, logs }: ZookeeperSource,
   { progress }: LoadOptions,
   notes: string[],
@@ -113,13 +116,13 @@ async function readSnapshot(
   return zxid;
 }
 
-/** From the one on in which the snapshot's own zxid lies. */
-function logsBehind(logs: readonly StoredFile[], zxid: number): readonly StoredFile[] {
+/** The logs from the one that contains the snapshot's zxid onwards. */
+function logsFrom(logs: readonly StoredFile[], zxid: number): readonly StoredFile[] {
   const from = logs.findLastIndex((log) => (log.zxid ?? 0) <= zxid);
   return logs.slice(Math.max(0, from));
 }
 
-/** @returns what was left out, as sentences */
+/** @returns notes on what was skipped */
 export async function readLog(
   file: StoredFile,
   { progress, damage }: LoadOptions,
@@ -129,7 +132,7 @@ export async function readLog(
   const name = basename(path);
   const reader = new LogReader({ file: path, damage, onTransaction });
   try {
-    // What was made in advance is read in no time.
+    // Preallocated space is read very quickly.
     await feedFile(
       file,
       (chunk) => reader.feed(chunk),
@@ -143,7 +146,8 @@ export async function readLog(
         : [`left out: ${name}: a last transaction that was never finished, ${rangeText(torn)}`]),
     ];
   } catch (error) {
-    // Begun, and never written to: the transactions of the other files tell whether any are missing.
+    // The file was created but never written. The other files show whether transactions are
+    // missing.
     const isNew = error instanceof ZookeeperFileError && error.damage === 'cutOff';
     if (!isNew) throw error;
     return bytes === 0 ? [] : [`left out: ${error.message}`];

@@ -13,11 +13,11 @@ const BYTES_PER = new Map([
   ['Gi', 2 ** 30],
 ]);
 
-/** @throws UserError that says how such a value is written */
+/** @throws UserError with the expected format */
 export function knobValue(knob: Knob, text: string): number {
   const value = PARSERS[knob.kind](text);
   if (value !== undefined) return value;
-  throw new UserError(`--${knob.name} is "${text}": write ${HELP[knob.kind]}`, 2);
+  throw new UserError(`--${knob.name} is "${text}": use ${HELP[knob.kind]}`, 2);
 }
 
 const PARSERS: Readonly<Record<Knob['kind'], (text: string) => number | undefined>> = {
@@ -44,7 +44,6 @@ function numberOf(text: string, form: RegExp): number | undefined {
   return form.test(text.trim()) ? Number(text) : undefined;
 }
 
-/** As a person would write it. */
 export function formatKnob({ kind }: Knob, value: number): string {
   switch (kind) {
     case 'duration':

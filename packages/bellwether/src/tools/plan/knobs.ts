@@ -2,33 +2,28 @@ import type { Scenario } from '@bellwether/availability';
 
 export type KnobKind = 'duration' | 'count' | 'percent' | 'bytes';
 
-/** One option of `bellwether plan` and what of the scenario it sets. */
+/** An option of `bellwether plan`, and the scenario fields that it sets. */
 export interface Knob {
   /** "mtbf" is --mtbf. */
   readonly name: string;
   readonly kind: KnobKind;
-  /** As `mistakesIn` names them; an option may set several. */
+  /** Field paths as in `mistakesIn`; an option may set several. */
   readonly fields: readonly [string, ...string[]];
-  /** What it is, for the help and the list of assumptions. */
+  /** The description in the help and in the list of assumptions. */
   readonly what: string;
 }
 
 export const KNOBS: readonly Knob[] = [
   knob('nodes', 'count', 'members.voters', 'voters'),
   knob('electable', 'count', 'members.electable', 'voters that may lead (default: all)'),
-  knob('spares', 'count', 'members.spares', 'learners that stand in for a dead voter'),
-  knob(
-    'replace',
-    'duration',
-    'members.replaceMs',
-    'until a learner has taken a dead voter’s place',
-  ),
+  knob('spares', 'count', 'members.spares', 'learners that can replace a dead voter'),
+  knob('replace', 'duration', 'members.replaceMs', 'time until a learner replaces a dead voter'),
   knob('mtbf', 'duration', 'failures.mtbfMs', 'mean time between failures of one node'),
   knob('mttr', 'duration', 'failures.mttrMs', 'mean time until a failed node is back'),
   knob('common', 'percent', 'failures.commonShare', 'failures whose cause stops all nodes at once'),
   knob('silent', 'percent', 'failures.silentShare', 'failures that leave connections open'),
   knob('crews', 'count', 'failures.crews', 'nodes that can be repaired at once (default: all)'),
-  knob('heartbeat', 'duration', 'timing.heartbeatMs', 'between two heartbeats of the leader'),
+  knob('heartbeat', 'duration', 'timing.heartbeatMs', 'heartbeat interval of the leader'),
   knob('tick', 'duration', 'timing.tickMs', 'time between two checks for silence'),
   {
     name: 'timeout',
@@ -36,20 +31,20 @@ export const KNOBS: readonly Knob[] = [
     fields: ['timing.silenceMsMin', 'timing.silenceMsMax'],
     what: 'silence after which a leader is suspected, fixed instead of adaptive',
   },
-  knob('timeout-min', 'duration', 'timing.silenceMsMin', 'shortest silence that counts'),
-  knob('timeout-max', 'duration', 'timing.silenceMsMax', 'longest silence that is tolerated'),
+  knob('timeout-min', 'duration', 'timing.silenceMsMin', 'lower bound of the adaptive timeout'),
+  knob('timeout-max', 'duration', 'timing.silenceMsMax', 'upper bound of the adaptive timeout'),
   knob('rtt', 'duration', 'machine.rttMs', 'round trip between two nodes'),
   knob('flush', 'duration', 'machine.flushMs', 'mean time of a flush to disk'),
-  knob('hop', 'duration', 'machine.hopMs', 'from a message’s arrival until it is acted upon'),
-  knob(
-    'close',
-    'duration',
-    'machine.closeMs',
-    'from a process’s death until its connections close',
-  ),
-  knob('jitter', 'duration', 'machine.jitterMs', 'how late heartbeats come at worst'),
+  knob('hop', 'duration', 'machine.hopMs', 'time from a message’s arrival to its handling'),
+  knob('close', 'duration', 'machine.closeMs', 'time from a crash until connections close'),
+  knob('jitter', 'duration', 'machine.jitterMs', 'largest delay of a heartbeat'),
   knob('lag', 'bytes', 'machine.lagBytes', 'log that followers may lack at a failover'),
-  knob('bandwidth', 'bytes', 'machine.bytesPerSecond', 'bytes per second at which they get it'),
+  knob(
+    'bandwidth',
+    'bytes',
+    'machine.bytesPerSecond',
+    'bytes per second at which followers catch up',
+  ),
   knob('zones', 'count', 'zones.count', 'zones over which the voters are spread'),
   knob('zone-mtbf', 'duration', 'zones.mtbfMs', 'mean time between failures of one whole zone'),
   knob('zone-mttr', 'duration', 'zones.mttrMs', 'mean time until a failed zone is back'),
@@ -62,15 +57,15 @@ export const KNOBS: readonly Knob[] = [
   knob('maintenance-time', 'duration', 'maintenance.lastsMs', 'how long a planned stop lasts'),
   knob('stalls', 'duration', 'stalls.everyMs', 'mean time between two stalls of the leader'),
   knob('stall-time', 'duration', 'stalls.lastsMs', 'how long a stall lasts on average'),
-  knob('disk-mtbf', 'duration', 'disks.mtbfMs', 'mean time until one disk is lost for good'),
-  knob('rebuild', 'duration', 'disks.rebuildMs', 'until a new disk has everything again'),
+  knob('disk-mtbf', 'duration', 'disks.mtbfMs', 'mean time until one disk fails permanently'),
+  knob('rebuild', 'duration', 'disks.rebuildMs', 'time to rebuild the data on a new disk'),
 ];
 
 function knob(name: string, kind: KnobKind, field: string, what: string): Knob {
   return { name, kind, fields: [field], what };
 }
 
-/** "failures.mtbfMs" of a scenario. */
+/** Reads a field by its path, such as "failures.mtbfMs". */
 export function fieldOf(scenario: Scenario, field: string): number {
   const [group = '', key = ''] = field.split('.');
   const groups = scenario as unknown as Readonly<Record<string, Readonly<Record<string, number>>>>;

@@ -10,7 +10,7 @@ import { type FieldValue, type PlanScenario, withValues } from './plan-scenario.
 import { withLayout } from './plan-zones.ts';
 
 const ASK_MS_MAX = 5_000;
-/** Fewer failovers than this say little about the way between nodes. */
+/** Fewer failovers than this are too few to estimate the latency between nodes. */
 const FAILOVERS_MIN = 3;
 
 const FIGURES = z.object({
@@ -64,12 +64,13 @@ type PastFailover = Pick<Failover, 'totalMs'> & {
 };
 
 /**
- * What one node of a live cluster says: its timing, its mean flush, the silence that it has learned to bear,
- * and the way between nodes, from past failovers or else from the latency of writes.
+ * Adds measurements from one node of a live cluster: its timing, mean flush time and adaptive
+ * timeout, and the peer latency, estimated from past failovers or else from write latency.
  *
- * @param url of the admin server: "http://db1:8080", with the path of its commands if that is another
+ * @param url of the admin server, such as "http://db1:8080", with its command path if not the
+ *   default
  * @param flags apply to an https URL
- * @throws UserError when it does not answer, or not like a node of Bellwether
+ * @throws UserError if it does not answer, or is not a Bellwether node
  */
 export async function withLiveCluster(
   plan: PlanScenario,
@@ -85,14 +86,14 @@ export async function withLiveCluster(
   return layout ? withLayout(measured, layout, 'measured') : measured;
 }
 
-/** What the admin server's commands `figures`, `failovers` and `monitor` say. */
+/** The results of the admin commands `figures`, `failovers` and `monitor`. */
 export interface NodeFigures {
   readonly figures: Figures;
   readonly failovers: readonly PastFailover[];
   readonly monitor: z.infer<typeof MONITOR>;
 }
 
-/** The same of answers that are here already. */
+/** Adds measurements that have already been fetched. */
 export function withFigures(plan: PlanScenario, node: NodeFigures): PlanScenario {
   const { figures, failovers, monitor } = node;
   const flushMs = figures.flush_ms_mean ?? plan.scenario.machine.flushMs;
@@ -106,7 +107,7 @@ export function withFigures(plan: PlanScenario, node: NodeFigures): PlanScenario
     ['timing.silenceMsMax', figures.silence_ms_max],
     ['machine.flushMs', flushMs],
     ...jitterOf(figures),
-    ...(tripMs === undefined ? [] : wayOf(plan, tripMs)),
+    ...(tripMs === undefined ? [] : latencyValues(plan, tripMs)),
   ];
   const notes = [...plan.notes, ...failoverNotes(failovers)];
   return { ...withValues(plan, values, 'measured'), notes };
@@ -118,7 +119,7 @@ function endpointOf(text: string, flags: TlsFlags): AdminEndpoint {
     url = new URL(text);
   } catch {
     throw new UserError(
-      `--measured is "${text}": write the admin server's URL, http://host:8080`,
+      `--measured is "${text}": use the admin server's URL, like http://host:8080`,
       2,
     );
   }
@@ -138,12 +139,13 @@ async function ask<T>(base: AdminEndpoint, command: string, schema: z.ZodType<T>
   const parsed = schema.safeParse(answer);
   if (parsed.success) return parsed.data;
   const { error } = z.object({ error: z.string() }).safeParse(answer).data ?? {};
-  throw new UserError(
-    `${url} does not answer like a node of Bellwether: ${error ?? 'unknown fields'}`,
-  );
+  throw new UserError(`${url} is not a Bellwether admin server: ${error ?? 'unknown fields'}`);
 }
 
-/** The bound holds some missed heartbeats and some times the jitter; unless it is at its least. */
+/**
+ * Inverts the timeout formula: missed heartbeats plus a multiple of the jitter. It is an
+ * overestimate if the timeout is at its minimum.
+ */
 function jitterOf(figures: Figures): readonly FieldValue[] {
   const { silence_bound_ms: boundMs, heartbeat_ms: heartbeatMs } = figures;
   if (boundMs === null) return [];
@@ -153,8 +155,8 @@ function jitterOf(figures: Figures): readonly FieldValue[] {
 }
 
 /**
- * A message between nodes, ms: the others' agreement takes two, with nothing else in it. Without enough
- * failovers: a write takes a flush and two messages, and through a follower two more.
+ * The one-way peer latency in ms. A failover's confirm phase takes exactly two messages. With too
+ * few failovers, it is derived from writes: a flush and two messages, or four through a follower.
  */
 function tripOf(
   failovers: readonly PastFailover[],
@@ -172,8 +174,8 @@ function tripOf(
   return Math.max(0, monitor.avg_updatelatency - flushMs) / messages;
 }
 
-/** What is more than a hop takes is the network's. */
-function wayOf({ scenario }: PlanScenario, tripMs: number): readonly FieldValue[] {
+/** Attributes the latency beyond one hop to the network. */
+function latencyValues({ scenario }: PlanScenario, tripMs: number): readonly FieldValue[] {
   const hopMs = Math.min(tripMs, scenario.machine.hopMs);
   return [
     ['machine.hopMs', hopMs],

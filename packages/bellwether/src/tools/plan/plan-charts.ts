@@ -26,7 +26,7 @@ export interface Plot {
   readonly svg: string;
 }
 
-/** The plots of a scenario's report; none of what never happens. */
+/** The plots of a report, except those without data. */
 export function planPlots(scenario: Scenario): readonly Plot[] {
   const charts: readonly (readonly [string, LineChart | undefined])[] = [
     ['nodes', nodesChart(scenario)],
@@ -42,7 +42,7 @@ export function planPlots(scenario: Scenario): readonly Plot[] {
 const NODES = [1, 3, 5, 7, 9] as const;
 const SWEEP_POINTS = 25;
 
-/** Downtime against the number of nodes, and what it is made of. */
+/** Downtime and its causes against the number of nodes. */
 function nodesChart(scenario: Scenario): LineChart {
   const predictions = NODES.map((voters) => predict(resized(scenario, voters)));
   const series = (name: string, of: (prediction: Prediction) => number): Series => ({
@@ -60,7 +60,7 @@ function nodesChart(scenario: Scenario): LineChart {
     series('all nodes at once', (prediction) => downtimeParts(prediction).common),
   ].filter(({ points }) => points.length > 0);
   return {
-    title: 'How many nodes',
+    title: 'Number of nodes',
     subtitle: 'downtime a year against the number of nodes',
     x: { title: 'nodes', kind: 'linear', format: digits, range: [0.6, 9.4], marks: NODES },
     y: downtimeAxis(all),
@@ -73,7 +73,7 @@ function nodesChart(scenario: Scenario): LineChart {
 function downtimeAxis(series: readonly Series[]): Axis {
   const all = series.flatMap(({ points }) => points.map(([, ms]) => ms));
   const most = Math.max(...all);
-  // A value that is a billionth of the rest would only press the rest together.
+  // A value below a billionth of the largest would only squash the rest of the plot.
   const least = Math.max(Math.min(...all), most / 1e9);
   return {
     title: 'downtime a year',
@@ -93,7 +93,7 @@ function repairChart(scenario: Scenario): LineChart {
     withField(resized(scenario, voters), 'failures.mttrMs', value),
   );
   return {
-    title: 'How fast a failed node is back',
+    title: 'Time to repair',
     subtitle: 'availability against the mean time to repair',
     x: timeAxis('mean time to repair', values, TIME_MARKS),
     y: ninesAxis(series),
@@ -103,7 +103,7 @@ function repairChart(scenario: Scenario): LineChart {
   };
 }
 
-/** A line for each number of nodes; what is always available has no place among nines. */
+/** One line per cluster size. Points with 100 % availability cannot be shown in nines. */
 function ninesLines(
   numbers: readonly number[],
   values: readonly number[],
@@ -120,7 +120,7 @@ function ninesLines(
   return lines.filter(({ points }) => points.length > 0);
 }
 
-/** Heartbeats and time-outs change together, as they would in practice. */
+/** Scales heartbeats and timeouts together, as an operator would. */
 function heartbeatChart(scenario: Scenario): LineChart {
   const { heartbeatMs } = scenario.timing;
   const values = sweep(10, 2 * SECOND_MS);
@@ -128,8 +128,8 @@ function heartbeatChart(scenario: Scenario): LineChart {
     withHeartbeat(resized(scenario, voters), value),
   );
   return {
-    title: 'How often the leader says that it is there',
-    subtitle: 'availability against the heartbeat interval, time-outs in proportion',
+    title: 'Heartbeat interval',
+    subtitle: 'availability against the heartbeat interval, timeouts in proportion',
     x: timeAxis('heartbeat interval', values, TIME_MARKS),
     y: ninesAxis(series),
     labels: 'end',
@@ -161,10 +161,10 @@ function failoverChart({ members, timing, machine }: Scenario): LineChart | unde
   const toMs = Math.max(...distributions.map(({ of }) => of.quantileMs(0.999))) * 1.3;
   const values = sweep(Math.max(fromMs, 0.01), toMs, 160);
   return {
-    title: 'How long a failover takes',
-    subtitle: 'part of the failovers that are over after this time',
+    title: 'Failover time',
+    subtitle: 'share of failovers that are complete by this time',
     x: timeAxis('time since the leader failed', values, FAILOVER_MARKS),
-    y: { title: 'part', kind: 'linear', format: (p) => `${Math.round(p * 100)} %`, range: [0, 1] },
+    y: { title: 'share', kind: 'linear', format: (p) => `${Math.round(p * 100)} %`, range: [0, 1] },
     labels: 'rise',
     series: distributions.map(({ kind, of }) => ({
       name: kind,
@@ -192,7 +192,7 @@ function shortDuration(ms: number): string {
     .replace(/^24 h$/, '1 day');
 }
 
-/** Nines are a logarithm already. From a whole one to another: what hardly changes must look like it. */
+/** Nines are already logarithmic. The range spans whole nines, so that small changes look small. */
 function ninesAxis(lines: readonly Series[]): Axis {
   const nines = lines.flatMap(({ points }) => points.map(([, y]) => y));
   const least = Math.floor(Math.min(...nines));
@@ -218,7 +218,7 @@ function hereIn(values: readonly number[], x: number, label: string): LineChart[
   return isInside ? { x, label } : undefined;
 }
 
-/** Evenly on a logarithmic scale, both ends included. */
+/** Points spaced evenly on a logarithmic scale, including both ends. */
 function sweep(from: number, to: number, points = SWEEP_POINTS): readonly number[] {
   return Array.from({ length: points }, (_, i) => from * (to / from) ** (i / (points - 1)));
 }

@@ -16,13 +16,13 @@ import {
   voterRows,
 } from './wording.ts';
 
-/** A page that stands alone. */
+/** A self-contained page. */
 export function planHtml(report: PlanReport): string {
   const { prediction, failovers, byVoters, scenario } = report;
   const here = byVoters.findIndex(({ voters }) => voters === prediction.voters);
   const plots = planPlots(scenario).map(({ svg }) => `<figure>${svg}</figure>`);
   const body = [
-    `<h1>How available is it?</h1>`,
+    `<h1>Predicted availability</h1>`,
     `<p class="soft">${escapeHtml(headline(report))}</p>`,
     cards(report),
     `<div class="plots">${plots.join('\n')}</div>`,
@@ -33,8 +33,8 @@ export function planHtml(report: PlanReport): string {
       ? []
       : [
           section(
-            'What would buy the next nine',
-            `Each alone, to get from ${ninesText(prediction.nines)} to ${nextNine(report)} nines.`,
+            'How to gain another nine',
+            `Each change on its own, to get from ${ninesText(prediction.nines)} to ${nextNine(report)} nines.`,
             leverRows(report),
           ),
         ]),
@@ -42,14 +42,14 @@ export function planHtml(report: PlanReport): string {
       ? []
       : [
           section(
-            'What a failover is made of',
-            'From the failure of the leader until a write that waited is acknowledged; means, and of the whole the median and what 99 of 100 do not exceed.',
+            'Failover phases',
+            'From the failure of the leader until a waiting write is acknowledged: the mean of each phase, and the mean, median and 99th percentile of the total.',
             failoverRows(failovers),
           ),
         ]),
     section(
-      'What it rests on',
-      'A prediction is as good as these. Those that are assumed deserve a look.',
+      'Inputs',
+      'The prediction is only as good as these values. Check the assumed ones.',
       assumptionRows(report.assumptions),
     ),
     ...report.notes.map((note) => `<p>${escapeHtml(`Note: ${note}.`)}</p>`),

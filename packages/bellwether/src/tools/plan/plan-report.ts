@@ -33,7 +33,7 @@ export interface Assumption {
   readonly origin: Origin;
 }
 
-/** Everything that `bellwether plan` tells, in whichever form. */
+/** The result of `bellwether plan`, before formatting. */
 export interface PlanReport {
   readonly scenario: Scenario;
   readonly prediction: Prediction;
@@ -42,7 +42,7 @@ export interface PlanReport {
   readonly failovers: readonly FailoverFigures[];
   readonly levers: readonly Lever[];
   readonly assumptions: readonly Assumption[];
-  /** null when nobody has spoken of zones. */
+  /** null if no zones were specified. */
   readonly placement: ZonesReport | null;
   readonly notes: readonly string[];
 }
@@ -64,7 +64,7 @@ export function planReport(plan: PlanScenario): PlanReport {
   };
 }
 
-/** What the downtime of a year is made of, ms. */
+/** The yearly downtime by cause, in ms. */
 export interface DowntimeParts {
   readonly common: number;
   readonly lostQuorum: number;
@@ -81,13 +81,13 @@ export function downtimeParts({ causes }: Prediction): DowntimeParts {
   return parts;
 }
 
-/** With another number of voters, which may be in fewer zones. */
+/** The scenario with another number of voters, and at most that many zones. */
 export function resized(scenario: Scenario, voters: number): Scenario {
   const zones = { ...scenario.zones, count: Math.min(scenario.zones.count, voters) };
   return { ...withVoters(scenario, voters), zones };
 }
 
-/** How long each kind of failover takes; none where too few would be left. */
+/** The duration of each kind of failover; empty with fewer than three voters. */
 export function failoversOf(scenario: Scenario): readonly FailoverFigures[] {
   return scenario.members.voters < 3 ? [] : FAILURE_KINDS.map((k) => failover(scenario, k));
 }

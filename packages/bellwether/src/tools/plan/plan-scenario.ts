@@ -16,23 +16,23 @@ import { fieldOf, type Knob, KNOBS, withField } from './knobs.ts';
 /** Where a value of the scenario comes from. */
 export type Origin = 'given' | 'configured' | 'measured' | 'default' | 'assumed';
 
-/** A scenario, and what of it is more than an assumption. */
+/** A scenario, with the origin of its values. */
 export interface PlanScenario {
   readonly scenario: Scenario;
-  /** By field; those that are not in it are assumed. */
+  /** By field; missing fields are assumed. */
   readonly origins: ReadonlyMap<string, Origin>;
   readonly notes: readonly string[];
-  /** Where the members are, if any voter's zone is known. */
+  /** Present if the zone of any voter is known. */
   readonly layout?: ZoneLayout | undefined;
 }
 
-/** What somebody who does not know the cluster assumes; the timing is what Bellwether does by default. */
+/** The generic assumptions, with Bellwether's default timing. */
 export function assumedScenario(): PlanScenario {
   const plain = { scenario: SCENARIO_DEFAULT, origins: new Map<string, Origin>(), notes: [] };
   return withValues(plain, timingFields(TIMING_DEFAULT), 'default');
 }
 
-/** What a node's settings say: how many vote, and the timing. */
+/** Applies the number of voters and the timing from a node's configuration. */
 export function withConfig(plan: PlanScenario, config: ServerConfig): PlanScenario {
   const { discovery } = config;
   const learners = config.members.filter(({ role }) => role === 'learner').length;
@@ -47,8 +47,8 @@ export function withConfig(plan: PlanScenario, config: ServerConfig): PlanScenar
   const configured = withValues(plan, [...members, ...timingFields(config.timing)], 'configured');
   if (learners === 0 || finiteOrNull(config.replaceDeadAfterMs) !== null) return configured;
   const note =
-    `${learners} learners take part in no vote; with --spares ${learners} they are counted as ` +
-    'standing in for dead voters';
+    `${learners} learners do not vote; with --spares ${learners} they are counted as ` +
+    'replacements for dead voters';
   return { ...configured, notes: [...configured.notes, note] };
 }
 
@@ -65,7 +65,7 @@ function timingFields(timing: TimingConfig): readonly FieldValue[] {
     ['timing.beatsMissed', DETECTOR_LIMITS.beatsMissed],
     ['timing.jitterFactor', DETECTOR_LIMITS.jitterFactor],
     ['timing.campaignStepMs', LIMITS.suspicionStepMs],
-    // Begun anew after one to two times so many ticks.
+    // A candidate retries after one to two times this many ticks.
     ['timing.retryMs', 1.5 * retryTicks * tickMs],
   ];
 }
@@ -84,7 +84,7 @@ export function withValues(
   return { ...plan, scenario, origins };
 }
 
-/** @param texts what was written after each option, by the option's name */
+/** @param texts the value of each option, by the option's name */
 export function withOptions(plan: PlanScenario, texts: ReadonlyMap<string, string>): PlanScenario {
   const values = KNOBS.flatMap((knob): FieldValue[] => {
     const text = texts.get(knob.name);
@@ -93,17 +93,19 @@ export function withOptions(plan: PlanScenario, texts: ReadonlyMap<string, strin
     return knob.fields.map((field) => [field, value] as const);
   });
   const given = withBounds(withValues(plan, values, 'given'), texts);
-  // Unless it is said which of the new number of voters may lead, all may.
+  // If --nodes is given without --electable, all voters may lead.
   const electable = given.scenario.members.voters;
-  const isTold = texts.has('electable') || !texts.has('nodes');
-  return isTold ? given : withValues(given, [['members.electable', electable]], 'given');
+  const isKnown = texts.has('electable') || !texts.has('nodes');
+  return isKnown ? given : withValues(given, [['members.electable', electable]], 'given');
 }
 
-/** The bounds of silence follow from the heartbeats, as in a configuration, unless they are given too. */
+/**
+ * Derives the timeout bounds from the heartbeat, as a configuration does, unless they are given.
+ */
 function withBounds(plan: PlanScenario, texts: ReadonlyMap<string, string>): PlanScenario {
-  const areTold = ['timeout', 'timeout-min', 'timeout-max'].some((name) => texts.has(name));
+  const areGiven = ['timeout', 'timeout-min', 'timeout-max'].some((name) => texts.has(name));
   const { heartbeatMs } = plan.scenario.timing;
-  if (areTold || !texts.has('heartbeat') || !(heartbeatMs > 0)) return plan;
+  if (areGiven || !texts.has('heartbeat') || !(heartbeatMs > 0)) return plan;
   const { silenceMsMin, silenceMsMax } = silenceBoundsFor(heartbeatMs);
   const bounds = [
     ['timing.silenceMsMin', silenceMsMin],
@@ -113,8 +115,9 @@ function withBounds(plan: PlanScenario, texts: ReadonlyMap<string, string>): Pla
 }
 
 /**
- * @returns the plan, with a note instead of a mistake for what its cluster really is
- * @throws UserError with everything that cannot be
+ * Validates the plan. An even number of voters is only a note if it describes a real cluster.
+ *
+ * @throws UserError with all invalid values
  */
 export function checkedPlan(plan: PlanScenario): PlanScenario {
   const mistakes = mistakesIn(plan.scenario);
@@ -123,7 +126,7 @@ export function checkedPlan(plan: PlanScenario): PlanScenario {
   const refused = mistakes.filter((mistake) => !isReal(mistake));
   if (refused.length > 0) {
     const lines = refused.map((mistake) => describe(mistake, plan));
-    throw new UserError(['this cannot be planned:', ...new Set(lines)].join('\n  '), 2);
+    throw new UserError(['invalid plan:', ...new Set(lines)].join('\n  '), 2);
   }
   const notes = mistakes.map(({ what, advice }) => `the number of voters ${what}: ${advice}`);
   return { ...plan, notes: [...plan.notes, ...notes] };
@@ -132,7 +135,7 @@ export function checkedPlan(plan: PlanScenario): PlanScenario {
 function describe(mistake: Mistake, { origins, scenario }: PlanScenario): string {
   const { field, advice } = mistake;
   const knobs = KNOBS.filter(({ fields }) => fields.includes(field));
-  // The option that was written, if one was: several may set the same.
+  // Several options may set the same field; prefer the one that the user gave.
   const knob: Knob | undefined = knobs.find(({ fields }) =>
     fields.every((each) => origins.get(each) === 'given'),
   );

@@ -16,7 +16,6 @@ import {
   voterRows,
 } from './wording.ts';
 
-/** For a terminal. */
 export function planText(report: PlanReport): string {
   const { prediction, failovers } = report;
   const { unavailability, nines, downtimeMsPerYear } = prediction;
@@ -36,13 +35,13 @@ export function planText(report: PlanReport): string {
     'mean time until',
     ...textTable(meanTimes(prediction), ['left', 'right']).map((line) => `  ${line}`),
     '',
-    'the same with other numbers of nodes',
+    'with other numbers of nodes',
     ...table(voterRows(report.byVoters)),
     ...(report.levers.length === 0
       ? []
       : [
           '',
-          `what would buy the next nine (${nextNine(report)}), each alone`,
+          `how to gain another nine (${nextNine(report)}), each change on its own`,
           ...textTable(leverRows(report), ['left', 'left', 'right']),
         ]),
     '',
@@ -56,4 +55,21 @@ export function planText(report: PlanReport): string {
 function table(rows: readonly (readonly string[])[]): readonly string[] {
   const alignments = (rows[0] ?? []).map((_, i): Alignment => (i === 0 ? 'left' : 'right'));
   return textTable(rows, alignments);
+}
+
+/** Times are in ms. Infinity ("never") becomes null, since JSON cannot represent it. */
+export function planJson(report: PlanReport): string {
+  const { prediction, byVoters, failovers, levers, scenario, assumptions, notes } = report;
+  const whole = {
+    prediction,
+    byVoters,
+    failovers,
+    levers,
+    scenario,
+    origins: Object.fromEntries(assumptions.map(({ option, origin }) => [option, origin])),
+    placement: report.placement,
+    notes,
+  };
+  const finite = (_: string, value: unknown): unknown => (value === Infinity ? null : value);
+  return `${JSON.stringify(whole, finite, 2)}\n`;
 }

@@ -13,10 +13,10 @@ import { zonesReport, type ZonesReport } from '../../remote/cluster-check/zones-
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { type FieldValue, type Origin, type PlanScenario, withValues } from './plan-scenario.ts';
 
-/** Options that describe other voters than a layout does. */
+/** Options that conflict with a zone layout. */
 export const LAYOUT_KNOBS: readonly string[] = ['nodes', 'electable', 'zones'];
 
-/** Where the members are, as far as the settings of one of them say. */
+/** The zone layout according to one node's configuration. */
 export function configuredLayout(config: ServerConfig): ZoneLayout {
   const nodes = config.members.map(({ id, role, priority, zone }) => ({
     node: serverIdOf(id),
@@ -29,19 +29,19 @@ export function configuredLayout(config: ServerConfig): ZoneLayout {
 
 /**
  * @param text the zone of each voter: "a,a,b"
- * @throws UserError when it is something else
+ * @throws UserError if it is invalid
  */
 export function writtenLayout(text: string): ZoneLayout {
   const zones = text.split(',').map((zone) => zone.trim());
   if (!zones.every(isZone)) {
-    const advice = `write the zone of each voter, as in a,a,b; a zone is ${ZONE_RULE}`;
+    const advice = `list the zone of each voter, as in a,a,b; a zone is ${ZONE_RULE}`;
     throw new UserError(`--placement is ${JSON.stringify(text)}: ${advice}`, 2);
   }
   const nodes = zones.map((zone, at) => ({ node: at + 1, zone, votes: true, mayLead: true }));
   return { nodes, replaceDeadAfterMs: null };
 }
 
-/** The plan with the standbys of the layout, and with its voters where the zones of all are known. */
+/** Applies the layout's standbys, and also its voters if all their zones are known. */
 export function withLayout(before: PlanScenario, layout: ZoneLayout, origin: Origin): PlanScenario {
   const voters = layout.nodes.filter(({ votes }) => votes);
   const plan = withValues(before, standbyValues(layout, voters), origin);
@@ -73,14 +73,14 @@ function membersOf(voters: readonly PlacedNode[]): ZoneMembers {
   return { voters: voters.length, electable: voters.filter(({ mayLead }) => mayLead).length };
 }
 
-/** The model has room for ZONES_MAX: beyond that, the smallest are taken to fail together. */
+/** The model supports ZONES_MAX zones. Beyond that, the smallest are assumed to fail together. */
 function fewEnough(groups: readonly PlacedNode[][]): readonly PlacedNode[][] {
   if (groups.length <= ZONES_MAX) return groups;
   const [one = [], other = [], ...rest] = [...groups].sort((a, b) => a.length - b.length);
   return fewEnough([...rest, [...one, ...other]]);
 }
 
-/** The plan with voters that are spread evenly. */
+/** Drops the layout, so that voters are spread evenly. */
 export function withoutLayout({ scenario, ...plan }: PlanScenario): PlanScenario {
   const isGiven = plan.layout === undefined || plan.origins.get('zones.count') === 'given';
   const count = Math.min(scenario.zones.count, isGiven ? Infinity : scenario.members.voters);
@@ -88,7 +88,7 @@ export function withoutLayout({ scenario, ...plan }: PlanScenario): PlanScenario
   return { ...plan, layout: undefined, scenario: { ...scenario, zones } };
 }
 
-/** The verdict on the plan's zones; null when nobody has spoken of any. */
+/** The zone report of the plan; null if no zones were specified. */
 export function plannedZones({ layout, scenario, origins }: PlanScenario): ZonesReport | null {
   if (layout !== undefined) return zonesReport(layout);
   if (!origins.has('zones.count')) return null;
@@ -100,7 +100,7 @@ export function plannedZones({ layout, scenario, origins }: PlanScenario): Zones
   return zonesReport({ nodes, replaceDeadAfterMs: null });
 }
 
-/** Where the figures say less than the layout. */
+/** Notes on where the prediction does not reflect the layout. */
 export function zoneNotes({ layout, scenario }: PlanScenario): readonly string[] {
   if (layout === undefined) return [];
   if (scenario.zones.placement === undefined) {
@@ -109,7 +109,7 @@ export function zoneNotes({ layout, scenario }: PlanScenario): readonly string[]
     ];
   }
   if (scenario.zones.mtbfMs === Infinity) {
-    return ['the figures assume that no zone ever fails: say how often one does with --zone-mtbf'];
+    return ['the figures assume that no zone ever fails: set a failure rate with --zone-mtbf'];
   }
   const { length } = zonesOf(layout.nodes.filter(({ votes }) => votes));
   if (length <= ZONES_MAX) return [];

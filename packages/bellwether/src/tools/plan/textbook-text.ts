@@ -10,7 +10,7 @@ export interface TextbookOptions {
   readonly periodMs: number;
 }
 
-/** @throws UserError when the times cannot be */
+/** @throws UserError if the times are invalid */
 export function textbookText(options: TextbookOptions, form: 'text' | 'json'): string {
   const { heartbeatMs, electionMs, synchronisationMs, periodMs } = options;
   for (const [name, value] of [
@@ -29,7 +29,7 @@ export function textbookText(options: TextbookOptions, form: 'text' | 'json'): s
   }
   if (form === 'json') return `${JSON.stringify({ model: 'textbook', ...prediction }, null, 2)}\n`;
   return [
-    'the textbook model (too simple: docs/concepts/availability.md says why)',
+    'the textbook model (too simple: docs/concepts/availability.md explains why)',
     '',
     `T_fd          ${formatDuration(prediction.detectionMs)}  half a heartbeat interval`,
     `T_fr          ${formatDuration(prediction.recoveryMs)}  T_fd + election + synchronisation`,

@@ -57,7 +57,7 @@ export function headline({ prediction, scenario }: PlanReport): string {
   const { zones, members } = scenario;
   const nodes = voters === 1 ? '1 node' : `${voters} nodes`;
   const places = zones.count === 1 ? '' : ` in ${zones.count} zones`;
-  const spares = members.spares === 0 ? '' : `, ${members.spares} more to stand in`;
+  const spares = members.spares === 0 ? '' : `, ${members.spares} on standby`;
   const failures = failureTolerance === 1 ? '1 failure' : `${failureTolerance} failures`;
   const tolerates = failureTolerance === 0 ? 'no failure' : failures;
   return `${nodes}${places}${spares}: quorum ${quorum}, tolerates ${tolerates}`;
@@ -97,9 +97,9 @@ export function voterRows(byVoters: readonly Prediction[]): readonly (readonly s
     'availability',
     'nines',
     'downtime a year',
-    'of it all at once',
-    'of it lost quorum',
-    'of it failover',
+    'common cause',
+    'lost quorum',
+    'failover',
     'until a quorum is lost',
   ];
   const rows = byVoters.map((prediction) => {
@@ -134,7 +134,7 @@ export function meanTimes({
   ];
 }
 
-/** What decides as a rule, and is a guess as a rule. */
+/** Describes the common-cause share, which usually dominates the result and is usually a guess. */
 export function commonText({ scenario, assumptions }: PlanReport): string {
   const { members, failures } = scenario;
   if (members.voters + members.spares === 1) return 'none: there is only one node';
@@ -147,24 +147,24 @@ export function commonText({ scenario, assumptions }: PlanReport): string {
   return `${what}: a rack, a rollout, a wrong command`;
 }
 
-/** What limits the availability, and what that means. */
+/** Names the largest cause of downtime, and what reduces it. */
 export function limitText({ prediction }: PlanReport): string {
   const worst = prediction.causes.reduce<CauseOfDowntime | undefined>(
     (most, each) => (most === undefined || each.share > most.share ? each : most),
     undefined,
   );
-  if (worst === undefined) return 'Nothing that was assumed ever stops it.';
+  if (worst === undefined) return 'Under these assumptions the cluster never stops.';
   const share = formatPercent(worst.share);
   return `${share} of the downtime is "${CAUSES[worst.cause]}". ${LIMITS[worst.cause]}`;
 }
 
 const LIMITS: Readonly<Record<Cause, string>> = {
   common:
-    'Nodes that share less help (racks, power), and changes that reach one node at a time; more nodes do not.',
+    'Separate racks and power, and rolling out changes one node at a time, help; more nodes do not.',
   quorumLoss: 'More nodes or faster repair helps; faster failover does not.',
   crash: 'Rarer failures or faster elections help; more nodes or faster repair does not.',
-  silence: 'A shorter time-out, or nodes that end themselves instead of going silent, helps.',
-  zone: 'A shorter time-out helps; more nodes do not.',
+  silence: 'A shorter timeout helps, as does a watchdog that kills hung nodes.',
+  zone: 'A shorter timeout helps; more nodes do not.',
   handover: 'Rarer maintenance helps.',
   stall: 'A steadier machine helps.',
 };
@@ -191,10 +191,10 @@ const LEVER_WORDS: Readonly<Record<LeverName, Words>> = {
   voters: words('', digits, ' nodes'),
   mttr: words('repair in ', formatDuration),
   mtbf: words('nodes that fail every ', formatDuration),
-  timeouts: words('heartbeats and time-outs in proportion, the shortest ', formatDuration),
+  timeouts: words('heartbeats and timeouts scaled to a minimum timeout of ', formatDuration),
   zones: words('', digits, ' zones'),
   zoneMttr: words('zones back in ', formatDuration),
-  spares: words('', learners, ' to stand in'),
+  spares: words('', learners, ' on standby'),
   crews: words('repair of ', (value) => (value === Infinity ? 'all' : digits(value)), ' at once'),
   silence: words('', (value) => `${digits(value * 100)} %`, ' of failures silent (a watchdog)'),
 };
@@ -205,7 +205,7 @@ export function leverRows(report: PlanReport): readonly (readonly string[])[] {
     lever.reaches ? 'yes' : 'not alone',
     ninesText(lever.nines),
   ]);
-  return [['instead of what is now, only', 'a nine more', 'nines'], ...rows];
+  return [['change', 'gains a nine', 'nines'], ...rows];
 }
 
 export function nextNine({ prediction }: PlanReport): string {
@@ -218,5 +218,5 @@ export function assumptionRows(assumptions: readonly Assumption[]): readonly (re
     const text = knob === undefined ? String(value) : formatKnob(knob, value);
     return [`--${option}`, text, ORIGINS[origin], knob?.what ?? ''];
   });
-  return [['option', 'value', 'origin', 'what it is'], ...rows];
+  return [['option', 'value', 'origin', 'description'], ...rows];
 }

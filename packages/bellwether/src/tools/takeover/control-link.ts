@@ -9,8 +9,9 @@ import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
 
 /**
- * How nodes that follow are reached. Orders, and the whole tree, travel by HTTP in TLS with a pre-shared key
- * (RFC 7905): both sides prove that they have the secret, and nobody needs a certificate for a single move.
+ * The connection settings of following nodes. Commands and the whole tree travel over HTTP in TLS
+ * with a pre-shared key (RFC 7905): both sides prove that they have the secret, so a one-time
+ * migration needs no certificates.
  */
 export interface ControlLink {
   readonly config: ServerConfig;
@@ -18,19 +19,19 @@ export interface ControlLink {
   readonly portOffset: number;
 }
 
-/** With this suite alone no certificate can stand in for the key. */
+/** Allowing only this suite keeps a certificate from replacing the key. */
 export const CONTROL_TLS = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
   minVersion: 'TLSv1.2',
   maxVersion: 'TLSv1.2',
 } as const;
 
-/** Its number rises when the orders change. */
+/** Raise its number when the commands change. */
 export const CONTROL_IDENTITY = 'bellwether takeover 1';
 
 /** @throws DataError */
 export function readControlKey(file: string): Buffer {
-  const advice = 'make one with "openssl rand -hex 32", and give every node the same';
+  const advice = 'create one with "openssl rand -hex 32", and copy it to every node';
   let secret: string;
   try {
     secret = readSettingsFile(file).trim();
@@ -39,20 +40,24 @@ export function readControlKey(file: string): Buffer {
   }
   const { secretLengthMin } = TAKEOVER_LIMITS;
   if (secret.length >= secretLengthMin) return scryptSync(secret, CONTROL_IDENTITY, 32);
-  throw new DataError(`${file}: a secret has at least ${secretLengthMin} characters; ${advice}`);
+  throw new DataError(
+    `${file}: the secret needs at least ${secretLengthMin} characters; ${advice}`,
+  );
 }
 
 /** @throws DataError */
 export function controlPortOf(member: MemberConfig, { config, portOffset }: ControlLink): number {
-  // A node that is alone may have no port for peers.
+  // A standalone node may have no peer port.
   const port = (member.port || (config.client.port ?? 0)) + portOffset;
   if (port <= PORT_MAX) return port;
   throw new DataError(
-    `node ${serverIdOf(member.id)} would take orders at port ${port}: lower --port-offset`,
+    `the control port ${port} of node ${serverIdOf(member.id)} is too high: lower --port-offset`,
   );
 }
 
-/** What founders have to agree on. Hosts are left out: each may know the others by names of its own. */
+/**
+ * What the initial members must agree on. Hosts are omitted, since each node may use other names.
+ */
 export function clusterText({ clusterId, members }: ServerConfig): string {
   return `"${clusterId}" of ${members.map(({ id, role }) => `${role} ${serverIdOf(id)}`).join(', ')}`;
 }

@@ -7,19 +7,19 @@ import { DataError } from '../../common/data-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { CONTROL_IDENTITY, CONTROL_TLS, type ControlLink, controlPortOf } from './control-link.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
-import { ORDER_NAMES, type Orders, type Plan } from './orders.ts';
+import { COMMAND_NAMES, type Commands, type Plan } from './commands.ts';
 import type { StagedFiles } from './staging.ts';
 
-const ORDER_BYTES_MAX = 64 * 1024;
+const COMMAND_BYTES_MAX = 64 * 1024;
 
 /**
- * Takes orders from whoever has the secret, at the address at which the node will await its peers.
+ * Accepts commands from callers that have the secret, on the node's peer address.
  *
  * @throws DataError
  */
-export async function listenForOrders(
+export async function listenForCommands(
   link: ControlLink,
-  orders: Orders,
+  commands: Commands,
   staged: StagedFiles,
   log: Logger,
 ): Promise<void> {
@@ -30,42 +30,42 @@ export async function listenForOrders(
     ...CONTROL_TLS,
     pskCallback: (_, identity) => (identity === CONTROL_IDENTITY ? link.key : null),
     handshakeTimeout: TAKEOVER_LIMITS.statusMs,
-    keepAliveTimeout: TAKEOVER_LIMITS.orderMs,
+    keepAliveTimeout: TAKEOVER_LIMITS.commandMs,
   });
   server.maxConnections = TAKEOVER_LIMITS.controlConnectionsMax;
   server.on('tlsClientError', () =>
-    log.event('operatorRefused', 'a caller does not have the secret of the takeover'),
+    log.event('operatorRefused', 'a caller does not have the takeover secret'),
   );
   server.on('request', (request, response) => {
-    answer(request, response, orders, staged).catch((error: Error) => {
+    answer(request, response, commands, staged).catch((error: Error) => {
       if (response.headersSent) response.destroy();
       else response.writeHead(409).end(error.message);
     });
   });
   server.listen({ port, host: peerListen === undefined ? own.host : peerListen.address });
   await once(server, 'listening').catch((error: Error) => {
-    throw new DataError(`no port for orders (${error.message}): --port-offset chooses another`);
+    throw new DataError(
+      `cannot open the control port (${error.message}): choose another with --port-offset`,
+    );
   });
-  server.on('error', (error) =>
-    log.event('adminPortFailed', 'the port for orders failed', { error }),
-  );
-  log.event('following', 'waiting for orders', { port });
+  server.on('error', (error) => log.event('adminPortFailed', 'the control port failed', { error }));
+  log.event('following', 'waiting for the takeover command', { port });
 }
 
 async function answer(
   request: IncomingMessage,
   response: ServerResponse,
-  orders: Orders,
+  commands: Commands,
   staged: StagedFiles,
 ): Promise<void> {
-  if (!(Number(request.headers['content-length']) <= ORDER_BYTES_MAX))
-    throw new DataError('the order is too long');
-  const order = (await json(request)) as { gone: string[]; plan: Plan; name: string };
+  if (!(Number(request.headers['content-length']) <= COMMAND_BYTES_MAX))
+    throw new DataError('the command is too long');
+  const command = (await json(request)) as { gone: string[]; plan: Plan; name: string };
   if (request.url === '/open')
-    return await pipeline(await staged.open(order.plan, order.name), response);
+    return await pipeline(await staged.open(command.plan, command.name), response);
   if (request.url === '/list')
-    return void response.end(JSON.stringify(await staged.list(order.plan)));
-  const name = ORDER_NAMES.find((each) => request.url === `/${each}`);
-  if (name === undefined) throw new DataError('there is no such order');
-  response.end(JSON.stringify((await orders[name](order)) ?? null));
+    return void response.end(JSON.stringify(await staged.list(command.plan)));
+  const name = COMMAND_NAMES.find((each) => request.url === `/${each}`);
+  if (name === undefined) throw new DataError('unknown command');
+  response.end(JSON.stringify((await commands[name](command)) ?? null));
 }

@@ -7,7 +7,7 @@ import { RenewedKeys } from '../../tls/renewed-keys.ts';
 import type { PeerTlsConfig } from '../../tls/security-config.ts';
 import type { OldServer } from './old-servers.ts';
 
-/** Opens connections to quorum ports: in clear, or with the certificates that the node has for its peers. */
+/** Connects to quorum ports, in plaintext or with the node's peer certificates. */
 export class LeaderDialer {
   readonly #tls: PeerTlsConfig | undefined;
   readonly #keys: RenewedKeys | undefined;
@@ -16,19 +16,18 @@ export class LeaderDialer {
   /** @throws KeyFileError */
   constructor(tls: PeerTlsConfig | undefined, log: Logger) {
     this.#tls = tls;
-    const onTrouble = (text: string): void => log.event('certificatesRefused', text);
-    this.#keys =
-      tls && new RenewedKeys({ files: tls.files, onRenewed: () => undefined, onTrouble });
+    const onError = (text: string): void => log.event('certificatesRefused', text);
+    this.#keys = tls && new RenewedKeys({ files: tls.files, onRenewed: () => undefined, onError });
     this.#endWatch = tls && logExpiry(() => this.#keys?.certificates ?? [], log);
   }
 
-  /** Why a leader may hang up without a word. */
+  /** The likely reasons why a leader closes the connection without a response. */
   get advice(): string {
     const tls =
       this.#tls === undefined
         ? 'if it has sslQuorum=true, give this node TLS for its peers'
         : "it has to trust this node's certificate; if it has no sslQuorum, add --plain-quorum";
-    return `${tls}; SASL is not spoken here, so it needs quorum.auth.serverRequireSasl=false`;
+    return `${tls}; SASL is not supported, so it needs quorum.auth.serverRequireSasl=false`;
   }
 
   dial({ host, port }: OldServer, onOpen: () => void): Socket {

@@ -13,39 +13,42 @@ export type Copy = LiveReplay<ImportedState>;
 
 export interface FollowerOptions {
   readonly servers: readonly OldServer[];
-  /** As people call this node. */
+  /** This node's server id. */
   readonly serverId: number;
   readonly dialer: LeaderDialer;
   readonly log: Logger;
   readonly onUpToDate: () => void;
 }
 
-/** Far above the ids that servers have. */
+/** Far above any real server id. */
 const OBSERVER_IDS = 9_000_000_000;
 const NO_ANSWER = 'it does not answer';
-const NO_LEADER = 'no server leads at these quorum ports';
+const NO_LEADER = 'no leader found at these quorum ports';
 
-/** Keeps a copy of the old ensemble's state, from whichever of its servers leads. */
+/** Keeps a copy of the old ensemble's state by observing its current leader. */
 export class Follower {
-  /** Exact at its zxid. It stays until a new snapshot is whole. */
+  /** Consistent at its zxid. It is kept until a new snapshot is complete. */
   copy: Copy | undefined;
   /** The epoch of the last leader that brought the copy up to date. */
   epoch = 0;
   members: OldMembers | undefined;
-  /** Whose transactions come in right now. */
+  /** The leader that is being followed. */
   leader: string | undefined;
   /** The last connection to a leader timed out instead of being closed. */
   isCutOff = false;
-  /** Why none do. */
+  /** The reason why no leader is being followed. */
   trouble = NO_LEADER;
-  /** From the leader's clock at the newest transaction to this machine's when it was applied. */
+  /**
+   * The delay of the newest transaction: this machine's clock when applied, minus the leader's
+   * timestamp.
+   */
   lagMs = 0;
-  /** The highest zxid that a leader has said it has proposed. */
+  /** The highest zxid that a leader reported as proposed. */
   proposedZxid = 0;
   readonly #options: FollowerOptions;
   #socket: Socket | undefined;
   #isStopped = false;
-  /** A snapshot was begun, and no leader has completed one since. */
+  /** A snapshot transfer was started, and none has completed since. */
   #isFetching = false;
   #pauseMs: number = TAKEOVER_LIMITS.retryMs;
   #ledMs = performance.now();
@@ -70,7 +73,7 @@ export class Follower {
     }
   }
 
-  /** Gives the copy away. A leader that turns up afterwards is asked for a snapshot. */
+  /** Hands the copy to the caller. A leader that appears later is asked for a new snapshot. */
   takeCopy(): Copy | undefined {
     const { copy } = this;
     this.copy = undefined;
@@ -84,14 +87,19 @@ export class Follower {
     this.#options.dialer.close();
   }
 
-  /** Resolves with why the connection has ended; undefined: that server does not lead. */
+  /**
+   * Resolves with the reason why the connection ended; undefined if that server is not the leader.
+   */
   async #follow(server: OldServer): Promise<string | undefined> {
     const { log, dialer } = this.#options;
     const startedMs = performance.now();
     const { error, isGreeted, isReached } = await this.#connect(server);
-    const why = error?.message.trim() || 'it has hung up';
+    const why = error?.message.trim() || 'it closed the connection';
     if (this.leader !== undefined) {
-      log.event('following', 'the leader of ZooKeeper is gone', { leader: this.leader, why });
+      log.event('following', 'lost the connection to the ZooKeeper leader', {
+        leader: this.leader,
+        why,
+      });
       this.#ledMs = performance.now();
       this.leader = undefined;
       this.isCutOff = why === NO_ANSWER || (error as NodeJS.ErrnoException)?.code === 'ETIMEDOUT';
@@ -99,12 +107,12 @@ export class Follower {
     if (!isReached) return error === undefined || isRefusal(error) ? undefined : why;
     if (!isGreeted) {
       await sleep(TAKEOVER_LIMITS.refusedMs);
-      return `it takes no observer (${why}): ${dialer.advice}`;
+      return `it rejects observers (${why}): ${dialer.advice}`;
     }
     this.trouble = why;
     if (error instanceof ObserverError) {
       this.copy = undefined;
-      log.event('copyDropped', `${why}: a new snapshot is fetched`);
+      log.event('copyDropped', `${why}: fetching a new snapshot`);
     }
     const { retryMs, retryMsMax } = TAKEOVER_LIMITS;
     if (performance.now() - startedMs > retryMsMax) this.#pauseMs = retryMs;
@@ -115,7 +123,7 @@ export class Follower {
     return why;
   }
 
-  /** Resolves when the connection is over. */
+  /** Resolves when the connection closes. */
   #connect(server: OldServer): Promise<{ error?: Error; isReached: boolean; isGreeted: boolean }> {
     const socket = this.#options.dialer.dial(server, () => observer.begin());
     const observer = this.#observerOn(socket, nameOf(server));
@@ -147,7 +155,7 @@ export class Follower {
     }
     this.proposedZxid = Math.max(this.proposedZxid, observer.proposedZxid);
     if (observer.isUpToDate) return;
-    this.trouble = `the leader's state is on its way: ${Math.floor(socket.bytesRead / 2 ** 20)} MiB so far`;
+    this.trouble = `receiving the leader's state: ${Math.floor(socket.bytesRead / 2 ** 20)} MiB so far`;
   }
 
   #observerOn(socket: Socket, leader: string): Observer<ImportedState> {
@@ -159,7 +167,7 @@ export class Follower {
         return currentCopy();
       },
       newTree: () => {
-        log.event('following', 'fetching a snapshot of ZooKeeper', { leader });
+        log.event('following', 'fetching a snapshot from ZooKeeper', { leader });
         this.#isFetching = true;
         return new ImportedState();
       },

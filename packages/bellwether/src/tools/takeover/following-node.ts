@@ -5,36 +5,40 @@ import type { Progress } from '../../common/progress.ts';
 import { nodeIdOf, serverIdOf } from '../../common/server-id.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { clusterText, type ControlLink } from './control-link.ts';
-import { listenForOrders } from './control-server.ts';
+import { listenForCommands } from './control-server.ts';
 import type { LeaderDialer } from './dial-leader.ts';
 import { Follower } from './follower.ts';
-import { checkPortsAreFree } from './free-ports.ts';
 import { type LastState, lastStateOf } from './last-state.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
 import { LiveLogs } from './live-logs.ts';
-import { Lookout } from './lookout.ts';
+import { OldServerMonitor } from './monitor.ts';
 import type { OldServer } from './old-servers.ts';
-import type { CopyStatus, Finished, Gone, NodeStatus, Orders, Plan } from './orders.ts';
+import type { CopyStatus, Finished, Gone, NodeStatus, Commands, Plan } from './commands.ts';
 import { RemoteNode } from './remote-node.ts';
 import { Staging } from './staging.ts';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface FollowingOptions {
   readonly link: ControlLink;
   readonly servers: readonly OldServer[];
-  /** Where old servers have their files on this machine, as `import` takes them. */
+  /** The paths of old servers' files on this machine, in the form that `import` accepts. */
   readonly oldPaths: readonly string[];
   readonly dialer: LeaderDialer;
   readonly log: Logger;
-  /** Whether the server that is started after `run` answers clients. */
+  /** True once the server that is started after `run` is serving clients. */
   readonly isServing: () => boolean;
 }
 
-/** A node from the start of `bellwether follow` until its data directory is ready. See orders.ts. */
-export class FollowingNode implements Orders {
+/**
+ * A node from the start of `bellwether follow` until its data directory is ready. See commands.ts.
+ */
+export class FollowingNode implements Commands {
   readonly #options: FollowingOptions;
   readonly #config: ServerConfig;
   readonly #follower: Follower;
-  readonly #lookout: Lookout;
+  readonly #monitor: OldServerMonitor;
   readonly #logs: LiveLogs;
   readonly #staging: Staging;
   readonly #progress: Progress;
@@ -53,16 +57,16 @@ export class FollowingNode implements Orders {
     this.#progress = { begin: (what) => log.event('takingOver', what), add: () => undefined };
     const onUpToDate = (): void => {
       this.#last = undefined;
-      void this.#lookout.look();
+      void this.#monitor.check();
       void this.#compareLogs();
     };
     const serverId = serverIdOf(link.config.nodeId);
     this.#follower = new Follower({ servers, serverId, dialer, log, onUpToDate });
-    this.#lookout = new Lookout(servers, this.#follower);
+    this.#monitor = new OldServerMonitor(servers, this.#follower);
   }
 
   /**
-   * Resolves when the server can be started: at once where the takeover is over.
+   * Resolves when the server can be started; immediately if the takeover is already complete.
    *
    * @throws DataError; the system's error
    */
@@ -70,20 +74,20 @@ export class FollowingNode implements Orders {
     const { link, log } = this.#options;
     this.#plan = this.#staging.recover();
     if (this.#plan === undefined) this.#staging.checkIsUnused();
-    await listenForOrders(link, this, this.#staging, log);
+    await listenForCommands(link, this, this.#staging, log);
     if (this.#plan === undefined) {
       void this.#follower.run();
-      const timer = setInterval(() => this.#tell(), TAKEOVER_LIMITS.tellMs);
+      const timer = setInterval(() => this.#logProgress(), TAKEOVER_LIMITS.progressLogMs);
       await new Promise<void>((resolve) => (this.#onDecided = resolve));
       clearInterval(timer);
     }
     this.#follower.stop();
-    this.#lookout.keepWatch(log);
+    this.#monitor.watch(log);
   }
 
   async status(gone: Gone): Promise<NodeStatus> {
-    if (this.#follower.leader !== undefined) this.#logs.doubt();
-    const [servers] = await Promise.all([this.#lookout.look(gone), this.#compareLogs()]);
+    if (this.#follower.leader !== undefined) this.#logs.distrust();
+    const [servers] = await Promise.all([this.#monitor.check(gone), this.#compareLogs()]);
     const { serverIds: logs, trouble: logTrouble } = this.#logs;
     const own = {
       node: serverIdOf(this.#config.nodeId),
@@ -107,13 +111,13 @@ export class FollowingNode implements Orders {
   }
 
   async awaited(gone: Gone): Promise<readonly string[]> {
-    // Each look costs a server a line in its log: while one leads, there is no need.
+    // Each probe adds a line to a server's log, so skip it while there is a leader.
     const { leader } = this.#follower;
-    return leader === undefined ? await this.#lookout.notStopped(gone) : [leader];
+    return leader === undefined ? await this.#monitor.notStopped(gone) : [leader];
   }
 
   finish(gone: Gone): Promise<Finished> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       await this.#checkStopped(gone);
       await checkPortsAreFree(this.#config);
       const { epoch, members, proposedZxid } = this.#follower;
@@ -129,18 +133,18 @@ export class FollowingNode implements Orders {
     });
   }
 
-  stage({ plan, from }: Parameters<Orders['stage']>[0]): Promise<void> {
-    return this.#alone(async () => {
+  stage({ plan, from }: Parameters<Commands['stage']>[0]): Promise<void> {
+    return this.#exclusively(async () => {
       if (!this.#staging.has(plan)) await this.#put(plan, from);
       if (this.#logs.areBeyond(plan)) {
-        throw new DataError('ZooKeeper still writes its logs, though its ports do not answer');
+        throw new DataError('ZooKeeper is still writing its logs, though its ports do not answer');
       }
     });
   }
 
-  async serve({ plan, ...gone }: Parameters<Orders['serve']>[0]): Promise<void> {
+  async serve({ plan, ...gone }: Parameters<Commands['serve']>[0]): Promise<void> {
     if (this.#plan?.stateDigest === plan.stateDigest) return;
-    await this.#alone(async () => {
+    await this.#exclusively(async () => {
       await this.#checkStopped(gone);
       this.#staging.commit(plan);
       this.#plan = plan;
@@ -160,15 +164,15 @@ export class FollowingNode implements Orders {
 
   async #fetch(plan: Plan, from: number): Promise<void> {
     const member = this.#config.members.find(({ id }) => id === nodeIdOf(from));
-    if (member === undefined) throw new DataError(`it knows no node ${from}`);
+    if (member === undefined) throw new DataError(`it has no member ${from}`);
     this.#options.log.event('takingOver', 'fetching the state of another node', { from });
     const other = new RemoteNode(member, this.#options.link);
     await this.#staging.fetch(plan, other).finally(() => other.close());
   }
 
-  async #alone<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#plan !== undefined) throw new DataError('it has taken over already');
-    if (this.#isBusy) throw new DataError('it is at work for another "bellwether takeover"');
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#plan !== undefined) throw new DataError('it has already taken over');
+    if (this.#isBusy) throw new DataError('it is busy with another "bellwether takeover"');
     this.#isBusy = true;
     return await work().finally(() => (this.#isBusy = false));
   }
@@ -200,10 +204,38 @@ export class FollowingNode implements Orders {
     return { zxid: zxidText(zxid), lagMs, znodes, sessions, digest };
   }
 
-  #tell(): void {
+  #logProgress(): void {
     const { leader } = this.#follower;
     if (leader === undefined) return;
     this.#options.log.event('following', 'following ZooKeeper', { leader, ...this.#copyStatus() });
     if (this.#logs.trouble !== undefined) void this.#compareLogs();
+  }
+}
+
+/**
+ * Checks all of the node's ports while the takeover can still be aborted.
+ *
+ * @throws DataError
+ */
+export async function checkPortsAreFree(config: ServerConfig): Promise<void> {
+  const { client, security, peerListen, admin, health, metrics } = config;
+  const peers = peerListen?.need === 'ifFree' ? undefined : peerListen;
+  const untilMs = performance.now() + TAKEOVER_LIMITS.settleMs;
+  for (const place of [client, security?.clients?.listen, peers, admin, health, metrics]) {
+    if (place?.port !== undefined) await tryPort(place.address, place.port, untilMs);
+  }
+}
+
+async function tryPort(host: string | undefined, port: number, untilMs: number): Promise<void> {
+  for (;;) {
+    const server = createServer((socket) => socket.destroy()).listen({ host, port });
+    try {
+      await once(server, 'listening');
+      return void server.close();
+    } catch (error) {
+      if (performance.now() > untilMs)
+        throw new DataError(`it could not start: ${(error as Error).message}`);
+      await sleep(TAKEOVER_LIMITS.stopPollMs);
+    }
   }
 }

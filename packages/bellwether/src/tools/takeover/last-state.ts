@@ -4,26 +4,32 @@ import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
 import { loadZookeeper } from '../migrate/zookeeper-state.ts';
 import type { Copy } from './follower.ts';
-import { byStanding, type OldFiles, readBehind, type Standing, standingFrom } from './old-files.ts';
+import {
+  byPosition,
+  type OldFiles,
+  readAfter,
+  type LogPosition,
+  positionFrom,
+} from './old-files.ts';
 
-/** What the nodes compare of their last states. */
-export interface StateSummary extends Standing {
+/** The summary by which nodes compare their final states. */
+export interface StateSummary extends LogPosition {
   readonly znodes: number;
   readonly sessions: number;
-  /** Against ZooKeeper's. */
+  /** The result of the check against ZooKeeper's digest. */
   readonly digest: Proof['digest'];
-  /** Bellwether's own, with ACLs and sessions. */
+  /** Bellwether's own digest, which includes ACLs and sessions. */
   readonly stateDigest: string;
   readonly timeMs: number;
 }
 
-/** The most that one node knows of an ensemble that has stopped. */
+/** The newest state that one node has of a stopped ensemble. */
 export interface LastState {
   readonly summary: StateSummary;
   readonly state: ImportedState;
 }
 
-/** What a node has in memory: a copy, or what it made of one at an earlier attempt. */
+/** A node's in-memory state: a live copy, or the result of an earlier attempt. */
 export interface Known {
   readonly copy: Copy | undefined;
   readonly epoch: number;
@@ -31,9 +37,9 @@ export interface Known {
 }
 
 /**
- * Adds what the logs on this machine have beyond what is known. The copy is used up.
+ * Adds any newer transactions from the logs on this machine. Consumes the copy.
  *
- * @returns undefined when there is neither
+ * @returns undefined if there is neither a copy nor a log
  * @throws DataError; ZookeeperFileError; the system's error
  */
 export async function lastStateOf(
@@ -45,15 +51,15 @@ export async function lastStateOf(
     ? { epoch: Math.max(epoch, epochOf(copy.zxid)), zxid: copy.zxid }
     : earlier?.summary;
   const best = files
-    .map((each) => ({ ...each, ...standingFrom(each, known?.zxid ?? 0) }))
-    .sort(byStanding)
+    .map((each) => ({ ...each, ...positionFrom(each, known?.zxid ?? 0) }))
+    .sort(byPosition)
     .at(-1);
-  if (best === undefined || (known !== undefined && byStanding(best, known) <= 0)) {
+  if (best === undefined || (known !== undefined && byPosition(best, known) <= 0)) {
     return copy && known ? ofCopy(copy, known.epoch) : earlier;
   }
-  // Across an election no zxid tells whether a log has all of the epoch before.
+  // Across an election, zxids do not show whether a log has all of the previous epoch.
   if (copy !== undefined && best.epoch === epoch) {
-    readBehind(best.source, copy.zxid, (transaction) => void copy.apply(transaction));
+    readAfter(best.source, copy.zxid, (transaction) => void copy.apply(transaction));
     if (copy.zxid === best.zxid && copy.digest !== 'differs') return ofCopy(copy, epoch);
   }
   return await ofFiles(best, progress);
@@ -66,14 +72,14 @@ function ofCopy(copy: Copy, epoch: number): LastState {
 }
 
 async function ofFiles(
-  { source, epoch }: OldFiles & Standing,
+  { source, epoch }: OldFiles & LogPosition,
   progress: Progress,
 ): Promise<LastState> {
   const found = await loadZookeeper(source, { progress, damage: 'refuse' });
   const { lastZxid: zxid, lastTimeMs: timeMs, proof, gaps, withoutAcl } = found;
   if (gaps.length > 0 || withoutAcl.length > 0 || proof.digest === 'differs') {
     throw new DataError(
-      `${source.name} is not whole up to ${zxidText(zxid)}: "bellwether inspect" tells why`,
+      `${source.name} is incomplete up to ${zxidText(zxid)}: see "bellwether inspect"`,
     );
   }
   return finished(found.state, found.sessions, { epoch, zxid, digest: proof.digest, timeMs });
@@ -82,7 +88,7 @@ async function ofFiles(
 function finished(
   state: ImportedState,
   sessions: ReadonlyMap<bigint, number>,
-  told: Omit<StateSummary, 'znodes' | 'sessions' | 'stateDigest'>,
+  known: Omit<StateSummary, 'znodes' | 'sessions' | 'stateDigest'>,
 ): LastState {
   const [orphan] = state.finish(
     Array.from(sessions, ([clientId, timeoutMs]) => ({
@@ -92,12 +98,12 @@ function finished(
     })),
   );
   if (orphan !== undefined) throw new DataError(`${orphan} has no parent`);
-  const coordinator = coordinatorOf(state, told.zxid);
+  const coordinator = coordinatorOf(state, known.zxid);
   const counts = { znodes: coordinator.znodeCount, sessions: sessions.size };
-  return { state, summary: { ...told, ...counts, stateDigest: coordinator.digest() } };
+  return { state, summary: { ...known, ...counts, stateDigest: coordinator.digest() } };
 }
 
-/** The finished state as that of an index. */
+/** Builds a coordinator from the finished state, at `index`. */
 export function coordinatorOf(state: ImportedState, index: number): Coordinator {
   const coordinator = new Coordinator();
   beginWith(coordinator, state, index);

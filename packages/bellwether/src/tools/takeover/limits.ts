@@ -1,42 +1,46 @@
 export const TAKEOVER_LIMITS = {
-  /** For a connection to an old server or to a node. */
+  /** Connect timeout for old servers and nodes. */
   connectMs: 2_000,
   /** A connection to an election port that stays open this long has reached a server. */
   holdMs: 250,
-  /** A leader pings twice a tick. */
+  /** ZooKeeper's leader pings twice per tick. */
   silenceMs: 10_000,
   /** Before it is up to date, an observer may have to wait for the leader's quorum. */
   syncSilenceMs: 60_000,
-  /** Between two rounds of looking for the leader. */
+  /** The pause between two searches for the leader. */
   retryMs: 200,
-  /** After a server has hung up at once: it logs an error each time. */
+  /**
+   * The pause after a server closed the connection immediately, since it logs an error each time.
+   */
   refusedMs: 1_000,
-  /** Snapshots cost the leader something: each that was in vain doubles the pause, up to this. */
+  /** Snapshots load the leader, so each wasted one doubles the pause, up to this limit. */
   retryMsMax: 300_000,
-  /** No leader for so long is more than an election. */
+  /** A longer time without a leader is more than an ordinary election. */
   leaderlessMs: 5_000,
-  /** Between two lines of the log on how far a node is. */
-  tellMs: 60_000,
-  /** Between two looks at the old servers, while `takeover` waits for them to stop, and afterwards. */
+  /** The interval between progress lines in the log. */
+  progressLogMs: 60_000,
+  /** The intervals for probing the old servers: while waiting for them to stop, and afterwards. */
   stopPollMs: 20,
-  lookMs: 5_000,
-  /** A server that is known to be out of reach is waited for no longer than this. */
+  monitorMs: 5_000,
+  /** The connect timeout for a server that is known to be unreachable. */
   unreachableMs: 100,
-  /** For an old server to log what the leader has committed, and to let go of its ports. */
+  /** Time for an old server to log what the leader has committed, and to release its ports. */
   settleMs: 2_000,
-  /** For an answer of a node: on how it is, and to an order that reads or writes the whole tree. */
+  /**
+   * Response timeouts: for a status query, and for a command that reads or writes the whole tree.
+   */
   statusMs: 15_000,
-  orderMs: 600_000,
-  /** For the new cluster to elect its leader. */
+  commandMs: 600_000,
+  /** Time for the new cluster to elect its leader. */
   servingMs: 120_000,
   secretLengthMin: 16,
   controlConnectionsMax: 64,
   /**
-   * The new cluster begins so many epochs later. That is above elections that no node has seen, and an old ensemble
-   * that comes back turns away every client that has seen a new zxid.
+   * The new cluster starts this many epochs later. That is above any election that no node saw, and
+   * an old ensemble that comes back rejects every client that has seen a new zxid.
    */
   epochsSkipped: 1_000,
 } as const;
 
-/** From a node's port for its peers to that for orders: ZooKeeper may still have the first. */
+/** Offset of the control port from the peer port, which ZooKeeper may still be using. */
 export const PORT_OFFSET_DEFAULT = 2_000;

@@ -2,21 +2,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { firstZxidOf, zxidText } from '@bellwether/zookeeper-files';
 import { TAKEOVER_LIMITS } from './limits.ts';
 import {
-  byStanding,
+  byPosition,
   findOldFiles,
   type OldFiles,
-  type Standing,
-  standingFrom,
+  type LogPosition,
+  positionFrom,
 } from './old-files.ts';
 
 const POLL_MS = 100;
 
 /**
- * The files of old servers that can be read here. They count once they were seen to keep up with the leader: an old
- * copy, or a dataDir without its dataLogDir, would vouch for writes that it does not have.
+ * The files of old servers on this machine. They are trusted only after they were seen to keep up
+ * with the leader: a stale copy, or a dataDir without its dataLogDir, would vouch for writes that
+ * it lacks.
  */
 export class LiveLogs {
-  /** Why some do not count. */
+  /** The reason why some files are not trusted. */
   trouble: string | undefined;
   readonly #paths: readonly string[];
   readonly #ids = new Set<number>();
@@ -25,7 +26,7 @@ export class LiveLogs {
     this.#paths = paths;
   }
 
-  /** The ids of the servers whose files count. */
+  /** The ids of the servers whose files are trusted. */
   get serverIds(): readonly number[] {
     return [...this.#ids];
   }
@@ -36,28 +37,28 @@ export class LiveLogs {
     return findOldFiles(this.#paths).filter(({ serverId }) => this.#ids.has(serverId));
   }
 
-  /** Gives them a moment to reach what the leader has committed. */
-  async compareWith(leader: Standing): Promise<void> {
+  /** Waits briefly for the logs to reach what the leader has committed. */
+  async compareWith(leader: LogPosition): Promise<void> {
     const untilMs = performance.now() + TAKEOVER_LIMITS.settleMs;
     while (!this.#compare(leader) && performance.now() < untilMs) await sleep(POLL_MS);
   }
 
-  /** Whether a server has logged more than `last`. @throws DataError; the system's error */
-  areBeyond(last: Standing): boolean {
-    return this.files().some((files) => byStanding(standingFrom(files, last.zxid), last) > 0);
+  /** True if a server has logged more than `last`. @throws DataError; the system's error */
+  areBeyond(last: LogPosition): boolean {
+    return this.files().some((files) => byPosition(positionFrom(files, last.zxid), last) > 0);
   }
 
-  /** Forgets what was seen so far. */
-  doubt(): void {
+  /** Withdraws the trust in all files. */
+  distrust(): void {
     this.#ids.clear();
   }
 
-  #compare({ epoch, zxid }: Standing): boolean {
+  #compare({ epoch, zxid }: LogPosition): boolean {
     this.trouble = undefined;
     try {
       for (const files of findOldFiles(this.#paths)) {
-        const own = standingFrom(files, zxid);
-        // No transaction has the zxid with which an epoch begins, but the epochs before have left logs.
+        const own = positionFrom(files, zxid);
+        // No transaction has an epoch's first zxid, but earlier epochs must have left logs.
         const isIdle = zxid === firstZxidOf(epoch) && files.source.logs.length > 0;
         if (own.epoch === epoch && (own.zxid >= zxid || isIdle)) this.#ids.add(files.serverId);
         else

@@ -6,16 +6,16 @@ import { readSettingsFile } from '../../common/settings-file.ts';
 import { kindOfFile } from '../../zookeeper/backup-format/file-content.ts';
 import { findSources, type ZookeeperSource } from '../migrate/sources.ts';
 
-/** How far somebody is: an election takes the highest epoch, and then the highest zxid. */
-export interface Standing {
+/** A log position. An election prefers the highest epoch, then the highest zxid. */
+export interface LogPosition {
   readonly epoch: number;
   readonly zxid: number;
 }
 
-export const byStanding = (a: Standing, b: Standing): number =>
+export const byPosition = (a: LogPosition, b: LogPosition): number =>
   a.epoch - b.epoch || a.zxid - b.zxid;
 
-/** What a server of the old ensemble has on this machine. */
+/** The files of one old server on this machine. */
 export interface OldFiles {
   readonly serverId: number;
   readonly source: ZookeeperSource;
@@ -24,9 +24,9 @@ export interface OldFiles {
 const CHUNK_BYTES = 256 * 1024;
 
 /**
- * Lists the files as they are now.
+ * Lists the current files.
  *
- * @param paths as `import` takes them
+ * @param paths in the form that `import` accepts
  * @throws DataError; the system's error
  */
 export function findOldFiles(paths: readonly string[]): readonly OldFiles[] {
@@ -36,28 +36,28 @@ export function findOldFiles(paths: readonly string[]): readonly OldFiles[] {
     const id = file === undefined ? '' : readSettingsFile(file).trim();
     if (source.kind === 'zookeeper' && /^\d+$/.test(id)) return { serverId: Number(id), source };
     throw new DataError(
-      `${name} has no myid: name the dataDir or the zoo.cfg of a server of the ensemble`,
+      `${name} has no myid: give the dataDir or the zoo.cfg of a server of the ensemble`,
     );
   });
 }
 
 /**
- * How far the server is, if it has come to `zxid`; else the result is below that too.
+ * The server's position if it has reached `zxid`; otherwise some lower position.
  *
  * @throws ZookeeperFileError; the system's error
  */
-export function standingFrom({ source }: OldFiles, zxid: number): Standing {
+export function positionFrom({ source }: OldFiles, zxid: number): LogPosition {
   let last = source.snapshots.at(-1)?.zxid ?? 0;
-  readBehind(source, zxid - 1, (transaction) => void (last = Math.max(last, transaction.zxid)));
+  readAfter(source, zxid - 1, (transaction) => void (last = Math.max(last, transaction.zxid)));
   return { zxid: last, epoch: Math.max(source.currentEpoch ?? 0, epochOf(last)) };
 }
 
 /**
- * Reads the transactions behind `zxid`, in a time that hardly depends on those before.
+ * Reads the transactions after `zxid`, seeking past the earlier ones.
  *
  * @throws ZookeeperFileError; the system's error
  */
-export function readBehind(
+export function readAfter(
   { logs }: ZookeeperSource,
   zxid: number,
   onTransaction: (transaction: Transaction) => void,
@@ -77,7 +77,7 @@ export function readBehind(
         onTransaction,
       });
       reader.feed(bytesAt(0, headerBytes));
-      // A little beyond the range, so that damage is not taken for the end.
+      // Read a little past the range, so that damage is not mistaken for the end.
       for (let at = from; at < to + CHUNK_BYTES; at += CHUNK_BYTES) reader.feed(bytesAt(at));
       reader.end();
     } finally {

@@ -1,9 +1,9 @@
-/** Who the servers of the old ensemble are, as its leader says from 3.5 on. */
+/** The members of the old ensemble, as its leader reports them since 3.5. */
 export interface OldMembers {
-  /** With observers. */
+  /** Including observers. */
   readonly count: number;
   readonly voters: readonly number[];
-  /** Groups and weights make the quorums. */
+  /** The ensemble uses hierarchical quorums. */
   readonly hasGroups: boolean;
 }
 
@@ -16,9 +16,10 @@ export function readOldMembers(text: string): OldMembers | undefined {
 }
 
 /**
- * Whether every quorum has one of these servers in it: then every acknowledged write is in one of their logs.
+ * True if every quorum includes one of these servers, so that their logs have every acknowledged
+ * write.
  *
- * @param serverCount stands in where the members are not known; any of them may be an observer then
+ * @param serverCount used if the members are unknown; any server may then be an observer
  */
 export function meetsEveryQuorum(
   serverIds: readonly number[],

@@ -10,17 +10,19 @@ export interface OldServer {
   readonly host: string;
   /** Only the leader listens here. */
   readonly port: number;
-  /** Every server listens here for as long as its process runs, and no node of Bellwether does. */
+  /** Every running ZooKeeper server listens here, and no Bellwether node does. */
   readonly electionPort: number;
 }
 
-/** silent: there is no evidence either way; it may run behind a broken network or a proxy. */
+/**
+ * silent: there is no evidence either way; it may be running behind a broken network or a proxy.
+ */
 export type Presence = 'running' | 'stopped' | 'silent';
 
 const USUAL_PORTS = ':2888:3888';
 
 /**
- * Reads `host` or `host:quorumPort:electionPort`, with commas between several.
+ * Parses a comma-separated list of `host` or `host:quorumPort:electionPort`.
  *
  * @throws DataError
  */
@@ -29,19 +31,20 @@ export function readOldServers(text: string): readonly OldServer[] {
     const one = part.trim();
     const server = readZooServer(/^(\[.*\]|[^:]*)$/.test(one) ? one + USUAL_PORTS : one);
     if ('mistake' in server) {
-      const form = `write HOST, or HOST${USUAL_PORTS} as in its server.N line, not its port for clients`;
-      throw new DataError(`"${one}" is no server of ZooKeeper: ${form}`);
+      const form = `use HOST, or HOST${USUAL_PORTS} as in its server.N line, not its port for clients`;
+      throw new DataError(`"${one}" is not a valid ZooKeeper server: ${form}`);
     }
     return { host: server.host, port: server.port, electionPort: server.electionPort };
   });
   const twice = servers.map(nameOf).find((name, at, all) => all.indexOf(name) < at);
-  if (twice !== undefined) throw new DataError(`${twice} is named twice`);
+  if (twice !== undefined) throw new DataError(`${twice} is listed twice`);
   return servers;
 }
 
 /**
- * What a connection to an election port meets. ZooKeeper holds it open and waits for the caller's
- * id. A proxy, as in a service mesh, accepts it in any case, and drops it if the server is absent.
+ * The result of connecting to an election port. ZooKeeper holds the connection open and waits for
+ * the caller's id. A proxy, as in a service mesh, always accepts it, and drops it if the server is
+ * down.
  */
 export type Probe = 'held' | 'dropped' | 'refused' | 'silent';
 
@@ -73,7 +76,7 @@ export function probe({ host, electionPort }: OldServer, timeoutMs: number): Pro
   });
 }
 
-/** Whether the machine has answered that nobody listens; of several addresses none may have been silent. */
+/** True if the connection was refused, and none of the host's addresses timed out. */
 export function isRefusal(error: Error): boolean {
   const errors = (
     error instanceof AggregateError ? error.errors : [error]

@@ -8,12 +8,12 @@ import type { MemberConfig } from '../../node/node-config.ts';
 import { nameOf } from '../../remote/ask-word.ts';
 import { CONTROL_IDENTITY, CONTROL_TLS, type ControlLink, controlPortOf } from './control-link.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
-import type { Orders, Plan } from './orders.ts';
+import type { Commands, Plan } from './commands.ts';
 import type { StagedFiles } from './staging.ts';
 
-/** A node that follows, from afar. Whatever fails rejects with a DataError that names the node. */
+/** A client for one following node. Every failure rejects with a DataError that names the node. */
 export class RemoteNode implements StagedFiles {
-  /** As people call it. */
+  /** Its server id. */
   readonly id: number;
   readonly #place: { readonly host: string; readonly port: number };
   readonly #agent: Agent;
@@ -27,16 +27,16 @@ export class RemoteNode implements StagedFiles {
       maxCachedSessions: 0,
       lookup: lookupIn(names),
       pskCallback: () => ({ psk: link.key, identity: CONTROL_IDENTITY }),
-      // The key is the proof: there is no certificate with a name.
+      // The pre-shared key authenticates the node; there is no certificate to check.
       checkServerIdentity: () => undefined,
     });
   }
 
-  async order<Name extends keyof Orders>(
+  async command<Name extends keyof Commands>(
     name: Name,
-    order: Parameters<Orders[Name]>[0],
-  ): Promise<Awaited<ReturnType<Orders[Name]>>> {
-    return (await json(await this.#send(name, order))) as Awaited<ReturnType<Orders[Name]>>;
+    command: Parameters<Commands[Name]>[0],
+  ): Promise<Awaited<ReturnType<Commands[Name]>>> {
+    return (await json(await this.#send(name, command))) as Awaited<ReturnType<Commands[Name]>>;
   }
 
   async list(plan: Plan): Promise<readonly string[]> {
@@ -51,9 +51,9 @@ export class RemoteNode implements StagedFiles {
     this.#agent.destroy();
   }
 
-  async #send(name: string, order: object): Promise<IncomingMessage> {
+  async #send(name: string, command: object): Promise<IncomingMessage> {
     const isQuestion = name === 'status' || name === 'awaited';
-    const timeout = isQuestion ? TAKEOVER_LIMITS.statusMs : TAKEOVER_LIMITS.orderMs;
+    const timeout = isQuestion ? TAKEOVER_LIMITS.statusMs : TAKEOVER_LIMITS.commandMs;
     const options = {
       ...this.#place,
       agent: this.#agent,
@@ -67,7 +67,7 @@ export class RemoteNode implements StagedFiles {
       call.on('error', (error) => {
         reject(new DataError(`node ${this.id} at ${nameOf(this.#place)}: ${explain(error)}`));
       });
-      call.end(JSON.stringify(order));
+      call.end(JSON.stringify(command));
     });
     if (response.statusCode === 200) return response;
     throw new DataError(`node ${this.id}: ${await text(response)}`);
@@ -76,7 +76,7 @@ export class RemoteNode implements StagedFiles {
 
 function explain({ code = '', message }: NodeJS.ErrnoException): string {
   if (code === 'ECONNREFUSED')
-    return 'nothing listens: start "bellwether follow" there, with the same --port-offset';
+    return 'connection refused: start "bellwether follow" there, with the same --port-offset';
   const isTls = code === 'EPROTO' || code.startsWith('ERR_SSL');
-  return isTls ? 'it has another secret, or it is not "bellwether follow"' : message || code;
+  return isTls ? 'it has a different secret, or it is not "bellwether follow"' : message || code;
 }

@@ -1,11 +1,11 @@
 /*
- * How a state becomes a node's data. All happens within dataDir, which may be a mount point.
+ * Installs a state as a node's data. Everything happens inside dataDir, which may be a mount point.
  *
- * | on disk                        | at the next start of `follow`                    |
- * |--------------------------------|--------------------------------------------------|
- * | staged/ without takeover.json  | unfinished: it follows                           |
- * | staged/takeover.json           | whole: it follows, and can be ordered to serve   |
- * | takeover.json                  | decided: the rest of staged/ moves up, it serves |
+ * | on disk                       | at the next start of `follow`                     |
+ * |-------------------------------|---------------------------------------------------|
+ * | staged/ without takeover.json | incomplete: the node follows                      |
+ * | staged/takeover.json          | complete: it follows, and accepts `serve`         |
+ * | takeover.json                 | decided: the rest of staged/ moves up; it serves  |
  */
 import {
   accessSync,
@@ -28,14 +28,14 @@ import type { Progress } from '../../common/progress.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { writeInitialDirectory } from '../migrate/initial-directory.ts';
 import { coordinatorOf } from './last-state.ts';
-import type { Plan } from './orders.ts';
+import type { Plan } from './commands.ts';
 
 const DURABLE_AND_PRIVATE = { ...PRIVATE_FILE, flush: true };
 const PLAN_FILE = 'takeover.json';
 const STAGED = 'staged';
 const STAGED_OR_UNFINISHED = /^staged(\.\d+\.tmp)?$/;
 
-/** What a node has staged, for those that have another state. */
+/** A node's staged files, which nodes with a different state can fetch. */
 export interface StagedFiles {
   list(plan: Plan): Promise<readonly string[]>;
   open(plan: Plan, name: string): Promise<Readable>;
@@ -51,14 +51,14 @@ export class Staging implements StagedFiles {
     this.#directory = join(config.dataDir, STAGED);
   }
 
-  /** The plan by which this node has taken over, with its files in place; undefined: it has not. */
+  /** Completes a decided takeover, and returns its plan; undefined if there is none. */
   recover(): Plan | undefined {
     const plan = planIn(this.#config.dataDir);
     if (plan !== undefined && existsSync(this.#directory)) this.#moveUp();
     return plan;
   }
 
-  /** @throws DataError when a node has run here; the system's error when none could */
+  /** @throws DataError if a node has already run here; the system's error if it is not writable */
   checkIsUnused(): void {
     const { dataDir, dataLogDir = dataDir } = this.#config;
     for (const directory of [dataDir, dataLogDir]) {
@@ -66,7 +66,7 @@ export class Staging implements StagedFiles {
       accessSync(directory, constants.W_OK);
       if (findDirectoryOwner(this.#fileSystem, directory) === undefined) continue;
       throw new DataError(
-        `${directory} has data of Bellwether: a takeover needs a node without any`,
+        `${directory} already has Bellwether data: a takeover needs an empty node`,
       );
     }
   }
@@ -92,7 +92,7 @@ export class Staging implements StagedFiles {
     this.#clear();
     this.#fileSystem.makeDirectory(this.#directory);
     for (const name of await from.list(plan)) {
-      if (!/^\w[\w.-]*$/.test(name)) throw new DataError(`"${name}" is no name of a file`);
+      if (!/^\w[\w.-]*$/.test(name)) throw new DataError(`"${name}" is not a valid file name`);
       await writeFile(
         join(this.#directory, name),
         await from.open(plan, name),
@@ -112,7 +112,7 @@ export class Staging implements StagedFiles {
     return createReadStream(join(this.#directory, name));
   }
 
-  /** @throws DataError unless this very plan is staged */
+  /** @throws DataError unless exactly this plan is staged */
   commit(plan: Plan): void {
     this.#checkHas(plan);
     this.checkIsUnused();
@@ -123,7 +123,7 @@ export class Staging implements StagedFiles {
 
   #checkHas(plan: Plan): void {
     if (!this.has(plan))
-      throw new DataError(`${this.#directory} does not have the state of the others`);
+      throw new DataError(`${this.#directory} does not have the same state as the other nodes`);
   }
 
   async #seal(plan: Plan): Promise<void> {
@@ -142,7 +142,7 @@ export class Staging implements StagedFiles {
     this.#clear();
   }
 
-  /** The plan goes first: it says that the rest is whole. */
+  /** Remove the plan first: its presence means that the rest is complete. */
   #clear(): void {
     rmSync(join(this.#directory, PLAN_FILE), { force: true });
     const { dataDir } = this.#config;

@@ -1,35 +1,35 @@
 import { meetsEveryQuorum } from './old-members.ts';
-import { type Gone, isGone, type NodeStatus, type Plan } from './orders.ts';
+import { type Gone, isGone, type NodeStatus, type Plan } from './commands.ts';
 import type { RemoteNode } from './remote-node.ts';
 
-/** What the operator has said. */
+/** The operator's options. */
 export interface Terms extends Gone {
   /** See `clusterText`. */
   readonly cluster: string;
-  /** The loss of the last writes, where the logs of no majority can be read. */
+  /** Whether the last writes may be lost if the logs of a majority cannot be read. */
   readonly loss: 'refused' | 'accepted';
 }
 
 export interface Survey {
-  /** Those that have answered. */
+  /** The nodes that answered. */
   readonly nodes: readonly NodeStatus[];
-  /** What stands against a takeover, or is wrong after it, as sentences. */
+  /** What blocks a takeover, or is wrong after it. */
   readonly problems: readonly string[];
   /** Whether the logs of a majority can be read. */
   readonly isComplete: boolean;
-  /** By which a node has taken over; undefined: none has. */
+  /** The plan of a takeover that has happened on any node. */
   readonly plan: Plan | undefined;
 }
 
 export const LOSS_REFUSED =
-  'the nodes read the logs of no majority of the old servers, and a leader that stops may not send its last writes: ' +
-  'name the logs with "follow --zookeeper-data", or stop the writers first and add --accept-loss';
+  'the nodes cannot read the logs of a majority of the old servers, and a leader that stops may not send its last writes: ' +
+  'specify the logs with "follow --zookeeper-data", or stop the writers first and add --accept-loss';
 
-/** Asks every node how it is, and changes nothing. */
+/** Queries the status of every node, without changing anything. */
 export async function survey(remotes: readonly RemoteNode[], terms: Terms): Promise<Survey> {
   const answers = await Promise.all(
     remotes.map(async (remote) => {
-      const status = await remote.order('status', terms).catch((error: Error) => error.message);
+      const status = await remote.command('status', terms).catch((error: Error) => error.message);
       if (typeof status === 'string' || status.node === remote.id) return status;
       return `node ${status.node} answers at the address of node ${remote.id}`;
     }),
@@ -75,7 +75,7 @@ function problemsOfNode(
   const { node, cluster, members, servers, phase, trouble } = status;
   if (cluster !== terms.cluster)
     return [
-      `node ${node} would found ${cluster}, not ${terms.cluster}: restart it with these members`,
+      `node ${node} would bootstrap ${cluster}, not ${terms.cluster}: restart it with these members`,
     ];
   if (namesAt(status) !== namesAt(all[0]!)) {
     return [
@@ -84,13 +84,13 @@ function problemsOfNode(
   }
   if (members !== undefined && members.count > servers.length) {
     return [
-      `node ${node} was given ${servers.length} of the ${members.count} old servers: name all of them`,
+      `node ${node} was given ${servers.length} of the ${members.count} old servers: list all of them`,
     ];
   }
   // Once the ensemble has lost its leader, one copy is enough.
   const isLed = all.some((other) => other.phase === 'following');
   const isInOrder = isLed ? phase === 'following' : all.some(({ copy }) => copy !== undefined);
-  return isInOrder ? [] : [`node ${node} does not follow: ${trouble}`];
+  return isInOrder ? [] : [`node ${node} is not following: ${trouble}`];
 }
 
 const namesAt = ({ servers }: NodeStatus): string =>
@@ -112,20 +112,20 @@ function problemsOfServers(nodes: readonly NodeStatus[], terms: Terms): readonly
     .filter((name) => !isVisible(name) && !isGone(name, terms))
     .map(
       (name) =>
-        `${name} does not answer at its election port, so nobody would see it stop: if it is down for good, add --gone ${name}`,
+        `${name} does not answer at its election port, so its stop cannot be detected: if it is permanently down, add --gone ${name}`,
     );
 }
 
 function problemsAfter(nodes: readonly NodeStatus[]): readonly string[] {
   return [
     ...runningServers(nodes).map(
-      (name) => `ZooKeeper runs again at ${name}: stop it, and disable it`,
+      (name) => `ZooKeeper is running again at ${name}: stop it, and disable it`,
     ),
     ...nodes
       .filter(({ phase }) => phase !== 'serving')
       .map(
         ({ node, plan }) =>
-          `node ${node} does not serve yet${plan ? '' : ': run "bellwether takeover" again'}`,
+          `node ${node} is not serving yet${plan ? '' : ': run "bellwether takeover" again'}`,
       ),
   ];
 }

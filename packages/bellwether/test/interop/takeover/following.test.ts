@@ -163,7 +163,7 @@ describe.skipIf(releases.length === 0)('nodes that follow ZooKeeper', { timeout:
     expect(await after.getData('/late')).toMatchObject({ data: 'too' });
     const { mzxid } = await after.setData('/kept', 'new');
     const back = site.port(await old.start(), 'client');
-    await node.waitForOutput(/a server of the old ensemble runs/);
+    await node.waitForOutput(/a server of the old ensemble is running/);
     await expect(
       RawClient.connect(back, { ...before.session, lastZxidSeen: mzxid }),
     ).rejects.toThrow(ConnectionLost);

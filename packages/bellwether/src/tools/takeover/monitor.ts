@@ -2,18 +2,18 @@ import type { Logger } from '../../common/log/logger.ts';
 import { nameOf } from '../../remote/ask-word.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
 import { type OldServer, type Presence, probe, type Probe } from './old-servers.ts';
-import { type Gone, isGone, type ServerSighting } from './orders.ts';
+import { type Gone, isGone, type ServerPresence } from './commands.ts';
 
 /** The node's own connection to the old leader. */
 export interface LeaderLink {
-  /** Defined while the connection stands. */
+  /** Defined while connected. */
   readonly leader: string | undefined;
-  /** The last connection timed out, where a leader that stops would have closed it. */
+  /** The last connection timed out; a leader that stops would have closed it. */
   readonly isCutOff: boolean;
 }
 
-/** Checks whether the processes of the old servers run. */
-export class Lookout {
+/** Checks whether the old servers are running. */
+export class OldServerMonitor {
   readonly #servers: readonly OldServer[];
   readonly #link: LeaderLink;
   readonly #seenRunning = new Set<string>();
@@ -25,7 +25,7 @@ export class Lookout {
     this.#link = link;
   }
 
-  async look(gone: Gone = { gone: [] }): Promise<readonly ServerSighting[]> {
+  async check(gone: Gone = { gone: [] }): Promise<readonly ServerPresence[]> {
     const { connectMs, unreachableMs } = TAKEOVER_LIMITS;
     const results = await Promise.all(
       this.#servers.map((one) => probe(one, isGone(nameOf(one), gone) ? unreachableMs : connectMs)),
@@ -56,22 +56,22 @@ export class Lookout {
     }
   }
 
-  /** Those that run, and those that may. Nobody's word counts against a port that answers. */
+  /** The servers that are or may be running. An open port overrides `--gone`. */
   async notStopped(gone: Gone): Promise<readonly string[]> {
-    const mayRun = ({ name, presence }: ServerSighting): boolean =>
+    const mayRun = ({ name, presence }: ServerPresence): boolean =>
       presence === 'running' || (presence === 'silent' && !isGone(name, gone));
-    return (await this.look(gone)).filter(mayRun).map(({ name }) => name);
+    return (await this.check(gone)).filter(mayRun).map(({ name }) => name);
   }
 
-  /** Raises the alarm for each that comes back, as long as this process runs. */
-  keepWatch(log: Logger): void {
-    const look = async (): Promise<void> => {
-      for (const { name: server, presence } of await this.look()) {
+  /** Logs an error for each old server that comes back, for as long as this process runs. */
+  watch(log: Logger): void {
+    const check = async (): Promise<void> => {
+      for (const { name: server, presence } of await this.check()) {
         if (presence === 'running')
-          log.event('zookeeperIsBack', 'a server of the old ensemble runs', { server });
+          log.event('zookeeperIsBack', 'a server of the old ensemble is running', { server });
       }
     };
-    void look();
-    setInterval(() => void look(), TAKEOVER_LIMITS.lookMs).unref();
+    void check();
+    setInterval(() => void check(), TAKEOVER_LIMITS.monitorMs).unref();
   }
 }

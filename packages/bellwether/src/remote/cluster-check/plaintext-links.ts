@@ -4,15 +4,15 @@ import type { ServerAnswer } from '../server-answer.ts';
 export type Link = readonly [node: number, other: number];
 
 /**
- * The connections between nodes that are without TLS, as far as the nodes tell.
+ * The peer connections without TLS, as reported by the nodes.
  *
- * @returns null when no node has TLS
+ * @returns null if no node has TLS
  */
-export function linksInClear(answers: readonly ServerAnswer[]): readonly Link[] | null {
+export function plaintextLinks(answers: readonly ServerAnswer[]): readonly Link[] | null {
   const links = new Map<string, Link>();
   let isTls = false;
   for (const { view } of answers) {
-    // Builds before TLS don't tell.
+    // Releases without TLS do not report this.
     const peers = view?.peersInClear ?? undefined;
     if (view === undefined || peers === undefined) continue;
     isTls = true;
@@ -24,7 +24,7 @@ export function linksInClear(answers: readonly ServerAnswer[]): readonly Link[] 
   return isTls ? [...links.values()].sort(([a, b], [c, d]) => a - c || b - d) : null;
 }
 
-/** A line for people; undefined where there is no TLS. */
+/** A line for the report; undefined if no node has TLS. */
 export function linksText(links: readonly Link[] | null): string | undefined {
   if (links === null) return undefined;
   if (links.length === 0) return 'all known connections between nodes use TLS';

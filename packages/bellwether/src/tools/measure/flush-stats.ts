@@ -2,15 +2,15 @@ import { askWord, type Server } from '../../remote/ask-word.ts';
 
 const ASK_MS_MAX = 2_000;
 
-/** What a node says of itself, since its process began. */
-export interface NodeFigures {
+/** A node's flush statistics since its process started. */
+export interface FlushStats {
   readonly flushes: number;
   /** Mean, ms. */
   readonly flushMs: number;
 }
 
-/** Asks `mntr`; undefined when it does not answer or does not say. */
-export async function nodeFigures(server: Server): Promise<NodeFigures | undefined> {
+/** Reads them from `mntr`; undefined if they are unavailable. */
+export async function flushStats(server: Server): Promise<FlushStats | undefined> {
   try {
     const text = await askWord(server, 'mntr', ASK_MS_MAX);
     const flushMs = /^zk_avg_fsynctime\s+([\d.]+)/m.exec(text)?.[1];

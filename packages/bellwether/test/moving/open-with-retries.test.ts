@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { openSteadily } from '../../src/tools/migrate/open-steadily.ts';
+import { openWithRetries } from '../../src/tools/migrate/bellwether-state.ts';
 
 const failingAt = (segments: number[]) => (): string => {
   if (segments.length === 0) return 'opened';
@@ -7,14 +7,14 @@ const failingAt = (segments: number[]) => (): string => {
 };
 
 it('tries again while the trouble moves', () => {
-  expect(openSteadily(failingAt([3, 5, 6]))).toBe('opened');
+  expect(openWithRetries(failingAt([3, 5, 6]))).toBe('opened');
 });
 
 it('reports trouble that stays where it is', () => {
-  expect(() => openSteadily(failingAt([3, 5, 5]))).toThrow('segment 5 is missing');
+  expect(() => openWithRetries(failingAt([3, 5, 5]))).toThrow('segment 5 is missing');
 });
 
 it('does not try for ever', () => {
   const segments = Array.from({ length: 100 }, (_, at) => at + 1);
-  expect(() => openSteadily(failingAt(segments))).toThrow('segment 20 is missing');
+  expect(() => openWithRetries(failingAt(segments))).toThrow('segment 20 is missing');
 });

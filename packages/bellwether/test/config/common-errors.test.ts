@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ConfigError } from '../../src/config/findings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { pathSlip, templateIn } from '../../src/config/slips.ts';
+import { pathAdvice, templateIn } from '../../src/config/common-errors.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 /** `line: what: advice` of every mistake in a file of this name. */
@@ -44,8 +44,8 @@ server.2=b:2888:3888
     expect(mistakesIn('zoo.cfg', text)).toEqual([
       `1: dataDir is "\${DATA}": nobody has filled in \${DATA}; ${put}`,
       `2: clientPort is "{{ port }}": nobody has filled in {{ port }}; ${put}`,
-      `3: this line is of a template: nobody has filled in {% for host in hosts %}; ${put}`,
-      `4: this line is of a template: nobody has filled in {{ loop.index }}; ${put}`,
+      `3: this line has a template placeholder: nobody has filled in {% for host in hosts %}; ${put}`,
+      `4: this line has a template placeholder: nobody has filled in {{ loop.index }}; ${put}`,
       `5: server.1=\${HOST}:2888:3888: nobody has filled in \${HOST}; ${put}`,
     ]);
   });
@@ -71,8 +71,8 @@ sasl: { users: { ann: "pa\${ss}" } }
   test('is named instead of the YAML that it spoils', () => {
     const text = 'nodeId: {{ id }} # {{ its id }}\n{%- if x %}\ndataDir: d\n';
     expect(mistakesIn('node.yaml', text)).toEqual([
-      `1: this line is of a template: nobody has filled in {{ id }}; ${put}`,
-      `2: this line is of a template: nobody has filled in {%- if x %}; ${put}`,
+      `1: this line has a template placeholder: nobody has filled in {{ id }}; ${put}`,
+      `2: this line has a template placeholder: nobody has filled in {%- if x %}; ${put}`,
     ]);
     expect(mistakesIn('one.yaml', 'nodeId: {{ id }}\ndataDir: d\n')).toHaveLength(1);
   });
@@ -97,8 +97,8 @@ describe('a path', () => {
     ['data/c:x', undefined, undefined],
   ])('%s is what it should be, or is told not to be', (path, onLinux, onWindows) => {
     const expected = (slip?: RegExp): unknown => (slip ? expect.stringMatching(slip) : undefined);
-    expect(pathSlip(path, 'linux')).toEqual(expected(onLinux));
-    expect(pathSlip(path, 'win32')).toEqual(expected(onWindows));
+    expect(pathAdvice(path, 'linux')).toEqual(expected(onLinux));
+    expect(pathAdvice(path, 'win32')).toEqual(expected(onWindows));
   });
 
   test.skipIf(process.platform === 'win32')('of Windows is refused, not made a directory', () => {

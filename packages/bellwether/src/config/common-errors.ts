@@ -1,7 +1,6 @@
 /*
- * Values that nobody meant: what templates leave when nobody fills them in, comments behind a
- * value, paths of another system. They would be taken for names and numbers, and the mistake be
- * found in the wrong place.
+ * Placeholders of common template languages. Left unfilled, they would be taken for names or
+ * numbers, and cause confusing errors elsewhere.
  */
 import type { Findings, Place } from './findings.ts';
 
@@ -16,7 +15,7 @@ const TEMPLATES: readonly RegExp[] = [
   /@[A-Z_][A-Z0-9_]+@/, // autoconf, CMake
 ];
 
-/** What a template has left in a text; undefined when there is nothing like that. */
+/** Returns the first unfilled placeholder in a text. */
 export function templateIn(text: string): string | undefined {
   for (const template of TEMPLATES) {
     const left = template.exec(text)?.[0];
@@ -25,7 +24,7 @@ export function templateIn(text: string): string | undefined {
   return undefined;
 }
 
-/** @returns whether there was something to report */
+/** @returns whether a placeholder was reported */
 export function reportTemplate(
   text: string,
   place: Place,
@@ -34,22 +33,22 @@ export function reportTemplate(
 ): boolean {
   const left = templateIn(text);
   if (left === undefined) return false;
-  const advice = `nobody has filled in ${left}; have what makes this file put the value there`;
+  const advice = `the placeholder ${left} was not filled in; fix the tool that generates this file`;
   findings.error(place, what, advice);
   return true;
 }
 
 const WINDOWS_PATH = /^([A-Za-z]:|\\\\)/;
-/** What is left of C:\data in a file whose format takes backslashes away. */
+/** Matches C:\data after a format with backslash escapes has removed the backslashes. */
 const WITHOUT_BACKSLASHES = /^[A-Za-z]:[^\\/]/;
 
-/** Why a path can't be meant as it stands; undefined when it can. */
-export function pathSlip(path: string, platform: NodeJS.Platform = process.platform) {
-  if (path === '~' || path.startsWith('~/')) return 'only a shell knows what ~ is: write it out';
+/** Returns advice if a path is clearly a mistake, such as `~` or a path for another system. */
+export function pathAdvice(path: string, platform: NodeJS.Platform = process.platform) {
+  if (path === '~' || path.startsWith('~/')) return 'only a shell expands ~: use the full path';
   if (platform !== 'win32') {
     if (!WINDOWS_PATH.test(path)) return undefined;
-    return `that is a path of Windows, and this is ${platform}: write one like /var/lib/bellwether`;
+    return `this is a Windows path, but the system is ${platform}: use one like /var/lib/bellwether`;
   }
   if (!WITHOUT_BACKSLASHES.test(path)) return undefined;
-  return 'its backslashes are lost: write slashes (C:/data), or each backslash twice';
+  return 'its backslashes were lost: use slashes (C:/data), or double each backslash';
 }

@@ -6,8 +6,8 @@ import { DataError } from '../common/data-error.ts';
 import { describeFileError } from '../common/file-errors.ts';
 import { UserError } from '../common/user-error.ts';
 
-/** What a person can do something about becomes a UserError; all else is thrown on. */
-export async function explainingFiles<T>(work: () => Promise<T>): Promise<T> {
+/** Converts errors that the user can fix into UserErrors, and rethrows all others. */
+export async function withFileErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -23,7 +23,7 @@ export async function explainingFiles<T>(work: () => Promise<T>): Promise<T> {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** A signal ends the command as always, after what `work` has begun at `paths` is removed. */
+/** On a signal, removes the unfinished output at `paths` before the process exits. */
 export async function removingOnSignal<T>(
   paths: string | readonly string[] | undefined,
   work: () => Promise<T>,

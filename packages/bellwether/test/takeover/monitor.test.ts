@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Lookout } from '../../src/tools/takeover/lookout.ts';
+import { OldServerMonitor } from '../../src/tools/takeover/monitor.ts';
 
 /** An election port that holds connections, or drops them as a proxy without a server does. */
 async function watchedServer() {
@@ -11,28 +11,28 @@ async function watchedServer() {
   onTestFinished(() => void server.close());
   const electionPort = (server.address() as AddressInfo).port;
   const link = { leader: 'zk1:2888' as string | undefined, isCutOff: false };
-  const lookout = new Lookout([{ host: '127.0.0.1', port: 2888, electionPort }], link);
-  expect(await lookout.look()).toMatchObject([{ presence: 'running' }]);
+  const monitor = new OldServerMonitor([{ host: '127.0.0.1', port: 2888, electionPort }], link);
+  expect(await monitor.check()).toMatchObject([{ presence: 'running' }]);
   link.leader = undefined;
-  return { port, server, link, lookout };
+  return { port, server, link, monitor };
 }
 
 const NONE = { gone: [] };
 const GONE = { gone: ['127.0.0.1'] };
 
 it('behind a proxy, waits for a running server, and needs --gone for a stopped one', async () => {
-  const { port, lookout } = await watchedServer();
-  expect(await lookout.notStopped(GONE)).toEqual(['127.0.0.1:2888']);
+  const { port, monitor } = await watchedServer();
+  expect(await monitor.notStopped(GONE)).toEqual(['127.0.0.1:2888']);
   port.holds = false;
-  expect(await lookout.notStopped(NONE)).toEqual(['127.0.0.1:2888']);
-  expect(await lookout.notStopped(GONE)).toEqual([]);
+  expect(await monitor.notStopped(NONE)).toEqual(['127.0.0.1:2888']);
+  expect(await monitor.notStopped(GONE)).toEqual([]);
 });
 
 it('believes a refused connection only if the leader has closed its own', async () => {
-  const { server, link, lookout } = await watchedServer();
+  const { server, link, monitor } = await watchedServer();
   server.close();
-  expect(await lookout.notStopped(NONE)).toEqual([]);
+  expect(await monitor.notStopped(NONE)).toEqual([]);
   link.isCutOff = true;
-  expect(await lookout.notStopped(NONE)).toEqual(['127.0.0.1:2888']);
-  expect(await lookout.notStopped(GONE)).toEqual([]);
+  expect(await monitor.notStopped(NONE)).toEqual(['127.0.0.1:2888']);
+  expect(await monitor.notStopped(GONE)).toEqual([]);
 });
