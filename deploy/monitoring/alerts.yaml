@@ -14,7 +14,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: no node leads, so nothing is written
+          summary: there is no leader, so writes are unavailable
       - alert: BellwetherNotServing
         expr: bellwether_is_serving == 0
         for: 30s

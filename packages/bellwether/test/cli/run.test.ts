@@ -40,7 +40,7 @@ describe('the command line', () => {
     const { code, err } = await outcomeOf('serve', file);
     expect(code).toBe(2);
     expect(err.split('\n')).toHaveLength(5);
-    expect(err).toMatch(/^bellwether: 3 mistakes in the configuration\n/);
+    expect(err).toMatch(/^bellwether: 3 errors in the configuration\n/);
     expect((await outcomeOf('--debug', 'serve', file)).err).toMatch(/\n +at .*config-file/);
   });
 
@@ -107,7 +107,7 @@ describe('status', () => {
     const server = await serverThatSays('mntr is not executed because it is not in the whitelist.');
     const { code, err } = await outcomeOf('status', '--server', server, '--word', 'mntr');
     expect(code).toBe(1);
-    expect(err).toContain('allow it with fourLetterWords');
+    expect(err).toContain('enable it in fourLetterWords');
   });
 
   test('does not wait for ever', async () => {

@@ -27,7 +27,12 @@ async function transfer(
 
 describe('transfer says why it can not be done, and what to do', () => {
   test.each([
-    ['without an admin server', { admin: null }, undefined, /node 1 leads and has no admin server/],
+    [
+      'without an admin server',
+      { admin: null },
+      undefined,
+      /the leader, node 1, has no admin server/,
+    ],
     ['where nobody names one', 'tells nothing', undefined, /specify it with --admin/],
     ['to nobody', PLACE, 9, /there is no node 9: the members are 1, 2/],
     ['to a learner', PLACE, 2, /node 2 can't lead: it is a learner/],

@@ -33,7 +33,7 @@ describe('what a template has left', () => {
   });
 
   test('is the cause that is named, once for each line', () => {
-    const put = 'have what makes this file put the value there';
+    const put = 'fix the tool that generates this file';
     const text = `dataDir=\${DATA}
 clientPort={{ port }}
 {% for host in hosts %}
@@ -42,17 +42,17 @@ server.1=\${HOST}:2888:3888
 server.2=b:2888:3888
 `;
     expect(mistakesIn('zoo.cfg', text)).toEqual([
-      `1: dataDir is "\${DATA}": nobody has filled in \${DATA}; ${put}`,
-      `2: clientPort is "{{ port }}": nobody has filled in {{ port }}; ${put}`,
-      `3: this line has a template placeholder: nobody has filled in {% for host in hosts %}; ${put}`,
-      `4: this line has a template placeholder: nobody has filled in {{ loop.index }}; ${put}`,
-      `5: server.1=\${HOST}:2888:3888: nobody has filled in \${HOST}; ${put}`,
+      `1: dataDir is "\${DATA}": the placeholder \${DATA} was not filled in; ${put}`,
+      `2: clientPort is "{{ port }}": the placeholder {{ port }} was not filled in; ${put}`,
+      `3: this line has a template placeholder: the placeholder {% for host in hosts %} was not filled in; ${put}`,
+      `4: this line has a template placeholder: the placeholder {{ loop.index }} was not filled in; ${put}`,
+      `5: server.1=\${HOST}:2888:3888: the placeholder \${HOST} was not filled in; ${put}`,
     ]);
   });
 });
 
 describe('what a template has left in YAML', () => {
-  const put = 'have what makes this file put the value there';
+  const put = 'fix the tool that generates this file';
 
   test('is the cause that is named, once for each line', () => {
     const text = `nodeId: "\${ID}"
@@ -62,17 +62,17 @@ peers:
 sasl: { users: { ann: "pa\${ss}" } }
 `;
     expect(mistakesIn('node.yaml', text)).toEqual([
-      `1: nodeId is "\${ID}": nobody has filled in \${ID}; ${put}`,
-      `2: dataDir is "/data/\${HOSTNAME}": nobody has filled in \${HOSTNAME}; ${put}`,
-      `4: peers[0].host is "{{ host }}": nobody has filled in {{ host }}; ${put}`,
+      `1: nodeId is "\${ID}": the placeholder \${ID} was not filled in; ${put}`,
+      `2: dataDir is "/data/\${HOSTNAME}": the placeholder \${HOSTNAME} was not filled in; ${put}`,
+      `4: peers[0].host is "{{ host }}": the placeholder {{ host }} was not filled in; ${put}`,
     ]);
   });
 
   test('is named instead of the YAML that it spoils', () => {
     const text = 'nodeId: {{ id }} # {{ its id }}\n{%- if x %}\ndataDir: d\n';
     expect(mistakesIn('node.yaml', text)).toEqual([
-      `1: this line has a template placeholder: nobody has filled in {{ id }}; ${put}`,
-      `2: this line has a template placeholder: nobody has filled in {%- if x %}; ${put}`,
+      `1: this line has a template placeholder: the placeholder {{ id }} was not filled in; ${put}`,
+      `2: this line has a template placeholder: the placeholder {%- if x %} was not filled in; ${put}`,
     ]);
     expect(mistakesIn('one.yaml', 'nodeId: {{ id }}\ndataDir: d\n')).toHaveLength(1);
   });
@@ -88,10 +88,10 @@ test('a comment behind a value is no part of it', () => {
 
 describe('a path', () => {
   test.each([
-    ['C:\\data', /Windows, and this is linux/, undefined],
-    ['C:/data', /Windows, and this is linux/, undefined],
-    ['\\\\nas\\data', /Windows, and this is linux/, undefined],
-    ['C:zookeeperdata', /Windows, and this is linux/, /backslashes are lost/],
+    ['C:\\data', /Windows path, but the system is linux/, undefined],
+    ['C:/data', /Windows path, but the system is linux/, undefined],
+    ['\\\\nas\\data', /Windows path, but the system is linux/, undefined],
+    ['C:zookeeperdata', /Windows path, but the system is linux/, /backslashes were lost/],
     ['~/data', /only a shell/, /only a shell/],
     ['/data', undefined, undefined],
     ['data/c:x', undefined, undefined],
@@ -104,10 +104,10 @@ describe('a path', () => {
   test.skipIf(process.platform === 'win32')('of Windows is refused, not made a directory', () => {
     const text = 'dataDir=C:\\\\zookeeper\\\\data\nclientPort=2181\n';
     expect(mistakesIn('zoo.cfg', text)).toEqual([
-      expect.stringMatching(/^1: dataDir is "C:\\zookeeper\\data": that is a path of Windows/),
+      expect.stringMatching(/^1: dataDir is "C:\\zookeeper\\data": this is a Windows path/),
     ]);
     expect(mistakesIn('node.yaml', 'nodeId: 1\ndataDir: C:/data\n')).toEqual([
-      expect.stringMatching(/^2: dataDir is "C:\/data": that is a path of Windows/),
+      expect.stringMatching(/^2: dataDir is "C:\/data": this is a Windows path/),
     ]);
   });
 });

@@ -43,6 +43,6 @@ test.each([
 test('a password that begins with a star is told from an alias', async () => {
   const lines = 'nodeId: 1\ndataDir: data\nsasl: { users: { ann: *secret } }';
   expect(await checked('node.yaml', lines)).toMatch(
-    /node\.yaml:3:\d+: a value that begins with \* stands for another one, .*: put it in quotes/,
+    /node\.yaml:3:\d+: a value that begins with \* is an alias, .*: quote it/,
   );
 });

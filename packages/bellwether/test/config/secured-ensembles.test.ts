@@ -76,5 +76,5 @@ test('SASL between the nodes is refused without TLS, which would replace it', as
   const lines = `quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n${MEMBERS}`;
   const { code, err } = await check(lines);
   expect(code).toBe(2);
-  expect(err).toContain('sslQuorum=true has the nodes prove who they are');
+  expect(err).toContain('sslQuorum=true authenticates the nodes');
 });

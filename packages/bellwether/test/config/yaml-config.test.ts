@@ -254,10 +254,10 @@ log: debug
       '4:17: client.port is 99999: it must be a whole number from 0 to 65535',
       '4:24: unknown setting "client.addres": did you mean "address"?',
       '6:35: unknown setting "peers[0].rol": did you mean "role"?',
-      '7:11: two members have id 1: line 6 has it already; every member needs its o',
+      '7:11: two members have id 1: it is already used in line 6; every member needs',
       '7:20: peers[1].host is "a:2": it must be a host name or an IP address, witho',
       '7:33: peers[1].port is "x": it must be a whole number from 1 to 65535',
-      '9:5: two members have address b port 2888: line 8 has it already; every memb',
+      '9:5: two members have address b port 2888: it is already used in line 8; every',
       '11:3: the shortest session timeout (5000 ms) is longer than the longest (400',
       '13:9: heartbeatTicks (100) is not below electionTicksMin (100): followers mu',
       '14:25: fourLetterWords[1] is "xxxx": it must be a four-letter word (conf, co',
@@ -266,7 +266,7 @@ log: debug
   });
 
   test.each([
-    ['nodeId: 4', '1:9: node 4 is not a member: the list of members must hold this node too'],
+    ['nodeId: 4', '1:9: node 4 is not a member: the member list must include this node'],
     ['nodeId: 1', '3:18: port 2888 is used for both clients and peers'],
     ['nodeId: 2', '3:18: client.port is 2888, but peers say 2182 for this node'],
   ])('%s does not fit the members', (nodeId, expected) => {
@@ -303,25 +303,23 @@ peers:
   });
 
   test('a file that is not YAML is reported where it stops being that', () => {
-    expect(mistakesOf('nodeId: 1\ndataDir: [a\nclient: {\n')[0]).toMatch(
-      /^\d+:\d+: this is not YAML/,
-    );
+    expect(mistakesOf('nodeId: 1\ndataDir: [a\nclient: {\n')[0]).toMatch(/^\d+:\d+: invalid YAML/);
   });
 
   test('what spoils it is named in the lines where it is', () => {
     expect(mistakesOf('nodeId: 1\nclient:\n\tport: 1\n\treconfig: true\ndataDir: d\n')).toEqual([
-      '3:2: a tab indents this line: YAML takes spaces only',
-      '4:2: a tab indents this line: YAML takes spaces only',
+      '3:2: this line is indented with a tab: YAML allows only spaces',
+      '4:2: this line is indented with a tab: YAML allows only spaces',
     ]);
     expect(mistakesOf('```yaml\nnodeId: 1\ndataDir: d\n```\n')).toEqual([
-      '1:1: "```yaml" is of Markdown: remove it',
-      '4:1: "```" is of Markdown: remove it',
+      '1:1: "```yaml" is a Markdown fence: remove it',
+      '4:1: "```" is a Markdown fence: remove it',
     ]);
   });
 
   test('a key has to be a name', () => {
     expect(mistakesOf('nodeId: 1\ndataDir: d\n? { a: 1 }\n: 2\n')).toEqual([
-      '3:3: a key is a group or a list: write the name of a setting',
+      '3:3: a key is a mapping or a list: use the name of a setting',
     ]);
   });
 

@@ -169,8 +169,8 @@ describe('an ensemble', () => {
     ['zoo1:2888:3888:participant:9', 'has the wrong number of parts'],
     ['zoo1:2888:3888;1;x', '";x" is not a client port'],
     ['zoo1:2888:3888;1;2;3', 'there are too many semicolons'],
-    ['2001:db8::1:2888:3888', 'an IPv6 address has to stand in brackets'],
-    ['::1:2888:3888:observer;2181', 'an IPv6 address has to stand in brackets'],
+    ['2001:db8::1:2888:3888', 'an IPv6 address needs brackets'],
+    ['::1:2888:3888:observer;2181', 'an IPv6 address needs brackets'],
     ['zoo1:2888:3888;', '";" is not a client port'],
     ['zoo1:2888:3888;a:b:1', '";a:b:1" is not a client port'],
     ['a b:2888:3888', '"a b" is not a host name or address'],
@@ -311,7 +311,7 @@ describe('values', () => {
       [
         3,
         'jute.maxbuffer is 2147483647 bytes',
-        `${frameBytesMaxMax} is the most there is, and holds`,
+        `the maximum of ${frameBytesMaxMax} is used instead`,
       ],
     ]);
   });

@@ -47,7 +47,7 @@ describe('a release that speaks only TLS', () => {
   it('grows to three', async () => {
     await outputOf(release('replicaCount=3'));
     await untilVoters(3);
-    expect((await health()).linksInClear).toEqual([]);
+    expect((await health()).plaintextLinks).toEqual([]);
     await witness.expectUnharmed('1 to 3 by TLS');
   });
 
@@ -56,7 +56,7 @@ describe('a release that speaks only TLS', () => {
     await outputOf(release('maxClientCnxns=100'));
     await untilVoters(3);
     expect(before.map(({ preStop }) => preStop?.code)).toEqual([0, 0, 0]);
-    expect(before[0]?.preStop?.output).toContain('handed over to node 1');
+    expect(before[0]?.preStop?.output).toContain('transferred leadership to node 1');
     await witness.expectUnharmed('rolling restart by TLS');
   });
 
@@ -81,6 +81,6 @@ describe('a release that began without TLS', () => {
       await untilVoters(3);
       await witness.expectUnharmed(`TLS ${peers}`);
     }
-    expect((await health()).linksInClear).toEqual([]);
+    expect((await health()).plaintextLinks).toEqual([]);
   });
 });

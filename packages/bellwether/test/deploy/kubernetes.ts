@@ -23,7 +23,7 @@ export function useKubernetes(): void {
   const undo: (() => unknown)[] = [];
   beforeAll(async () => {
     if (IMAGE_ROOT === undefined)
-      throw new Error('there is no image: npm run proof:chart makes it');
+      throw new Error('there is no image: npm run proof -- chart makes it');
     const directory = mkdtempSync(join(tmpdir(), 'bellwether-kubernetes-'));
     undo.push(() => rmSync(directory, { recursive: true, force: true }));
     const network = Network.create(HOSTS);

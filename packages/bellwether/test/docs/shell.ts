@@ -8,21 +8,21 @@ import { buildProgram } from '../../src/cli/program.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { ROOT } from './blocks.ts';
 
-/** Where the help of an npm script stands. */
+/** The source file with the help text of each task of scripts/tasks.mjs. */
 const HELP: Readonly<Record<string, string>> = {
-  bench: 'bench/src/options.ts',
-  'bench:clients': 'bench/src/clients/run.ts',
-  'bench:failover': 'bench/src/failover/options.ts',
-  'bench:locks': 'bench/src/locks/run.ts',
-  'bench:repair': 'bench/src/repair/run.ts',
-  'bench:size': 'bench/src/size/run.ts',
-  'bench:warm-up': 'bench/src/warm-up/run.ts',
-  crosscheck: 'interop/crosscheck/src/options.ts',
-  fuzz: 'packages/bellwether/test/fuzz/options.ts',
-  'proof:chaos': 'chaos/src/options.ts',
-  simulate: 'packages/simulator/src/cli-options.ts',
-  'simulate:recipes': 'packages/simulator/test/recipes/main.ts',
-  'soak:recipes': 'packages/client/test/soak/options.ts',
+  'bench throughput': 'bench/src/options.ts',
+  'bench clients': 'bench/src/clients/run.ts',
+  'bench failover': 'bench/src/failover/options.ts',
+  'bench locks': 'bench/src/locks/run.ts',
+  'bench repair': 'bench/src/repair/run.ts',
+  'bench size': 'bench/src/size/run.ts',
+  'bench warm-up': 'bench/src/warm-up/run.ts',
+  'proof chaos': 'chaos/src/options.ts',
+  'proof crosscheck': 'interop/crosscheck/src/options.ts',
+  'proof fuzz': 'packages/bellwether/test/fuzz/options.ts',
+  'proof soak': 'packages/client/test/soak/options.ts',
+  'simulate cluster': 'packages/simulator/src/cli-options.ts',
+  'simulate recipes': 'packages/simulator/test/recipes/main.ts',
 };
 /** They end soon, and change a znode at most. Of all others only the arguments are checked. */
 const ASKS: ReadonlySet<string> = new Set(['create', 'get', 'health', 'status', 'failovers']);
@@ -60,7 +60,7 @@ export async function tryCommand(command: string, server: TestServer): Promise<s
   const [program, ...args] = words[0] === 'npx' ? words.slice(1) : words;
   if (program === 'bellwether') return tryBellwether(args, server);
   if (IN_SHELL.some((pattern) => pattern.test(command))) return tryInShell(command, server);
-  if (program === 'npm') tryScript(args);
+  if (program === 'npm') await tryScript(args);
   else if (program === 'vitest' || program === 'git') tryPaths(args);
   else throw new Error(`nothing runs "${command}": write <!-- not run: WHY --> before the block`);
   return '';
@@ -104,19 +104,30 @@ async function commandOf(args: readonly string[]): Promise<string> {
   return name;
 }
 
-/** The script is there, and its help has the options. */
-function tryScript(args: readonly string[]): void {
+/** Checks that the script and its task exist, and that the task's help lists the options. */
+async function tryScript(args: readonly string[]): Promise<void> {
   const [verb = '', script = ''] = args;
   if (verb === 'pack' || verb === 'install') return;
   const name = verb === 'run' ? script : verb;
   const workspace = args.find((_arg, i) => args[i - 1] === '-w');
   const directory = workspace?.replace('example-', 'examples/') ?? '';
   const file = readFileSync(join(ROOT, directory, 'package.json'), 'utf8');
-  expect(JSON.parse(file)).toHaveProperty(['scripts', name]);
+  const { scripts } = JSON.parse(file) as { scripts: Record<string, string> };
+  expect(scripts).toHaveProperty([name]);
+  const task = scripts[name]?.includes('run.mjs') ? await taskOf(name, args.slice(3)) : name;
   const options = args.slice(2).filter((arg) => /^--./.test(arg) && arg !== '--help');
   if (options.length === 0) return;
-  const help = readFileSync(join(ROOT, HELP[name] ?? `the help of ${name}`), 'utf8');
+  const help = readFileSync(join(ROOT, HELP[task] ?? `the help of ${task}`), 'utf8');
   for (const option of options) expect(help).toContain(option);
+}
+
+async function taskOf(group: string, words: readonly string[]): Promise<string> {
+  const { chooseTask } = (await import(join(ROOT, 'scripts/tasks.mjs'))) as {
+    chooseTask: (group: string, words: readonly string[]) => { name: string } | undefined;
+  };
+  const chosen = chooseTask(group, words);
+  expect(chosen, `a task for "${group} ${words.join(' ')}"`).toBeDefined();
+  return `${group} ${chosen?.name}`;
 }
 
 function tryPaths(args: readonly string[]): void {

@@ -72,8 +72,8 @@ async function mistakes({ dev, fronts, directory }: Secured): Promise<void> {
     [['--server', server], /speaks TLS at this port: say --tls, or --ca FILE/],
     [['--server', server, ...ca], /wants a certificate from its clients: .*--cert FILE/],
     [['--server', server, ...own], /authority that this client does not know: .*--ca FILE/],
-    [['--server', plain, ...ca], /speaks no TLS at this port: name its port for TLS/],
-    [['--server', wrong, ...ca, ...own], /not for 127.0.0.1, but for localhost: name the server/],
+    [['--server', plain, ...ca], /speaks no TLS at this port: use its TLS port/],
+    [['--server', wrong, ...ca, ...own], /not for 127.0.0.1, but for localhost: use a name/],
   ];
   for (const [args, words] of cases) {
     for (const command of [['get', '/a'], ['status']]) {

@@ -26,7 +26,7 @@ const now = { command: '', playing: (): readonly Script[] => [] };
 
 async function runEpoch(target: Target, seed: number, frames: number, counts: Counts) {
   const random = new Random(seed);
-  now.command = `npm run fuzz -- --target ${target} --seed ${seed} --frames ${frames}`;
+  now.command = `npm run proof -- fuzz --target ${target} --seed ${seed} --frames ${frames}`;
   now.playing = () => [];
   switch (target) {
     case 'decoder':

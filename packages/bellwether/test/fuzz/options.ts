@@ -11,7 +11,7 @@ export interface FuzzOptions {
   readonly targets: readonly Target[];
 }
 
-export const USAGE = `npm run fuzz -- [--seed N] [--frames N] [--target decoder|server|peer|files|config]
+export const USAGE = `npm run proof -- fuzz [--seed N] [--frames N] [--target decoder|server|peer|files|config]
 
 What is damaged, cut off, spliced or made up: frames of clients against the decoders and the state machine
 (decoder) and against a server over real sockets (server), frames between nodes (peer), files of the log and

@@ -173,8 +173,8 @@ test('the text has the verdict first, and advice below the table', async () => {
   const health = await healthOf(lost(3), answerOf(2), silence(3));
   const sinceMs = Date.parse('2026-03-01T10:00:00.250Z');
   const text = healthText({ ...health, leader: { ...health.leader!, sinceMs } }, sinceMs + 90_000);
-  expect(text).toBe(`works, but see below: node 1 leads since 2026-03-01T10:00:00Z (90 s)
-2 of 3 voters are there: none may fail (1 when all are up)
+  expect(text).toBe(`degraded: node 1 is the leader since 2026-03-01T10:00:00Z (90 s)
+2 of 3 voters up; no further failure tolerated (1 when all are up)
 
 node  clients        role      behind  state
 1     10.0.0.1:2181  leader    0       serving

@@ -23,7 +23,7 @@ describe('zones', () => {
   });
 
   it.each([
-    ['a a b', 'it takes voters in three zones'],
+    ['a a b', 'needs voters in three zones'],
     ['a a b c', 'add a voter in another zone'],
     ['a a a b c', 'move a voter from zone a to zone b or c'],
     ['a a b bL cL', 'make node 5 in zone c a voter'],
@@ -53,6 +53,6 @@ describe('zones', () => {
     const health = await healthIn({ list: memberListOf(viewOf(1)), answers });
     expect(health.status).toBe('well');
     expect(healthText(health)).toMatch(/^1 +b +10.0.0.1:2181 +leader/m);
-    expect(healthText(health)).toContain('have node 2 lead');
+    expect(healthText(health)).toContain('make node 2 the leader');
   });
 });

@@ -16,7 +16,7 @@ const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 const START_MS_MAX = 60_000;
 const EPHEMERAL = 1;
 
-const missing = RUNS_ALL ? findMissingAdminServer() : 'npm run test:interop runs it';
+const missing = RUNS_ALL ? findMissingAdminServer() : 'npm run proof -- interop runs it';
 const title = missing === undefined ? '' : ` (skipped: ${missing})`;
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -29,7 +29,7 @@ interface Compose {
 const COMPOSE = readFileSync(join(REPOSITORY, 'deploy/container/compose.yaml'), 'utf8');
 const { services } = parse(COMPOSE, { merge: true }) as Compose;
 
-const title = `containers${ROOT === undefined ? ' (skipped: npm run proof:container runs them)' : ''}`;
+const title = `containers${ROOT === undefined ? ' (skipped: npm run proof -- container runs them)' : ''}`;
 
 describe.skipIf(ROOT === undefined)(title, () => {
   let network: Network;

@@ -13,7 +13,7 @@ import { TestNode, THIS_MACHINE } from './test-node.ts';
 
 useNameServer();
 
-const title = `nodes and clients that know one name${RUNS_ALL ? '' : ' (skipped: npm run test:interop runs it)'}`;
+const title = `nodes and clients that know one name${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
 
 // Other systems have one address on loopback.
 describe.runIf(process.platform === 'linux' && RUNS_ALL && SERVER === 'bellwether')(title, () => {

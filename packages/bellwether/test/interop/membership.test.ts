@@ -70,7 +70,7 @@ async function write(node: TestNode, path: string): Promise<void> {
 
 /** The leader says so in its log. */
 function isDone(cluster: TestCluster, others: readonly TestNode[], version: number): Promise<true> {
-  const text = `the members are as decided in version ${version.toString(16)}`;
+  const text = `the membership has reached version ${version.toString(16)}`;
   return poll(`version ${version} is done`, PROMOTED_DEADLINE_MS, async () => {
     const all = [...cluster.nodes, ...others];
     return Promise.resolve(all.some(({ output }) => output.includes(text)) ? true : undefined);

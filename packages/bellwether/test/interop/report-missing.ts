@@ -1,6 +1,6 @@
 import { REQUIREMENTS } from './requirements.ts';
 
-/** Before the tests of `npm run test:interop`: what can't be tried on this machine, and how it could. */
+/** Before the tests of `npm run proof -- interop`: what can't be tried on this machine, and how it could. */
 export function setup(): void {
   const present = REQUIREMENTS.filter(({ missing }) => missing === undefined);
   const absent = REQUIREMENTS.filter(({ missing }) => missing !== undefined);

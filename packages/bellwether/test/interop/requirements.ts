@@ -23,7 +23,7 @@ export interface Requirement {
   readonly howToGet: string;
 }
 
-/** Whether the long suites run too, which `npm run test:interop` asks for. */
+/** Whether the long suites run too, which `npm run proof -- interop` asks for. */
 export const RUNS_ALL = process.env['INTEROP'] === 'all';
 
 function isThere(file: string, variable: string): string | undefined {
@@ -169,5 +169,5 @@ export function titleOf({ name, missing }: Requirement): string {
 
 /** The same for a suite that only runs when all are asked for. */
 export function titleOfLong(needed: Requirement): string {
-  return RUNS_ALL ? titleOf(needed) : `${needed.name} (skipped: npm run test:interop runs it)`;
+  return RUNS_ALL ? titleOf(needed) : `${needed.name} (skipped: npm run proof -- interop runs it)`;
 }

@@ -6,7 +6,7 @@ import { withCluster } from './cluster-fixture.ts';
 import { RUNS_ALL } from './requirements.ts';
 import { SERVER } from './server-command.ts';
 
-const title = `a rolling restart${RUNS_ALL ? '' : ' (skipped: npm run test:interop runs it)'}`;
+const title = `a rolling restart${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
 
 /** Writes until it is told to end; what broke off with a connection is written again. */
 async function writeUntil(client: Client, isOver: () => boolean): Promise<number> {

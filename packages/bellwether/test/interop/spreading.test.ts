@@ -42,7 +42,7 @@ async function work(client: Client, at: number, stop: AbortSignal): Promise<read
 }
 
 describe.skipIf(!RUNS_ALL)(
-  'clients are spread (npm run test:interop)',
+  'clients are spread (npm run proof -- interop)',
   { timeout: 240_000 },
   () => {
     it('after two kills, and by hand, and ours notice nothing', async () => {

@@ -48,12 +48,9 @@ const REASONS = [
     "the client's certificate expired on",
     "the client's certificate is not signed by a CA that this node trusts: add its CA here, or add " +
       'the missing intermediate CA to its certificate file (its issuer is CN=another)',
-    'the client shows no certificate: give it key and certificate',
+    'the client presented no certificate: configure its key and certificate',
   ],
-  [
-    "the client's certificate expired on",
-    "the client's certificate was revoked: have another one signed",
-  ],
+  ["the client's certificate expired on", "the client's certificate was revoked: issue a new one"],
   [
     "it does not take this node's certificate: that needs the name by which it is called, and a " +
       'CA that is trusted there',

@@ -36,7 +36,7 @@ async function restartUnderWrites(cluster: TestCluster, node: TestNode, path: st
   expect(writer.failure).toBeUndefined();
 }
 
-const title = `an ensemble in clear${RUNS_ALL ? '' : ' (skipped: npm run test:interop runs it)'}`;
+const title = `an ensemble in clear${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
 
 describe.skipIf(SERVER === 'zookeeper' || !RUNS_ALL)(title, () => {
   it('gets TLS by three rolling restarts, and no write fails', { timeout: 180_000 }, () =>

@@ -112,7 +112,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         process.kill(consensus, 'SIGSTOP');
         process.kill(service, 'SIGKILL');
         const next = new ServerProcess(serverCommand(leader.configFile));
-        await next.waitForOutput(/waiting for a process that is about to end/);
+        await next.waitForOutput(/waiting for the previous process to exit/);
         signalProcess(consensus, 'SIGCONT');
         await next.waitForOutput(/listening for clients/);
         expect(isAlive(consensus)).toBe(false);

@@ -148,7 +148,7 @@ describe('bellwether inspect', () => {
 
   test('a place without data is refused', async () => {
     const nothing = scratchDirectory({});
-    expect(refusal(await outcomeOf('inspect', nothing))).toContain('neither snapshot.*');
+    expect(refusal(await outcomeOf('inspect', nothing))).toContain('neither ZooKeeper files');
     const nowhere = join(nothing, 'nowhere');
     expect(refusal(await outcomeOf('inspect', nowhere))).toContain('no such file or directory');
   });

@@ -1,6 +1,6 @@
 /*
  * Has servers of Apache ZooKeeper write the files in testdata/, under load, and ends them by kill -9. Run from the
- * root of the repository: `npm run record-files`, or with releases behind `--`. Get them first:
+ * root of the repository: `npm run generate -- zookeeper-files`, or with releases behind `--`. Get them first:
  *
  *   mvn -q -B -f interop/zookeeper/pom.xml -Dzookeeper=3.5.10 dependency:copy-dependencies
  */

@@ -107,7 +107,7 @@ describe('the figures of a live cluster', () => {
   });
 
   it.each([
-    ['nonsense', /write the admin server's URL/],
+    ['nonsense', /use the admin server's URL/],
     ['ftp://a', /must begin with http/],
     ['http://127.0.0.1:1', /http:\/\/127\.0\.0\.1:1\/commands\/figures cannot be read/],
   ])('cannot be had of %s, and the message says why', async (url, message) => {

@@ -38,7 +38,7 @@ describe('bellwether plan', () => {
     expect(output).toMatch(/^quorum lost .* %$/m);
     expect(output).toMatch(/^crash .* ms$/m);
     expect(output).toMatch(/^ *7 +3 +99\./m);
-    expect(output).toMatch(/^what would buy the next nine/m);
+    expect(output).toMatch(/^how to gain another nine/m);
     expect(output).toMatch(/^--mtbf +90 days +given/m);
     expect(output).toMatch(/^--heartbeat +50 ms +Bellwether’s default/m);
   });
@@ -94,7 +94,7 @@ describe('bellwether plan', () => {
     expect(configured.prediction.voters).toBe(4);
     expect(configured.scenario.timing.heartbeatMs).toBe(60);
     expect(configured.origins).toMatchObject({ nodes: 'configured', mtbf: 'assumed' });
-    expect(configured.notes.join('\n')).toMatch(/1 learners take part in no vote/);
+    expect(configured.notes.join('\n')).toMatch(/1 learners do not vote/);
     expect(configured.notes.join('\n')).toMatch(/an even number tolerates the failure of 1/);
     const given = await json('--config', file, '--heartbeat', '80ms', '--nodes', '3');
     expect(given.scenario.timing.heartbeatMs).toBe(80);
@@ -115,8 +115,8 @@ describe('bellwether plan', () => {
     ['--heartbeat 300ms --timeout 200ms', /--timeout is 200 ms, not above the heartbeat interval/],
     ['--zones 5', /--zones is 5: 3 nodes can be in at most 3 zones/],
     ['--silent 120%', /--silent is 120 %/],
-    ['--common 120%', /--common is 120 %: a part of all failures is from 0 % to 100 %/],
-    ['--rebuild never', /--rebuild is never: it must be above 0, and have an end/],
+    ['--common 120%', /--common is 120 %: it must be from 0 % to 100 %/],
+    ['--rebuild never', /--rebuild is never: it must be finite and above 0/],
     ['--rtt -1ms', /--rtt is -1 ms: it must be 0 or more/],
     ['--mttr never', /--mttr is never: it must be above 0/],
     ['--nodes three', /--nodes is "three": write a whole number/],
@@ -201,8 +201,8 @@ describe('bellwether plan with zones', () => {
     [['--placement', 'a,a,b,b'], 1, 'the loss of zone a or b'],
     [['--zones', '2'], 1, 'the loss of zone 1'],
     [[], 1, 'no zones are known'],
-    [['--placement', 'a,,b'], 2, 'write the zone of each voter'],
-    [['--placement', 'a,b,c', '--nodes', '5'], 2, 'leave --nodes out'],
+    [['--placement', 'a,,b'], 2, 'list the zone of each voter'],
+    [['--placement', 'a,b,c', '--nodes', '5'], 2, 'omit --nodes'],
   ])('checks %j: exit code %i', async (args, code, text) => {
     expect(await plan('--check-zones', ...args)).toMatchObject({
       code,

@@ -82,7 +82,7 @@ describe.skipIf(missing !== undefined)(`serve --check ${missing ?? ''}`, () => {
       'CA whose own certificate has expired',
       () => ({ ...files(), ca: root.certify(issuing, PAST) }),
     ],
-    ["doesn't belong to the private key", () => ({ ...files(), key: files().key })],
+    ['does not match the private key', () => ({ ...files(), key: files().key })],
     ['no TLS handshake succeeds', files, { ciphers: 'UNKNOWN' }],
     ['was revoked', revoked],
     ['revocation list of CN=issuing has expired', () => withLists(files(), PAST)],

@@ -22,7 +22,7 @@ test('a certificate is spoken of at 30, 14, 7 and 1 days, when it ends, and not 
   }
   const text = (level: string, days: number, when: string): string =>
     `${level} ${days} /keys/db1.pem: the certificate of CN=db1 ${when} (2030-01-31 12:00 UTC): ` +
-    'replace the file by a renewed one; no restart is needed';
+    'replace the file with a renewed one; no restart is needed';
   expect(said).toEqual([
     text('warn', 30, 'expires in 30 days'),
     text('warn', 14, 'expires in 14 days'),

@@ -39,29 +39,20 @@ describe('a JAAS file', () => {
     const { users, findings } = usersIn(`Server {\n  ${module} keyTab="/etc/zk.keytab";\n};`);
     expect(users).toEqual({});
     expect(findings).toEqual([
-      'jaas.conf:2:1: Kerberos is not supported: let clients prove themselves by TLS certificates ' +
-        `(x509) or by DIGEST-MD5 (${DIGEST})`,
+      'jaas.conf:2:1: Kerberos is not supported: authenticate clients with TLS certificates ' +
+        `(x509) or DIGEST-MD5 (${DIGEST})`,
     ]);
   });
 
   test.each([
-    ['Server { a.B required; }', '1:1: ";" should stand here, not the end of the file'],
+    ['Server { a.B required; }', '1:1: expected ";", found the end of the file'],
     [
       `Server {\n${DIGEST} required\nuser_a="secret"\n};`,
-      '4:1: an option or ";" should stand here, not "}"',
+      '4:1: expected an option or ";", found "}"',
     ],
-    [
-      `Server { ${DIGEST} required user_a "secret"; };`,
-      '1:1: "=" should stand here, not another word',
-    ],
-    [
-      `Server { ${DIGEST} user_a="secret"; };`,
-      '1:1: "required" should stand here, not another word',
-    ],
-    [
-      `Server { ${DIGEST} required user_a=@; };`,
-      '1:1: a value in quotes should stand here, not "@"',
-    ],
+    [`Server { ${DIGEST} required user_a "secret"; };`, '1:1: expected "=", found another word'],
+    [`Server { ${DIGEST} user_a="secret"; };`, '1:1: expected "required", found another word'],
+    [`Server { ${DIGEST} required user_a=@; };`, '1:1: expected a value in quotes, found "@"'],
   ])('with a mistake says where, and shows no password: %s', (text, expected) => {
     const { findings } = usersIn(text);
     expect(findings).toEqual([expect.stringContaining(`jaas.conf:${expected}`)]);

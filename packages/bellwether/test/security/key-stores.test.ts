@@ -188,7 +188,7 @@ describe('a mistake is one sentence that names the file and what to do', () => {
 
   test('nobody to trust', () => {
     const path = write('trust.pem', storeText('ec.key'));
-    expect(mistakeOf({ trustStore: { path } })).toContain('no certificate in it that is trusted');
+    expect(mistakeOf({ trustStore: { path } })).toContain('contains no trusted certificate');
   });
 
   test('other formats, with the command that converts them', () => {
@@ -202,9 +202,7 @@ describe('a mistake is one sentence that names the file and what to do', () => {
     expect(mistakeOf({ keyStore: { path: storePath('keytool.jceks') } })).toContain(
       '-srcstoretype JCEKS',
     );
-    expect(mistakeOf({ keyStore: { path: write('a.p12', 'hello') } })).toContain(
-      'it is neither PEM, PKCS12 nor JKS',
-    );
+    expect(mistakeOf({ keyStore: { path: write('a.p12', 'hello') } })).toContain('unknown format');
     expect(mistakeOf({ keyStore: { path: write('a.p12', '') } })).toContain('it is empty');
     const cut = (storeText('ec.key') + storeText('ec.crt')).slice(0, -20);
     expect(mistakeOf({ keyStore: { path: write('a.pem', cut) } })).toContain('incomplete');

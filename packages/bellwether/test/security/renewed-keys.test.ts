@@ -62,7 +62,7 @@ describe('files that are replaced', () => {
     await keys.check();
     await keys.check();
     expect(troubles).toEqual([
-      `${path}: the certificate does not match the private key: put the certificate there that ` +
+      `${path}: the certificate does not match the private key: use the certificate that ` +
         'was issued for this key (the previous files stay in use)',
     ]);
     rmSync(path);

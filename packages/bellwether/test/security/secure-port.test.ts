@@ -99,7 +99,7 @@ describe('a port for TLS', () => {
       (line) => /Unsuccessful handshake .*reason="(.*?)"/.exec(line)?.[1] ?? [],
     );
     expect([...new Set(reasons)]).toEqual([
-      'the client shows no certificate: give it key and certificate',
+      'the client presented no certificate: configure its key and certificate',
       expect.stringMatching(
         /^the client's certificate is not signed by a CA that this node trusts: .*issuer is CN=Bellwether CA/,
       ),

@@ -47,7 +47,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
 
     const stranger = join(site.directory, 'other.key');
     writeFileSync(stranger, 'another secret, just as long');
-    await expectRefusal(site, ['--secret-file', stranger], /node 1 .* another secret/);
+    await expectRefusal(site, ['--secret-file', stranger], /node 1 .* different secret/);
 
     old.log('/logged', [2, 3]);
     old.stop();
@@ -101,7 +101,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     const { summary } = await node.command('finish', { gone: [] });
     old.log('/unnoticed', [1, 3]);
     const plan = { ...summary!, index: 3 * EPOCH_1, isComplete: true, proposedZxid: 0 };
-    await expect(node.command('stage', { plan })).rejects.toThrow('ZooKeeper still writes');
+    await expect(node.command('stage', { plan })).rejects.toThrow('ZooKeeper is still writing');
 
     expect(await site.takeover()).toMatchObject({ code: 0 });
     await expectOnEveryNode(site, ['first', 'later', 'unnoticed']);
@@ -130,7 +130,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
       const { summary } = await node.command('finish', { gone: [] });
       const plan = { ...summary!, index: 2 * EPOCH_1, isComplete: false, proposedZxid: 0 };
       await expect(node.command('serve', { plan, gone: [] })).rejects.toThrow(
-        'does not have the state',
+        'does not have the same state',
       );
       await node.command('stage', { plan });
     }
@@ -155,12 +155,12 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
       outcomeOf('follow', hosts, ...site.flags(1), ...more);
     const saying = (text: string): object => ({ code: 2, err: expect.stringContaining(text) });
     expect(await follow(site.clients)).toMatchObject(saying('not its port for clients'));
-    expect(await follow(`${site.hosts},${site.hosts}`)).toMatchObject(saying('named twice'));
+    expect(await follow(`${site.hosts},${site.hosts}`)).toMatchObject(saying('listed twice'));
     expect(await follow(site.hosts, '--secret-file', site.path(1, 'data', 'myid'))).toMatchObject(
       saying('at least 16'),
     );
     mkdirSync(site.path(1, 'data', 'bellwether'));
     writeFileSync(site.path(1, 'data', 'bellwether', 'snapshot-0000000000000001.snap'), '');
-    await site.follow(1).waitForOutput(/has data of Bellwether/);
+    await site.follow(1).waitForOutput(/already has Bellwether data/);
   });
 });

@@ -61,7 +61,7 @@ describe.skipIf(releases.length === 0)('nodes that follow ZooKeeper', { timeout:
       await old.start([first]);
       await load(3);
       await takeOver(site, old);
-      for (const node of nodes) expect(node.output).not.toContain('new snapshot is fetched');
+      for (const node of nodes) expect(node.output).not.toContain('fetching a new snapshot');
     },
   );
 
@@ -96,7 +96,7 @@ describe.skipIf(releases.length === 0)('nodes that follow ZooKeeper', { timeout:
       `java.security.auth.login.config=${jaas}`,
     ]);
     const node = site.follow(1);
-    await node.waitForOutput(/no server leads/);
+    await node.waitForOutput(/no leader found/);
     for (const [isRequired, said] of [
       [true, /serverRequireSasl=false/],
       [false, /up to date/],
@@ -122,7 +122,7 @@ describe.skipIf(releases.length === 0)('nodes that follow ZooKeeper', { timeout:
     // ZooKeeper has rewritten the zoo.cfg with which the nodes were started.
     expect(JSON.parse((await site.takeover('--check', '--json')).out)).toMatchObject({
       nodes: [1, 2].map(() => ({ members: { count: 2 }, copy: { digest: 'matches' } })),
-      problems: [1, 2].map(() => expect.stringContaining('would found')),
+      problems: [1, 2].map(() => expect.stringContaining('would bootstrap')),
     });
   });
 

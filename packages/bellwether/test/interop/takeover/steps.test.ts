@@ -149,7 +149,7 @@ describe.skipIf(cases.length === 0)(
         `${check}\n${report}\n${release.version} ${release.signal}, longest pause in ms: ${JSON.stringify(pauses)}`,
       );
       await outputOf(runStep(6, site));
-      for (const node of nodes) expect(node.output).not.toMatch(/differs|new snapshot is fetched/);
+      for (const node of nodes) expect(node.output).not.toMatch(/differs|fetching a new snapshot/);
       expect(Math.max(...Object.values(pauses))).toBeLessThan(PAUSE_MS_MAX);
     });
   },
