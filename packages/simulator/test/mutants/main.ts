@@ -6,8 +6,8 @@ import { type Catch, type Verdict, Workbench } from './workbench.ts';
 
 const USAGE = `Puts known bugs into a copy of the packages, one at a time, and lets the simulator find them.
 
-  npm run proof:mutants
-  npm run proof:mutants -- --only NAME[,NAME...]
+  npm run proof -- mutants
+  npm run proof -- mutants --only NAME[,NAME...]
 
   --only NAMES     these bugs, not all
   --seeds N        look at N seeds at most for each, not at as many as the bug is allowed
