@@ -18,14 +18,9 @@ export interface Clock {
   soon(action: () => void): void;
 }
 
-/** Real and warm-up clocks share this function, so that V8's optimized code works for both. */
-export function readerOf(source: { now(): number }): () => number {
-  return () => source.now();
-}
-
 /** The system clocks and Node.js timers. The timers do not keep the process alive. */
 export const systemClock: Clock = {
-  nowMs: readerOf({ now: realTime.nowMs }),
+  nowMs: () => realTime.nowMs(),
   wallMs: () => realTime.wallMs(),
   upMs: () => uptime() * 1000,
   after: (delayMs, action) => void realTime.setTimeout(action, delayMs).unref(),

@@ -164,10 +164,6 @@ export const LIMITS = {
   serviceExitMsMax: 5_000,
   /** Time to wait for a directory lock, which a previous process of this node may still hold. */
   lockFreeMsMax: 5_000,
-  /** Leader changes that a node simulates in memory at startup, to warm up the JIT compiler. */
-  rehearsedChanges: 20,
-  /** Pause between them after a restart. */
-  rehearsalPauseMs: 40,
   /** Leader changes that a node remembers. */
   failoversKept: 100,
   /** Interval at which the leader checks members' progress and pending changes are resent. */

@@ -11,7 +11,6 @@ import { writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StorageError } from '@bellwether/storage';
 import { LIMITS } from '../limits.ts';
-import { rehearse } from '../rehearsal/rehearsal.ts';
 import type { OnEvent } from '../log-note.ts';
 import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { readToConsensus } from './channel-frames.ts';
@@ -64,9 +63,6 @@ class ConsensusProcess {
     const { log } = opened;
     // Frees the segments that were read, which would otherwise stay until the node gets busy.
     if (log.lastIndex() > 0) collectAll();
-    const changes = rehearse(LIMITS.rehearsedChanges);
-    // No peer waits for a node that has never run, so it warms up before its first clients come.
-    if (log.lastIndex() === 0) Array.from(changes);
     const consensus = new RunningConsensus(options, opened, {
       post: (message) => this.#link.post(message),
       deliver: (entries) => this.#link.deliver(entries),
@@ -76,7 +72,6 @@ class ConsensusProcess {
     for (const message of this.#early) consensus.onMessage(message);
     this.#early = [];
     await consensus.start();
-    await rehearseInPauses(changes, consensus);
   }
 
   /**
@@ -130,15 +125,6 @@ function dispatch(consensus: RunningConsensus, message: ToConsensus): void {
     if (!(error instanceof StorageError)) throw error;
     consensus.refuse(error);
   }
-}
-
-/** Simulates one leader change at a time, so that neither a restart nor a peer waits for all. */
-async function rehearseInPauses(
-  changes: Iterator<boolean>,
-  consensus: RunningConsensus,
-): Promise<void> {
-  do await sleep(LIMITS.rehearsalPauseMs);
-  while (consensus.isCatchingUp || changes.next().done !== true);
 }
 
 /** Writes to stderr directly, because the service, which owns the log, is gone. */

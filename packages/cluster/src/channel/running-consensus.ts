@@ -11,7 +11,7 @@ import { GROUP_LIMITS } from '../groups/limits.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { FirstElection } from '../membership/first-election.ts';
-import { rehearseGroups } from '../rehearsal/group-rehearsal.ts';
+import { warmUpGroups } from '../groups/warm-up/warm-up.ts';
 import { NodeFiles } from '../repair/node-files.ts';
 import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { afterInput, asInput } from '../transport/input.ts';
@@ -42,7 +42,6 @@ export class RunningConsensus {
   readonly #end: ServiceEnd;
   readonly #reports: DeferredReports;
   readonly #log: LogStore;
-  readonly #recoveredIndex: number;
   readonly #files: NodeFiles;
   readonly #driver: ConsensusDriver;
   #transport: TcpTransport | undefined;
@@ -51,7 +50,7 @@ export class RunningConsensus {
   readonly #ticks: Ticker;
   readonly #delay: LoopDelay;
   readonly #timers: NodeJS.Timeout[] = [];
-  #rehearsal: Generator<void> | undefined = rehearseGroups();
+  #warmUp: Generator<void> | undefined = warmUpGroups();
   #isLeaving = false;
   #isStopping = false;
 
@@ -64,7 +63,6 @@ export class RunningConsensus {
       () => this.#status(),
     );
     this.#log = log;
-    this.#recoveredIndex = log.hardState().commit;
     this.#delay = new LoopDelay(options.timing.tickMs);
     this.#files = new NodeFiles(options, log, () => this.#groups.host);
     this.#reportRecovery();
@@ -107,7 +105,7 @@ export class RunningConsensus {
       this.#ticks.onTimer(nowMs);
       this.#files.tick(nowMs, this.#driver.core);
       collector.poll();
-      this.#rehearse();
+      this.#continueWarmUp();
     };
     const report = (): void => this.#report();
     this.#timers.push(
@@ -118,12 +116,6 @@ export class RunningConsensus {
       const snapshots = new QuietSnapshots(this.#driver.snapshots, this.#log);
       this.#timers.push(setInterval(() => snapshots.poll(this.#peersAway), LIMITS.quietMs));
     }
-  }
-
-  /** True until the service has applied what the log had committed at startup. */
-  get isCatchingUp(): boolean {
-    const { core, restorer } = this.#driver;
-    return restorer.isRestoring || core.appliedIndex < this.#recoveredIndex;
   }
 
   /** Handles a message from the service. */
@@ -151,12 +143,12 @@ export class RunningConsensus {
   }
 
   /** A node with many groups warms up once, while the groups are mostly quiescent. */
-  #rehearse(): void {
+  #continueWarmUp(): void {
     const { groups, awake } = this.#groups.host;
-    if (groups.size < GROUP_LIMITS.rehearsedFromGroups || awake.size > groups.size / 4) return;
-    const untilMs = systemClock.nowMs() + GROUP_LIMITS.rehearsalStepMs;
-    while (this.#rehearsal !== undefined && systemClock.nowMs() < untilMs) {
-      if (this.#rehearsal.next().done === true) this.#rehearsal = undefined;
+    if (groups.size < GROUP_LIMITS.warmUpGroupsMin || awake.size > groups.size / 4) return;
+    const untilMs = systemClock.nowMs() + GROUP_LIMITS.warmUpStepMs;
+    while (this.#warmUp !== undefined && systemClock.nowMs() < untilMs) {
+      if (this.#warmUp.next().done === true) this.#warmUp = undefined;
     }
   }
 

@@ -36,10 +36,10 @@ export const GROUP_LIMITS = {
   /**
    * A node with this many groups simulates this many node failures, to warm up the JIT compiler.
    */
-  rehearsedFromGroups: 32,
-  rehearsedLosses: 120,
+  warmUpGroupsMin: 32,
+  warmUpFailures: 120,
   /** Time that the warm-up may use in each tick. */
-  rehearsalStepMs: 4,
+  warmUpStepMs: 4,
 } as const;
 
 assert(GROUP_LIMITS.bundleBytesMax < LIMITS.peerFrameBytesMax / 4, 'a bundle fits a frame');

@@ -1,14 +1,14 @@
 /*
- * Ways past the queues of Node.js's streams, for the usual case in which these are empty. A stream
- * makes a request object and a deferred callback for every write, and another callback for every
- * read.
+ * Fast paths that bypass the queues of Node.js streams while those are empty, the usual case. A
+ * stream allocates a request object and a deferred callback for every write, and another callback
+ * for every read.
  */
 import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { LIMITS } from '../limits.ts';
 
-/** What Node.js has in a socket and does not document. Without it the stream does all the work. */
-interface Inside {
+/** Undocumented internals of a socket. If they are missing, the stream does all the work. */
+interface SocketInternals {
   readonly _handle?: { readonly fd?: number; useUserBuffer?(buffer: Uint8Array): void } | null;
 }
 
@@ -23,18 +23,18 @@ export class DirectOutput {
   readonly #socket: Socket | undefined;
   #descriptor: number | undefined;
 
-  /** @param socket nothing is written unless it is one of `node:net`, in clear */
+  /** @param socket only a plaintext `node:net` socket is written to */
   constructor(socket: object) {
     this.#socket = isPlain(socket) ? socket : undefined;
   }
 
-  /** @returns how many bytes the kernel has taken; the caller gives the rest to the stream */
+  /** @returns the bytes that the kernel accepted; the caller writes the rest to the stream */
   write(bytes: Uint8Array, length = bytes.length): number {
     const socket = this.#socket;
-    // The number of a closed descriptor may be another file's by now.
+    // A closed descriptor's number may have been reused for another file.
     if (socket === undefined || !socket.writable) return 0;
     if (socket.connecting || socket.writableLength > 0) return 0;
-    this.#descriptor ??= (socket as Inside)._handle?.fd ?? NO_DESCRIPTOR;
+    this.#descriptor ??= (socket as SocketInternals)._handle?.fd ?? NO_DESCRIPTOR;
     if (this.#descriptor < 0) return 0;
     try {
       return writeSync(this.#descriptor, bytes, 0, length);
@@ -45,7 +45,7 @@ export class DirectOutput {
   }
 }
 
-/** Has a socket emit what it reads without queueing it, while it flows and nothing waits in it. */
+/** Makes a socket emit chunks without queueing them, while it is flowing and its queue is empty. */
 export function readDirectly(socket: object): void {
   if (isPlain(socket)) socket.push = pushOrEmit;
 }
@@ -58,25 +58,25 @@ function pushOrEmit(this: Socket, chunk: unknown, encoding?: BufferEncoding): bo
   return true;
 }
 
-/** All sockets of the thread read into it, one after the other. */
-let lent: Uint8Array | undefined;
+/** The read buffer that all sockets of this thread share. */
+let sharedBuffer: Uint8Array | undefined;
 
 /**
- * Gives a socket the option `onread`, which Node.js offers only to who dials. Without it each read
- * takes 64 KiB at most, into new memory.
+ * Gives a socket the `onread` option, which Node.js offers only for outgoing connections. Without
+ * it, each read allocates new memory and returns at most 64 KiB.
  *
- * @param onChunk takes the place of 'data'; the chunk is there only until it returns
- * @returns false where that can't be done: the socket goes on as it did
+ * @param onChunk replaces the 'data' event; the chunk is valid only until it returns
+ * @returns false if that is not possible; the socket is then unchanged
  */
 export function readIntoLent(socket: object, onChunk: (chunk: Uint8Array) => void): boolean {
   if (!isPlain(socket) || socket.readableLength > 0) return false;
-  const handle = (socket as Inside)._handle;
+  const handle = (socket as SocketInternals)._handle;
   const [bufferKey, callbackKey] = ['kBuffer', 'kBufferCb'].map((name) =>
     Object.getOwnPropertySymbols(socket).find(({ description }) => description === name),
   );
   if (bufferKey === undefined || callbackKey === undefined) return false;
   if (handle?.useUserBuffer === undefined || Reflect.get(socket, bufferKey) !== null) return false;
-  const buffer = (lent ??= new Uint8Array(LIMITS.peerReadBytes));
+  const buffer = (sharedBuffer ??= new Uint8Array(LIMITS.peerReadBytes));
   Reflect.set(socket, bufferKey, buffer);
   Reflect.set(socket, callbackKey, (bytes: number) => {
     onChunk(buffer.subarray(0, bytes));
