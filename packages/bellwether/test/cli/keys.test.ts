@@ -52,7 +52,7 @@ describe('commands on znodes', () => {
     expect((await run('delete', '--recursive', '/app')).code).toBe(0);
     expect(await run('get', '/app')).toMatchObject({
       code: 1,
-      err: expect.stringContaining('there is no /app'),
+      err: expect.stringContaining('/app does not exist'),
     });
   });
 
@@ -99,7 +99,7 @@ describe('commands on znodes', () => {
     const { code, err } = await shell.ended;
     expect(code).toBe(1);
     expect(shell.out).toMatch(/^\/here\na b\n.*here/s);
-    expect(err).toContain('there is no /nowhere');
+    expect(err).toContain('/nowhere does not exist');
     expect(err).toContain("unknown command 'nonsense'");
     expect((await run('get', '/here')).code, 'an ephemeral goes with the shell').toBe(1);
   });

@@ -58,7 +58,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     const cert = file('cert.pem');
     const wrong = (flags: Parameters<typeof tlsFrom>[0]) => () => tlsFrom(flags, {});
     expect(wrong({ ca: '/none.pem' })).toThrow('--ca /none.pem: no such file');
-    expect(wrong({ ca: file('key.pem') })).toThrow('it contains no certificate');
+    expect(wrong({ ca: file('key.pem') })).toThrow('contains no certificate');
     expect(wrong({ key: file('key.pem') })).toThrow('--key needs --cert');
     expect(wrong({ cert })).toThrow('it contains no private key');
     expect(wrong({ cert, key: file('other.pem') })).toThrow(

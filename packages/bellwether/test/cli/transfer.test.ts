@@ -43,6 +43,9 @@ describe('transfer says why it can not be done, and what to do', () => {
   });
 
   test('but not to the one that leads already', async () => {
-    expect(await transfer(PLACE, 1)).toMatchObject({ code: 0, out: 'node 1 leads already\n' });
+    expect(await transfer(PLACE, 1)).toMatchObject({
+      code: 0,
+      out: 'node 1 is already the leader\n',
+    });
   });
 });

@@ -488,7 +488,7 @@ snapshot.compression.method=gz\nclient.secure=true\nsslQuorum=false\n`;
     ]);
   });
 
-  test('ZooKeeper data in server is left alone, with a warning', () => {
+  test('existing ZooKeeper data is left alone, with a warning', () => {
     const data = scratchDirectory({ 'version-2/snapshot.0': '' });
     const file = join(scratchDirectory({ z: `clientPort=1\ndataDir=${data}\n` }), 'z');
     const { config, warnings } = loadConfig(file);
@@ -518,7 +518,7 @@ server.4294967296=a:1:2\nserver.1=a:1:2\nserver.2=a:1:2\ndynamicConfigFile=/does
 
   test('a missing myid says where it belongs', () => {
     expect(mistakesOf({ text: ensemble })).toEqual([
-      [1, expect.stringMatching(/^there is no file .*data\/myid$/)],
+      [1, expect.stringMatching(/data\/myid does not exist$/)],
     ]);
   });
 

@@ -83,7 +83,7 @@ describe('ports', () => {
     const nodes = [{ ...layOut(1, 1024, 'd')[0]!, clientPort: port, peerPort: port }];
     await expect(checkPorts(nodes)).rejects.toThrow(
       new RegExp(
-        `^ports ${port} \\(clients of node 1\\), ${port} \\(node 1 itself\\) are already in use: ` +
+        `^ports ${port} \\(clients of node 1\\), ${port} \\(peers of node 1\\) are already in use: ` +
           'choose others with --port',
       ),
     );

@@ -83,7 +83,7 @@ describe('the local cluster', () => {
       'cluster ready: leader 1, clients 127.0.0.1:40000,127.0.0.1:40001,127.0.0.1:40002',
     );
     lead('3 2');
-    await screen.until(/^node 3 leads \(term 2\)$/);
+    await screen.until(/^node 3 is the leader \(term 2\)$/);
     expect(screen.lines.filter((line) => READY.test(line))).toHaveLength(1);
   });
 
@@ -105,7 +105,7 @@ describe('the local cluster', () => {
     await screen.until(new RegExp(`^node 1 \\(pid ${pid}\\) was killed by SIGKILL$`));
     await screen.until(/^no leader$/);
     lead('2 2');
-    await screen.until(/^node 2 leads \(term 2\)$/);
+    await screen.until(/^node 2 is the leader \(term 2\)$/);
     expect(pidOf(1)).toBeNaN();
     expect(screen.rows[1]).toMatch(/^1 +- +127\.0\.0\.1:40000 .* was killed by SIGKILL$/);
     expect(screen.rows[2]).toMatch(/^2 +\d+ +127\.0\.0\.1:40001 +leader +2 +0xa +0 +serving$/);

@@ -34,7 +34,7 @@ describe('bellwether dev', { timeout: 60_000 }, () => {
     process.kill(killed, 'SIGKILL');
     await dev.until(new RegExp(`^node ${leader} \\(pid ${killed}\\) was killed by SIGKILL$`, 'm'));
     const [, next] = await dev.until(
-      /was killed by SIGKILL\n[\s\S]*^node (\d+) leads \(term \d+\)$/m,
+      /was killed by SIGKILL\n[\s\S]*^node (\d+) is the leader \(term \d+\)$/m,
     );
     expect(next).not.toBe(leader);
 

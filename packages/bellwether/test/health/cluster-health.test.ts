@@ -115,7 +115,7 @@ describe('the health of a cluster', () => {
     const health = await healthOf(answerOf(1), answerOf(2), answerOf(3), stranger);
     expect(health.voters).toBe(3);
     expect(health.problems.map(({ what }) => what)).toEqual([
-      'node 1 at 10.0.0.1:2181 and node 7 at 10.0.0.7:2187 both lead',
+      'node 1 at 10.0.0.1:2181 and node 7 at 10.0.0.7:2187 are both leaders',
       'node 7 at 10.0.0.7:2187 is not a member of this cluster',
     ]);
   });
@@ -196,10 +196,12 @@ describe('connections between nodes without TLS', () => {
       answerOf(2, { peersInClear: [1] }),
       answerOf(3),
     ];
-    expect((await healthOf(...moving)).linksInClear).toEqual([
+    const { plaintextLinks, linksInClear } = await healthOf(...moving);
+    expect(plaintextLinks).toEqual([
       [1, 2],
       [1, 3],
     ]);
+    expect(linksInClear, 'the deprecated name').toEqual(plaintextLinks);
     expect(await thirdLine(...moving)).toBe(
       'still without TLS: the connections between nodes 1 and 2, 1 and 3',
     );

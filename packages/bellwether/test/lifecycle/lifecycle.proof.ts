@@ -114,7 +114,11 @@ async function writesOn(id: number, port: number): Promise<ReadonlySet<string>> 
 
 async function leaderAt(port: number): Promise<number> {
   const server = `--server=${site.addressOf(1, port)}`;
-  return Number(/node (\d) leads/.exec(await untilReported(/node \d leads/, 'health', server))![1]);
+  return Number(
+    /node (\d) is the leader/.exec(
+      await untilReported(/node \d is the leader/, 'health', server),
+    )![1],
+  );
 }
 
 async function serialShownBy(id: number): Promise<string | undefined> {

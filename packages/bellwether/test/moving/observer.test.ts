@@ -8,7 +8,7 @@ import { importEnsemble } from '../../src/tools/migrate/import.ts';
 import { findSources, type ZookeeperSource } from '../../src/tools/migrate/sources.ts';
 import type { Copy } from '../../src/tools/takeover/follower.ts';
 import { lastStateOf } from '../../src/tools/takeover/last-state.ts';
-import { readBehind } from '../../src/tools/takeover/old-files.ts';
+import { readAfter } from '../../src/tools/takeover/old-files.ts';
 import { meetsEveryQuorum, readOldMembers } from '../../src/tools/takeover/old-members.ts';
 import { creation, EPOCH_1, packet, recordsIn, snap } from '../takeover/leader-bytes.ts';
 
@@ -76,7 +76,7 @@ describe.each(['3.4.14', '3.5.10', '3.6.4', '3.9.3'])(
     it('is read from any zxid on', () => {
       for (const from of [0, zxids[7]!, source.logs[1]!.zxid! - 1, zxids.at(-1)!]) {
         const read: number[] = [];
-        readBehind(source, from, ({ zxid }) => void read.push(zxid));
+        readAfter(source, from, ({ zxid }) => void read.push(zxid));
         expect(read).toEqual(zxids.filter((zxid) => zxid > from));
       }
     });

@@ -111,7 +111,7 @@ describe('bellwether plan', () => {
   it.each([
     ['--nodes 4', /--nodes is 4: an even number tolerates the failure of 1/],
     ['--mtbf -1d', /--mtbf is -24 h: it must be above 0/],
-    ['--mtbf 30', /--mtbf is "30": write a number and a unit/],
+    ['--mtbf 30', /--mtbf is "30": use a number and a unit/],
     ['--heartbeat 300ms --timeout 200ms', /--timeout is 200 ms, not above the heartbeat interval/],
     ['--zones 5', /--zones is 5: 3 nodes can be in at most 3 zones/],
     ['--silent 120%', /--silent is 120 %/],
@@ -119,7 +119,7 @@ describe('bellwether plan', () => {
     ['--rebuild never', /--rebuild is never: it must be finite and above 0/],
     ['--rtt -1ms', /--rtt is -1 ms: it must be 0 or more/],
     ['--mttr never', /--mttr is never: it must be above 0/],
-    ['--nodes three', /--nodes is "three": write a whole number/],
+    ['--nodes three', /--nodes is "three": use a whole number/],
     ['--model textbook --period 2s', /--period is 2 s, but one failure takes 4 s/],
   ])('explains why %s cannot be', async (args, message) => {
     const outcome = await plan(...args.split(' '));

@@ -74,7 +74,7 @@ describe.skipIf(missing !== undefined)(`serve --check ${missing ?? ''}`, () => {
   it.each<[string, () => IssuedFiles, object?]>([
     ['is not for servers', () => files({ onlyFor: 'clientAuth' }), { peers: 'off' }],
     ['is not for this use', () => files({ extensions: ['keyUsage = nonRepudiation'] })],
-    ['is for db2.example, and not for db1.example.', () => files({}, 'db2.example')],
+    ['is for db2.example, not for db1.example.', () => files({}, 'db2.example')],
     ['CN=db1.example has expired', () => files(PAST)],
     ['is not valid yet', () => files({ from: inDays(1) })],
     ['missing intermediate CA', () => ({ ...files(), ca: root.certificate })],
