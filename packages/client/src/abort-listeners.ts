@@ -1,9 +1,9 @@
 const listeners = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
- * Calls back when the signal aborts, at once if it has. A signal may be shared by thousands of
- * requests: it gets one listener of ours for all of them, so that it does not warn of a leak, and
- * taking one away costs the same however many there are.
+ * Calls `callback` when the signal aborts, or immediately if it already has. Thousands of requests
+ * may share a signal, so they share one listener: this avoids Node's leak warning and makes removal
+ * O(1).
  */
 export function addAbortListener(signal: AbortSignal | undefined, callback: () => void): void {
   if (signal === undefined) return;
@@ -14,7 +14,7 @@ export function addAbortListener(signal: AbortSignal | undefined, callback: () =
     callbacks = all;
     listeners.set(signal, all);
     const callAll = (): void => {
-      // One that an earlier one takes back is not called any more.
+      // A callback that an earlier one removes is not called.
       for (const each of all) each();
       listeners.delete(signal);
     };
@@ -23,7 +23,7 @@ export function addAbortListener(signal: AbortSignal | undefined, callback: () =
   callbacks.add(callback);
 }
 
-/** Takes back what `addAbortListener` was told. */
+/** Undoes `addAbortListener`. */
 export function removeAbortListener(signal: AbortSignal | undefined, callback: () => void): void {
   if (signal !== undefined) listeners.get(signal)?.delete(callback);
 }

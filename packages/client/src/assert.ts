@@ -1,6 +1,6 @@
 /**
- * Reports a programmer's error, also in production. Bundlers drop an `if` that is never true with
- * its call of this function, which they would not do for an `assert`.
+ * Throws for a programming error, in production too. Bundlers can drop a constant-false `if` that
+ * calls this function; they cannot drop an `assert` call.
  */
 export function violated(what: string): never {
   throw new Error(`assertion failed: ${what}`);

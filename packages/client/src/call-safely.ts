@@ -1,8 +1,6 @@
 import { realTime } from '@bellwether/basics';
 
-/**
- * Calls somebody else's function: what it throws is their uncaught error, and stops nothing here.
- */
+/** Calls a user callback. If it throws, the error is rethrown asynchronously as uncaught. */
 export function callSafely<Args extends readonly unknown[]>(
   call: (...args: Args) => void,
   ...args: Args

@@ -2,24 +2,23 @@ import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, type OptionRule } from '@bellwether/basics';
 import type { Stat } from '@bellwether/protocol';
 import { callSafely } from './call-safely.ts';
-import { closedBecause, noSessionAtAll, noSessionInTime } from './connect-errors.ts';
 import { parseServers, type HostPort, type Servers } from './connect-string.ts';
-import { isClientError, type ClientError } from './errors.ts';
-import { checkOptions } from './given.ts';
+import { ClientError, isClientError } from './errors.ts';
+import { checkOptions } from './arguments.ts';
 import { CLOSE_MS_MAX } from './limits.ts';
 import { NodeRuntime } from './node-runtime.ts';
 import { closeSessionOperation } from './operations/catalogue.ts';
 import {
   checkCredential,
   REQUEST_OPTIONS,
-  settleOptions,
+  resolveOptions,
   type ClientOptions,
   type Credential,
   type RequestOptions,
-  type SettledOptions,
+  type ResolvedOptions,
 } from './options.ts';
 import { Chroot } from './paths.ts';
-import { spendPatience } from './patience.ts';
+import { withDeadline } from './deadline.ts';
 import type { Runtime } from './runtime.ts';
 import { formatSessionId } from './session/handshake.ts';
 import { Request, submitOwn, type RequestSubject } from './session/request.ts';
@@ -27,59 +26,59 @@ import type { AuthInfo } from './session/identities.ts';
 import { Session, type ConnectionState } from './session/session.ts';
 import { WatchRegistry } from './watches/registry.ts';
 
-/** What a client emits. Listeners may throw: that is an uncaught exception, as always. */
+/** Events of a client. An error thrown by a listener becomes an uncaught exception. */
 export interface ClientEvents {
-  /** There is a new session: the first, or one after `lost`. */
+  /** A new session was established: the first one, or one after `lost`. */
   connected: [];
-  /** A server without a quorum answers reads. Only with the option `readOnly`. */
+  /** Connected to a server without a quorum, which serves only reads. Requires `readOnly`. */
   readOnly: [];
-  /** There is no connection. The session may live, or be gone: a hold's `signal` tells in time. */
+  /** The connection is down; the session may still be alive. A hold's `signal` aborts in time. */
   suspended: [reason: Error | undefined];
-  /** The same session is connected again; its watches and ephemerals are in force. */
+  /** The same session has reconnected; its watches and ephemeral znodes are intact. */
   reconnected: [];
   /**
-   * The session is gone, with its ephemerals and one-shot watches, and the reason says why. A new one is
-   * on its way.
+   * The session has ended, along with its ephemeral znodes and one-shot watches. The client is
+   * already requesting a new one.
    */
   lost: [reason: Error | undefined];
-  /** It is over; a reason is there when that was not asked for. */
+  /** The client is closed. `reason` is undefined if the application closed it. */
   closed: [reason: Error | undefined];
-  /** Each of the above, by its state. */
+  /** Emitted with each of the events above. */
   state: [state: ConnectionState];
-  /** Something that the client gets over by itself: for logs. */
+  /** An error that the client recovers from automatically. Useful for logging. */
   problem: [error: Error];
 }
 
-/** Connection and session of a client: what its operations stand on. */
+/** Base class of `Client`: manages the connection and the session. */
 export abstract class ClientBase extends EventEmitter<ClientEvents> {
-  /** Clock, timers and chance, for recipes. */
+  /** Clock, timers and randomness, for use by recipes. */
   readonly runtime: Runtime;
   protected readonly chroot: Chroot;
   protected readonly session: Session;
   protected readonly watches: WatchRegistry;
-  readonly #options: SettledOptions;
+  readonly #options: ResolvedOptions;
   #lastProblem: Error | undefined;
-  /** Callers that wait for a session, and must be told when none will come. */
+  /** Callers waiting for a session, to be rejected if connecting fails permanently. */
   readonly #connecting = new Set<(problem: ClientError) => void>();
   #closing: Promise<void> | undefined;
   #sessionNumber = 1;
   #sessionOfLastConnect = '';
 
   /**
-   * Connects in the background; requests wait until it is connected.
+   * Connects in the background; requests wait until the client is connected. Throws `badArguments`
+   * for invalid servers or unknown options.
    *
-   * @param servers `host:port,host:port/chroot`, or a list of hosts. Throws `badArguments` for what
-   *   is neither, and for options that do not exist
+   * @param servers `host:port,host:port/chroot`, or a list of hosts
    */
   constructor(servers: Servers, options: ClientOptions = NO_OPTIONS) {
     super();
     this.setMaxListeners(0);
     const { hosts, chroot } = parseServers(servers);
-    this.#options = settleOptions(options);
+    this.#options = resolveOptions(options);
     this.runtime = options.runtime ?? new NodeRuntime(options.tls);
     this.chroot = new Chroot(chroot);
     this.watches = new WatchRegistry(this.chroot, this.#options.watchesMax, (outside) =>
-      this.onTakenBack(outside),
+      this.onCancelled(outside),
     );
     const sessionOptions = {
       ...this.#options,
@@ -93,76 +92,76 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
       onState: (state, reason) => this.#onState(state, reason),
       onProblem: (problem) => {
         this.#lastProblem = problem;
-        this.#tell('problem', problem);
+        this.#notify('problem', problem);
       },
-      onHopeless: (problem) => {
+      onFatal: (problem) => {
         for (const giveUp of this.#connecting) giveUp(problem);
       },
     });
     this.session.start();
   }
 
-  /** How the connection is. */
+  /** The current connection state. */
   get state(): ConnectionState {
     return this.session.state;
   }
 
-  /** The server that answers now. */
+  /** The server that the client is connected to, if any. */
   get server(): HostPort | undefined {
     return this.session.server;
   }
 
-  /** As ZooKeeper's logs show it; `0x0` before there is one. */
+  /** The session id as ZooKeeper logs it; `0x0` if there is no session. */
   get sessionId(): string {
     return formatSessionId(this.session.key);
   }
 
-  /** The timeout that the servers granted; until then, the one that was asked for. */
+  /** The negotiated session timeout, or the requested one until a server has replied. */
   get sessionTimeoutMs(): number {
     return this.session.timeoutMs;
   }
 
   /**
-   * Counts the sessions of this client, from 1. It goes up when a session is lost: a request that is
-   * made after that is executed in the next one, and none that was made before ever is.
+   * Counts this client's sessions, starting at 1, and increases when a session is lost. Requests
+   * made after the increase run in the new session; requests made before it never do.
    */
   get sessionNumber(): number {
     return this.#sessionNumber;
   }
 
   /**
-   * Until then no server has expired the session, whatever happens to this process, the network or
-   * the servers, as long as clocks run nearly as fast as each other; on the clock of
-   * `runtime.nowMs`. Only what a quorum answers moves it on, such as a write.
+   * The time, on the `runtime.nowMs` clock, before which no server can have expired the session.
+   * This holds despite process pauses and network or server failures, provided that clocks run at
+   * about the same rate. Only a reply backed by a quorum, such as to a write, advances it.
    */
   get sessionSafeUntilMs(): number {
     return this.session.safeUntilMs;
   }
 
-  /** Has a quorum confirm that the session lives: a write that changes nothing. */
+  /** Confirms with a quorum that the session is alive, by sending a no-op write. */
   confirmSession(options: RequestOptions = NO_OPTIONS): Promise<void> {
-    return spendPatience(this.runtime, options, () => this.session.vigil.confirm());
+    return withDeadline(this.runtime, options, () => this.session.confirmer.confirm());
   }
 
   /**
-   * Has the session confirmed again and again, so that `sessionSafeUntilMs` stays in the future as
-   * long as there is a quorum that answers. Call what is returned when that is not needed any more.
+   * Confirms the session periodically, so that `sessionSafeUntilMs` stays in the future while a
+   * quorum responds. Returns a function that stops the confirmations.
    */
   keepSessionConfirmed(): () => void {
-    return this.session.vigil.keep();
+    return this.session.confirmer.keep();
   }
 
-  /** Requests without an outcome. */
+  /** Number of requests that are queued or in flight. */
   get pendingRequests(): number {
     return this.session.queue.length;
   }
 
-  /** Watches of all kinds. */
+  /** Number of active watches of all kinds. */
   get watchCount(): number {
     return this.watches.count;
   }
 
-  /** Whether a znode is an ephemeral of the present session. */
+  /** Returns true if the stat belongs to an ephemeral znode of the current session. */
   owns({ ephemeralOwnerHigh, ephemeralOwnerLow }: Stat): boolean {
     const { idHigh, idLow } = this.session.key;
     const isNone = idHigh === 0 && idLow === 0;
@@ -170,32 +169,34 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
   }
 
   /**
-   * Resolves when there is a session, and the servers believe who the client says it is. Rejects with
-   * `cannotConnect`, `closed` or `aborted`; a login that was refused is the `cause` of `closed`, with the code
-   * `authFailed`.
+   * Resolves once there is a session and the servers have accepted the client's credentials.
+   * Rejects with `cannotConnect`, `closed` or `aborted`. A failed login rejects with `closed`,
+   * whose `cause` has the code `authFailed`.
    *
-   * It tries for `connectTimeoutMs`, but no longer than until each server has failed for a reason that
-   * trying again does not change: `tlsFailure` has it then.
+   * Keeps trying for `connectTimeoutMs`, but gives up early if every server has failed with a
+   * permanent error; `tlsFailure` then gives the reason.
    */
   async connected(options: RequestOptions = NO_OPTIONS): Promise<void> {
     checkOptions(options, REQUEST_OPTIONS);
-    const patience = { ...options, timeoutMs: options.timeoutMs ?? this.#options.connectTimeoutMs };
+    const waitOptions = {
+      ...options,
+      timeoutMs: options.timeoutMs ?? this.#options.connectTimeoutMs,
+    };
     try {
-      await spendPatience(this.runtime, patience, async (ended) => {
+      await withDeadline(this.runtime, waitOptions, async (ended) => {
         await this.#whenConnected(ended);
         await this.session.proved();
       });
     } catch (error) {
-      // Servers end the session of whoever they don't believe.
+      // Servers close the session when authentication fails.
       if (isClientError(error, 'authFailed')) throw closedBecause(error);
-      throw isClientError(error, 'operationTimeout') ? noSessionInTime(this.#lastProblem) : error;
+      throw isClientError(error, 'operationTimeout') ? connectTimedOut(this.#lastProblem) : error;
     }
   }
 
   /**
-   * Proves something more, on this connection and each later one. What is asked afterwards is asked
-   * with it; resolves when a server has accepted it. A refusal closes the client, as servers do with
-   * its session.
+   * Adds a credential to this connection and all later ones; subsequent requests use it. Resolves
+   * when a server accepts it. If the server rejects it, the session and the client are closed.
    */
   addAuth(
     scheme: string,
@@ -206,18 +207,18 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
       checkCredential({ scheme, auth });
       checkOptions(options, REQUEST_OPTIONS);
       const adding = this.session.addAuth(toAuthInfo({ scheme, auth }));
-      // Whoever asks for something afterwards sees the refusal too; nobody has to wait for this.
+      // Awaiting the result is optional: later requests report the rejection too.
       adding.catch(() => undefined);
       const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
-      const accepted = spendPatience(this.runtime, { ...options, timeoutMs }, () => adding);
+      const accepted = withDeadline(this.runtime, { ...options, timeoutMs }, () => adding);
       accepted.catch(() => undefined);
       return accepted;
     });
   }
 
   /**
-   * Ends the session: its ephemerals go at once. Requests that were made before are answered first,
-   * unless there is no server for 2 seconds. Never rejects; the process can exit afterwards.
+   * Ends the session, which deletes its ephemeral znodes immediately. Earlier requests complete
+   * first, unless no server responds within 2 seconds. Never rejects; the process can then exit.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -228,7 +229,7 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     return this.close();
   }
 
-  /** Bad arguments reject the promise; nothing is thrown. */
+  /** Turns a synchronous throw, such as for bad arguments, into a rejection. */
   protected send<Result>(submit: () => Promise<Result>): Promise<Result> {
     try {
       return submit();
@@ -238,9 +239,9 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
   }
 
   /**
-   * Submits a request; the way of all operations.
+   * Submits a request. Every operation goes through this method.
    *
-   * @param known the options that this operation has
+   * @param known the options that the operation accepts
    */
   protected request<Query, Result>(
     subject: RequestSubject<Query, Result>,
@@ -250,16 +251,16 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     return new Promise<Result>((resolve, reject) => {
       checkOptions(options, known);
       const { signal, timeoutMs } = options;
-      const patienceMs = timeoutMs ?? this.#options.requestTimeoutMs;
-      const deadlineMs = this.runtime.nowMs() + patienceMs;
+      const limitMs = timeoutMs ?? this.#options.requestTimeoutMs;
+      const deadlineMs = this.runtime.nowMs() + limitMs;
       const request = new Request(subject, deadlineMs, signal, resolve, reject);
       if (this.#closing === undefined) this.session.submit(request);
       else request.failWith('closed');
     });
   }
 
-  /** Nobody wants to hear of a watch any more that the server has. */
-  protected abstract onTakenBack(outside: string): void;
+  /** Called when a watch that is registered on the server has been cancelled locally. */
+  protected abstract onCancelled(outside: string): void;
 
   async #close(): Promise<void> {
     const hasSession = this.state !== 'closed' && this.state !== 'connecting';
@@ -278,32 +279,32 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
         return this.#onConnected();
       case 'lost':
         this.#sessionNumber++;
-        this.#tell(state, reason);
+        this.#notify(state, reason);
         break;
       case 'readOnly':
-        this.#tell(state);
+        this.#notify(state);
         break;
       case 'suspended':
       case 'closed':
-        this.#tell(state, reason);
+        this.#notify(state, reason);
         break;
       case 'connecting':
         break;
       default:
         state satisfies never;
     }
-    this.#tell('state', state);
+    this.#notify('state', state);
   }
 
   #onConnected(): void {
     const { sessionId } = this;
     const isSame = sessionId === this.#sessionOfLastConnect;
     this.#sessionOfLastConnect = sessionId;
-    this.#tell(isSame ? 'reconnected' : 'connected');
-    this.#tell('state', 'connected');
+    this.#notify(isSame ? 'reconnected' : 'connected');
+    this.#notify('state', 'connected');
   }
 
-  #tell<Name extends keyof ClientEvents>(name: Name, ...args: ClientEvents[Name]): void {
+  #notify<Name extends keyof ClientEvents>(name: Name, ...args: ClientEvents[Name]): void {
     for (const listener of this.rawListeners(name)) {
       callSafely(() => {
         (listener as (...args: ClientEvents[Name]) => void).apply(this, args);
@@ -314,10 +315,10 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
   #whenConnected(ended: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => {
-        this.off('state', look);
+        this.off('state', check);
         this.#connecting.delete(giveUp);
       };
-      const look = (): void => {
+      const check = (): void => {
         const isThere = this.state === 'connected' || this.state === 'readOnly';
         if (!isThere && this.state !== 'closed') return;
         end();
@@ -326,16 +327,33 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
       };
       const giveUp = (problem: ClientError): void => {
         end();
-        reject(noSessionAtAll(problem));
+        reject(cannotConnect(problem));
       };
-      this.on('state', look);
+      this.on('state', check);
       this.#connecting.add(giveUp);
       ended.addEventListener('abort', end, { once: true });
-      look();
+      check();
     });
   }
 }
 
 function toAuthInfo({ scheme, auth }: Credential): AuthInfo {
   return { scheme, auth: typeof auth === 'string' ? Buffer.from(auth) : auth };
+}
+
+/** The error for a call that waits for a session on a closed client. */
+export function closedBecause(reason: Error | undefined): ClientError {
+  return new ClientError('closed', { cause: reason, why: reason?.message });
+}
+
+/** @param last the error of the last attempt */
+export function connectTimedOut(last: Error | undefined): ClientError {
+  const message = `timed out connecting${last === undefined ? '' : `: ${last.message}`}`;
+  return new ClientError('cannotConnect', { message, cause: last });
+}
+
+/** The error for a permanent failure, where retrying cannot help. */
+export function cannotConnect(cause: ClientError): ClientError {
+  const { message, tlsFailure } = cause;
+  return new ClientError('cannotConnect', { message, tlsFailure, cause });
 }

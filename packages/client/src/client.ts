@@ -10,16 +10,23 @@ import {
 import { WatchingClient, type WatchOptions } from './watching-client.ts';
 import type { Servers } from './connect-string.ts';
 import { codeOf, ClientError } from './errors.ts';
-import { checkOptions } from './given.ts';
+import { checkOptions } from './arguments.ts';
 import * as catalogue from './operations/catalogue.ts';
-import { checkAcls, createQuery, ZNODE_OPTIONS } from './operations/create-options.ts';
-import type { CreateQuery, ZnodeOptions } from './operations/create-options.ts';
-import { DELETE_TREE_OPTIONS, deleteTree } from './operations/delete-tree.ts';
-import type { DeleteTreeOptions } from './operations/delete-tree.ts';
+import {
+  checkAcls,
+  createQuery,
+  type CreateQuery,
+  ZNODE_OPTIONS,
+  type ZnodeOptions,
+} from './operations/create-options.ts';
+import {
+  DELETE_TREE_OPTIONS,
+  deleteTree,
+  type DeleteTreeOptions,
+} from './operations/delete-tree.ts';
 import { ensurePath, type WholeTree } from './operations/ensure-path.ts';
 import { multiOperation, multiReadOperation } from './operations/multi.ts';
-import { RECONFIG_CHANGE, reconfigOperation } from './operations/reconfig.ts';
-import type { ReconfigChange } from './operations/reconfig.ts';
+import { RECONFIG_CHANGE, type ReconfigChange, reconfigOperation } from './operations/reconfig.ts';
 import {
   toBytes,
   type AclsAndStat,
@@ -27,8 +34,12 @@ import {
   type Created,
   type DataAndStat,
 } from './operations/results.ts';
-import { CONNECT_OPTIONS, REQUEST_OPTIONS } from './options.ts';
-import type { ConnectOptions, RequestOptions } from './options.ts';
+import {
+  CONNECT_OPTIONS,
+  type ConnectOptions,
+  REQUEST_OPTIONS,
+  type RequestOptions,
+} from './options.ts';
 import { Chroot, isWithin } from './paths.ts';
 import { Transaction, type VersionOption } from './transaction.ts';
 import type { Operation } from './session/request.ts';
@@ -36,7 +47,7 @@ import type { Operation } from './session/request.ts';
 const CONFIG_PATH = '/zookeeper/config';
 const WHOLE_TREE = new Chroot('/');
 
-/** Options of writes that can be made to depend on a version. */
+/** Options for writes that can be conditional on a version. */
 export interface VersionedOptions extends RequestOptions, VersionOption {}
 const VERSIONED_OPTIONS: KnownOptions<VersionedOptions> = { ...REQUEST_OPTIONS, version: 'whole' };
 const CREATE_OPTIONS: KnownOptions<ZnodeOptions & RequestOptions> = {
@@ -44,7 +55,7 @@ const CREATE_OPTIONS: KnownOptions<ZnodeOptions & RequestOptions> = {
   ...REQUEST_OPTIONS,
 };
 
-/** What `multiRead` is asked for, and how it answers one part. */
+/** One read in a `multiRead` request. */
 export interface ReadQuery {
   readonly read: 'data' | 'children';
   readonly path: string;
@@ -56,23 +67,23 @@ export type ReadAnswer =
   | { readonly read: 'error'; readonly error: ClientError };
 
 /**
- * A client of a ZooKeeper ensemble or a Bellwether cluster.
+ * A client for a ZooKeeper ensemble or a Bellwether cluster.
  *
- * All operations may be called at any time and at once: they are sent in the order of the calls,
- * without waiting for each other, and answered in that order. Those called while there is no
- * connection wait for one. When a connection breaks, reads that were under way are sent again;
- * writes reject with `connectionLoss` and `indeterminate`, since they may have been executed. When
- * the session is lost, what was waiting rejects with `sessionExpired`, and a new session begins.
+ * Operations may be called at any time and concurrently. They are pipelined, and complete in call
+ * order. While the client is disconnected, they wait for a connection. If the connection breaks,
+ * in-flight reads are retried, and in-flight writes reject with `connectionLoss` and
+ * `indeterminate` because they may have been applied. If the session is lost, pending operations
+ * reject with `sessionExpired` and the client starts a new session.
  *
- * All reject with `ClientError`.
+ * All operations reject with `ClientError`.
  */
 export class Client extends WatchingClient {
   /**
-   * A client with a session. Rejects with `cannotConnect`, `closed` (a proof was refused) or
-   * `aborted`, and leaves nothing behind.
+   * Creates a client and waits for its session. Rejects with `cannotConnect`, `closed`
+   * (authentication failed) or `aborted`, in which case the client is closed.
    *
    * @param servers `host:port,host:port/chroot`, or a list of hosts
-   * @param options with `signal`: ends the waiting
+   * @param options client options, plus a `signal` that cancels the wait
    */
   static async connect(servers: Servers, options: ConnectOptions = NO_OPTIONS): Promise<Client> {
     checkOptions(options, CONNECT_OPTIONS);
@@ -87,7 +98,7 @@ export class Client extends WatchingClient {
     }
   }
 
-  /** Makes a znode. Its parent must be there. */
+  /** Creates a znode. Its parent must exist. */
   create(
     path: string,
     data: Uint8Array | string | null = null,
@@ -99,15 +110,15 @@ export class Client extends WatchingClient {
   }
 
   /**
-   * Makes a znode and the persistent ones above it, where they are missing; also the client's chroot
-   * and what is above that. It goes on when a connection breaks meanwhile.
+   * Creates a znode and any missing ancestors (as persistent znodes), including the client's
+   * chroot. Retries after a connection loss.
    */
   ensurePath(path: string, options: ZnodeOptions & RequestOptions = NO_OPTIONS): Promise<void> {
     const inside = (whole: string): string => this.chroot.inside(whole);
     const tree: WholeTree = {
       exists: (whole, request) =>
         this.readOutside(catalogue.existsOperation, 'exists', whole, inside(whole), request),
-      // Empty data, as kazoo and Curator write it: kazoo's Semaphore fails on a znode without any.
+      // Write empty data, like kazoo and Curator: kazoo's Semaphore fails on null data.
       create: (whole, what) =>
         this.#submitCreate(createQuery(WHOLE_TREE, whole, '', what), inside(whole), what),
     };
@@ -117,7 +128,7 @@ export class Client extends WatchingClient {
     });
   }
 
-  /** Deletes a znode without children. */
+  /** Deletes a znode that has no children. */
   delete(path: string, options: VersionedOptions = NO_OPTIONS): Promise<void> {
     return this.send(() => {
       const query = { path: this.chroot.outside(path), version: options.version ?? -1 };
@@ -127,8 +138,8 @@ export class Client extends WatchingClient {
   }
 
   /**
-   * Deletes a znode and everything below it; not all at once, and it need not be there. It goes on when
-   * a connection breaks meanwhile. `timeoutMs` is for each request.
+   * Deletes a znode and its descendants, non-atomically. Succeeds if the znode does not exist, and
+   * retries after a connection loss. `timeoutMs` applies to each request.
    */
   deleteTree(path: string, options: DeleteTreeOptions = NO_OPTIONS): Promise<void> {
     return this.send(() => {
@@ -137,12 +148,12 @@ export class Client extends WatchingClient {
     });
   }
 
-  /** null when there is no such znode; then a watch sees its creation. */
+  /** Returns a znode's stat, or null if it does not exist; a watch then fires on its creation. */
   exists(path: string, options: WatchOptions = NO_OPTIONS): Promise<Stat | null> {
     return this.read(catalogue.existsOperation, 'exists', path, options);
   }
 
-  /** The data of a znode. */
+  /** Reads a znode's data and stat. */
   getData(path: string, options: WatchOptions = NO_OPTIONS): Promise<DataAndStat> {
     return this.read(catalogue.getDataOperation, 'data', path, options);
   }
@@ -161,24 +172,24 @@ export class Client extends WatchingClient {
     });
   }
 
-  /** The names of the children of a znode. */
+  /** Lists the names of a znode's children. */
   getChildren(path: string, options: WatchOptions = NO_OPTIONS): Promise<ChildrenAndStat> {
     return this.read(catalogue.getChildrenOperation, 'children', path, options);
   }
 
-  /** How many znodes there are below one, at every depth. Servers from 3.6 on. */
+  /** Counts all descendants of a znode. Requires ZooKeeper 3.6 or later. */
   getAllChildrenNumber(path: string, options: RequestOptions = NO_OPTIONS): Promise<number> {
     return this.#askAbout(catalogue.getAllChildrenNumberOperation, path, options);
   }
 
-  /** Paths of the session's ephemerals at and below a path. Servers from 3.6 on. */
+  /** Lists this session's ephemeral znodes at or below a path. Requires ZooKeeper 3.6 or later. */
   async getEphemerals(
     path = '/',
     options: RequestOptions = NO_OPTIONS,
   ): Promise<readonly string[]> {
     const prefixPath = this.chroot.outside(path);
     const subject = { operation: catalogue.getEphemeralsOperation, query: { prefixPath }, path };
-    // To the server it is the beginning of a text: it finds `/apple`, too, where `/app` was asked for.
+    // The server matches by string prefix, so `/app` also returns `/apple`.
     const found = await this.request(subject, options);
     return found.filter((one) => isWithin(one, prefixPath)).map((one) => this.chroot.inside(one));
   }
@@ -188,7 +199,7 @@ export class Client extends WatchingClient {
     return this.#askAbout(catalogue.getAclOperation, path, options);
   }
 
-  /** Sets who may do what. `version` is the expected `aversion`. */
+  /** Replaces a znode's ACL. `version` is the expected `aversion`. */
   setAcl(
     path: string,
     acls: readonly Acl[],
@@ -202,12 +213,12 @@ export class Client extends WatchingClient {
     });
   }
 
-  /** Resolves when the server has caught up with the leader: a read after it sees what was written. */
+  /** Waits for the server to catch up with the leader, so that later reads see earlier writes. */
   sync(path = '/', options: RequestOptions = NO_OPTIONS): Promise<void> {
     return this.#askAbout(catalogue.syncOperation, path, options);
   }
 
-  /** Several writes that happen together or not at all. */
+  /** Starts a transaction: several writes that are applied atomically. */
   multi(): Transaction {
     return new Transaction({
       chroot: this.chroot,
@@ -216,7 +227,9 @@ export class Client extends WatchingClient {
     });
   }
 
-  /** Several reads in one request, each answered by itself. Servers from 3.6 on. */
+  /**
+   * Sends several reads in one request; each can fail separately. Requires ZooKeeper 3.6 or later.
+   */
   async multiRead(
     reads: readonly ReadQuery[],
     options: RequestOptions = NO_OPTIONS,
@@ -239,13 +252,13 @@ export class Client extends WatchingClient {
     });
   }
 
-  /** The identities that the server knows of this session. Servers from 3.7 on. */
+  /** Lists the identities that this session has on the server. Requires ZooKeeper 3.7 or later. */
   whoAmI(options: RequestOptions = NO_OPTIONS): Promise<readonly ClientInfo[]> {
     const subject = { operation: catalogue.whoAmIOperation, query: null, path: undefined };
     return this.request(subject, options);
   }
 
-  /** The ensemble's members, as text; the chroot does not count. */
+  /** Reads the ensemble's membership as text. Ignores the chroot. */
   getConfig(options: WatchOptions = NO_OPTIONS): Promise<DataAndStat> {
     return this.readOutside(catalogue.getDataOperation, 'data', CONFIG_PATH, CONFIG_PATH, options);
   }
@@ -269,7 +282,7 @@ export class Client extends WatchingClient {
     return this.request({ operation, query, path }, options, CREATE_OPTIONS);
   }
 
-  /** A request that consists of a path. */
+  /** Sends a request whose only argument is a path. */
   #askAbout<Result>(
     operation: Operation<{ readonly path: string }, Result>,
     path: string,

@@ -1,28 +1,28 @@
 import type { TlsFailure } from '@bellwether/basics';
 import { ErrorCode } from '@bellwether/protocol';
 
-/** What this client itself reports, beside what servers answer. */
+/** Error codes raised by the client rather than by a server. */
 type OwnCode =
   /** The caller's signal aborted; `cause` is the signal's reason. */
   | 'aborted'
   /** The client is closed. */
   | 'closed'
-  /** Too many requests, bytes or watches at once: slow down and try again. */
+  /** Too many pending requests, bytes or watches. Slow down and retry. */
   | 'tooMany'
-  /** The request is longer than servers take; it says how long it is, and what may be done. */
+  /** The request exceeds the servers' size limit. The message gives its size. */
   | 'tooLarge'
-  /** The other side does not speak the protocol as it should. */
+  /** The server violated the protocol. */
   | 'protocolViolation'
-  /** The servers' certificate or the client's proof was refused, or no server could be reached. */
+  /** No server was reachable, or a certificate or credential was rejected. */
   | 'cannotConnect'
-  /** A recipe's participation ended: its session or its znode is gone. */
+  /** A recipe lost its session or its znode. */
   | 'lost'
-  /** An answer that this client does not know; `number` has it. */
+  /** The server returned an unknown error code; see `number`. */
   | 'unknown';
 
 /**
- * What went wrong: the names of ZooKeeper's error codes (`noNode`, `nodeExists`, `badVersion`,
- * `connectionLoss`, `sessionExpired`, ...) and the client's own.
+ * An error code: either one of ZooKeeper's (`noNode`, `nodeExists`, `badVersion`, `connectionLoss`,
+ * `sessionExpired`, ...) or one of the client's own.
  */
 export type ClientErrorCode = Exclude<keyof typeof ErrorCode, 'ok' | 'apiError'> | OwnCode;
 
@@ -40,7 +40,7 @@ const RETRYABLE: ReadonlySet<ClientErrorCode> = new Set<ClientErrorCode>([
   'notReadOnly',
 ]);
 
-/** The details of an error. */
+/** Optional fields for constructing a `ClientError`. */
 export interface ClientErrorDetails {
   readonly operation?: string;
   readonly path?: string | undefined;
@@ -48,30 +48,30 @@ export interface ClientErrorDetails {
   readonly number?: number;
   readonly tlsFailure?: TlsFailure | undefined;
   readonly cause?: unknown;
-  /** In place of all that would be said. */
+  /** Replaces the generated message. */
   readonly message?: string;
-  /** Added to what is said. */
+  /** Appended to the generated message. */
   readonly why?: string | undefined;
 }
 
-/** By it every copy of this package knows its errors: a program may have one and bring another. */
+/** Identifies errors across copies of this package, since a program may load more than one. */
 const MARK = Symbol.for('bellwether.ClientError');
 
-/** The one class of error that operations and recipes reject with. */
+/** The error that all operations and recipes reject with. */
 export class ClientError extends Error {
-  /** What went wrong. */
+  /** The kind of failure. */
   declare readonly code: ClientErrorCode;
-  /** The operation that failed, by its name in the protocol. */
+  /** The protocol name of the operation that failed. */
   declare readonly operation: string | undefined;
-  /** What it was about, as the caller named it. */
+  /** The path, as the caller passed it. */
   declare readonly path: string | undefined;
-  /** Whether the same request may succeed later. A write that is indeterminate may happen twice. */
+  /** True if a retry may succeed. Retrying an indeterminate write may apply it twice. */
   declare readonly retryable: boolean;
-  /** The outcome is unknown: the request reached a server, maybe, and may have been executed. */
+  /** True if the outcome is unknown: the request may have been applied. */
   declare readonly indeterminate: boolean;
-  /** The code on the wire; 0 for errors of the client's own. */
+  /** The numeric code on the wire; 0 for errors raised by the client. */
   declare readonly number: number;
-  /** Why there is no connection by TLS, where that is the reason. */
+  /** The kind of TLS failure, if TLS caused the error. */
   declare readonly tlsFailure: TlsFailure | undefined;
 
   constructor(code: ClientErrorCode, details: ClientErrorDetails = {}) {
@@ -103,16 +103,16 @@ const names: ReadonlyMap<number, ClientErrorCode> = new Map(
   Object.entries(ErrorCode).map(([name, number]) => [number, name as ClientErrorCode]),
 );
 
-/** The name of a code that a server answered. */
+/** Maps a server's numeric error code to its name. */
 export function codeOf(number: number): ClientErrorCode {
   return names.get(number) ?? 'unknown';
 }
 
 /**
- * Narrows what was caught. It holds for errors of another copy of this package too, where
- * `instanceof` does not.
+ * Type guard for caught errors. Unlike `instanceof`, it also recognizes errors from another copy of
+ * this package.
  *
- * @param codes any of which it has to be; none: any ClientError
+ * @param codes the codes to match; if empty, any `ClientError` matches
  */
 export function isClientError(
   error: unknown,

@@ -1,5 +1,5 @@
 /**
- * The parts of the client that the other packages of Bellwether use. They may change in any release.
+ * Client internals for other Bellwether packages. They may change in any release.
  *
  * @internal
  */

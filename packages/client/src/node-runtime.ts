@@ -15,15 +15,15 @@ import type { DialTarget, FoundServer, Runtime, Transport, TransportHandlers } f
 import { SocketTransport, type SocketOptions } from './socket-transport.ts';
 import { TlsSettings, type TlsSource } from './tls-options.ts';
 
-/** Sockets and timers of Node.js. */
+/** The default runtime, which uses Node.js sockets and timers. */
 export class NodeRuntime implements Runtime {
   readonly #sockets: SocketOptions;
 
   /**
-   * Throws `badArguments` for keys and certificates that are none.
+   * Throws `badArguments` for invalid keys or certificates.
    *
-   * @param tls undefined: plain TCP
-   * @param lookup for tests
+   * @param tls undefined for plain TCP
+   * @param lookup replaces DNS in tests
    */
   constructor(tls: TlsSource | undefined, lookup?: Lookup) {
     this.#sockets = {
@@ -68,7 +68,7 @@ export class NodeRuntime implements Runtime {
     }
     const addresses = [...new Set(await this.#sockets.names.find(target.host))];
     const v4 = addresses.filter((address) => isIPv4(address)).length;
-    // One address of each family is one machine.
+    // One IPv4 and one IPv6 address are assumed to be the same machine.
     if (v4 <= 1 && addresses.length - v4 <= 1) return [{ target, priority: 0 }];
     return addresses.map((address) => ({ target: { ...target, address }, priority: 0 }));
   }

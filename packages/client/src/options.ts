@@ -5,7 +5,7 @@ import {
   withDefaults,
   type KnownOptions,
 } from '@bellwether/basics';
-import { checkOptions, refuse } from './given.ts';
+import { checkOptions, throwBadArguments } from './arguments.ts';
 import {
   CONNECT_TIMEOUT_MS_DEFAULT,
   REPLY_BYTES_MAX_DEFAULT,
@@ -20,11 +20,11 @@ import {
 import type { Runtime } from './runtime.ts';
 import type { TlsSource } from './tls-options.ts';
 
-/** Something that proves who the client is. */
+/** A credential that authenticates the client. */
 export interface Credential {
-  /** `digest`, or another scheme that the servers know. */
+  /** `digest`, or another scheme that the servers support. */
   readonly scheme: string;
-  /** In scheme digest: `user:password`. */
+  /** For the `digest` scheme: `user:password`. */
   readonly auth: string | Uint8Array;
 }
 
@@ -34,49 +34,49 @@ export interface SaslCredential {
   readonly password: string;
 }
 
-/** The options of a client. Each is optional; `CLIENT_DEFAULTS` has the defaults. */
+/** Client options. All are optional; see `CLIENT_DEFAULTS`. */
 export interface ClientOptions {
-  /** Asked for; the servers have bounds of their own. Default: 10,000 ms. */
+  /** The requested session timeout; servers apply their own bounds. Default: 10,000 ms. */
   readonly sessionTimeoutMs?: number;
   /**
-   * The servers' `tickTime`. It matters for sessions that are shorter than two ticks, which ZooKeeper's
-   * servers grant where their `minSessionTimeout` was lowered. Default: 2,000 ms, as theirs.
+   * The servers' `tickTime`. It only matters for sessions shorter than two ticks, which ZooKeeper
+   * grants if its `minSessionTimeout` was lowered. Default: 2,000 ms, as in ZooKeeper.
    */
   readonly tickMs?: number;
   /**
-   * How long a request may take that names no time of its own, waiting for a connection included.
-   * Infinity: for ever. Default: 30,000 ms.
+   * Timeout for requests that do not set their own, including the wait for a connection. `Infinity`
+   * disables it. Default: 30,000 ms.
    */
   readonly requestTimeoutMs?: number;
-  /** How long `Client.connect` tries. Infinity: for ever. Default: 30,000 ms. */
+  /** Timeout for `Client.connect`. `Infinity` disables it. Default: 30,000 ms. */
   readonly connectTimeoutMs?: number;
-  /** Also take a server without a quorum, which answers reads only. Default: false. */
+  /** Allows connecting to a server without a quorum, which serves only reads. Default: false. */
   readonly readOnly?: boolean;
-  /** Presented on each connection, before anything else. */
+  /** Credentials to send on each connection, before any request. */
   readonly auth?: readonly Credential[];
-  /** SASL DIGEST-MD5, before anything else. */
+  /** Credentials for SASL DIGEST-MD5 authentication, which precedes everything else. */
   readonly sasl?: SaslCredential;
   /**
-   * TLS: `true`, or the options of `node:tls` (`ca`, `cert`, `key`, ...), or a function that gives them
-   * anew for each connection. Default: plain TCP.
+   * Enables TLS: `true`, `node:tls` options (`ca`, `cert`, `key`, ...), or a function that returns
+   * the options for each connection. Default: plain TCP.
    */
   readonly tls?: TlsSource;
-  /** Requests at once; one more is refused with `tooMany`. Default: 100,000. */
+  /** Maximum pending requests; more are rejected with `tooMany`. Default: 100,000. */
   readonly requestsMax?: number;
-  /** Watches at once; one more is refused with `tooMany`. Default: 1,000,000. */
+  /** Maximum active watches; more are rejected with `tooMany`. Default: 1,000,000. */
   readonly watchesMax?: number;
   /**
-   * The longest request, without the length before it; a longer one is refused with `tooLarge`. Default:
-   * what servers take by default, 1,048,575. Where their `jute.maxbuffer` is another, it belongs here.
+   * Maximum request size in bytes, excluding the length prefix; larger requests are rejected with
+   * `tooLarge`. Set it to the servers' `jute.maxbuffer`. Default: 1,048,575, as on the servers.
    */
   readonly requestBytesMax?: number;
-  /** The longest reply. Default: 1 GiB. */
+  /** Maximum reply size in bytes. Default: 1 GiB. */
   readonly replyBytesMax?: number;
-  /** The world outside: for tests and simulations. Default: sockets and timers of Node.js. */
+  /** Replaces sockets, timers and randomness, for tests and simulations. Default: Node.js's. */
   readonly runtime?: Runtime;
 }
 
-/** The defaults of the options. */
+/** Default values of `ClientOptions`. */
 export const CLIENT_DEFAULTS: Defaults = {
   sessionTimeoutMs: SESSION_TIMEOUT_MS_DEFAULT,
   tickMs: SERVER_TICK_MS_DEFAULT,
@@ -91,10 +91,10 @@ export const CLIENT_DEFAULTS: Defaults = {
 };
 type Defaults = Required<Omit<ClientOptions, 'sasl' | 'tls' | 'runtime'>>;
 
-/** Options with nothing left out that has a default. */
-export type SettledOptions = Omit<ClientOptions, keyof Defaults> & Defaults;
+/** Options with the defaults applied. */
+export type ResolvedOptions = Omit<ClientOptions, keyof Defaults> & Defaults;
 
-/** The options of every request. */
+/** Options that every request accepts. */
 export interface RequestOptions extends CallOptions {}
 export const REQUEST_OPTIONS: KnownOptions<RequestOptions> = CALL_OPTIONS;
 
@@ -121,11 +121,8 @@ export const CONNECT_OPTIONS: KnownOptions<ConnectOptions> = {
   signal: 'signal',
 };
 
-/**
- * Fills in the defaults. Throws `badArguments` for an option that does not exist, and for a value
- * that makes no sense.
- */
-export function settleOptions(options: ClientOptions): SettledOptions {
+/** Applies the defaults. Throws `badArguments` for unknown options and invalid values. */
+export function resolveOptions(options: ClientOptions): ResolvedOptions {
   checkOptions(options, CLIENT_OPTIONS);
   checkCredentials(options);
   const settled = withDefaults(CLIENT_DEFAULTS, options);
@@ -133,24 +130,26 @@ export function settleOptions(options: ClientOptions): SettledOptions {
   return { ...settled, sessionTimeoutMs };
 }
 
-/** No error message contains a secret. */
+/** The error messages never include a secret. */
 function checkCredentials(options: ClientOptions): void {
   const { auth, sasl } = withDefaults(CLIENT_DEFAULTS, options);
   if (!Array.isArray(auth)) {
-    refuse(`auth is ${kindOf(auth)}, not a list: [{ scheme: 'digest', auth: 'user:password' }]`);
+    throwBadArguments(
+      `auth is ${kindOf(auth)}, not a list: [{ scheme: 'digest', auth: 'user:password' }]`,
+    );
   }
   for (const credential of auth) checkCredential(credential);
   if (sasl === undefined) return;
   checkOptions(sasl, { username: true, password: true } satisfies KnownOptions<SaslCredential>);
   if (typeof sasl.username === 'string' && typeof sasl.password === 'string') return;
-  refuse('sasl must be { username, password }, both of them text');
+  throwBadArguments('sasl must be { username, password }, both strings');
 }
 
-/** Throws `badArguments` unless it has a scheme and a proof. */
+/** Throws `badArguments` unless the credential has a valid `scheme` and `auth`. */
 export function checkCredential(credential: Credential): void {
   checkOptions(credential, { scheme: true, auth: true } satisfies KnownOptions<Credential>);
   const { scheme, auth } = credential;
   const isProof = typeof auth === 'string' || ArrayBuffer.isView(auth);
   if (typeof scheme === 'string' && isProof) return;
-  refuse("a credential must be like { scheme: 'digest', auth: 'user:password' }");
+  throwBadArguments("a credential must check like { scheme: 'digest', auth: 'user:password' }");
 }

@@ -1,72 +1,72 @@
-import { refuse } from './given.ts';
+import { throwBadArguments } from './arguments.ts';
 
-/** Control characters, surrogates, private use and specials that ZooKeeper refuses in a path. */
+/** Characters that ZooKeeper rejects in a path: controls, surrogates, private use and specials. */
 const FORBIDDEN =
   // oxlint-disable-next-line no-control-regex
   /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
 const EMPTY_OR_RELATIVE = /\/(\.{0,2})(\/|$)/;
 
 /**
- * Throws `badArguments` for what no server takes as a path.
+ * Throws `badArguments` for an invalid path.
  *
- * @param path absolute, without a slash at its end
+ * @param path absolute, without a trailing slash
  */
 function checkPath(path: string): void {
-  if (path !== '/') refuseMistake(path, mistakeIn(path));
+  if (path !== '/') throwIfInvalid(path, findPathError(path));
 }
 
-/** The same of a path to which the server appends a number: it may end with a slash. */
+/** Like `checkPath`, but allows a trailing slash, because the server appends a number. */
 function checkSequentialPath(path: string): void {
-  refuseMistake(path, mistakeIn(typeof path === 'string' ? `${path}0` : path));
+  throwIfInvalid(path, findPathError(typeof path === 'string' ? `${path}0` : path));
 }
 
-function refuseMistake(path: string, mistake: string | undefined): void {
-  if (mistake === undefined) return;
-  refuse(`${JSON.stringify(path)} ${mistake}`, path);
+function throwIfInvalid(path: string, problem: string | undefined): void {
+  if (problem === undefined) return;
+  throwBadArguments(`${JSON.stringify(path)} ${problem}`, path);
 }
 
-function mistakeIn(path: string): string | undefined {
+function findPathError(path: string): string | undefined {
   if (typeof path !== 'string' || path.charCodeAt(0) !== 47) return 'does not begin with "/"';
   if (path.charCodeAt(path.length - 1) === 47) return 'ends with "/"';
-  // Both are rare, and looked for only where a cheap sign of them is there.
+  // Both cases are rare, so a cheap substring test guards the regular expression.
   if ((path.includes('//') || path.includes('/.')) && EMPTY_OR_RELATIVE.test(path)) {
-    return 'has an empty or relative part';
+    return 'has an empty or relative segment';
   }
-  return FORBIDDEN.test(path) ? 'has a character that is not allowed' : undefined;
+  return FORBIDDEN.test(path) ? 'has an illegal character' : undefined;
 }
 
-/** The path of a child; `name` may have slashes. */
+/** Returns the path of a child. `name` may contain slashes. */
 export function joinPath(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }
 
-/** `/a` of `/a/b`, `/` of `/a` and of `/`. */
+/** Returns the parent's path: `/a` for `/a/b`, and `/` for both `/a` and `/`. */
 export function parentOf(path: string): string {
   const slash = path.lastIndexOf('/');
   return slash <= 0 ? '/' : path.slice(0, slash);
 }
 
-/** `b` of `/a/b`. */
+/** Returns the last segment of a path: `b` for `/a/b`. */
 export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** Whether `path` is `ancestor` or below it. */
+/** Returns true if `path` is `ancestor` or one of its descendants. */
 export function isWithin(path: string, ancestor: string): boolean {
   return ancestor === '/' || path === ancestor || path.startsWith(`${ancestor}/`);
 }
 
-/** The part of the tree that a client sees as its whole. */
+/** Translates between the client's paths and the server's, given the client's root. */
 export class Chroot {
   readonly #prefix: string;
 
-  /** @param path `/` for none */
+  /** @param path `/` for no chroot */
   constructor(path: string) {
     checkPath(path);
     this.#prefix = path === '/' ? '' : path;
   }
 
-  /** As the server knows it. Checks the path. */
+  /** Validates a client path and converts it to a server path. */
   outside(path: string): string {
     checkPath(path);
     if (this.#prefix === '') return path;
@@ -74,15 +74,15 @@ export class Chroot {
   }
 
   /**
-   * The same of a path to which the server appends a number. Behind a slash that is the whole name,
-   * so `/` is the inside of the chroot, not the chroot.
+   * Like `outside`, for a sequential znode. After a trailing slash the number is the whole name, so
+   * `/` refers to a child of the chroot rather than the chroot itself.
    */
   outsideSequential(path: string): string {
     checkSequentialPath(path);
     return this.#prefix + path;
   }
 
-  /** As the caller knows it; what is not in the chroot stays as it is. */
+  /** Converts a server path to a client path. A path outside the chroot is returned unchanged. */
   inside(path: string): string {
     if (this.#prefix === '' || !isWithin(path, this.#prefix)) return path;
     return path === this.#prefix ? '/' : path.slice(this.#prefix.length);

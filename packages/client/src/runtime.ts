@@ -1,33 +1,36 @@
-/** What a connection tells the client that dialled it. After `onClosed` comes nothing more. */
+/** Callbacks through which a connection reports to the client. None follows `onClosed`. */
 export interface TransportHandlers {
   /**
-   * The name of the server is being looked up; `ends` follows, or `onClosed`. How long that takes says
-   * nothing about the server, whose time begins afterwards. Runtimes that need not look up leave it out.
+   * Marks the start and end of the DNS lookup, which does not count against the server's handshake
+   * timeout. `begins` is followed by `ends` or by `onClosed`. Optional for runtimes without DNS.
    */
   onLookup?(phase: 'begins' | 'ends'): void;
   onConnected(): void;
-  /** The bytes are valid until it returns. */
+  /** The bytes are valid only during the call. */
   onData(bytes: Uint8Array): void;
   onClosed(reason: Error): void;
 }
 
 /** One connection, from the moment it is dialled. */
 export interface Transport {
-  /** Only after `onConnected`, and one at a time: the bytes belong to the transport until `onWritten`. */
+  /**
+   * Call only after `onConnected`, one write at a time. The transport owns the bytes until it calls
+   * `onWritten`.
+   */
   write(bytes: Uint8Array, onWritten: () => void): void;
-  /** Ends it at once, without `onClosed`. */
+  /** Closes the connection immediately, without calling `onClosed`. */
   destroy(): void;
 }
 
-/** Where to dial, by name: each dialling resolves it anew. */
+/** The host and port to connect to. The name is resolved again on every attempt. */
 export interface DialTarget {
   readonly host: string;
   readonly port: number;
-  /** Dialled in place of the name, which a certificate must have all the same. */
+  /** The address to dial instead of `host`. The certificate must still match `host`. */
   readonly address?: string;
 }
 
-/** One of the servers that a name stands for. */
+/** One of the servers that a name resolves to. */
 export interface FoundServer {
   readonly target: DialTarget;
   /** The priority of its SRV record: the lowest is tried first. */
@@ -35,24 +38,24 @@ export interface FoundServer {
 }
 
 /**
- * The world outside the client: clock, timers, chance, connections. Programs take the one of
- * Node.js; tests and simulations bring their own.
+ * The client's environment: clock, timers, randomness and connections. Applications use the default
+ * Node.js runtime; tests and simulations supply their own.
  */
 export interface Runtime {
-  /** Monotonic, in ms. */
+  /** Monotonic time in ms. */
   nowMs(): number;
-  /** Since 1970. */
+  /** Wall-clock time in ms since the Unix epoch. */
   wallMs(): number;
-  /** Once, after any time, be it years: `setTimeout` alone holds no more than 24.8 days. */
+  /** Sets a one-shot timer. It must support delays beyond the 24.8-day limit of `setTimeout`. */
   setTimer(onTime: () => void, delayMs: number): unknown;
   clearTimer(timer: unknown): void;
-  /** At the end of this turn of the event loop, so that what is sent meanwhile goes out with it. */
+  /** Runs `work` at the end of this event loop turn, so that requests can be batched. */
   defer(work: () => void): void;
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   random(): number;
-  /** A name that nobody else has, as RFC 9562 writes them. */
+  /** Returns a UUID in RFC 9562 format. */
   uuid(): string;
   dial(target: DialTarget, handlers: TransportHandlers): Transport;
-  /** The servers that a name stands for now, at least one. Without it each name is one server. */
+  /** Resolves a name to one or more servers. If omitted, each name is treated as one server. */
   discover?(target: DialTarget): Promise<readonly FoundServer[]>;
 }

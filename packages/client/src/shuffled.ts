@@ -1,7 +1,7 @@
-/** The items in an order by chance. */
-export function shuffled<T>(items: Iterable<T>, dice: { random(): number }): T[] {
+/** Returns the items in random order. */
+export function shuffled<T>(items: Iterable<T>, source: { random(): number }): T[] {
   return [...items]
-    .map((item) => [dice.random(), item] as const)
+    .map((item) => [source.random(), item] as const)
     .sort(([a], [b]) => a - b)
     .map(([, item]) => item);
 }

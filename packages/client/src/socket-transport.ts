@@ -5,18 +5,17 @@ import type { DialTarget, Transport, TransportHandlers } from './runtime.ts';
 import type { ReadyTls, TlsSettings } from './tls-options.ts';
 import { shuffled } from './shuffled.ts';
 
-/** How sockets are opened. */
 export interface SocketOptions {
-  /** undefined: plain TCP. */
+  /** Undefined for plain TCP. */
   readonly tls: TlsSettings | undefined;
   readonly names: AddressBook;
-  /** Servers that are known to speak no TLS. */
+  /** Servers known not to use TLS. */
   readonly plain: Set<string>;
 }
 
 /**
- * A socket. Its name is looked up when it is dialled, and its addresses are tried in an order by
- * chance, until one takes the connection.
+ * A TCP or TLS socket. It resolves the host name and tries the addresses in random order until one
+ * accepts the connection.
  */
 export class SocketTransport implements Transport {
   readonly #handlers: TransportHandlers;
@@ -88,7 +87,7 @@ export class SocketTransport implements Transport {
   }
 
   readonly #onBadOptions = (cause: Error): void => {
-    const message = `the function in tls has failed: ${cause.message}`;
+    const message = `the tls function failed: ${cause.message}`;
     this.#close(new TlsError('badOptions', message, cause));
   };
 
@@ -119,11 +118,11 @@ export class SocketTransport implements Transport {
     this.#open(next);
   }
 
-  /** Ends it with what lies behind the reason, where TLS does. */
+  /** Closes the transport, after checking whether a TLS problem caused the failure. */
   #explain(reason: Error): void {
     const answered = this.#answered;
     if (answered.has(this.#server)) return this.#close(reason);
-    // One without TLS is asked once whether it speaks any.
+    // A plaintext client probes each server for TLS only once.
     if (this.#tls === undefined && this.#isOpen) answered.add(this.#server);
     // Later events of this socket are ignored.
     this.#socket?.destroy();

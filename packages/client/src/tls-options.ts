@@ -1,44 +1,43 @@
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
-import { kindOf, trustingIntermediates } from '@bellwether/basics';
+import { closest, kindOf, trustingIntermediates } from '@bellwether/basics';
 import { ClientError } from './errors.ts';
-import { refuse } from './given.ts';
-import { checkTlsNames } from './tls-names.ts';
+import { throwBadArguments } from './arguments.ts';
 import { TlsSessions } from './tls-sessions.ts';
 
-/** TLS as `node:tls` takes it: `ca`, `cert`, `key`, `passphrase`, `servername`, ... */
+/** Options of `node:tls`: `ca`, `cert`, `key`, `passphrase`, `servername`, ... */
 export type TlsOptions = Omit<ConnectionOptions, 'host' | 'port' | 'socket' | 'path' | 'lookup'>;
 
 /**
- * How a client speaks TLS: `true` with the public authorities, or with options. A function is asked for
- * them before each connection, so that a certificate can be renewed while the client lives. `false` is
- * plain TCP.
+ * A client's TLS setting. `true` trusts the public CAs, an object gives options, and `false` means
+ * plain TCP. A function is called before each connection, so that certificates can be renewed while
+ * the client runs.
  */
 export type TlsSource = boolean | TlsOptions | (() => TlsOptions | Promise<TlsOptions>);
 
-/** Options whose keys and certificates are read, and the sessions that were opened with them. */
+/** TLS options with parsed keys and certificates, and the sessions established with them. */
 export interface ReadyTls {
   readonly options: TlsOptions;
-  /** Whether the client can show one. */
+  /** Indicates whether a client certificate is configured. */
   readonly certificate: 'present' | 'absent';
-  /** Undefined with revocation lists, which a resumed session would not be checked against. */
+  /** Undefined if there are revocation lists, because a resumed session would bypass them. */
   readonly sessions: TlsSessions | undefined;
-  /** Servers that have answered: what they do later is not for reasons of TLS. */
+  /** Servers that have replied, whose later failures are therefore not caused by TLS. */
   readonly answered: Set<string>;
 }
 
-/** The options of one client, read again only when they have changed. */
+/** One client's TLS options, parsed again only when they change. */
 export class TlsSettings {
   readonly #source: Exclude<TlsSource, false>;
   #given: TlsOptions | undefined;
   #ready: ReadyTls | undefined;
 
-  /** Throws `badArguments` for keys and certificates that are none, before anybody dials. */
+  /** Throws `badArguments` for invalid keys or certificates, before any connection is attempted. */
   constructor(source: Exclude<TlsSource, false>) {
     this.#source = source;
     if (typeof source !== 'function') this.#read(source === true ? {} : source);
   }
 
-  /** For the next connection. A function's mistakes reject, and the next connection asks it again. */
+  /** Returns the options for the next connection. Rejects if the source function fails. */
   next(): ReadyTls | Promise<ReadyTls> {
     const source = this.#source;
     return typeof source === 'function' ? this.#ask(source) : this.#ready!;
@@ -48,10 +47,10 @@ export class TlsSettings {
     return this.#read(await source());
   }
 
-  /** What was opened with a former certificate is not resumed with a new one. */
+  /** New options get a new session cache, so sessions of an old certificate are not resumed. */
   #read(given: TlsOptions): ReadyTls {
     if (typeof given !== 'object' || given === null) {
-      refuse(`tls is ${kindOf(given)}: it must be like { ca, cert, key }, or a function for that`);
+      throwBadArguments(`tls is ${kindOf(given)}: expected { ca, cert, key } or a function`);
     }
     if (this.#ready !== undefined && isSame(given, this.#given)) return this.#ready;
     const { cert, pfx, secureContext } = given;
@@ -77,20 +76,20 @@ function withContext(tls: TlsOptions): TlsOptions {
       secureContext: tls.secureContext ?? createSecureContext(trustingIntermediates(tls)),
     };
   } catch (cause) {
-    const message = `the options for TLS are refused: ${(cause as Error).message}`;
+    const message = `invalid TLS options: ${(cause as Error).message}`;
     throw new ClientError('badArguments', { message, cause });
   }
 }
 
-/** `node:tls` passes over what is no certificate, such as the name of a file. */
+/** `node:tls` silently ignores a `ca` that is not a certificate, such as a file name. */
 function checkAuthorities(ca: TlsOptions['ca']): void {
   for (const one of ca === undefined ? [] : [ca].flat()) {
     if (String(one).includes('-----BEGIN ')) continue;
-    refuse('ca in tls has no certificate in PEM: give its text, not a path');
+    throwBadArguments('tls.ca is not a PEM certificate: pass its contents, not a path');
   }
 }
 
-/** By contents: whoever reads files anew has other buffers with the same in them. */
+/** Compares by content, because re-reading a file yields a new buffer with the same bytes. */
 function isSame(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (one instanceof Uint8Array) return other instanceof Uint8Array && !Buffer.compare(one, other);
@@ -105,4 +104,26 @@ function isSame(one: unknown, other: unknown): boolean {
 function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
   return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+}
+
+/** The options of `tls.connect`, including those that it passes to its context and socket. */
+const NAMES: readonly string[] = `
+  ca cert key passphrase pfx crl servername checkServerIdentity rejectUnauthorized secureContext
+  ciphers minVersion maxVersion secureProtocol secureOptions sigalgs ecdhCurve dhparam minDHSize
+  honorCipherOrder allowPartialTrustChain clientCertEngine privateKeyEngine privateKeyIdentifier
+  session sessionIdContext sessionTimeout ticketKeys pskCallback requestCert requestOCSP enableTrace
+  ALPNProtocols ALPNCallback SNICallback certificateCompression host port path socket lookup family
+  hints timeout signal localAddress localPort keepAlive keepAliveInitialDelay noDelay allowHalfOpen
+  highWaterMark onread blockList autoSelectFamily autoSelectFamilyAttemptTimeout
+`
+  .trim()
+  .split(/\s+/);
+
+/** `node:tls` ignores unknown options: a typo such as `CA` would make it trust the public CAs. */
+export function checkTlsNames(given: object): void {
+  const name = Object.keys(given).find((each) => !NAMES.includes(each));
+  if (name === undefined) return;
+  const meant = closest(name, NAMES);
+  const hint = meant === undefined ? 'see the node:tls options' : `did you mean "${meant}"?`;
+  throwBadArguments(`there is no option "${name}" in tls: ${hint}`);
 }

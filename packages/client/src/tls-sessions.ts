@@ -4,22 +4,22 @@ import { realTime } from '@bellwether/basics';
 
 interface Resumable {
   readonly session: Buffer;
-  /** In ms since 1970. */
+  /** Expiry time in ms since the Unix epoch. */
   readonly endMs: number;
 }
 
 /**
- * The newest TLS session with each server. Resuming one skips the verification of the server, so a
- * session is kept only until the first certificate that vouched for it expires.
+ * Caches the latest TLS session for each server. Resumption skips server verification, so a session
+ * is kept only until the first certificate in its chain expires.
  */
 export class TlsSessions {
   readonly #byServer = new Map<string, Resumable>();
 
-  /** Opens a connection with the session to resume, if any, and keeps the session that results. */
+  /** Connects, resuming the cached session if there is one, and caches the resulting session. */
   connect(server: string, options: ConnectionOptions): TLSSocket {
     const found = this.#byServer.get(server);
     const offered = found && realTime.wallMs() < found.endMs ? found : undefined;
-    // A session that leads to no connection is not tried again.
+    // If this connection fails, the session is not offered again.
     this.#byServer.delete(server);
     const socket = connect({ session: offered?.session, ...options });
     socket.once('secureConnect', () => {

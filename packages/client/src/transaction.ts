@@ -7,14 +7,14 @@ import {
   type Stat,
 } from '@bellwether/protocol';
 import { ClientError } from './errors.ts';
-import { checkOptions } from './given.ts';
+import { checkOptions } from './arguments.ts';
 import { createQuery, ZNODE_OPTIONS, type ZnodeOptions } from './operations/create-options.ts';
 import { findFailure, TransactionError } from './operations/multi.ts';
 import { toBytes } from './operations/results.ts';
 import type { RequestOptions } from './options.ts';
 import type { Chroot } from './paths.ts';
 
-/** How a transaction is tied to its client. */
+/** The parts of the client that a transaction uses. */
 export interface TransactionPorts {
   readonly chroot: Chroot;
   submit(
@@ -23,26 +23,26 @@ export interface TransactionPorts {
   ): Promise<readonly MultiResult[]>;
 }
 
-/** `version` of what is to be changed; left out: whatever it is. */
+/** The expected version of the znode. If omitted, any version matches. */
 export interface VersionOption {
   readonly version?: number;
 }
 const VERSION_OPTION: KnownOptions<VersionOption> = { version: 'whole' };
 
-/** What a `create` in a transaction made. */
+/** The result of a `create` in a transaction. */
 export interface CreatedInTransaction {
-  /** With the sequence number, where one was asked for. */
+  /** The actual path, including the sequence number of a sequential znode. */
   readonly path: string;
-  /** Left out by some servers, such as ZooKeeper 3.8. */
+  /** Omitted by some servers, such as ZooKeeper 3.8. */
   readonly stat: Stat | undefined;
 }
 
 /**
- * Several writes that happen together or not at all, built part by part:
+ * A builder for several writes that are applied atomically:
  *
  *     const [made, stat] = await client.multi().create('/a', 'x').setData('/b', 'y').commit();
  *
- * The type of the result follows the parts.
+ * The result type is a tuple with one element per operation.
  */
 export class Transaction<Results extends readonly unknown[] = []> {
   readonly #ports: TransactionPorts;
@@ -53,7 +53,7 @@ export class Transaction<Results extends readonly unknown[] = []> {
     this.#ports = ports;
   }
 
-  /** Makes a znode; its result is a `CreatedInTransaction`. */
+  /** Creates a znode; its result is a `CreatedInTransaction`. */
   create(
     path: string,
     data: Uint8Array | string | null = null,
@@ -84,16 +84,17 @@ export class Transaction<Results extends readonly unknown[] = []> {
     return this.#add(path, { opCode: OpCode.setData, request });
   }
 
-  /** The znode must be there, with this version when it is given; its result is undefined. */
+  /** Requires that the znode exists and, if given, has this version; its result is undefined. */
   check(path: string, options: VersionOption = NO_OPTIONS): Transaction<[...Results, undefined]> {
     const request = { path: this.#ports.chroot.outside(path), version: versionIn(options) };
     return this.#add(path, { opCode: OpCode.check, request });
   }
 
   /**
-   * Sends it. Rejects with TransactionError when a part failed, and then none has happened.
+   * Sends the transaction. If an operation fails, none is applied and the promise rejects with a
+   * `TransactionError`.
    *
-   * @returns one result for each part, in order
+   * @returns one result per operation, in order
    */
   async commit(options: RequestOptions = NO_OPTIONS): Promise<Results> {
     const answers = await this.#ports.submit(this.#operations, options);
@@ -102,7 +103,7 @@ export class Transaction<Results extends readonly unknown[] = []> {
       throw new TransactionError(failure.index, failure.error, this.#paths[failure.index]);
     }
     if (answers.length !== this.#operations.length) {
-      const message = `${answers.length} answers to ${this.#operations.length} parts`;
+      const message = `${answers.length} results for ${this.#operations.length} operations`;
       throw new ClientError('protocolViolation', { operation: 'multi', message });
     }
     return answers.map((answer) => this.#resultOf(answer)) as readonly unknown[] as Results;

@@ -1,26 +1,26 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import { AddWatchMode, WatcherType } from '@bellwether/protocol';
 import { ClientBase } from './client-base.ts';
-import { checkOptions } from './given.ts';
+import { checkOptions } from './arguments.ts';
 import { STREAM_EVENTS_MAX_DEFAULT, WATCH_PAUSE_MS } from './limits.ts';
 import { addWatchOperation, removeWatchesOperation } from './operations/catalogue.ts';
 import { REQUEST_OPTIONS, type RequestOptions } from './options.ts';
 import type { OnAnswer, Operation } from './session/request.ts';
 import type { OnWatch } from './watches/events.ts';
-import type { LastingKind, LastingWatch, OneShotKind } from './watches/registry.ts';
+import type { PersistentKind, PersistentWatch, OneShotKind } from './watches/registry.ts';
 import { WatchStream } from './watches/watch-stream.ts';
 
-/** What asks about a path and may leave a watch there. */
+/** A read of one path that can set a watch. */
 type ReadOperation<Result> = Operation<{ readonly path: string; readonly watch: boolean }, Result>;
 
-/** Options of reads that can leave a one-shot watch. */
+/** Options for reads that can set a one-shot watch. */
 export interface WatchOptions extends RequestOptions {
   /**
-   * Called once, with the next change after what was read, or with the end of the watch. Not called
-   * when the read fails.
+   * Called once: on the first change after the read, or when the watch ends. Not called if the read
+   * fails.
    */
   readonly onWatch?: OnWatch;
-  /** Takes the watch back when it aborts: then it is not called any more. */
+  /** Aborting this signal cancels the watch; `onWatch` is then not called. */
   readonly watchSignal?: AbortSignal;
 }
 const WATCH_OPTIONS: KnownOptions<WatchOptions> = {
@@ -31,11 +31,11 @@ const WATCH_OPTIONS: KnownOptions<WatchOptions> = {
 
 /** Options of a persistent watch. */
 export interface WatchStreamOptions {
-  /** Watches all znodes below, too; then childrenChanged is left out. Default: false. */
+  /** Also watches all descendants, and omits `childrenChanged` events. Default: false. */
   readonly recursive?: boolean;
   /** Ends the iteration. */
   readonly signal?: AbortSignal;
-  /** Events that wait for the reader; more of them become one gap. Default: 10,000. */
+  /** Maximum buffered events; on overflow they are replaced by one `gap`. Default: 10,000. */
   readonly eventsMax?: number;
 }
 const STREAM_OPTIONS: KnownOptions<WatchStreamOptions> = {
@@ -44,20 +44,20 @@ const STREAM_OPTIONS: KnownOptions<WatchStreamOptions> = {
   eventsMax: 'positive',
 };
 
-/** A client with watches: the reads that leave them, and those that last. */
+/** Adds one-shot and persistent watches to the base client. */
 export class WatchingClient extends ClientBase {
   /**
-   * Watches a znode, which need not be there, for as long as the events are read:
+   * Watches a znode, which need not exist, until the iteration ends:
    *
    *     for await (const event of client.watch('/a', { recursive: true })) { ... }
    *
-   * Events of one znode come in order, but each only says that there was a change: by the time it
-   * is read there may have been more. Servers from 3.6 on. Servers before 3.10 forget a persistent
-   * watch when the same session leaves a one-shot watch on the very same path.
+   * Events for one znode arrive in order, but carry no data: the znode may have changed again by
+   * the time you read it. Requires ZooKeeper 3.6 or later. Servers before 3.10 drop a persistent
+   * watch if the same session sets a one-shot watch on the same path.
    */
   watch(path: string, options: WatchStreamOptions = NO_OPTIONS): WatchStream {
     checkOptions(options, STREAM_OPTIONS);
-    const kind: LastingKind = options.recursive === true ? 'recursive' : 'persistent';
+    const kind: PersistentKind = options.recursive === true ? 'recursive' : 'persistent';
     const outside = this.chroot.outside(path);
     return new WatchStream({
       start: (watch) => this.#addWatch(kind, outside, path, watch),
@@ -69,7 +69,7 @@ export class WatchingClient extends ClientBase {
     });
   }
 
-  /** A read that leaves a one-shot watch when the caller wants to hear of it. */
+  /** Performs a read, and sets a one-shot watch if `onWatch` is given. */
   protected read<Result>(
     operation: ReadOperation<Result>,
     kind: OneShotKind,
@@ -81,7 +81,7 @@ export class WatchingClient extends ClientBase {
     );
   }
 
-  /** The same, of a path as the server knows it. */
+  /** Like `read`, for a server path. */
   protected readOutside<Result>(
     operation: ReadOperation<Result>,
     kind: OneShotKind,
@@ -98,17 +98,17 @@ export class WatchingClient extends ClientBase {
     const watch = { onWatch, signal };
     const onAnswer: OnAnswer = (error, caller) => {
       if (caller === 'waits') this.watches.onRead(kind, outside, watch, error);
-      else this.onTakenBack(outside);
+      else this.onCancelled(outside);
     };
     const subject = { operation, query, path, watchedPath: outside, onAnswer };
     return this.request(subject, options, WATCH_OPTIONS);
   }
 
   async #addWatch(
-    kind: LastingKind,
+    kind: PersistentKind,
     outside: string,
     path: string,
-    watch: LastingWatch,
+    watch: PersistentWatch,
   ): Promise<void> {
     this.watches.assertRoom();
     const isRecursive = kind === 'recursive';
@@ -119,8 +119,8 @@ export class WatchingClient extends ClientBase {
       path,
       watchedPath: outside,
       onAnswer: (error: number, caller: 'waits' | 'gone') => {
-        if (caller === 'gone') this.onTakenBack(outside);
-        else if (error === 0) this.watches.addLasting(kind, outside, watch);
+        if (caller === 'gone') this.onCancelled(outside);
+        else if (error === 0) this.watches.addPersistent(kind, outside, watch);
       },
     };
     await this.request(subject, NO_OPTIONS);
@@ -138,18 +138,18 @@ export class WatchingClient extends ClientBase {
     });
   }
 
-  #removeWatch(kind: LastingKind, outside: string, watch: LastingWatch): void {
-    this.watches.removeLasting(kind, outside, watch);
-    this.onTakenBack(outside);
+  #removeWatch(kind: PersistentKind, outside: string, watch: PersistentWatch): void {
+    this.watches.removePersistent(kind, outside, watch);
+    this.onCancelled(outside);
   }
 
-  /** The server is told when nobody here watches the path any more, since it takes all watches away. */
-  protected override onTakenBack(outside: string): void {
+  /** The server removes all watches on a path at once, so wait until none is needed. */
+  protected override onCancelled(outside: string): void {
     const isNeeded = this.watches.isWatched(outside) || this.session.queue.isWatching(outside);
     if (isNeeded || this.session.server === undefined) return;
     const query = { path: outside, type: WatcherType.any };
     const subject = { operation: removeWatchesOperation, query, path: outside };
-    // Events that come all the same are for nobody.
+    // If the removal fails, the resulting events are simply ignored.
     this.request(subject, NO_OPTIONS).catch(() => undefined);
   }
 }

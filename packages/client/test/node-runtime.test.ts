@@ -99,7 +99,7 @@ it('a lookup that fails ends the attempt', async () => {
 
 it('keys and certificates that are none are refused before anybody dials', async () => {
   const tls = { cert: 'nonsense', key: 'nonsense' };
-  expect(() => new Client('localhost', { tls })).toThrow(/the options for TLS are refused/);
+  expect(() => new Client('localhost', { tls })).toThrow(/invalid TLS options/);
   await expect(Client.connect('127.0.0.1', { tls })).rejects.toMatchObject({
     code: 'badArguments',
   });

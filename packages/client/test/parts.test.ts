@@ -8,7 +8,7 @@ import {
   uniquePrefix,
 } from '../src/recipes/support/contender-names.ts';
 import { decodeInstance, encodeInstance } from '../src/recipes/service-instance.ts';
-import { Backoff } from '../src/session/backoff.ts';
+import { Backoff } from '../src/session/connector.ts';
 import { Deque } from '../src/session/deque.ts';
 import { FrameReader } from '../src/session/frame-reader.ts';
 import { formatSessionId } from '../src/session/handshake.ts';
@@ -57,15 +57,15 @@ describe('the list of hosts', () => {
   it('is hopeless once each has failed for a reason that lasts, until one of them serves', () => {
     const list = new HostList(hosts, { random: () => 0.5, nowMs: () => 0 });
     for (const host of hosts) {
-      expect(list.areHopeless).toBe(false);
+      expect(list.areAllFatal).toBe(false);
       list.onFailed(host, 'lasting');
     }
-    expect(list.areHopeless).toBe(true);
+    expect(list.areAllFatal).toBe(true);
     list.onFailed(hosts[0]!, 'passing');
-    expect(list.areHopeless).toBe(false);
+    expect(list.areAllFatal).toBe(false);
     list.onFailed(hosts[0]!, 'lasting');
     list.onServing(hosts[0]!);
-    expect(list.areHopeless).toBe(false);
+    expect(list.areAllFatal).toBe(false);
   });
 
   it('prefers those that are near and did not fail, and leaves the last one for the end', () => {

@@ -11,7 +11,7 @@ const claimOf = (referee: Referee, resource: string, holder: string, token: numb
   holder,
   token,
   mode: 'exclusive',
-  lookedAt: referee.look(),
+  lookedAt: referee.now(),
 });
 
 const make = (): Referee => new Referee({ lock: { most: 1 }, leases: { most: 2 } });

@@ -79,7 +79,7 @@ export function operationOf<Query, Result>(
 
 const nothing = (): void => undefined;
 
-const ROOT_IS_THERE = { opCode: OpCode.check, request: { path: '/', version: -1 } } as const;
+const CHECK_ROOT = { opCode: OpCode.check, request: { path: '/', version: -1 } } as const;
 
 export const createOperation: Operation<CreateRequest, Created> = operationOf(
   'create',
@@ -168,7 +168,7 @@ export const getAllChildrenNumberOperation: Operation<GetAllChildrenNumberReques
     (reader) => readGetAllChildrenNumberResponse(reader).totalNumber,
   );
 
-/** Paths as the server knows them. */
+/** Returns server paths, including the chroot. */
 export const getEphemeralsOperation: Operation<GetEphemeralsRequest, readonly string[]> =
   operationOf(
     'getEphemerals',
@@ -186,7 +186,7 @@ export const syncOperation: Operation<SyncRequest, void> = operationOf(
   (reader) => void readSyncResponse(reader),
 );
 
-/** Repeating it changes nothing, so that it survives a reconnect as a read does. */
+/** Idempotent, so it is retried after a reconnect like a read. */
 export const addWatchOperation: Operation<AddWatchRequest, void> = operationOf(
   'addWatch',
   OpCode.addWatch,
@@ -220,14 +220,14 @@ export const closeSessionOperation: Operation<null, void> = operationOf(
 );
 
 /**
- * Changes nothing, and yet a quorum decides it: a transaction that only looks whether the root is
- * there. Whatever comes of it, the session lived then.
+ * A no-op write that must pass through a quorum: a transaction that only checks that the root
+ * exists. Whatever its result, it proves that the session was alive.
  */
 export const confirmOperation: Operation<null, void> = operationOf(
   'confirm',
   OpCode.multi,
   'write',
-  (writer) => writeMultiRequest(writer, [ROOT_IS_THERE]),
+  (writer) => writeMultiRequest(writer, [CHECK_ROOT]),
   nothing,
 );
 

@@ -7,35 +7,35 @@ import {
   type CreateRequest,
   type CreateTtlRequest,
 } from '@bellwether/protocol';
-import { refuse } from '../given.ts';
+import { throwBadArguments } from '../arguments.ts';
 import type { Chroot } from '../paths.ts';
 import { toBytes } from './results.ts';
 
-/** How long a znode lives. */
+/** The lifetime of a znode. */
 export type CreateKind =
-  /** Until it is deleted. */
+  /** Exists until it is deleted. */
   | 'persistent'
-  /** As long as the session. It has no children. */
+  /** Deleted when the session ends. Cannot have children. */
   | 'ephemeral'
-  /** Until its last child is gone for a while. Servers from 3.5.3 on. */
+  /** Deleted some time after its last child. Requires ZooKeeper 3.5.3 or later. */
   | 'container';
 
-/** What a new znode is. */
+/** Options for a new znode. */
 export interface ZnodeOptions {
   /** Default: persistent. */
   readonly kind?: CreateKind;
   /**
-   * The server appends a number of ten digits that grows with each child. Behind a path that ends with a
-   * slash the number is the whole name. Default: false.
+   * The server appends an increasing ten-digit number to the name. If the path ends with a slash,
+   * the number is the whole name. Default: false.
    */
   readonly sequential?: boolean;
   /**
-   * Persistent only: the znode goes when it was neither changed nor had children for this long;
-   * never when it is Infinity.
-   * Servers from 3.5.3 on, with `extendedTypesEnabled`.
+   * For persistent znodes only. The znode is deleted once it has been unmodified and childless for
+   * this long; `Infinity` means never. Requires ZooKeeper 3.5.3 or later with
+   * `extendedTypesEnabled`.
    */
   readonly ttlMs?: number;
-  /** Default: everybody may do everything. */
+  /** Default: `OPEN_ACL`, which grants all permissions to everyone. */
   readonly acls?: readonly Acl[];
 }
 export const ZNODE_OPTIONS: KnownOptions<ZnodeOptions> = {
@@ -45,13 +45,13 @@ export const ZNODE_OPTIONS: KnownOptions<ZnodeOptions> = {
   acls: true,
 };
 
-/** A znode to be made, as the protocol has it; with a TTL or not. */
+/** A create request in protocol form, with or without a TTL. */
 export type CreateQuery = CreateRequest | CreateTtlRequest;
 
 /**
- * Throws `badArguments` for a combination that the protocol does not have.
+ * Throws `badArguments` for a combination of options that the protocol does not support.
  *
- * @param inside the path as the caller knows it
+ * @param inside the client path, without the chroot
  */
 export function createQuery(
   chroot: Chroot,
@@ -68,21 +68,22 @@ export function createQuery(
   return ttlMs === undefined ? query : { ...query, ttlMs };
 }
 
-/** Undefined for one that lives for ever. */
+/** Returns undefined if the znode never expires. */
 function checkTtl(ttlMs: number | undefined): number | undefined {
   if (ttlMs === undefined || ttlMs === Infinity) return undefined;
   if (ttlMs > 0 && ttlMs <= TTL_MS_MAX) return ttlMs;
-  return refuse(
+  return throwBadArguments(
     `ttlMs is ${ttlMs}: it must be above 0 and at most ${TTL_MS_MAX}, 34 years, or Infinity`,
   );
 }
 
-/** Throws `badArguments` for what is no list of ACLs: servers would read something else. */
+/** Throws `badArguments` for a malformed ACL list, which servers would misread. */
 export function checkAcls(acls: readonly Acl[]): void {
-  if (!Array.isArray(acls)) refuse(`the ACLs are ${kindOf(acls)}: they must be a list`);
+  if (!Array.isArray(acls)) throwBadArguments(`the ACLs are ${kindOf(acls)}: expected an array`);
   for (const { perms, scheme, id } of acls) {
     const isAcl = Number.isInteger(perms) && typeof scheme === 'string' && typeof id === 'string';
-    if (!isAcl) refuse("an ACL must be like { perms: 31, scheme: 'world', id: 'anyone' }");
+    if (!isAcl)
+      throwBadArguments("an ACL must check like { perms: 31, scheme: 'world', id: 'anyone' }");
   }
 }
 
@@ -92,10 +93,12 @@ function createFlags(
   ttlMs: number | undefined,
 ): CreateMode {
   if (ttlMs !== undefined && kind !== 'persistent') {
-    return refuse(`a ${kind} znode has no TTL`, path);
+    return throwBadArguments(`a ${kind} znode has no TTL`, path);
   }
   if (kind === 'container') {
-    return sequential ? refuse('no container is sequential', path) : CreateMode.container;
+    return sequential
+      ? throwBadArguments('a container cannot be sequential', path)
+      : CreateMode.container;
   }
   if (kind === 'ephemeral')
     return sequential ? CreateMode.ephemeralSequential : CreateMode.ephemeral;

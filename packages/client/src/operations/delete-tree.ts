@@ -5,15 +5,15 @@ import { isClientError } from '../errors.ts';
 import { REQUEST_OPTIONS, type RequestOptions } from '../options.ts';
 import { joinPath } from '../paths.ts';
 
-/** Requests in flight, however large the tree is. */
-const AT_ONCE_MAX = 500;
-/** The connection may break so often while one znode is deleted. */
+/** Maximum requests in flight. */
+const IN_FLIGHT_MAX = 500;
+/** Maximum attempts to delete one znode if the connection keeps breaking. */
 const ATTEMPTS_MAX = 10;
-const TOLD_EVERY = 1_000;
+const PROGRESS_INTERVAL = 1_000;
 
 /** The options of `deleteTree`. */
 export interface DeleteTreeOptions extends RequestOptions {
-  /** Called after each 1,000 znodes, and at the end, with how many are deleted. */
+  /** Called with the number of deleted znodes, after every 1,000 and at the end. */
   readonly onProgress?: ((deleted: number) => void) | undefined;
 }
 export const DELETE_TREE_OPTIONS: KnownOptions<DeleteTreeOptions> = {
@@ -26,24 +26,22 @@ interface Parent {
   readonly path: string;
   readonly above: Parent | undefined;
   readonly names: readonly string[];
-  /** The position of the next name to ask for. */
+  /** Index of the next child to delete. */
   next: number;
-  /** Children that have been asked for, and are not gone yet. */
+  /** Number of children whose deletion has started but not finished. */
   open: number;
 }
 
 /**
- * Deletes a znode and all that is below it, from the leaves on. Each is taken for a leaf until a
- * server says that it is not: so the children of a large znode are listed once, and not looked at
- * one by one. What others make meanwhile is deleted too; what they delete is no mistake.
+ * Deletes a subtree bottom-up. Each znode is assumed to be a leaf until the server replies
+ * `notEmpty`, which saves listing every child. Znodes that other clients create concurrently are
+ * deleted too, and concurrent deletions are not an error.
  */
 class TreeDeletion {
   readonly #client: Client;
   readonly #request: RequestOptions;
   readonly #onProgress: ((deleted: number) => void) | undefined;
-  /**
-   * With children that have not been asked for. The newest is emptied first: few lists are kept.
-   */
+  /** Parents with unvisited children. Processed as a stack, so that few lists are held. */
   #parents: Parent[] = [];
   #inFlight = 0;
   #deleted = 0;
@@ -64,17 +62,17 @@ class TreeDeletion {
       };
       this.#start(this.#open(path, undefined));
     });
-    if (this.#deleted % TOLD_EVERY !== 0) this.#tell();
+    if (this.#deleted % PROGRESS_INTERVAL !== 0) this.#notify();
   }
 
   #start(work: Promise<void>): void {
     this.#inFlight++;
-    work.then(this.#goOn, this.#onEnd);
+    work.then(this.#startMore, this.#onEnd);
   }
 
-  readonly #goOn = (): void => {
+  readonly #startMore = (): void => {
     this.#inFlight--;
-    while (this.#inFlight < AT_ONCE_MAX) {
+    while (this.#inFlight < IN_FLIGHT_MAX) {
       const parent = this.#parents.at(-1);
       if (parent === undefined) break;
       const name = parent.names[parent.next++]!;
@@ -105,19 +103,19 @@ class TreeDeletion {
       try {
         await this.#client.delete(path, this.#request);
         this.#deleted++;
-        if (this.#deleted % TOLD_EVERY === 0) this.#tell();
+        if (this.#deleted % PROGRESS_INTERVAL === 0) this.#notify();
         break;
       } catch (error) {
         if (isClientError(error, 'noNode')) break;
         if (isClientError(error, 'notEmpty')) return this.#open(path, above);
-        // A znode that is already deleted is no error.
+        // Retrying is safe: if the first attempt succeeded, the next one gets `noNode`.
         if (!isClientError(error, 'connectionLoss') || attempt === ATTEMPTS_MAX) throw error;
       }
     }
     return this.#onGone(above);
   }
 
-  /** Its parent goes with the last child. */
+  /** Deletes the parent once its last child is gone. */
   async #onGone(parent: Parent | undefined): Promise<void> {
     if (parent === undefined) return;
     parent.open--;
@@ -125,12 +123,11 @@ class TreeDeletion {
     if (isEmpty) await this.#delete(parent.path, parent.above);
   }
 
-  #tell(): void {
+  #notify(): void {
     if (this.#onProgress !== undefined) callSafely(this.#onProgress, this.#deleted);
   }
 }
 
-/** Deletes a znode and all that is below it. */
 export function deleteTree(
   client: Client,
   path: string,

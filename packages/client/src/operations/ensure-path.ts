@@ -4,18 +4,18 @@ import type { RequestOptions } from '../options.ts';
 import { parentOf } from '../paths.ts';
 import type { ZnodeOptions } from './create-options.ts';
 
-/** Others may delete above what is made, again and again; or the connection may break each time. */
+/** Limits retries if other clients keep deleting ancestors or the connection keeps breaking. */
 const ATTEMPTS_MAX = 10;
 
-/** How znodes are looked at and made by their whole paths: above a client's chroot, too. */
+/** Operations on server paths, which can reach above the client's chroot. */
 export interface WholeTree {
   exists(path: string, options: RequestOptions): Promise<Stat | null>;
   create(path: string, options: ZnodeOptions & RequestOptions): Promise<unknown>;
 }
 
 /**
- * Makes a znode and those above it, where they are missing. It looks from below: whoever may do
- * everything with `/a/b` need not be allowed to see `/a`.
+ * Creates a znode and its missing ancestors. It searches bottom-up, because a client with full
+ * access to `/a/b` may not be allowed to read `/a`.
  */
 export async function ensurePath(
   tree: WholeTree,
@@ -29,16 +29,16 @@ export async function ensurePath(
     try {
       const missing = await findMissing(tree, path, request);
       for (const each of missing)
-        await createUnlessThere(tree, each, each === path ? options : above);
+        await createIfMissing(tree, each, each === path ? options : above);
       return;
     } catch (error) {
-      const isPassing = isClientError(error, 'noNode', 'connectionLoss');
-      if (!isPassing || attempt === ATTEMPTS_MAX) throw error;
+      const isTransientError = isClientError(error, 'noNode', 'connectionLoss');
+      if (!isTransientError || attempt === ATTEMPTS_MAX) throw error;
     }
   }
 }
 
-/** From the top on. */
+/** Returns the missing paths, topmost first. */
 async function findMissing(
   tree: WholeTree,
   path: string,
@@ -56,13 +56,13 @@ async function isThere(tree: WholeTree, path: string, request: RequestOptions): 
   try {
     return (await tree.exists(path, request)) !== null;
   } catch (error) {
-    // Nobody is kept from seeing what is not there.
+    // Only an existing znode can deny access.
     if (isClientError(error, 'noAuth')) return true;
     throw error;
   }
 }
 
-async function createUnlessThere(
+async function createIfMissing(
   tree: WholeTree,
   path: string,
   options: ZnodeOptions & RequestOptions,

@@ -15,11 +15,10 @@ import type { Operation } from '../session/request.ts';
 import { copyData } from './results.ts';
 import { operationOf } from './catalogue.ts';
 
-/** The answers to the parts of a transaction, in the protocol's form. */
+/** A transaction, with its operations and results in protocol form. */
 export const multiOperation: Operation<readonly MultiOperation[], readonly MultiResult[]> =
   operationOf('multi', OpCode.multi, 'write', writeMultiRequest, readMultiResponse);
 
-/** Some reads at once. */
 export const multiReadOperation: Operation<
   readonly MultiReadOperation[],
   readonly MultiReadResult[]
@@ -27,14 +26,14 @@ export const multiReadOperation: Operation<
   readMultiReadResponse(reader).map(ownData),
 );
 
-/** The reader's bytes belong to the connection. */
+/** Copies the data, because the connection owns the reader's buffer. */
 function ownData(result: MultiReadResult): MultiReadResult {
   return result.opCode === OpCode.getData ? { ...result, data: copyData(result.data) } : result;
 }
 
-/** A transaction that was not executed: none of its parts was. */
+/** A failed transaction. None of its operations was applied. */
 export class TransactionError extends ClientError {
-  /** Which part failed, from 0. */
+  /** Zero-based index of the operation that failed. */
   readonly failedIndex: number;
 
   constructor(failedIndex: number, number: number, path: string | undefined) {
@@ -46,8 +45,8 @@ export class TransactionError extends ClientError {
 }
 
 /**
- * The part that made a transaction fail: those before it say ok, those behind it
- * runtimeInconsistency. Undefined when it was executed.
+ * Finds the operation that failed a transaction: earlier ones report `ok` and later ones
+ * `runtimeInconsistency`. Returns undefined if the transaction succeeded.
  */
 export function findFailure(
   results: readonly MultiResult[],

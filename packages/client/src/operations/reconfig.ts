@@ -5,19 +5,19 @@ import { type DataAndStat } from './results.ts';
 import { readData } from './catalogue.ts';
 
 /**
- * A change of the ensemble's members: by what joins and leaves, or by a whole new list.
+ * A membership change, given either as joining and leaving servers or as a complete new list.
  *
- *   class ReconfigRequest { ustring joiningServers; ustring leavingServers; ustring newMembers;
+ * class ReconfigRequest { ustring joiningServers; ustring leavingServers; ustring newMembers;
  *     long curConfigId; }
  */
 export interface ReconfigChange {
-  /** `server.4=host:2888:3888:participant;2181`, several with commas between. */
+  /** Comma-separated servers to add, such as `server.4=host:2888:3888:participant;2181`. */
   readonly joining?: string;
-  /** Numbers of servers, with commas between. */
+  /** Comma-separated ids of the servers to remove. */
   readonly leaving?: string;
-  /** All members, instead of joining and leaving. */
+  /** The complete new membership, instead of `joining` and `leaving`. */
   readonly members?: string;
-  /** The version (hexadecimal in the configuration) that must be in force; -1: whatever it is. */
+  /** The expected configuration version (hexadecimal in the configuration); -1 matches any. */
   readonly fromConfig?: number;
 }
 export const RECONFIG_CHANGE: KnownOptions<ReconfigChange> = {
@@ -27,7 +27,7 @@ export const RECONFIG_CHANGE: KnownOptions<ReconfigChange> = {
   fromConfig: 'whole',
 };
 
-/** The answer is the new configuration. */
+/** The reply contains the new configuration. */
 export const reconfigOperation: Operation<ReconfigChange, DataAndStat> = {
   name: 'reconfig',
   opCode: OpCode.reconfig,

@@ -1,22 +1,21 @@
 import { NO_OPTIONS } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { isClientError } from '../errors.ts';
-import { checkNoOptions, type NoOptions } from '../given.ts';
+import { checkNoOptions, type NoOptions } from '../arguments.ts';
 import type { DataAndStat } from '../operations/results.ts';
 import { Alarm } from './support/alarm.ts';
-import { waitFor, waitForChange, type WaitOptions } from './support/patience.ts';
-import { persist } from './support/persist.ts';
-import { timeOf } from './support/read-line.ts';
+import { waitFor, waitForChange, type WaitOptions } from './support/wait.ts';
+import { retry } from './support/retry.ts';
+import { timeOf } from './support/contenders.ts';
 
 /**
- * A barrier that holds up everybody while its znode is there.
+ * A barrier that blocks all waiters while its znode exists.
  *
- * Guarantees: a wait that begins after `raise` has resolved blocks; a waiter goes on once the
- * barrier has been away, even when it is raised again at once. All who wait are woken together: that
- * is what it is for.
+ * Guarantees: a wait that starts after `raise` has resolved blocks. A waiter proceeds once the
+ * barrier has been lifted, even if it is raised again immediately. All waiters are woken together.
  *
- * Suspended: the waiting goes on. Lost: too, in the new session. Shares its znode with kazoo's
- * Barrier and Curator's DistributedBarrier.
+ * Waiting continues while the client is suspended, and in the new session if the session is lost.
+ * Compatible with kazoo's Barrier and Curator's DistributedBarrier.
  */
 export class Barrier {
   readonly #client: Client;
@@ -28,30 +27,30 @@ export class Barrier {
     this.#path = path;
   }
 
-  /** Nobody passes any more. It may be there already. */
+  /** Raises the barrier. Does nothing if it is already raised. */
   raise(options: WaitOptions = NO_OPTIONS): Promise<void> {
     return waitForChange(this.#client, options, (signal) => {
       const raise = async (): Promise<void> => {
-        // A server that is behind may show one that has been lifted.
+        // A lagging server may still show a barrier that has been lifted.
         await this.#client.sync(this.#path, { signal });
         await this.#client.ensurePath(this.#path, { signal });
       };
-      return persist(this.#client, raise, signal);
+      return retry(this.#client, raise, signal);
     });
   }
 
-  /** Everybody passes. It may be away already. */
+  /** Lifts the barrier and releases all waiters. Does nothing if it is not raised. */
   lift(options: WaitOptions = NO_OPTIONS): Promise<void> {
     return waitForChange(this.#client, options, async (signal) => {
       try {
-        await persist(this.#client, () => this.#client.delete(this.#path, { signal }), signal);
+        await retry(this.#client, () => this.#client.delete(this.#path, { signal }), signal);
       } catch (error) {
         if (!isClientError(error, 'noNode')) throw error;
       }
     });
   }
 
-  /** Resolves when there is no barrier. */
+  /** Resolves when the barrier is not raised. */
   wait(options: WaitOptions = NO_OPTIONS): Promise<void> {
     const wait = async (signal: AbortSignal): Promise<void> => {
       const alarm = new Alarm();
@@ -63,7 +62,7 @@ export class Barrier {
     };
     const findReason = async (): Promise<string> => {
       const barrier = await this.#client.getData(this.#path);
-      return `the barrier is there since ${timeOf(barrier)}`;
+      return `the barrier has been raised since ${timeOf(barrier)}`;
     };
     return waitFor(this.#client, options, wait, { path: this.#path, findReason });
   }
@@ -75,15 +74,15 @@ export class Barrier {
       wasDeleted ||= type === 'deleted';
       alarm.ring();
     };
-    const look = (): Promise<DataAndStat> =>
+    const check = (): Promise<DataAndStat> =>
       this.#client.getData(this.#path, { ...alarm.watch, onWatch });
-    // Whoever begins to wait after it was raised, waits, whichever server it asks.
-    await persist(this.#client, () => this.#client.sync(this.#path), signal);
+    // Sync first, so that even a lagging server shows a barrier raised before this call.
+    await retry(this.#client, () => this.#client.sync(this.#path), signal);
     for (;;) {
       try {
-        const { stat } = await persist(this.#client, look, signal);
+        const { stat } = await retry(this.#client, check, signal);
         first ??= stat.czxid;
-        // It was away while nobody could tell.
+        // The barrier was lifted and raised again in between.
         if (stat.czxid !== first) return;
       } catch (error) {
         if (isClientError(error, 'noNode')) return;

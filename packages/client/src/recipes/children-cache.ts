@@ -1,6 +1,6 @@
 import type { Client } from '../client.ts';
 import { isClientError } from '../errors.ts';
-import { checkNoOptions, type NoOptions } from '../given.ts';
+import { checkNoOptions, type NoOptions } from '../arguments.ts';
 import type { DataAndStat } from '../operations/results.ts';
 import { joinPath } from '../paths.ts';
 import type { WatchOptions } from '../watching-client.ts';
@@ -11,10 +11,10 @@ import { Follower } from './support/follower.ts';
 export type ChildrenByName = ReadonlyMap<string, DataAndStat>;
 
 /**
- * Copies of all children of a znode, kept up to date; none while there is no such znode.
+ * A cache of a znode's children and their data. It is empty while the znode does not exist.
  *
- * Guarantees: as NodeCache, for each child. What has not changed is not read again. One watch on the
- * znode, one on each child.
+ * Guarantees: those of `NodeCache`, for each child. Unchanged children are not read again. Uses one
+ * watch on the znode and one on each child.
  */
 export class ChildrenCache extends Follower<ChildrenByName> {
   constructor(client: Client, path: string, options?: NoOptions) {
@@ -24,7 +24,7 @@ export class ChildrenCache extends Follower<ChildrenByName> {
   }
 }
 
-/** Something that was read with a watch. The watch may fire before the reader has the answer. */
+/** A value read with a watch. The watch may fire before the read completes. */
 interface Copy<T> {
   isFresh: boolean;
   value: T;
@@ -76,7 +76,7 @@ class ChildrenReader {
     try {
       child.value = await this.#client.getData(path, watchOver(child, alarm));
     } catch (error) {
-      // Then the watch on the names fires too.
+      // The child was deleted, so the watch on the children fires too.
       if (!isClientError(error, 'noNode')) throw error;
       child.isFresh = false;
     }

@@ -1,33 +1,35 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { ClientError, isClientError } from '../errors.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { Alarm } from './support/alarm.ts';
-import { throwIfAborted, waitFor, type WaitOptions } from './support/patience.ts';
-import { deleteSurely, persist } from './support/persist.ts';
+import { throwIfAborted, waitFor, type WaitOptions } from './support/wait.ts';
+import { ensureDeleted, retry } from './support/retry.ts';
 
 const READY = 'ready';
 
 /** The options of a double barrier. */
 export interface DoubleBarrierOptions {
-  /** What others can read about this one. Default: nothing. */
+  /** An identifier that other clients can read. Default: empty. */
   readonly id?: string;
 }
 const OPTIONS: KnownOptions<DoubleBarrierOptions> = { id: true };
 
 /**
- * A barrier where a number of members begin together, and end together.
+ * A barrier that lets a fixed number of members start together and finish together.
  *
- * Guarantees: nobody has entered before `members` are there; nobody has left before all have left
- * or lost their sessions. One object enters and leaves once. A member that waits to leave watches
- * one other member, not all.
+ * Guarantees: `enter` does not resolve until `members` members are present, and `leave` does not
+ * resolve until all have left or lost their sessions. Each instance enters and leaves once. A
+ * member that waits to leave watches only one other member.
  *
- * A member that is cut off while the others enter, and stays so until one of them gives up leaving,
- * or one of another library leaves, waits to enter for ever: give `enter` a `timeoutMs`.
+ * Give `enter` a `timeoutMs`. It can block forever if this member is disconnected while the others
+ * enter, and stays disconnected until one of them cancels its `leave` or a member that uses another
+ * library leaves.
  *
- * Suspended: the waiting goes on. Lost: `enter` and `leave` reject with `lost`, since the member is
- * gone for the others. Shares its znodes with kazoo's DoubleBarrier.
+ * Waiting continues while the client is suspended. If the session is lost, `enter` and `leave`
+ * reject with `lost`, because the others no longer see this member. Compatible with kazoo's
+ * DoubleBarrier.
  */
 export class DoubleBarrier {
   readonly #client: Client;
@@ -38,8 +40,8 @@ export class DoubleBarrier {
   #sessionNumber = -1;
 
   /**
-   * @param path a znode that is made when it is missing
-   * @param members how many have to be there
+   * @param path the barrier's znode, created if missing
+   * @param members the number of members required
    */
   constructor(
     client: Client,
@@ -55,7 +57,7 @@ export class DoubleBarrier {
     this.#name = client.runtime.uuid().replaceAll('-', '');
   }
 
-  /** Resolves when all are there. Rejects as the signal says, and then this one is no member. */
+  /** Resolves when all members are present. On abort or timeout, this member is removed. */
   enter(options: WaitOptions = NO_OPTIONS): Promise<void> {
     const enter = async (signal: AbortSignal): Promise<void> => {
       const alarm = new Alarm();
@@ -71,12 +73,12 @@ export class DoubleBarrier {
     const discard = (): void => void this.#deleteOwn().catch(() => undefined);
     const findReason = async (): Promise<string> => {
       const others = (await this.#readMembers()).filter((name) => name !== this.#name);
-      return `${others.length} of ${this.#members - 1} others are there`;
+      return `${others.length} of ${this.#members - 1} other members have entered`;
     };
     return waitFor(this.#client, options, enter, { path: this.#path, discard, findReason });
   }
 
-  /** Resolves when all have left. When it rejects as the signal says, this one has left. */
+  /** Resolves when all members have left. On abort or timeout, this member still leaves. */
   leave(options: WaitOptions = NO_OPTIONS): Promise<void> {
     const leave = async (signal: AbortSignal): Promise<void> => {
       const alarm = new Alarm();
@@ -104,35 +106,35 @@ export class DoubleBarrier {
 
   async #enter(alarm: Alarm, signal: AbortSignal): Promise<void> {
     const client = this.#client;
-    await persist(client, () => client.ensurePath(this.#path), signal);
-    await persist(client, () => client.connected({ signal }), signal);
+    await retry(client, () => client.ensurePath(this.#path), signal);
+    await retry(client, () => client.connected({ signal }), signal);
     this.#sessionNumber = client.sessionNumber;
     let wasReady = false;
     const onWatch = ({ type }: { readonly type: string }): void => {
       wasReady ||= type === 'created';
       alarm.ring();
     };
-    // Before this one counts: the ready of the round that it completes cannot be missed.
-    const look = async (): Promise<void> => {
+    // Watch `ready` before joining, so that its creation cannot be missed.
+    const check = async (): Promise<void> => {
       const ready = await client.exists(this.#readyPath, { ...alarm.watch, onWatch });
       wasReady ||= ready !== null;
     };
-    await persist(client, look, signal);
-    await persist(client, () => this.#createUnlessThere(this.#ownPath, 'ephemeral'), signal);
+    await retry(client, check, signal);
+    await retry(client, () => this.#createIfMissing(this.#ownPath, 'ephemeral'), signal);
     for (;;) {
       this.#assertSession();
       if (wasReady) return;
       const members = await this.#readMembers(signal);
       if (members.length >= this.#members) {
-        return persist(client, () => this.#createUnlessThere(this.#readyPath, 'persistent'));
+        return retry(client, () => this.#createIfMissing(this.#readyPath, 'persistent'));
       }
       await alarm.wait(signal);
       throwIfAborted(signal);
-      if (!wasReady) await persist(client, look, signal);
+      if (!wasReady) await retry(client, check, signal);
     }
   }
 
-  /** The first waits for the last, the others leave and wait for the first: one watch each. */
+  /** The first member waits for the last; the others leave and wait for the first. */
   async #leave(alarm: Alarm, signal: AbortSignal): Promise<void> {
     for (;;) {
       this.#assertSession();
@@ -159,32 +161,34 @@ export class DoubleBarrier {
         throw error;
       }
     };
-    return persist(this.#client, read, signal);
+    return retry(this.#client, read, signal);
   }
 
   async #readMembers(signal?: AbortSignal): Promise<readonly string[]> {
     const read = (): Promise<readonly string[]> =>
       this.#client.getChildren(this.#path).then(({ children }) => children);
-    const children = await persist(this.#client, read, signal);
+    const children = await retry(this.#client, read, signal);
     return children.filter((name) => name !== READY).toSorted();
   }
 
-  async #createUnlessThere(path: string, kind: 'ephemeral' | 'persistent'): Promise<void> {
+  async #createIfMissing(path: string, kind: 'ephemeral' | 'persistent'): Promise<void> {
     try {
       await this.#client.create(path, this.#data, { kind });
     } catch (error) {
-      // The name is ours alone: then an answer was lost.
+      // The member's name is unique, so `nodeExists` means that an earlier reply was lost.
       if (!isClientError(error, 'nodeExists')) throw error;
     }
   }
 
-  /** In whichever session it was made: the one that was lost, or the one after it. */
+  /**
+   * Deletes this member's znode, which may belong to a later session than the one it entered in.
+   */
   async #deleteOwn(): Promise<void> {
     const { sessionNumber } = this.#client;
-    await deleteSurely(this.#client, { path: this.#ownPath, sessionNumber });
+    await ensureDeleted(this.#client, { path: this.#ownPath, sessionNumber });
   }
 
-  /** `ready` not before all have left: one that was cut off when it appeared has yet to see it. */
+  /** `ready` stays until leaving ends: a member that was disconnected may not have seen it yet. */
   async #clear(): Promise<void> {
     try {
       await this.#deleteReady();
@@ -195,7 +199,7 @@ export class DoubleBarrier {
 
   async #deleteReady(): Promise<void> {
     try {
-      await persist(this.#client, () => this.#client.delete(this.#readyPath));
+      await retry(this.#client, () => this.#client.delete(this.#readyPath));
     } catch (error) {
       if (!isClientError(error, 'noNode')) throw error;
     }

@@ -1,20 +1,20 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { ChildrenCache, type ChildrenByName } from './children-cache.ts';
 import { keepEphemeral, type PersistentEphemeral } from './persistent-ephemeral.ts';
 import type { Layout } from './support/contender-names.ts';
 import type { ChangesOptions, Follower } from './support/follower.ts';
-import { waitFor, type WaitOptions } from './support/patience.ts';
+import { waitFor, type WaitOptions } from './support/wait.ts';
 
 const PARTY = '__party__';
 
 /** The options of a group. */
 export interface GroupOptions {
   /**
-   * `curator`: a member's znode is called as the member, and holds its data (GroupMember). `kazoo`:
-   * it has a name of its own, and holds the member's id (Party). Default: `curator`.
+   * `curator`: the znode is named after the member and holds its data (GroupMember). `kazoo`: the
+   * znode has a unique name and holds the member's id (Party). Default: `curator`.
    */
   readonly layout?: Layout;
 }
@@ -26,19 +26,19 @@ export type Members = ReadonlyMap<string, Buffer>;
 /**
  * Tracks the members of a group.
  *
- * Guarantees: a member is there from `join` on as long as its client is connected and some time
- * longer, at most its session timeout; it comes back by itself after a lost session. A reader has
- * one watch on the group and one on each member; each copy is newer than the one before.
+ * Guarantees: a member is listed from `join` for as long as its client is connected, plus at most
+ * one session timeout. A reader uses one watch on the group and one on each member, and each view
+ * is newer than the previous one.
  *
- * Suspended: the member stays for the others; the copies grow old. Lost: it goes, and comes back
- * with the next session.
+ * While the client is suspended, the member stays listed and its views may be stale. If the session
+ * is lost, the member disappears and rejoins automatically in the next session.
  */
 export class GroupMembership {
   readonly #client: Client;
   readonly #path: string;
   readonly #layout: Layout;
 
-  /** @param path a znode that is made when it is missing; its children are the members */
+  /** @param path the group's znode, created if missing; its children are the members */
   constructor(client: Client, path: string, options: GroupOptions = NO_OPTIONS) {
     checkOptions(options, OPTIONS);
     this.#client = client;
@@ -47,9 +47,9 @@ export class GroupMembership {
   }
 
   /**
-   * Joins as `id`, which nobody else may use; closing the membership leaves.
+   * Joins as `id`, which must be unique. Close the result to leave the group.
    *
-   * @param data for the others; not with the layout of kazoo
+   * @param data visible to the other members; ignored with the kazoo layout
    */
   join(
     id: string,
@@ -63,7 +63,7 @@ export class GroupMembership {
     return keepEphemeral(this.#client, path, isParty ? id : data, options);
   }
 
-  /** The current members, as this client's server knows them. */
+  /** Reads the members from the connected server, which may lag behind the leader. */
   async members(options: WaitOptions = NO_OPTIONS): Promise<Members> {
     const cache = new ChildrenCache(this.#client, this.#path);
     try {

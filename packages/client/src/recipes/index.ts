@@ -1,4 +1,4 @@
-/** What clients do together: each recipe's guarantees are written at its class. */
+/** Coordination recipes. Each class documents its guarantees. */
 export { Barrier } from './barrier.ts';
 export { ChildrenCache, type ChildrenByName } from './children-cache.ts';
 export { Counter, type CounterLayout, type CounterOptions } from './counter.ts';
@@ -22,4 +22,4 @@ export { TreeCache, type TreeCacheOptions, type TreeChange } from './tree-cache.
 export type { Layout } from './support/contender-names.ts';
 export type { ChangesOptions, Follower } from './support/follower.ts';
 export type { Hold, WhenSuspended } from './support/hold.ts';
-export type { WaitOptions } from './support/patience.ts';
+export type { WaitOptions } from './support/wait.ts';

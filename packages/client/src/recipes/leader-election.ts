@@ -3,18 +3,18 @@ import { addAbortListener, removeAbortListener } from '../abort-listeners.ts';
 import type { Client } from '../client.ts';
 import { callSafely } from '../call-safely.ts';
 import { isClientError } from '../errors.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { Alarm } from './support/alarm.ts';
 import { sortContenders } from './support/contender-names.ts';
 import { CHANGES_OPTIONS, type ChangesOptions } from './support/follower.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
-import { acquire, nearest, type LineOptions } from './support/line.ts';
-import { waitFor, type WaitOptions } from './support/patience.ts';
-import { isAborted, persist } from './support/persist.ts';
+import { acquire, nearest, type WaitQueueOptions } from './support/wait-queue.ts';
+import { waitFor, type WaitOptions } from './support/wait.ts';
+import { isAborted, retry } from './support/retry.ts';
 import { isStop, workWith } from './support/work.ts';
-import { inLine, readLine } from './support/read-line.ts';
+import { blockedByHolder, readContenderIds } from './support/contenders.ts';
 
 /** The leader of an election. */
 export interface Leader {
@@ -24,59 +24,60 @@ export interface Leader {
   readonly fencingToken: number;
 }
 
-/** What a leader does; it has to end when the leadership's signal aborts. */
+/** The leader's task. It must stop when the leadership's signal aborts. */
 type LeaderWork = (leadership: Hold) => Promise<void> | void;
 
-/** Until when somebody campaigns and leads. */
+/** Options of `LeaderElection.run`. */
 export interface RunOptions {
-  /** Ends it: a leader resigns. */
+  /** Ends the run; if this client is the leader, it resigns. */
   readonly signal?: AbortSignal | undefined;
 }
 const RUN_OPTIONS: KnownOptions<RunOptions> = { signal: 'signal' };
 
 /**
- * An election: one leader at a time, in the order of campaigning.
+ * A leader election: one leader at a time, in the order of campaigning.
  *
- * Guarantees: those of `Lock`, a leadership being a hold: while the leader's session lives there is
- * no other; `fencingToken` rises from leader to leader; `signal` aborts as soon as the leadership
- * may be lost. A candidate watches the one before it only. Those who observe see each leader that
- * stays for a while, not necessarily each one that there was.
+ * Guarantees: those of `Lock`, with the leadership as the hold. There is no other leader while the
+ * leader's session is alive, `fencingToken` increases from leader to leader, and `signal` aborts as
+ * soon as the leadership may be lost. Each candidate watches only its predecessor. Observers may
+ * miss a short-lived leader.
  *
- * Suspended and lost: as `Lock`. A leader whose signal aborted campaigns again when it wants to;
- * `run` does.
+ * Suspension and session loss are handled as in `Lock`. After its signal aborts, a leader must
+ * campaign again; `run` does so automatically.
  *
- * Shares its znodes with kazoo's Election and Lock; with `layout: 'curator'` with Curator's
- * LeaderLatch.
+ * Compatible with kazoo's Election and Lock, or with Curator's LeaderLatch if `layout` is
+ * `curator`.
  */
 export class LeaderElection {
   readonly #client: Client;
-  readonly #line: LineOptions;
-  /** The newest; those before it are over. */
+  readonly #waitQueue: WaitQueueOptions;
+  /** The most recent leadership; earlier ones have ended. */
   #leadership: Hold | undefined;
   readonly #campaigns = new Set<AbortController>();
 
-  /** @param path a znode that is made when it is missing; its children are the candidates */
+  /** @param path the election's znode, created if missing; its children are the candidates */
   constructor(client: Client, path: string, options: LockOptions = NO_OPTIONS) {
     checkOptions(options, LOCK_OPTIONS);
     const { id = '', layout = 'kazoo', whenSuspended = WHEN_SUSPENDED_DEFAULT } = options;
     this.#client = client;
-    this.#line = { path, layout, whenSuspended, role: 'latch', data: id, blocker: nearest };
+    this.#waitQueue = { path, layout, whenSuspended, role: 'latch', data: id, blocker: nearest };
   }
 
   /**
-   * Waits until this one leads. The leadership's signal aborts when it may be lost; its `release`
-   * resigns. Rejects with `operationTimeout`, `aborted`, `closed`, or what servers refuse.
+   * Waits until this client is the leader. The hold's signal aborts when the leadership may be
+   * lost, and its `release` resigns. Rejects with `operationTimeout`, `aborted`, `closed` or a
+   * server error.
    */
   campaign(options: WaitOptions = NO_OPTIONS): Promise<Hold> {
     return waitFor(this.#client, options, (signal) => this.#campaign(signal), {
-      ...inLine(this.#client, this.#line.path),
-      discard: (leadership) => leadership.lose('it came too late'),
+      ...blockedByHolder(this.#client, this.#waitQueue.path),
+      discard: (leadership) => leadership.lose('acquired after the deadline'),
     });
   }
 
   /**
-   * Gives up the leadership, and what campaigns are under way: they reject with `aborted`. Resolves
-   * when another can lead.
+   * Gives up the leadership and cancels pending campaigns, which reject with `aborted`. Resolves
+   * when another candidate can lead.
    */
   async resign(options: WaitOptions = NO_OPTIONS): Promise<void> {
     for (const campaign of this.#campaigns) campaign.abort();
@@ -84,11 +85,11 @@ export class LeaderElection {
   }
 
   /**
-   * Campaigns, works as the leader, and campaigns again, until the signal aborts. The work has to
-   * end when the leadership's signal aborts; when it returns by itself, another may lead. What it
-   * rejects with while it leads ends the run. A leadership that was lost does not: the client emits
-   * that as a `problem`, whose `cause` is what the work rejected with, and there is a new campaign
-   * as soon as the work has ended.
+   * Campaigns and runs `work` as the leader, repeatedly, until the signal aborts. `work` must stop
+   * when the leadership's signal aborts; if it returns, the leadership is released. If `work`
+   * rejects while leading, the run rejects. Losing the leadership does not end the run: the client
+   * emits a `problem`, whose `cause` is the error of `work`, and campaigns again once `work` has
+   * ended.
    */
   run(work: LeaderWork, options?: RunOptions): Promise<void>;
   /** @deprecated The signal is an option: `run(work, { signal })`. */
@@ -109,21 +110,21 @@ export class LeaderElection {
     }
   }
 
-  /** The current leader, as this client's server knows it; null: nobody. */
+  /** Reads the leader from the connected server, which may lag. Resolves with null if none. */
   leader(options: WaitOptions = NO_OPTIONS): Promise<Leader | null> {
-    const { path } = this.#line;
+    const { path } = this.#waitQueue;
     const find = (): Promise<Leader | null> => this.#findLeader(undefined);
-    return waitFor(this.#client, options, (signal) => persist(this.#client, find, signal), {
+    return waitFor(this.#client, options, (signal) => retry(this.#client, find, signal), {
       path,
     });
   }
 
-  /** The `id`s of the leader and of the candidates, in order. */
+  /** Lists the `id`s of the leader and the other candidates, in order. */
   candidates(options: WaitOptions = NO_OPTIONS): Promise<readonly string[]> {
-    return readLine(this.#client, this.#line.path, options);
+    return readContenderIds(this.#client, this.#waitQueue.path, options);
   }
 
-  /** Yields the leader now and at each change; null: nobody. Ends with the signal or the client. */
+  /** Yields the current leader, or null, and each change, until aborted or the client closes. */
   async *observe(options: ChangesOptions = NO_OPTIONS): AsyncGenerator<Leader | null, void> {
     checkOptions(options, CHANGES_OPTIONS);
     const { signal } = options;
@@ -132,7 +133,7 @@ export class LeaderElection {
     let last: string | undefined;
     try {
       while (!isAborted(signal) && this.#client.state !== 'closed') {
-        const leader = await persist(this.#client, () => this.#findLeader(alarm), signal);
+        const leader = await retry(this.#client, () => this.#findLeader(alarm), signal);
         const path = leader?.path ?? '';
         if (path !== last) yield leader;
         last = path;
@@ -167,7 +168,7 @@ export class LeaderElection {
     this.#campaigns.add(campaign);
     addAbortListener(signal, end);
     try {
-      const leadership = await acquire(this.#client, this.#line, { signal: campaign.signal });
+      const leadership = await acquire(this.#client, this.#waitQueue, { signal: campaign.signal });
       this.#leadership = leadership;
       return leadership;
     } finally {
@@ -176,9 +177,9 @@ export class LeaderElection {
     }
   }
 
-  /** With a watch on the leader's znode alone; on the candidates only while there is none. */
+  /** Watches only the leader's znode, or the list of candidates if there is no leader. */
   async #findLeader(alarm: Alarm | undefined): Promise<Leader | null> {
-    const { path } = this.#line;
+    const { path } = this.#waitQueue;
     for (;;) {
       const [first] = sortContenders(await this.#children(path));
       if (first === undefined) {
@@ -204,9 +205,9 @@ export class LeaderElection {
     }
   }
 
-  /** False when there is one after all. */
+  /** Returns false if a candidate has appeared in the meantime. */
   async #watchForCandidates({ watch }: Alarm): Promise<boolean> {
-    const { path } = this.#line;
+    const { path } = this.#waitQueue;
     try {
       const { children } = await this.#client.getChildren(path, watch);
       return sortContenders(children).length === 0;

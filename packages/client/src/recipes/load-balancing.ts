@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { ServiceInstance } from './service-instance.ts';
 
-/** How one of several instances is chosen. */
+/** A strategy for choosing a service instance. */
 export interface PickStrategy {
-  /** Picks from at least one. */
+  /** Picks an instance from a non-empty list. `load` returns an instance's calls in flight. */
   pick(instances: readonly ServiceInstance[], load: (id: string) => number): ServiceInstance;
 }
 
-/** One after the other. */
+/** Picks the instances in turn. */
 export function roundRobin(): PickStrategy {
   let next = 0;
   return {
@@ -19,10 +19,7 @@ export function roundRobin(): PickStrategy {
   };
 }
 
-/**
- * Takes two by chance, and the one of them with fewer calls under way: nearly as good as knowing
- * all.
- */
+/** Picks two instances at random and uses the one with fewer calls in flight. */
 export function randomOfTwo(random: () => number = Math.random): PickStrategy {
   return {
     pick: (instances, load) => {
@@ -37,7 +34,7 @@ export function randomOfTwo(random: () => number = Math.random): PickStrategy {
 }
 
 /**
- * The same instance for the same key, as long as it is there; when one goes, only its keys move
+ * Always picks the same instance for a key. When an instance disappears, only its keys move
  * (rendezvous hashing).
  */
 export function sticky(key: string): PickStrategy {

@@ -1,20 +1,20 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold, type WhenSuspended } from './support/hold.ts';
 import type { Layout } from './support/contender-names.ts';
-import { acquire, nearest, tryAcquire, type LineOptions } from './support/line.ts';
-import type { WaitOptions } from './support/patience.ts';
+import { acquire, nearest, tryAcquire, type WaitQueueOptions } from './support/wait-queue.ts';
+import type { WaitOptions } from './support/wait.ts';
 import { workWith } from './support/work.ts';
-import { readLine } from './support/read-line.ts';
+import { readContenderIds } from './support/contenders.ts';
 
 /** The options of locks and elections. */
 export interface LockOptions {
-  /** What others can read about this one. Default: nothing. */
+  /** An identifier that other clients can read. Default: empty. */
   readonly id?: string;
-  /** With whose recipes it shares its znodes. Default: `kazoo`. */
+  /** The library whose znode naming to use, for interoperability. Default: `kazoo`. */
   readonly layout?: Layout;
-  /** What a holder does while there is no connection. Default: `holdOn`. */
+  /** The holder's behaviour while the client is disconnected. Default: `holdOn`. */
   readonly whenSuspended?: WhenSuspended;
 }
 export const LOCK_OPTIONS: KnownOptions<LockOptions> = {
@@ -24,46 +24,55 @@ export const LOCK_OPTIONS: KnownOptions<LockOptions> = {
 };
 
 /**
- * A lock: one holder at a time, in the order of asking.
+ * A fair, exclusive lock.
  *
  * Guarantees:
- * - While a session that holds it lives, nobody else does: not another client, not another
- *   `acquire` of the same one. It cannot be taken twice by the same caller.
- * - Tokens rise from holder to holder.
- * - A holder that crashes loses it when its session expires; one that closes its client, at once.
- * - Each waiting one watches the one before it only.
+ * - There is no other holder while the holder's session is alive. The lock is not reentrant: a
+ *   second `acquire` on the same client waits too.
+ * - Fencing tokens increase from holder to holder.
+ * - A holder that crashes loses the lock when its session expires. Closing the client releases it
+ *   immediately.
+ * - Each waiter watches only its predecessor.
  *
- * Suspended: it is held for as long as the session lives for certain, and the hold's signal aborts
- * shortly before that is over. With `whenSuspended: 'stop'` the signal aborts at once, the znode is
- * taken away as soon as there is a connection again, and the lock has to be acquired anew. Those
- * who wait go on waiting, in their place. Lost: the signal aborts; those who wait get a new place.
+ * While the client is suspended, the lock is held for as long as the session is certain to be
+ * alive, and the hold's signal aborts shortly before that time ends. With `whenSuspended: 'stop'`,
+ * the signal aborts immediately, the znode is deleted on reconnect, and the lock must be acquired
+ * again. Waiters keep their position. If the session is lost, the signal aborts and waiters rejoin
+ * the queue.
  */
 export class Lock {
   readonly #client: Client;
-  readonly #line: LineOptions;
+  readonly #waitQueue: WaitQueueOptions;
 
-  /** @param path a znode that is made when it is missing; its children are the lock */
+  /** @param path the lock's znode, created if missing; its children are the contenders */
   constructor(client: Client, path: string, options: LockOptions = NO_OPTIONS) {
     checkOptions(options, LOCK_OPTIONS);
     const { id = '', layout = 'kazoo', whenSuspended = WHEN_SUSPENDED_DEFAULT } = options;
     this.#client = client;
-    this.#line = { path, layout, whenSuspended, role: 'exclusive', data: id, blocker: nearest };
+    this.#waitQueue = {
+      path,
+      layout,
+      whenSuspended,
+      role: 'exclusive',
+      data: id,
+      blocker: nearest,
+    };
   }
 
-  /** Waits for it. Rejects with `operationTimeout`, `aborted`, `closed`, or what servers refuse. */
+  /** Waits for the lock. Rejects with `operationTimeout`, `aborted`, `closed` or a server error. */
   acquire(options: WaitOptions = NO_OPTIONS): Promise<Hold> {
-    return acquire(this.#client, this.#line, options);
+    return acquire(this.#client, this.#waitQueue, options);
   }
 
-  /** Takes it if nobody has it or waits for it; undefined otherwise. */
+  /** Acquires the lock if it has no holder or waiter; otherwise resolves with undefined. */
   tryAcquire(options: WaitOptions = NO_OPTIONS): Promise<Hold | undefined> {
-    return tryAcquire(this.#client, this.#line, options);
+    return tryAcquire(this.#client, this.#waitQueue, options);
   }
 
   /**
-   * Works while holding it, and releases it whatever happens. The work has to stop when the hold's
-   * signal aborts. Rejects with `lost` when it was lost before the work had ended, whatever came of
-   * that; then `cause` is what the work rejected with.
+   * Runs `work` while holding the lock, and always releases it. `work` must stop when the hold's
+   * signal aborts. If the lock is lost before `work` ends, this rejects with `lost` regardless of
+   * the result; `cause` is then the error of `work`, if any.
    */
   async use<T>(
     work: (hold: Hold) => Promise<T> | T,
@@ -72,8 +81,8 @@ export class Lock {
     return workWith(await this.acquire(options), work);
   }
 
-  /** The `id`s of the holder and of those who wait, in order. */
+  /** Lists the `id`s of the holder and the waiters, in order. */
   contenders(options: WaitOptions = NO_OPTIONS): Promise<readonly string[]> {
-    return readLine(this.#client, this.#line.path, options);
+    return readContenderIds(this.#client, this.#waitQueue.path, options);
   }
 }

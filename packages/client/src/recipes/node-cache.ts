@@ -1,17 +1,18 @@
 import type { Client } from '../client.ts';
 import { isClientError } from '../errors.ts';
-import { checkNoOptions, type NoOptions } from '../given.ts';
+import { checkNoOptions, type NoOptions } from '../arguments.ts';
 import type { DataAndStat } from '../operations/results.ts';
 import type { Alarm } from './support/alarm.ts';
 import { Follower } from './support/follower.ts';
 
 /**
- * A copy of one znode that is kept up to date; null while there is none.
+ * A cache of one znode. Its value is null while the znode does not exist.
  *
- * Guarantees: each copy is one that the znode had, and newer than the one before. Changes that
- * follow each other quickly may be seen as one. One watch.
+ * Guarantees: each value is one that the znode really had, and is newer than the previous one.
+ * Changes in quick succession may be seen as one. Uses one watch.
  *
- * Suspended: the copy stays, and grows old. Reconnected, or a new session: it is read again.
+ * While the client is suspended, the value may be stale. It is read again after a reconnect or in a
+ * new session.
  */
 export class NodeCache extends Follower<DataAndStat | null> {
   constructor(client: Client, path: string, options?: NoOptions) {
@@ -20,7 +21,7 @@ export class NodeCache extends Follower<DataAndStat | null> {
   }
 }
 
-/** With a watch: on the data, or on the creation when there is no such znode. */
+/** Reads the znode and watches its data, or its creation if it does not exist. */
 async function readNode(
   client: Client,
   path: string,

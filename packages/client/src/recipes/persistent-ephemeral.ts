@@ -2,16 +2,16 @@ import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Acl, Stat } from '@bellwether/protocol';
 import type { Client } from '../client.ts';
 import { ClientError, isClientError } from '../errors.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { parentOf } from '../paths.ts';
 import { Alarm } from './support/alarm.ts';
-import { waitFor, type Waiting, type WaitOptions } from './support/patience.ts';
-import { isTransient, pause, persist } from './support/persist.ts';
-import { nameOwner, timeOf } from './support/read-line.ts';
+import { waitFor, type Waiting, type WaitOptions } from './support/wait.ts';
+import { isTransient, pause, retry } from './support/retry.ts';
+import { nameOwner, timeOf } from './support/contenders.ts';
 
 /** The options of a persistent ephemeral. */
 export interface PersistentEphemeralOptions {
-  /** Default: everybody may do everything. */
+  /** Default: `OPEN_ACL`, which grants all permissions to everyone. */
   readonly acls?: readonly Acl[];
 }
 const OPTIONS: KnownOptions<PersistentEphemeralOptions> = { acls: true };
@@ -24,31 +24,31 @@ interface Writing {
 }
 
 /**
- * An ephemeral that is always there while this process is: it is made again in each new session,
- * and when somebody deletes it.
+ * An ephemeral znode that is recreated in each new session and whenever it is deleted.
  *
- * Guarantees: while the client is connected, the znode is there with the newest data, but for the
- * moment that it takes to see that it is gone. It belongs to this session: another's at the same
- * path is left alone, and this one is made when that is gone; one that an earlier session of this
- * client left behind is replaced. One watch.
+ * Guarantees: while the client is connected, the znode exists with the latest data, except for the
+ * moment it takes to notice a deletion. If another client's znode occupies the path, this one is
+ * created after that one disappears. A znode left by an earlier session of this client is replaced.
+ * Uses one watch.
  *
- * Suspended: the znode stays as long as the session. Lost: it goes, and comes back with the next.
+ * While the client is suspended, the znode lasts as long as the session. If the session is lost,
+ * the znode disappears and is recreated in the next one.
  */
 export class PersistentEphemeral {
   readonly path: string;
-  /** Resolves when it is there for the first time; rejects when the servers refuse it. */
+  /** Resolves when the znode has first been created; rejects if the servers refuse it. */
   readonly ready: Promise<void>;
   readonly #client: Client;
   readonly #acls: { readonly acls?: readonly Acl[] };
   readonly #controller = new AbortController();
   readonly #alarm = new Alarm();
-  /** Former owners, as `high:low`: sessions of this client. */
+  /** Sessions of this client that have owned the znode, as `high:low`. */
   readonly #owners = new Set<string>();
   #writings: Writing[] = [];
   #data: Uint8Array;
-  /** There may be a znode of ours. */
+  /** True once a create was sent, so that our znode may exist. */
   #hasTried = false;
-  /** Why it is not kept any more, when that was not asked for. */
+  /** The permanent error that stopped maintenance of the znode, if any. */
   #failure: Error | undefined;
   readonly #loop: Promise<void>;
   #closed: Promise<void> | undefined;
@@ -70,8 +70,8 @@ export class PersistentEphemeral {
   }
 
   /**
-   * Resolves when it has this data, which it also gets when the waiting ends before. Rejects with
-   * what servers refuse, also what they refused before: then it is not kept any more.
+   * Resolves when the znode has this data. The write continues after an abort or timeout. Rejects
+   * with a permanent server error, current or earlier, after which the znode is not maintained.
    */
   async setData(data: Uint8Array | string, options: WaitOptions = NO_OPTIONS): Promise<void> {
     if (this.#controller.signal.aborted) throw new ClientError('closed', { path: this.path });
@@ -84,7 +84,7 @@ export class PersistentEphemeral {
     await waitFor(this.#client, options, () => written, ownedBy(this.#client, this.path));
   }
 
-  /** Resolves when it is gone, which it also is when the waiting ends before. */
+  /** Resolves when the znode is deleted. The deletion continues after an abort or timeout. */
   close(options: WaitOptions = NO_OPTIONS): Promise<void> {
     this.#closed ??= this.#close();
     const closed = this.#closed;
@@ -100,13 +100,13 @@ export class PersistentEphemeral {
     await this.#loop;
     this.#alarm.close();
     try {
-      await persist(this.#client, () => this.#deleteOwn());
+      await retry(this.#client, () => this.#deleteOwn());
     } catch (error) {
       if (!isClientError(error, 'closed', 'authFailed')) throw error;
     }
   }
 
-  /** Also one that was made although the answer was lost. */
+  /** Also finds a znode whose create reply was lost. */
   async #deleteOwn(): Promise<void> {
     if (!this.#hasTried) return;
     const [, stat] = await Promise.all([
@@ -124,8 +124,7 @@ export class PersistentEphemeral {
   async #keep(): Promise<void> {
     const { signal } = this.#controller;
     while (!signal.aborted) {
-      // A copy: a caller that comes from here on waits for the next time, since the data may be
-      // newer.
+      // Take a copy: later callers may have newer data, so they wait for the next round.
       const writings = [...this.#writings];
       try {
         const isThere = await this.#ensure();
@@ -147,7 +146,7 @@ export class PersistentEphemeral {
     for (const writing of this.#writings.splice(0)) writing.reject(reason);
   }
 
-  /** Leaves a watch. False: it is somebody else's for now. */
+  /** Creates or updates the znode and watches it. Returns false if another client owns it. */
   async #ensure(): Promise<boolean> {
     const data = this.#data;
     const stat = await this.#client.exists(this.path, this.#alarm.watch);
@@ -158,12 +157,12 @@ export class PersistentEphemeral {
     if (!this.#client.owns(stat)) return this.#replace(stat);
     this.#owners.add(ownerOf(stat));
     if (!(await this.#write(data))) return this.#ensure();
-    // What was set meanwhile has its own turn.
+    // Data set in the meantime needs another round.
     if (this.#data !== data) this.#alarm.ring();
     return true;
   }
 
-  /** False: it has been deleted meanwhile. */
+  /** Returns false if the znode has been deleted in the meantime. */
   async #write(data: Uint8Array): Promise<boolean> {
     try {
       const now = await this.#client.getData(this.path);
@@ -196,7 +195,7 @@ export class PersistentEphemeral {
   }
 }
 
-/** Resolves when it is there; when the waiting ends before, nothing is left behind. */
+/** Creates a persistent ephemeral and waits until it exists. Cleans up on abort or timeout. */
 export async function keepEphemeral(
   client: Client,
   path: string,
@@ -213,13 +212,13 @@ export async function keepEphemeral(
   }
 }
 
-/** For one who waits to have an ephemeral there: it may be another's. */
+/** Explains a timeout by naming the session that owns the znode. */
 function ownedBy(client: Client, path: string): Pick<Waiting<unknown>, 'path' | 'findReason'> {
   const findReason = async (): Promise<string> => {
     const found = await client.getData(path);
     const { stat } = found;
-    if (client.owns(stat)) return 'it is there';
-    return `it belongs to ${nameOwner({ ...found, data: EMPTY })} since ${timeOf(found)}`;
+    if (client.owns(stat)) return 'the znode exists';
+    return `owned by ${nameOwner({ ...found, data: EMPTY })} since ${timeOf(found)}`;
   };
   return { path, findReason };
 }

@@ -3,10 +3,10 @@ import type { Client } from '../client.ts';
 import { ClientError, isClientError } from '../errors.ts';
 import { TransactionError } from '../operations/multi.ts';
 import type { Hold } from './support/hold.ts';
-import { waitForChange, type WaitOptions } from './support/patience.ts';
-import { isTransient, pause, persist } from './support/persist.ts';
+import { waitForChange, type WaitOptions } from './support/wait.ts';
+import { isTransient, pause, retry } from './support/retry.ts';
 
-/** An item that is taken, and not done yet. */
+/** An item that has been taken from a queue but not yet completed. */
 export class QueueItem {
   readonly data: Buffer;
   readonly #client: Client;
@@ -20,35 +20,35 @@ export class QueueItem {
     this.#hold = hold;
   }
 
-  /** Aborts shortly before somebody else may take the item: stop working on it. */
+  /** Aborts shortly before another consumer may take the item. Stop working on it then. */
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
 
-  /** `lost`, when somebody else may have taken it before it was done or released. */
+  /** A `lost` error if the item may have been lost before it was completed or released. */
   get loss(): ClientError | undefined {
     return this.#hold.loss;
   }
 
-  /** Whether nobody else can have taken it, as far as can be known here and now. */
+  /** True if no other consumer can have taken the item at this moment. */
   get isHeld(): boolean {
     return this.#hold.isHeld;
   }
 
-  /** Higher than that of every earlier taker of anything in this queue. */
+  /** Higher than the token of every item taken earlier from this queue. */
   get fencingToken(): number {
     return this.#hold.fencingToken;
   }
 
   /**
-   * It is done: takes it out of the queue. Rejects with `lost` when it was not ours any more, and
-   * then it goes to another, unless `indeterminate` says that it may have been taken out before.
+   * Removes the item from the queue. Rejects with `lost` if this consumer no longer holds it. The
+   * item then goes to another consumer, unless `indeterminate` says that it may have been removed.
    */
   async complete(options: WaitOptions = NO_OPTIONS): Promise<void> {
     await waitForChange(this.#client, options, (signal) => this.#complete(signal));
   }
 
-  /** It is not done: the next one may take it. */
+  /** Returns the item to the queue for the next consumer. */
   release(options: WaitOptions = NO_OPTIONS): Promise<void> {
     return this.#hold.release(options);
   }
@@ -67,7 +67,7 @@ export class QueueItem {
       if (!this.isHeld) {
         if (!indeterminate) throw new ClientError('lost', about);
         const mark = await this.#hold.giveUp();
-        // The mark goes with the entry or not at all: it was there, so the next one has the item.
+        // Marker and entry are deleted atomically. The marker still existed, so the item remains.
         if (mark === 'done') throw new ClientError('lost', { ...about, indeterminate: false });
         const isOurs = mark === 'goneBefore' && this.#client.sessionNumber === sessionNumber;
         if (isOurs && (await this.#isDone(signal))) return await this.#hold.onDone();
@@ -85,22 +85,22 @@ export class QueueItem {
     }
   }
 
-  /** The mark may be gone since it was done, and only the answer was lost. */
+  /** Checks whether the entry is gone, which means that only the reply was lost. */
   #isDone(signal: AbortSignal): Promise<boolean> {
     const path = this.#entryPath;
-    const look = async (): Promise<boolean> => {
+    const check = async (): Promise<boolean> => {
       const [, stat] = await Promise.all([this.#client.sync(path), this.#client.exists(path)]);
       return stat === null;
     };
-    return persist(this.#client, look, signal);
+    return retry(this.#client, check, signal);
   }
 
-  /** Tells which is missing first, the entry or our mark. */
+  /** Handles `noNode`, which is about either the entry or our marker. */
   async #onMissing(error: ClientError): Promise<void> {
     const isEntryThere = error instanceof TransactionError && error.failedIndex > 0;
-    // Only who has it takes it out: an answer of ours was lost.
+    // Only the holder removes the entry, so an earlier attempt succeeded and its reply was lost.
     if (!isEntryThere) return this.#hold.release();
-    this.#hold.lose('its mark was deleted', 'gone');
+    this.#hold.lose('its marker was deleted', 'gone');
     throw new ClientError('lost', { path: this.#entryPath });
   }
 }

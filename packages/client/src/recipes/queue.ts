@@ -2,15 +2,15 @@ import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import { addAbortListener } from '../abort-listeners.ts';
 import type { Client } from '../client.ts';
 import { ClientError } from '../errors.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { REQUEST_OPTIONS } from '../options.ts';
 import { joinPath } from '../paths.ts';
 import { Lock } from './lock.ts';
 import type { QueueItem } from './queue-item.ts';
 import { Alarm } from './support/alarm.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold, type WhenSuspended } from './support/hold.ts';
-import { waitFor, waitForChange, type WaitOptions } from './support/patience.ts';
-import { persist } from './support/persist.ts';
+import { waitFor, waitForChange, type WaitOptions } from './support/wait.ts';
+import { retry } from './support/retry.ts';
 import { QueueEntries } from './support/queue-entries.ts';
 import { workWith } from './support/work.ts';
 
@@ -19,12 +19,12 @@ const PRIORITY_MAX = 999;
 
 /** The options of a queue. */
 export interface QueueOptions {
-  /** What the taker of an item does while there is no connection. Default: `holdOn`. */
+  /** The consumer's behaviour while the client is disconnected. Default: `holdOn`. */
   readonly whenSuspended?: WhenSuspended;
 }
 const OPTIONS: KnownOptions<QueueOptions> = { whenSuspended: ['stop', 'holdOn'] };
 
-/** Options of an item that is put. */
+/** Options of `PriorityQueue.put`. */
 export interface PutOptions extends WaitOptions {
   /** 0 to 999; the lowest is taken first. Default: 100. */
   readonly priority?: number | undefined;
@@ -32,19 +32,20 @@ export interface PutOptions extends WaitOptions {
 const PUT_OPTIONS: KnownOptions<PutOptions> = { ...REQUEST_OPTIONS, priority: true };
 
 /**
- * A queue whose items are taken out when they are done.
+ * A priority queue whose items are removed only when a consumer completes them.
  *
  * Guarantees:
- * - An item is handed out to one taker at a time, and again when that one releases it or loses its
- *   session: at least once. `complete` by one who has lost it rejects.
- * - Lowest priority number first, then in the order in which they were put.
- * - Who waits for an item waits in a line, and only its first is woken by a new one.
- * - Of more than 1,000 items not all names are read for each one that is taken: then an urgent item
- *   may be passed over for ten times as long as reading them takes.
- * - `put` rejects with `indeterminate` when its answer was lost: to put again may put it twice.
+ * - Delivery is at least once. An item goes to one consumer at a time, and is delivered again if
+ *   that consumer releases it or loses its session. `complete` rejects for a lost item.
+ * - Items are ordered by priority, lowest number first, then by insertion.
+ * - Waiting consumers form a queue, and a new item wakes only the first.
+ * - With more than 1,000 items, the list is not read again for every `take`. An urgent item may
+ *   then be overlooked for ten times as long as reading the list takes.
+ * - `put` rejects with `indeterminate` if its reply is lost; retrying may add a duplicate.
  *
- * Suspended: an item is held for as long as its session lives for certain (`stop`: it goes back at
- * once); its signal aborts shortly before. Those who wait go on waiting. Shares its znodes with kazoo's LockingQueue.
+ * While the client is suspended, an item is held for as long as the session is certain to be alive
+ * (with `stop`, it is given up immediately), and its signal aborts shortly before. Consumers keep
+ * waiting. Compatible with kazoo's LockingQueue.
  */
 export class PriorityQueue {
   readonly #client: Client;
@@ -55,7 +56,7 @@ export class PriorityQueue {
   readonly #waiting: Lock;
   #isEnsured = false;
 
-  /** @param path a znode that is made when it is missing */
+  /** @param path the queue's znode, created if missing */
   constructor(client: Client, path: string, options: QueueOptions = NO_OPTIONS) {
     checkOptions(options, OPTIONS);
     this.#client = client;
@@ -81,7 +82,7 @@ export class PriorityQueue {
     checkOptions(options, PUT_OPTIONS);
     const { priority = PRIORITY_DEFAULT, signal: ended, timeoutMs } = options;
     if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
-      throw new ClientError('badArguments', { message: `there is no priority ${priority}` });
+      throw new ClientError('badArguments', { message: `invalid priority ${priority}` });
     }
     const name = `entry-${String(priority).padStart(3, '0')}-`;
     await waitForChange(this.#client, { signal: ended, timeoutMs }, async (signal) => {
@@ -109,9 +110,10 @@ export class PriorityQueue {
   }
 
   /**
-   * Waits for an item, works on it, and takes it out when that is done, unless the work has completed
-   * or released it itself. When the work rejects, the item goes back. The work has to stop when the item's signal aborts. Rejects with `lost` when
-   * another may have taken it before the work had ended, whatever came of that.
+   * Takes an item, runs `work` on it, and completes it, unless `work` has already completed or
+   * released it. If `work` rejects, the item returns to the queue. `work` must stop when the item's
+   * signal aborts. If the item may have been lost before `work` ended, this rejects with `lost`
+   * regardless of the result.
    */
   async use<T>(
     work: (item: QueueItem) => Promise<T> | T,
@@ -120,25 +122,25 @@ export class PriorityQueue {
     return workOn(await this.take(options), work);
   }
 
-  /** Items that are not done, taken ones included. */
+  /** Counts the items that are not completed, including those currently taken. */
   size(options: WaitOptions = NO_OPTIONS): Promise<number> {
-    const look = async (signal: AbortSignal): Promise<number> => {
+    const check = async (signal: AbortSignal): Promise<number> => {
       await this.#ensure(signal);
-      const stat = await persist(this.#client, () => this.#client.exists(this.#entries), signal);
+      const stat = await retry(this.#client, () => this.#client.exists(this.#entries), signal);
       return stat?.numChildren ?? 0;
     };
-    return waitFor(this.#client, options, look, { path: this.#path });
+    return waitFor(this.#client, options, check, { path: this.#path });
   }
 
   async #findReason(): Promise<string> {
     const stat = await this.#client.exists(this.#entries);
     const items = stat?.numChildren ?? 0;
-    return items === 0 ? 'the queue is empty' : `of ${items} items none is free`;
+    return items === 0 ? 'the queue is empty' : `all ${items} items are taken`;
   }
 
   async #tryTake(signal: AbortSignal): Promise<QueueItem | undefined> {
     await this.#ensure(signal);
-    return persist(this.#client, () => this.#items.takeFirst({}), signal);
+    return retry(this.#client, () => this.#items.takeFirst({}), signal);
   }
 
   async #take(signal: AbortSignal): Promise<QueueItem> {
@@ -155,14 +157,14 @@ export class PriorityQueue {
     }
   }
 
-  /** As the first of those who wait; undefined when that is lost. */
+  /** Waits for an item at the head of the consumer queue. Undefined if that position is lost. */
   async #takeNext(turn: Hold, signal: AbortSignal): Promise<QueueItem | undefined> {
     const alarm = new Alarm();
     addAbortListener(turn.signal, alarm.ring);
     try {
       while (!turn.signal.aborted) {
-        const look = (): Promise<QueueItem | undefined> => this.#items.takeFirst(alarm.watch);
-        const item = await persist(this.#client, look, signal);
+        const check = (): Promise<QueueItem | undefined> => this.#items.takeFirst(alarm.watch);
+        const item = await retry(this.#client, check, signal);
         if (item !== undefined) return item;
         await alarm.wait(signal);
       }
@@ -177,7 +179,7 @@ export class PriorityQueue {
     const paths = [this.#entries, this.#taken];
     const ensure = (): Promise<unknown> =>
       Promise.all(paths.map((path) => this.#client.ensurePath(path, { signal })));
-    await persist(this.#client, ensure, signal);
+    await retry(this.#client, ensure, signal);
     this.#isEnsured = true;
   }
 }
@@ -191,11 +193,11 @@ function workOn<T>(taken: QueueItem, work: (item: QueueItem) => Promise<T> | T):
   });
 }
 
-/** A queue without priorities: first in, first out. Guarantees as PriorityQueue. */
+/** A first-in, first-out queue, with the guarantees of `PriorityQueue`. */
 export class Queue {
   readonly #queue: PriorityQueue;
 
-  /** @param path a znode that is made when it is missing */
+  /** @param path the queue's znode, created if missing */
   constructor(client: Client, path: string, options: QueueOptions = NO_OPTIONS) {
     this.#queue = new PriorityQueue(client, path, options);
   }
@@ -216,12 +218,12 @@ export class Queue {
     return this.#queue.tryTake(options);
   }
 
-  /** Waits for an item, works on it, and takes it out: see `PriorityQueue.use`. */
+  /** Takes an item, runs `work` on it, and completes it. See `PriorityQueue.use`. */
   use<T>(work: (item: QueueItem) => Promise<T> | T, options: WaitOptions = NO_OPTIONS): Promise<T> {
     return this.#queue.use(work, options);
   }
 
-  /** Items that are not done, taken ones included. */
+  /** Counts the items that are not completed, including those currently taken. */
   size(options: WaitOptions = NO_OPTIONS): Promise<number> {
     return this.#queue.size(options);
   }

@@ -1,30 +1,35 @@
 import { NO_OPTIONS } from '@bellwether/basics';
 import type { Client } from '../client.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
-import { acquire, nearest, nearestWriter, tryAcquire, type LineOptions } from './support/line.ts';
-import type { WaitOptions } from './support/patience.ts';
+import {
+  acquire,
+  nearest,
+  nearestWriter,
+  tryAcquire,
+  type WaitQueueOptions,
+} from './support/wait-queue.ts';
+import type { WaitOptions } from './support/wait.ts';
 import { workWith } from './support/work.ts';
-import { readLine } from './support/read-line.ts';
+import { readContenderIds } from './support/contenders.ts';
 
 /**
- * A lock that many readers share, or one writer has.
+ * A lock held by either many readers or one writer.
  *
- * Guarantees: those of `Lock` for writers. Readers hold it at the same time when no writer asked
- * before them; a writer waits for all who asked before, and who asks after it waits for it, so that
- * neither starves. A reader watches the writer before it only, a writer the one before it: when a
- * writer leaves, the readers behind it wake, which all of them may. It cannot be upgraded: a reader
- * who wants to write releases first.
+ * Guarantees: those of `Lock` for writers. A reader waits only for earlier writers, and a writer
+ * waits for all earlier contenders, so neither starves. A reader watches only the preceding writer
+ * and a writer only its predecessor, so a release wakes only contenders that can proceed. A read
+ * lock cannot be upgraded: release it first.
  *
- * Suspended and lost: as `Lock`.
+ * Suspension and session loss are handled as in `Lock`.
  */
 export class ReadWriteLock {
   readonly #client: Client;
-  readonly #reader: LineOptions;
-  readonly #writer: LineOptions;
+  readonly #reader: WaitQueueOptions;
+  readonly #writer: WaitQueueOptions;
 
-  /** @param path a znode that is made when it is missing; its children are the lock */
+  /** @param path the lock's znode, created if missing; its children are the contenders */
   constructor(client: Client, path: string, options: LockOptions = NO_OPTIONS) {
     checkOptions(options, LOCK_OPTIONS);
     const { id = '', layout = 'kazoo', whenSuspended = WHEN_SUSPENDED_DEFAULT } = options;
@@ -34,27 +39,27 @@ export class ReadWriteLock {
     this.#writer = { ...common, role: 'write', blocker: nearest };
   }
 
-  /** Waits until no writer that asked before has it. */
+  /** Acquires a read lock, after all earlier writers have released theirs. */
   acquireRead(options: WaitOptions = NO_OPTIONS): Promise<Hold> {
     return acquire(this.#client, this.#reader, options);
   }
 
-  /** Reads if no writer has it or waits for it; undefined otherwise. */
+  /** Acquires a read lock if no writer holds or awaits it; otherwise resolves with undefined. */
   tryAcquireRead(options: WaitOptions = NO_OPTIONS): Promise<Hold | undefined> {
     return tryAcquire(this.#client, this.#reader, options);
   }
 
-  /** Waits until nobody that asked before has it. */
+  /** Acquires the write lock, after all earlier contenders have released theirs. */
   acquireWrite(options: WaitOptions = NO_OPTIONS): Promise<Hold> {
     return acquire(this.#client, this.#writer, options);
   }
 
-  /** Writes if nobody has it or waits for it; undefined otherwise. */
+  /** Acquires the write lock if it has no holder or waiter; otherwise resolves with undefined. */
   tryAcquireWrite(options: WaitOptions = NO_OPTIONS): Promise<Hold | undefined> {
     return tryAcquire(this.#client, this.#writer, options);
   }
 
-  /** Works while reading; see `Lock.use`. */
+  /** Runs `work` while holding a read lock. See `Lock.use`. */
   async useRead<T>(
     work: (hold: Hold) => Promise<T> | T,
     options: WaitOptions = NO_OPTIONS,
@@ -62,7 +67,7 @@ export class ReadWriteLock {
     return workWith(await this.acquireRead(options), work);
   }
 
-  /** Works while writing; see `Lock.use`. */
+  /** Runs `work` while holding the write lock. See `Lock.use`. */
   async useWrite<T>(
     work: (hold: Hold) => Promise<T> | T,
     options: WaitOptions = NO_OPTIONS,
@@ -70,8 +75,8 @@ export class ReadWriteLock {
     return workWith(await this.acquireWrite(options), work);
   }
 
-  /** The `id`s of holders and of those who wait, in order. */
+  /** Lists the `id`s of the holders and the waiters, in order. */
   contenders(options: WaitOptions = NO_OPTIONS): Promise<readonly string[]> {
-    return readLine(this.#client, this.#reader.path, options);
+    return readContenderIds(this.#client, this.#reader.path, options);
   }
 }

@@ -1,39 +1,39 @@
 import { NO_OPTIONS } from '@bellwether/basics';
 import type { Client } from '../client.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { Lock, LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
-import { acquire, tryAcquire, type LineOptions } from './support/line.ts';
-import { waitFor, type WaitOptions } from './support/patience.ts';
-import { nameOwner, readContenders, readIfThere, timeOf } from './support/read-line.ts';
+import { acquire, tryAcquire, type WaitQueueOptions } from './support/wait-queue.ts';
+import { waitFor, type WaitOptions } from './support/wait.ts';
+import { nameOwner, readContenders, readIfExists, timeOf } from './support/contenders.ts';
 import { workWith } from './support/work.ts';
 
-/** The options of a semaphore; its layout is Curator's unless it says kazoo's. */
+/** The options of a semaphore. Unlike for locks, `layout` defaults to `curator`. */
 export type SemaphoreOptions = LockOptions;
 
 /**
- * A number of leases, each of which one can hold.
+ * A counting semaphore with a fixed number of leases.
  *
  * Guarantees:
- * - Never more than `leases` are held at once, as far as all who use it say the same number.
- * - They are given in the order of asking; a lease ends with its session, or when it is released.
- * - Tokens rise from lease to lease.
- * - Only the first of those who wait watches the leases; each other one watches the one before it.
+ * - At most `leases` leases are held at once, provided that all clients use the same number.
+ * - Leases are granted in request order. A lease ends when it is released or its session ends.
+ * - Fencing tokens increase from lease to lease.
+ * - Only the first waiter watches the leases; the others watch their predecessor.
  *
- * Suspended and lost: as `Lock`. Shares its znodes with Curator's InterProcessSemaphoreV2, or with
- * kazoo's Semaphore, whose lock lies beside the path: `/path-__lock__`.
+ * Suspension and session loss are handled as in `Lock`. Compatible with Curator's
+ * InterProcessSemaphoreV2, or with kazoo's Semaphore, whose lock is at `/path-__lock__`.
  */
 export class Semaphore {
   readonly #client: Client;
   readonly #lock: Lock;
-  readonly #line: LineOptions;
+  readonly #waitQueue: WaitQueueOptions;
   readonly #path: string;
   readonly #leases: number;
 
   /**
-   * @param path a znode that is made when it is missing
-   * @param leases how many may be held at once
+   * @param path the semaphore's znode, created if missing
+   * @param leases the maximum number of concurrent holders
    */
   constructor(
     client: Client,
@@ -49,7 +49,7 @@ export class Semaphore {
     this.#leases = leases;
     const lockPath = isCurators ? joinPath(path, 'locks') : `${path}-__lock__`;
     this.#lock = new Lock(client, lockPath, { ...options, layout });
-    this.#line = {
+    this.#waitQueue = {
       path: isCurators ? joinPath(path, 'leases') : path,
       layout,
       role: 'lease',
@@ -68,7 +68,7 @@ export class Semaphore {
       async (signal) => {
         const turn = await this.#lock.acquire({ signal });
         try {
-          return await acquire(this.#client, this.#line, { signal });
+          return await acquire(this.#client, this.#waitQueue, { signal });
         } finally {
           await turn.release();
         }
@@ -76,12 +76,12 @@ export class Semaphore {
       {
         path: this.#path,
         findReason: () => this.#findReason(),
-        discard: (lease) => lease.lose('it came too late'),
+        discard: (lease) => lease.lose('acquired after the deadline'),
       },
     );
   }
 
-  /** Takes a lease if there is one and nobody waits for it; undefined otherwise. */
+  /** Takes a lease if one is free and has no waiter; otherwise resolves with undefined. */
   tryAcquire(options: WaitOptions = NO_OPTIONS): Promise<Hold | undefined> {
     return waitFor(
       this.#client,
@@ -90,16 +90,16 @@ export class Semaphore {
         const turn = await this.#lock.tryAcquire({ signal });
         if (turn === undefined) return undefined;
         try {
-          return await tryAcquire(this.#client, this.#line, { signal });
+          return await tryAcquire(this.#client, this.#waitQueue, { signal });
         } finally {
           await turn.release();
         }
       },
-      { path: this.#path, discard: (lease) => lease?.lose('it came too late') },
+      { path: this.#path, discard: (lease) => lease?.lose('acquired after the deadline') },
     );
   }
 
-  /** Works while holding a lease; see `Lock.use`. */
+  /** Runs `work` while holding a lease. See `Lock.use`. */
   async use<T>(
     work: (lease: Hold) => Promise<T> | T,
     options: WaitOptions = NO_OPTIONS,
@@ -108,9 +108,9 @@ export class Semaphore {
   }
 
   async #findReason(): Promise<string> {
-    const held = await readContenders(this.#client, this.#line.path, 'lease');
+    const held = await readContenders(this.#client, this.#waitQueue.path, 'lease');
     const [first] = held;
-    const holder = first && (await readIfThere(this.#client, this.#line.path, first.name));
+    const holder = first && (await readIfExists(this.#client, this.#waitQueue.path, first.name));
     if (holder === undefined || held.length < this.#leases) return 'one has just been released';
     const since = `${nameOwner(holder)} since ${timeOf(holder)}`;
     return `all ${this.#leases} leases are held, the first by ${since}`;

@@ -5,21 +5,21 @@ import { ChildrenCache, type ChildrenByName } from './children-cache.ts';
 import { randomOfTwo, type PickStrategy } from './load-balancing.ts';
 import { decodeInstance, type ServiceInstance } from './service-instance.ts';
 import type { ChangesOptions } from './support/follower.ts';
-import { waitFor, type WaitOptions } from './support/patience.ts';
+import { waitFor, type WaitOptions } from './support/wait.ts';
 
-/** How long an instance whose call failed is passed over, doubled for each failure in a row. */
-const PASS_OVER_MS_MIN = 1_000;
-const PASS_OVER_MS_MAX = 30_000;
+/** Time for which an instance is skipped after a failed call; doubles with each further failure. */
+const SKIP_MS_MIN = 1_000;
+const SKIP_MS_MAX = 30_000;
 
 interface Record {
-  callsUnderWay: number;
+  callsInFlight: number;
   failuresInRow: number;
-  passedOverUntilMs: number;
+  skippedUntilMs: number;
 }
 
 /** The instances of one service, kept up to date. */
 export class ServiceDirectory {
-  /** Resolves when the instances are known for the first time. */
+  /** Resolves when the instances have been read for the first time. */
   readonly ready: Promise<void>;
   readonly #client: Client;
   readonly #path: string;
@@ -37,12 +37,12 @@ export class ServiceDirectory {
     this.ready = this.#cache.ready;
   }
 
-  /** All of them, those that want no calls too. */
+  /** All instances, including disabled ones. */
   get instances(): readonly ServiceInstance[] {
     return toInstances(this.#cache.current ?? new Map());
   }
 
-  /** All of them now, and again at each change. */
+  /** Yields all instances now, and again at each change. */
   async *changes(
     options: ChangesOptions = NO_OPTIONS,
   ): AsyncGenerator<readonly ServiceInstance[], void> {
@@ -50,23 +50,23 @@ export class ServiceDirectory {
   }
 
   /**
-   * One that wants calls and whose calls have not failed lately; when all have failed lately, one
-   * of those. Undefined when there is none.
+   * Picks an enabled instance, preferring those without recent failures. Returns undefined if no
+   * instance is enabled.
    */
   pick(strategy: PickStrategy = this.#strategy): ServiceInstance | undefined {
-    const willing = this.instances.filter(({ enabled }) => enabled);
+    const enabled = this.instances.filter((instance) => instance.enabled);
     const nowMs = this.#client.runtime.nowMs();
-    const isWell = ({ id }: ServiceInstance): boolean =>
-      (this.#records.get(id)?.passedOverUntilMs ?? 0) <= nowMs;
-    const well = willing.filter(isWell);
-    const choice = well.length > 0 ? well : willing;
+    const isHealthy = ({ id }: ServiceInstance): boolean =>
+      (this.#records.get(id)?.skippedUntilMs ?? 0) <= nowMs;
+    const healthy = enabled.filter(isHealthy);
+    const choice = healthy.length > 0 ? healthy : enabled;
     if (choice.length === 0) return undefined;
-    return strategy.pick(choice, (id) => this.#records.get(id)?.callsUnderWay ?? 0);
+    return strategy.pick(choice, (id) => this.#records.get(id)?.callsInFlight ?? 0);
   }
 
   /**
-   * Calls one that was picked, and remembers how that went: an instance whose call rejects is
-   * passed over for a while. Rejects with `lost` when there is none.
+   * Picks an instance and runs `work` with it. If `work` rejects, the instance is skipped for a
+   * while. Rejects with `lost` if no instance is available.
    */
   async call<T>(
     work: (instance: ServiceInstance) => Promise<T>,
@@ -77,22 +77,22 @@ export class ServiceDirectory {
       throw new ClientError('lost', { message: `there is no instance of ${this.#name}` });
     }
     const record = this.#recordOf(instance.id);
-    record.callsUnderWay++;
+    record.callsInFlight++;
     try {
       const result = await work(instance);
       record.failuresInRow = 0;
-      record.passedOverUntilMs = 0;
+      record.skippedUntilMs = 0;
       return result;
     } catch (error) {
-      this.#passOver(record);
+      this.#skip(record);
       throw error;
     } finally {
-      record.callsUnderWay--;
+      record.callsInFlight--;
       this.#forgetGone();
     }
   }
 
-  /** Resolves when one can be picked. */
+  /** Waits until an instance is available, and picks one. */
   waitForInstance(options: WaitOptions = NO_OPTIONS): Promise<ServiceInstance> {
     const wait = async (signal: AbortSignal): Promise<ServiceInstance> => {
       for await (const _instances of this.changes({ signal })) {
@@ -102,11 +102,11 @@ export class ServiceDirectory {
       throw new ClientError('closed');
     };
     const findReason = async (): Promise<string> =>
-      `of ${this.instances.length} instances of ${this.#name} none wants calls`;
+      `none of the ${this.instances.length} instances of ${this.#name} is enabled`;
     return waitFor(this.#client, options, wait, { path: this.#path, findReason });
   }
 
-  /** Nothing is followed any more. */
+  /** Stops watching the service. */
   close(): void {
     this.#cache.close();
   }
@@ -114,23 +114,23 @@ export class ServiceDirectory {
   #recordOf(id: string): Record {
     const known = this.#records.get(id);
     if (known !== undefined) return known;
-    const record = { callsUnderWay: 0, failuresInRow: 0, passedOverUntilMs: 0 };
+    const record = { callsInFlight: 0, failuresInRow: 0, skippedUntilMs: 0 };
     this.#records.set(id, record);
     return record;
   }
 
-  #passOver(record: Record): void {
-    const passOverMs = Math.min(PASS_OVER_MS_MIN * 2 ** record.failuresInRow, PASS_OVER_MS_MAX);
+  #skip(record: Record): void {
+    const skipMs = Math.min(SKIP_MS_MIN * 2 ** record.failuresInRow, SKIP_MS_MAX);
     record.failuresInRow++;
-    record.passedOverUntilMs = this.#client.runtime.nowMs() + passOverMs;
+    record.skippedUntilMs = this.#client.runtime.nowMs() + skipMs;
   }
 
   #forgetGone(): void {
     const instances = this.instances;
     if (this.#records.size <= instances.length) return;
     const ids = new Set(instances.map(({ id }) => id));
-    for (const [id, { callsUnderWay }] of this.#records) {
-      if (!ids.has(id) && callsUnderWay === 0) this.#records.delete(id);
+    for (const [id, { callsInFlight }] of this.#records) {
+      if (!ids.has(id) && callsInFlight === 0) this.#records.delete(id);
     }
   }
 }

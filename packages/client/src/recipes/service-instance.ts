@@ -1,21 +1,21 @@
-/** One instance of a service, as its znode tells it. */
+/** One instance of a service, as stored in its znode. */
 export interface ServiceInstance {
-  /** The service. */
+  /** The name of the service. */
   readonly name: string;
-  /** The id of this instance among those of the service. */
+  /** The id of this instance, unique within the service. */
   readonly id: string;
   readonly address: string;
   readonly port: number | null;
   readonly sslPort: number | null;
-  /** Whatever else there is to say; JSON. */
+  /** Application-defined JSON data. */
   readonly payload: unknown;
-  /** ms since 1970. */
+  /** Registration time in ms since the Unix epoch. */
   readonly registrationTimeUTC: number;
-  /** False: it is there, but wants no calls. */
+  /** False if the instance is registered but should not receive calls. */
   readonly enabled: boolean;
 }
 
-/** In the JSON of Curator's service discovery. */
+/** Encodes an instance in the JSON format of Curator's service discovery. */
 export function encodeInstance(instance: ServiceInstance): string {
   const { name, id, address, port, sslPort, payload, registrationTimeUTC, enabled } = instance;
   return JSON.stringify({
@@ -32,7 +32,7 @@ export function encodeInstance(instance: ServiceInstance): string {
   });
 }
 
-/** undefined for what is none: one broken znode does not hide the others. */
+/** Returns undefined for malformed data, so that one bad znode does not hide the others. */
 export function decodeInstance(data: Buffer): ServiceInstance | undefined {
   let json: Partial<Record<keyof ServiceInstance, unknown>>;
   try {

@@ -2,21 +2,21 @@ import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import type { PersistentEphemeral } from './persistent-ephemeral.ts';
 import { encodeInstance, type ServiceInstance } from './service-instance.ts';
-import { waitFor, type WaitOptions } from './support/patience.ts';
-import { pause } from './support/persist.ts';
+import { waitFor, type WaitOptions } from './support/wait.ts';
+import { pause } from './support/retry.ts';
 
 const HEALTH_INTERVAL_MS_DEFAULT = 5_000;
 
-/** Whether an instance wants calls, asked again and again. */
+/** A periodic check that decides whether an instance should receive calls. */
 export interface HealthCheck {
-  /** False, a rejection or a time-out: it wants none. */
+  /** Returning false, rejecting or timing out disables the instance. */
   readonly check: (signal: AbortSignal) => boolean | Promise<boolean>;
-  /** Between two checks; a check has as long. Default: 5,000 ms. */
+  /** The interval between checks, and the timeout of each. Default: 5,000 ms. */
   readonly intervalMs?: number;
 }
 export const HEALTH_CHECK: KnownOptions<HealthCheck> = { check: true, intervalMs: 'positive' };
 
-/** An instance that is registered. */
+/** A registered service instance. */
 export class Registration {
   readonly #client: Client;
   readonly #node: PersistentEphemeral;
@@ -39,7 +39,7 @@ export class Registration {
     return this.#instance;
   }
 
-  /** `unhealthy`: nobody picks it, until it is healthy again. */
+  /** Sets the instance's health. An `unhealthy` instance is not picked. */
   async setHealth(
     health: 'healthy' | 'unhealthy',
     options: WaitOptions = NO_OPTIONS,
@@ -48,7 +48,7 @@ export class Registration {
     await this.#node.setData(encodeInstance(this.#instance), options);
   }
 
-  /** Resolves when it is not registered any more. */
+  /** Unregisters the instance. */
   close(options: WaitOptions = NO_OPTIONS): Promise<void> {
     this.#controller.abort();
     return this.#node.close(options);
@@ -66,7 +66,7 @@ export class Registration {
         check(ended),
       ).catch(() => false);
       if (isHealthy !== this.#instance.enabled && !signal.aborted) {
-        // Whoever closes the client ends this too.
+        // Ignore errors: closing the client also ends this loop.
         await this.setHealth(isHealthy ? 'healthy' : 'unhealthy').catch(() => undefined);
       }
       await pause(this.#client, signal, pauseMs);

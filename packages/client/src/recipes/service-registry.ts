@@ -1,25 +1,25 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
-import { checkNoOptions, checkOptions, type NoOptions } from '../given.ts';
+import { checkNoOptions, checkOptions, type NoOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { keepEphemeral } from './persistent-ephemeral.ts';
 import { ServiceDirectory } from './service-directory.ts';
 import { encodeInstance, type ServiceInstance } from './service-instance.ts';
 import { HEALTH_CHECK, Registration, type HealthCheck } from './service-registration.ts';
-import { waitFor, type WaitOptions } from './support/patience.ts';
-import { persist } from './support/persist.ts';
-import { emptyWhenGone } from './support/read-line.ts';
+import { waitFor, type WaitOptions } from './support/wait.ts';
+import { retry } from './support/retry.ts';
+import { emptyWhenGone } from './support/contenders.ts';
 
-/** What an instance says about itself. */
+/** The details of an instance to register. */
 export interface Registering {
   readonly address: string;
   readonly port?: number;
   readonly sslPort?: number;
-  /** Default: by chance. */
+  /** Default: a random UUID. */
   readonly id?: string;
-  /** JSON. */
+  /** Application-defined JSON data. */
   readonly payload?: unknown;
-  /** Looks again and again whether this instance wants calls. Default: it does. */
+  /** A periodic health check. Default: always healthy. */
   readonly health?: HealthCheck;
 }
 const REGISTERING: KnownOptions<Registering> = {
@@ -32,28 +32,30 @@ const REGISTERING: KnownOptions<Registering> = {
 };
 
 /**
- * Services, and where their instances are.
+ * Service registration and discovery.
  *
- * Guarantees: an instance is found from `register` on as long as its client is connected and some
- * time longer, at most its session timeout; it registers again by itself after a lost session. A
- * directory has one watch on the service and one on each instance; each copy of it is newer than the
- * one before.
+ * Guarantees: an instance is discoverable from `register` for as long as its client is connected,
+ * plus at most one session timeout. A directory uses one watch on the service and one on each
+ * instance, and each view is newer than the previous one.
  *
- * Suspended: instances stay; directories grow old, and go on answering. Lost: the instance goes, and
- * comes back with the next session. Shares its znodes with Curator's service discovery.
+ * While the client is suspended, instances stay registered and directories serve their last view.
+ * If the session is lost, the instance disappears and registers again automatically in the next
+ * session. Compatible with Curator's service discovery.
  */
 export class ServiceRegistry {
   readonly #client: Client;
   readonly #path: string;
 
-  /** @param path a znode that is made when it is missing; its children are the services */
+  /** @param path the registry's znode, created if missing; its children are the services */
   constructor(client: Client, path: string, options?: NoOptions) {
     checkNoOptions(options);
     this.#client = client;
     this.#path = path;
   }
 
-  /** Resolves when it can be found; closing the registration ends that. */
+  /**
+   * Registers an instance, and resolves once it is discoverable. Close the result to unregister.
+   */
   async register(
     name: string,
     registering: Registering,
@@ -76,7 +78,7 @@ export class ServiceRegistry {
     return new Registration(this.#client, node, instance, registering.health);
   }
 
-  /** The instances of a service; close the directory when it is not needed any more. */
+  /** Starts tracking the instances of a service. Close the directory when you are done. */
   async discover(name: string, options: WaitOptions = NO_OPTIONS): Promise<ServiceDirectory> {
     const directory = new ServiceDirectory(this.#client, joinPath(this.#path, name), name);
     try {
@@ -88,12 +90,12 @@ export class ServiceRegistry {
     }
   }
 
-  /** The services that have been registered ever. */
+  /** Lists the names of all services that have ever been registered. */
   services(options: WaitOptions = NO_OPTIONS): Promise<readonly string[]> {
     const read = async (): Promise<readonly string[]> =>
       (await this.#client.getChildren(this.#path).catch(emptyWhenGone)).children;
-    const look = (signal: AbortSignal): Promise<readonly string[]> =>
-      persist(this.#client, read, signal);
-    return waitFor(this.#client, options, look, { path: this.#path });
+    const check = (signal: AbortSignal): Promise<readonly string[]> =>
+      retry(this.#client, read, signal);
+    return waitFor(this.#client, options, check, { path: this.#path });
   }
 }

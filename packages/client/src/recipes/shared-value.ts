@@ -2,35 +2,35 @@ import { NO_OPTIONS } from '@bellwether/basics';
 import type { Stat } from '@bellwether/protocol';
 import type { Client } from '../client.ts';
 import { isClientError } from '../errors.ts';
-import { checkNoOptions, type NoOptions } from '../given.ts';
+import { checkNoOptions, type NoOptions } from '../arguments.ts';
 import type { DataAndStat } from '../operations/results.ts';
 import { NodeCache } from './node-cache.ts';
 import type { ChangesOptions } from './support/follower.ts';
-import { waitFor, waitForChange, type WaitOptions } from './support/patience.ts';
+import { waitFor, waitForChange, type WaitOptions } from './support/wait.ts';
 import { readOrNull, updateData } from './support/versioned.ts';
 
 /**
- * A value that many read and change, as bytes.
+ * A shared byte value with atomic updates.
  *
- * Guarantees: `update` and `compareAndSet` replace the very value that they saw. When the answer to
- * a write was lost and it cannot be told whether it happened, they reject with `indeterminate`: to
- * do it again may do it twice.
+ * Guarantees: `update` and `compareAndSet` replace exactly the value that they read. If the reply
+ * to a write is lost and its outcome cannot be determined, they reject with `indeterminate`;
+ * retrying may then apply the change twice.
  *
- * Suspended: operations wait. Lost: they are done in the new session. Shares its znode with
- * Curator's SharedValue.
+ * Operations wait while the client is suspended, and run in the new session if the session is lost.
+ * Compatible with Curator's SharedValue.
  */
 export class SharedValue {
   readonly #client: Client;
   readonly #path: string;
 
-  /** @param path a znode that is made by the first change */
+  /** @param path the value's znode, created by the first change */
   constructor(client: Client, path: string, options?: NoOptions) {
     checkNoOptions(options);
     this.#client = client;
     this.#path = path;
   }
 
-  /** The value and its version; null: there is none yet. */
+  /** Reads the value and its version, or null if it has not been set. */
   get(options: WaitOptions = NO_OPTIONS): Promise<DataAndStat | null> {
     const path = this.#path;
     return waitFor(this.#client, options, (signal) => readOrNull(this.#client, path, signal), {
@@ -38,15 +38,15 @@ export class SharedValue {
     });
   }
 
-  /** Replaces whatever there is. */
+  /** Sets the value unconditionally. */
   set(value: Uint8Array | string, options: WaitOptions = NO_OPTIONS): Promise<Stat> {
     return this.update(() => value, options);
   }
 
   /**
-   * Replaces the value by what follows from it; `change` may be called several times.
+   * Atomically replaces the value with the result of `change`, which may be called several times.
    *
-   * @param change gets undefined when there is no value yet
+   * @param change receives undefined if the value has not been set
    */
   update(
     change: (before: Buffer | undefined) => Uint8Array | string,
@@ -57,7 +57,7 @@ export class SharedValue {
     );
   }
 
-  /** Replaces the value of this version (`stat.version`); undefined when it is another by now. */
+  /** Sets the value if `stat.version` equals `version`; otherwise resolves with undefined. */
   async compareAndSet(
     version: number,
     value: Uint8Array | string,
@@ -73,7 +73,7 @@ export class SharedValue {
     }
   }
 
-  /** The value now, and each newer one; null while there is none. */
+  /** Yields the current value and each newer one; null while the value is not set. */
   async *changes(options: ChangesOptions = NO_OPTIONS): AsyncGenerator<DataAndStat | null, void> {
     const cache = new NodeCache(this.#client, this.#path);
     try {

@@ -1,44 +1,45 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { ClientError, isClientError } from '../errors.ts';
-import { checkOptions } from '../given.ts';
+import { checkOptions } from '../arguments.ts';
 import type { DataAndStat } from '../operations/results.ts';
 import { joinPath } from '../paths.ts';
 import type { WatchStream } from '../watches/watch-stream.ts';
 import { callSafely } from '../call-safely.ts';
 import { Alarm } from './support/alarm.ts';
-import { throwIfAborted } from './support/patience.ts';
-import { persist } from './support/persist.ts';
+import { throwIfAborted } from './support/wait.ts';
+import { retry } from './support/retry.ts';
 
-/** What happened to the copy of a tree. */
+/** A change to the cached tree. */
 export type TreeChange =
   | { readonly type: 'set'; readonly path: string; readonly node: DataAndStat }
   | { readonly type: 'deleted'; readonly path: string };
 
 /** The options of a tree cache. */
 export interface TreeCacheOptions {
-  /** Called for each change of the copy, from the first reading on. */
+  /** Called for each change to the cache, including those of the initial read. */
   readonly onChange?: (change: TreeChange) => void;
   /**
-   * Called once, when nothing is followed any more: undefined after `close` or when the client was
-   * closed, otherwise what the servers refused.
+   * Called once when the cache stops: with undefined if it or the client was closed, otherwise with
+   * the server's error.
    */
   readonly onEnd?: (error: Error | undefined) => void;
 }
 const OPTIONS: KnownOptions<TreeCacheOptions> = { onChange: true, onEnd: true };
 
-/** Reads under way at once. */
+/** Maximum concurrent reads. */
 const READS_MAX = 256;
 
 /**
- * A copy of a znode and everything below it, kept up to date by one recursive watch. Servers from
- * 3.6 on.
+ * A cache of a znode and all its descendants, kept up to date by one recursive watch. Requires
+ * ZooKeeper 3.6 or later.
  *
- * Guarantees: once `ready`, each znode's copy is one that it had, and never goes back. Changes of
- * different znodes may be seen in another order than they were made; changes that follow each other
- * quickly as one. What this client may not read is left out.
+ * Guarantees: once `ready`, each cached value is one that the znode really had, and never goes back
+ * in time. Changes to different znodes may be seen out of order, and changes in quick succession as
+ * one. Znodes that this client may not read are omitted.
  *
- * Suspended: the copy stays, and grows old. Reconnected, or a new session: all of it is read again.
+ * While the client is suspended, the cache may be stale. The whole tree is read again after a
+ * reconnect or in a new session.
  */
 export class TreeCache {
   /** Resolves when the whole tree has been read; rejects when the servers refuse it. */
@@ -50,7 +51,7 @@ export class TreeCache {
   readonly #controller = new AbortController();
   readonly #stream: WatchStream;
   readonly #alarm = new Alarm();
-  /** What was changed and has not been read since. */
+  /** Paths that have changed since they were last read. */
   readonly #changed = new Set<string>();
   #isAllStale = true;
 
@@ -66,22 +67,22 @@ export class TreeCache {
       onReady = resolve;
       onFailed = reject;
     });
-    // Whoever gave an `onEnd` sees the error too; nobody has to wait for `ready`.
+    // Awaiting `ready` is optional: `onEnd` receives the error too.
     this.ready.catch(() => undefined);
     void this.#run(onReady, onFailed);
   }
 
-  /** The copy of one znode. */
+  /** Returns the cached data and stat of one znode. */
   get(path: string): DataAndStat | undefined {
     return this.#nodes.get(path);
   }
 
-  /** All copies by path. */
+  /** All cached znodes, by path. */
   get nodes(): ReadonlyMap<string, DataAndStat> {
     return this.#nodes;
   }
 
-  /** Nothing is followed any more; the last copies stay. */
+  /** Stops updating the cache. Its contents remain readable. */
   close(): void {
     this.#controller.abort(new ClientError('closed', { path: this.#root }));
   }
@@ -93,7 +94,7 @@ export class TreeCache {
     if (onEnd !== undefined) callSafely(onEnd, error);
   }
 
-  /** Resolves when it is over, with the reason unless that was asked for. */
+  /** Resolves when the cache stops: with the error, or with undefined if it was closed. */
   async #follow(onReady: () => void): Promise<Error | undefined> {
     const { signal } = this.#controller;
     try {
@@ -116,7 +117,7 @@ export class TreeCache {
     }
   }
 
-  /** What was changed while it reads is read together, afterwards. */
+  /** Changes that arrive during a read are batched into the next one. */
   async #readChanges(onReady: () => void): Promise<void> {
     const { signal } = this.#controller;
     for (;;) {
@@ -142,7 +143,7 @@ export class TreeCache {
     await this.#readTree([...known], 'node');
   }
 
-  /** Returns the paths that were there. One level after the other, so much at once as may be. */
+  /** Reads breadth-first, in batches. Returns the paths that exist. */
   async #readTree(paths: readonly string[], depth: 'node' | 'below'): Promise<readonly string[]> {
     const found: string[] = [];
     const open = [...paths];
@@ -159,21 +160,21 @@ export class TreeCache {
     return found;
   }
 
-  /** Returns the names of the children that have to be read too; undefined when it is not there. */
+  /** Returns the children that must be read too, or undefined if the znode does not exist. */
   async #readNode(path: string, depth: 'node' | 'below'): Promise<readonly string[] | undefined> {
     const { signal } = this.#controller;
     const isNew = !this.#nodes.has(path);
     try {
       const read = (): Promise<DataAndStat> => this.#client.getData(path);
-      const node = await persist(this.#client, read, signal);
+      const node = await retry(this.#client, read, signal);
       throwIfAborted(signal);
       this.#set(path, node);
-      // What came with a gap may have children already, whose events were not seen.
+      // A newly seen znode may already have children whose events were lost in a gap.
       if (depth === 'node' && !isNew) return [];
       if (node.stat.numChildren === 0) return [];
       const list = (): Promise<readonly string[]> =>
         this.#client.getChildren(path).then(({ children }) => children);
-      return await persist(this.#client, list, signal);
+      return await retry(this.#client, list, signal);
     } catch (error) {
       const isLeftOut = isClientError(error, 'noAuth') && path !== this.#root;
       if (!isLeftOut && !isClientError(error, 'noNode')) throw error;
@@ -187,14 +188,14 @@ export class TreeCache {
     const { stat } = node;
     if (before?.mzxid === stat.mzxid && before.pzxid === stat.pzxid) return;
     this.#nodes.set(path, node);
-    this.#tell({ type: 'set', path, node });
+    this.#notify({ type: 'set', path, node });
   }
 
   #delete(path: string): void {
-    if (this.#nodes.delete(path)) this.#tell({ type: 'deleted', path });
+    if (this.#nodes.delete(path)) this.#notify({ type: 'deleted', path });
   }
 
-  #tell(change: TreeChange): void {
+  #notify(change: TreeChange): void {
     const { onChange } = this.#options;
     if (onChange !== undefined) callSafely(onChange, change);
   }

@@ -13,26 +13,25 @@ import {
 import { Output } from './output.ts';
 import { cleared } from './timer.ts';
 
-/** Which side has ended a connection; the network counts as the server. */
+/** The side that closed a connection. A network failure counts as the server. */
 export type ClosedBy = 'server' | 'client';
 
-/** What a connection tells its session. After `onClosed` comes nothing more. */
+/** Callbacks through which a connection reports to its session. None follows `onClosed`. */
 export interface ConnectionHandlers {
   onHandshake(response: HandshakeResponse): void;
-  /** The reader is at the reply's header, and is used again afterwards. */
+  /** The reader is positioned at the reply header, and is reused after the call. */
   onReply(reader: JuteReader): void;
-  /** Something is about to leave. */
+  /** Called just before bytes are written. */
   onSent(nowMs: number): void;
   onClosed(reason: Error, by: ClosedBy): void;
 }
 
-/** What it takes to dial. */
 export interface ConnectionOptions {
   readonly runtime: Runtime;
   readonly target: HostPort;
   readonly handshake: HandshakeRequest;
   readonly replyBytesMax: number;
-  /** How long the server has to take the connection and to answer the handshake. */
+  /** Time that the server has to accept the connection and answer the handshake. */
   readonly attemptMs: number;
 }
 
@@ -40,11 +39,11 @@ export interface ConnectionOptions {
 export class Connection {
   readonly target: HostPort;
   readonly output: Output;
-  /** When its server was dialled, took it, and was last heard. */
+  /** Times at which the server was dialled, accepted the connection, and last sent data. */
   dialledMs: number;
   connectedMs = 0;
   lastHeardMs: number;
-  /** When bytes last left. */
+  /** Time of the last write. */
   lastSentMs: number;
   readonly #runtime: Runtime;
   readonly #transport: Transport;
@@ -53,7 +52,7 @@ export class Connection {
   readonly #reader = new JuteReader();
   readonly #attemptMs: number;
   #attemptTimer: unknown;
-  #isGreeted = false;
+  #isEstablished = false;
   #isClosed = false;
 
   constructor(options: ConnectionOptions, handlers: ConnectionHandlers) {
@@ -79,19 +78,19 @@ export class Connection {
     });
   }
 
-  /** The server took the connection, and has not answered the handshake. */
+  /** True if the server accepted the connection but has not answered the handshake. */
   get isUnanswered(): boolean {
-    return this.connectedMs !== 0 && !this.#isGreeted;
+    return this.connectedMs !== 0 && !this.#isEstablished;
   }
 
-  /** Ends it; the handlers hear of it unless it had ended. */
+  /** Closes the connection and calls `onClosed`, unless it is already closed. */
   close(reason: Error, by: ClosedBy = 'client'): void {
     if (this.#isClosed) return;
     this.abandon();
     this.#handlers.onClosed(reason, by);
   }
 
-  /** Ends it, and the handlers hear nothing. */
+  /** Closes the connection without calling `onClosed`. */
   abandon(): void {
     this.#isClosed = true;
     this.#stopTimer();
@@ -100,7 +99,7 @@ export class Connection {
   }
 
   #onLookup(phase: 'begins' | 'ends'): void {
-    if (phase === 'begins') return this.#limit(LOOKUP_MS_MAX, 'no address was found');
+    if (phase === 'begins') return this.#limit(LOOKUP_MS_MAX, 'no DNS result');
     this.dialledMs = this.#runtime.nowMs();
     this.#limitAttempt();
   }
@@ -128,7 +127,7 @@ export class Connection {
 
   #receive(bytes: Uint8Array): void {
     this.lastHeardMs = this.#runtime.nowMs();
-    if (!this.#isGreeted && isTlsAlert(bytes)) return this.close(tlsIsWanted(), 'server');
+    if (!this.#isEstablished && isTlsAlert(bytes)) return this.close(tlsIsWanted(), 'server');
     try {
       this.#frames.push(bytes, this.#onFrame);
     } catch (error) {
@@ -139,8 +138,8 @@ export class Connection {
   readonly #onFrame = (bytes: Uint8Array, start: number, end: number): void => {
     if (this.#isClosed) return;
     const reader = this.#reader.reset(bytes, start, end);
-    if (this.#isGreeted) return this.#handlers.onReply(reader);
-    this.#isGreeted = true;
+    if (this.#isEstablished) return this.#handlers.onReply(reader);
+    this.#isEstablished = true;
     this.#stopTimer();
     this.#handlers.onHandshake(readHandshake(reader));
   };

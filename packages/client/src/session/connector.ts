@@ -1,15 +1,14 @@
-import { BACKOFF_MS_MAX } from '../limits.ts';
+import { BACKOFF_MS_MAX, BACKOFF_MS_MIN } from '../limits.ts';
 import type { HostPort } from '../connect-string.ts';
 import type { Runtime } from '../runtime.ts';
-import { Backoff } from './backoff.ts';
 import type { FailureKind, HostList } from './host-list.ts';
 import type { ServerNames } from './server-names.ts';
 import { cleared } from './timer.ts';
 
-/** A connection that served for less is no reason to try again without a pause. */
+/** If a connection lasted less than this, the client backs off before reconnecting. */
 const STABLE_MS = BACKOFF_MS_MAX / 2;
 
-/** Says when to dial, and whom: all servers one after the other, then a pause that grows. */
+/** Schedules connection attempts: tries each server in turn, then backs off. */
 export class Connector {
   readonly #runtime: Runtime;
   readonly #hosts: HostList;
@@ -41,17 +40,17 @@ export class Connector {
     this.#timer = cleared(this.#runtime, this.#timer);
   }
 
-  /** Whether there may be another server to go to. */
+  /** True if more than one server is known. */
   get hasChoice(): boolean {
     return this.#hosts.targets.length > 1;
   }
 
-  /** The servers to which a client of this one may move; one that has restarted may have a new address. */
+  /** Finds servers to move to. Refreshes DNS first: a restarted server may have a new address. */
   findOthers(current: HostPort, onFound: (others: readonly HostPort[]) => void): void {
     this.#names.refresh(() => onFound(this.#hosts.othersThan(current)));
   }
 
-  /** The connection that served was given up for one to `target`. Should that fail, all are tried. */
+  /** Dials `target` after the current connection was given up. If that fails, tries all servers. */
   moveTo(target: HostPort): void {
     this.#servingMs = undefined;
     this.#hosts.beginRound(target);
@@ -63,7 +62,7 @@ export class Connector {
     this.#hosts.onServing(target);
   }
 
-  /** The attempt failed, or the connection that served broke. */
+  /** Handles a failed attempt or the loss of an established connection. */
   onClosed(target: HostPort, kind: FailureKind): void {
     const servedMs = this.#servingMs === undefined ? 0 : this.#runtime.nowMs() - this.#servingMs;
     if (this.#servingMs === undefined) {
@@ -80,7 +79,7 @@ export class Connector {
     this.#timer = this.#runtime.setTimer(() => this.#beginRound(last), this.#backoff.next());
   }
 
-  /** With the servers that the names stand for now. */
+  /** Refreshes DNS and starts a round of attempts. */
   #beginRound(last?: HostPort): void {
     this.#timer = undefined;
     this.#names.refresh(() => {
@@ -92,5 +91,28 @@ export class Connector {
 
   #dialNext(): void {
     this.#dial(this.#hosts.next());
+  }
+}
+
+/**
+ * Exponential backoff with jitter, so that the clients of a failed server do not retry together.
+ */
+export class Backoff {
+  readonly #random: () => number;
+  #nextMs = BACKOFF_MS_MIN;
+
+  constructor(random: () => number) {
+    this.#random = random;
+  }
+
+  /** Returns between 50% and 100% of the current delay. */
+  next(): number {
+    const pauseMs = this.#nextMs;
+    this.#nextMs = Math.min(pauseMs * 2, BACKOFF_MS_MAX);
+    return pauseMs * (0.5 + this.#random() / 2);
+  }
+
+  reset(): void {
+    this.#nextMs = BACKOFF_MS_MIN;
   }
 }

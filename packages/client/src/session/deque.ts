@@ -1,6 +1,6 @@
 const COMPACT_AT = 1024;
 
-/** A queue whose elements leave at the front without moving the others. */
+/** A FIFO queue with amortized O(1) removal from the front. */
 export class Deque<T> {
   #items: (T | undefined)[] = [];
   #head = 0;
@@ -31,7 +31,7 @@ export class Deque<T> {
     this.#head = 0;
   }
 
-  /** All of them, in order; the queue is empty afterwards. */
+  /** Removes and returns all items, in order. */
   drain(): T[] {
     const items = this.#items.slice(this.#head) as T[];
     this.clear();

@@ -1,26 +1,26 @@
 /*
- * The client's side of the SASL mechanism DIGEST-MD5 (RFC 2831) as ZooKeeper's servers speak it:
- * quality of protection `auth`, algorithm md5-sess, one round. It keeps the password off the wire,
- * no more than that: use TLS where the network is not trusted.
+ * The client side of SASL DIGEST-MD5 (RFC 2831) as ZooKeeper implements it: quality of protection
+ * `auth`, algorithm md5-sess, one round. It only keeps the password off the wire; use TLS on
+ * untrusted networks.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { ClientError } from '../errors.ts';
 import type { SaslCredential } from '../options.ts';
 
-/** What ZooKeeper's servers call their service, whatever host they are on. */
+/** The service name of ZooKeeper servers, regardless of their host. */
 const DIGEST_URI = 'zookeeper/zk-sasl-md5';
 const FIRST_USE = '00000001';
 const COLON = Buffer.from(':');
 
-/** In which names travel; a server that does not speak of UTF-8 knows ISO 8859-1 only. */
+/** The wire encoding of names. A server that does not announce UTF-8 supports only ISO 8859-1. */
 type Charset = 'utf8' | 'latin1';
 
 /**
- * The answer to a server's challenge. Throws `authFailed` for a name or password that the server
- * has no characters for.
+ * Computes the response to a server's challenge. Throws `authFailed` if the name or password cannot
+ * be encoded in the server's charset.
  *
- * @param clientNonce for tests; otherwise by chance
- * @param digestUri for tests; otherwise ZooKeeper's
+ * @param clientNonce for tests; random by default
+ * @param digestUri for tests; ZooKeeper's by default
  */
 export function answerChallenge(
   challenge: Uint8Array,
@@ -52,14 +52,14 @@ export function answerChallenge(
 }
 
 /**
- * Each of the three is hashed in ISO 8859-1 where that can hold it, whatever it travels in (section
- * 2.1.2.1), so that `ü` has one hash for servers of both kinds.
+ * The user name, realm and password are each hashed as ISO 8859-1 if possible, regardless of the
+ * wire encoding (section 2.1.2.1), so that `ü` hashes the same for both kinds of server.
  */
 function hashed(name: string, charset: Charset): Buffer {
   const latin1 = Buffer.from(name, 'latin1');
   if (latin1.toString('latin1') === name) return latin1;
   if (charset === 'utf8') return Buffer.from(name, 'utf8');
-  const message = 'the server takes credentials in ISO 8859-1 only';
+  const message = 'the server only accepts ISO 8859-1 credentials';
   throw new ClientError('authFailed', { operation: 'sasl', message });
 }
 
@@ -84,7 +84,7 @@ function parseChallenge(bytes: Buffer): Challenge {
   return { fields: parseFields(bytes.toString('utf8')), charset: 'utf8' };
 }
 
-/** `name=value` and `name="value"`, with commas between. */
+/** Parses comma-separated `name=value` and `name="value"` pairs. */
 function parseFields(text: string): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
   for (const match of text.matchAll(/([a-z-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",\s]*))/g)) {

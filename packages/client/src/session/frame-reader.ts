@@ -3,10 +3,10 @@ import { ClientError } from '../errors.ts';
 const LENGTH_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
 
-/** Cuts a stream of bytes into frames: a length of 4 bytes, then so many bytes. */
+/** Splits a byte stream into frames, each with a 4-byte length prefix. */
 export class FrameReader {
   readonly #frameBytesMax: number;
-  /** The beginning of a frame whose rest has not come: [0, #filled) are there. */
+  /** An incomplete frame; bytes [0, #filled) have arrived. */
   #partial: Uint8Array = NO_BYTES;
   #filled = 0;
 
@@ -15,8 +15,8 @@ export class FrameReader {
   }
 
   /**
-   * Hands out each frame that is complete now, as a range of bytes that stay valid until `onFrame`
-   * returns. Throws `protocolViolation` for a length that cannot be.
+   * Calls `onFrame` for each complete frame; its bytes are valid only during the call. Throws
+   * `protocolViolation` for an invalid length.
    */
   push(chunk: Uint8Array, onFrame: (bytes: Uint8Array, start: number, end: number) => void): void {
     let at = this.#filled === 0 ? 0 : this.#complete(chunk, onFrame);
@@ -29,7 +29,7 @@ export class FrameReader {
     if (at < chunk.length) this.#keep(chunk, at);
   }
 
-  /** Fills up the partial frame; returns how much of the chunk that took. */
+  /** Continues the incomplete frame, and returns the number of bytes consumed from the chunk. */
   #complete(
     chunk: Uint8Array,
     onFrame: (bytes: Uint8Array, start: number, end: number) => void,
@@ -73,7 +73,7 @@ export class FrameReader {
     const length =
       (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
     if (length >= 0 && length <= this.#frameBytesMax) return length;
-    const message = `a reply of ${length} bytes, where ${this.#frameBytesMax} are allowed`;
+    const message = `a reply of ${length} bytes exceeds the limit of ${this.#frameBytesMax}`;
     throw new ClientError('protocolViolation', { message });
   }
 }

@@ -2,7 +2,7 @@ import { JuteWriter, type JuteReader } from '@bellwether/protocol';
 
 const NO_PASSWORD = new Uint8Array(16);
 
-/** What a session is known by. ZooKeeper's ids have 64 bits, so they are kept as they come. */
+/** A session's id and password. The 64-bit id is kept as two 32-bit halves. */
 export interface SessionKey {
   readonly idHigh: number;
   /** Unsigned. */
@@ -10,10 +10,10 @@ export interface SessionKey {
   readonly password: Uint8Array;
 }
 
-/** Asks for a new session. */
+/** The key that requests a new session. */
 export const NO_SESSION: SessionKey = { idHigh: 0, idLow: 0, password: NO_PASSWORD };
 
-/** The first frame of a connection, as ConnectRequest of the protocol has it. */
+/** The first frame of a connection: the protocol's ConnectRequest. */
 export interface HandshakeRequest {
   readonly lastZxidSeen: number;
   readonly timeoutMs: number;
@@ -21,16 +21,16 @@ export interface HandshakeRequest {
   readonly readOnly: boolean;
 }
 
-/** The server's answer. */
+/** The protocol's ConnectResponse. */
 export interface HandshakeResponse {
-  /** 0: the session is gone. */
+  /** 0 if the session has expired. */
   readonly timeoutMs: number;
   readonly key: SessionKey;
-  /** The server has no quorum and only answers reads. */
+  /** True if the server has no quorum and serves only reads. */
   readonly readOnly: boolean;
 }
 
-/** A frame, with the length before it. */
+/** Returns the frame, including its length prefix. */
 export function encodeHandshake(request: HandshakeRequest): Uint8Array {
   const writer = new JuteWriter(64);
   const start = writer.beginFrame();
@@ -45,7 +45,7 @@ export function encodeHandshake(request: HandshakeRequest): Uint8Array {
   return writer.copy();
 }
 
-/** Servers before 3.4 leave the last field out. */
+/** Servers before 3.4 omit the last field. */
 export function readHandshake(reader: JuteReader): HandshakeResponse {
   reader.readInt();
   const timeoutMs = reader.readInt();
@@ -60,16 +60,16 @@ const SERVER_ID_SHIFT = 24;
 const EPOCH_ZXID = 2 ** 32;
 
 /**
- * Whether a follower tells its leader only once in half a tick whom it has heard, as those of
- * ZooKeeper do: they number sessions with their own id in the first byte, and zxids with the epoch
- * of their leader in the upper half, which a server that is alone leaves empty. For Bellwether's
- * leader a write is a sign of life too.
+ * Detects a ZooKeeper ensemble, whose followers report client activity to the leader only every
+ * half tick. Such servers put their id in the first byte of session ids, and the leader's epoch in
+ * the upper half of zxids (a standalone server leaves that half zero). Bellwether's leader also
+ * counts a write as activity.
  */
 export function reportsInTicks({ idHigh }: SessionKey, zxid: number): boolean {
   return idHigh >>> SERVER_ID_SHIFT !== 0 && zxid >= EPOCH_ZXID;
 }
 
-/** As ZooKeeper's logs show it: `0x100006d6d5e0000`. */
+/** Formats a session id as ZooKeeper logs it: `0x100006d6d5e0000`. */
 export function formatSessionId({
   idHigh,
   idLow,

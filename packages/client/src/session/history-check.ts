@@ -1,24 +1,25 @@
 import { readReplyHeader, type JuteReader } from '@bellwether/protocol';
 import type { HostPort } from '../connect-string.ts';
-import { ATTEMPT_MS_MAX, HISTORY_DOUBT_MS } from '../limits.ts';
+import { ATTEMPT_MS_MAX, HISTORY_CHECK_MS } from '../limits.ts';
 import { closeSessionOperation, confirmOperation } from '../operations/catalogue.ts';
 import { Connection } from './connection.ts';
 import { NO_SESSION, type HandshakeResponse } from './handshake.ts';
 import type { HostList } from './host-list.ts';
 import { submitOwn } from './request.ts';
 import { RequestQueue } from './request-queue.ts';
-import { authenticate } from './sasl-exchange.ts';
+import { authenticate } from './sasl-login.ts';
 import type { SessionOptions } from './session-options.ts';
 
 /**
- * A server that has less than a client has seen closes its connection without a word. It may lag
- * behind, and then another one takes the client, or the same one a moment later. When none does, the
- * data of all may have been deleted, or restored from a backup: then they would refuse the client for
- * ever. Servers without a quorum close connections in the same way.
+ * Detects that the servers' data was deleted or restored from a backup.
  *
- * So what they do is no proof, and one is asked for: a new session has a quorum decide something.
- * Whatever anybody was ever told comes before that. When its zxid is lower than one that this client
- * has seen, the servers have another history.
+ * A server whose zxid is lower than the client's closes the connection without a reply. Usually it
+ * only lags, and it or another server soon accepts the client. But if the data was replaced, all
+ * servers would reject the client forever. Servers without a quorum close connections in the same
+ * way, so rejections prove nothing.
+ *
+ * The check therefore commits a no-op write in a temporary session. That write is ordered after
+ * everything any client has seen, so if its zxid is lower than ours, the history has diverged.
  */
 export class HistoryCheck {
   readonly #options: SessionOptions;
@@ -38,16 +39,16 @@ export class HistoryCheck {
     this.#onOtherHistory = onOtherHistory;
   }
 
-  /** A server has taken the session, or nobody needs to know any more. */
+  /** Resets the check, because a server accepted the session or the client closed. */
   stop(): void {
     this.#refused.clear();
     this.#failed.clear();
-    this.#endQuestion();
+    this.#endProbe();
   }
 
   /**
-   * @param how refused: it took the connection, and closed it without an answer
-   * @param seenZxid the newest that this client has seen
+   * @param how `refused` if the server accepted the connection and closed it without a reply
+   * @param seenZxid the highest zxid that this client has seen
    */
   onFailed(target: HostPort, how: 'refused' | 'unreachable', seenZxid: number): void {
     const nowMs = this.#options.runtime.nowMs();
@@ -60,14 +61,14 @@ export class HistoryCheck {
     this.#ask(target, seenZxid);
   }
 
-  /** All servers refuse, or some, and the others are gone for longer than a session lives. */
+  /** True if all servers refuse, or some do and the rest are unreachable for a session timeout. */
   #isDoubtful(nowMs: number): boolean {
     const { sessionTimeoutMs } = this.#options;
     const { targets } = this.#hosts;
     if (!targets.every((target) => this.#failed.has(target))) return false;
     const isByAll = targets.every((target) => this.#refused.has(target));
-    const patienceMs = isByAll ? HISTORY_DOUBT_MS : Math.max(sessionTimeoutMs, HISTORY_DOUBT_MS);
-    return nowMs - this.#sinceMs >= patienceMs && nowMs - this.#askedMs >= HISTORY_DOUBT_MS;
+    const limitMs = isByAll ? HISTORY_CHECK_MS : Math.max(sessionTimeoutMs, HISTORY_CHECK_MS);
+    return nowMs - this.#sinceMs >= limitMs && nowMs - this.#askedMs >= HISTORY_CHECK_MS;
   }
 
   #ask(target: HostPort, seenZxid: number): void {
@@ -79,14 +80,14 @@ export class HistoryCheck {
         onHandshake: (response) => void this.#judge(response, seenZxid),
         onReply: (reader) => this.#onReply(reader),
         onSent: () => undefined,
-        onClosed: () => this.#endQuestion(),
+        onClosed: () => this.#endProbe(),
       },
     );
   }
 
   async #judge({ timeoutMs }: HandshakeResponse, seenZxid: number): Promise<void> {
     const connection = this.#connection;
-    if (connection === undefined || timeoutMs <= 0) return this.#endQuestion();
+    if (connection === undefined || timeoutMs <= 0) return this.#endProbe();
     const queue = new RequestQueue(this.#options);
     this.#queue = queue;
     queue.onConnected(connection.output);
@@ -94,10 +95,10 @@ export class HistoryCheck {
     const { sasl } = this.#options;
     try {
       if (sasl !== undefined) await authenticate(queue, sasl, deadlineMs);
-      await decideSomething(queue, deadlineMs);
+      await commitNoOp(queue, deadlineMs);
     } catch {
-      // No quorum, or no proof of who asks: nothing is known.
-      return this.#endQuestion();
+      // Inconclusive: there is no quorum, or authentication failed.
+      return this.#endProbe();
     }
     if (connection !== this.#connection) return;
     const isOther = this.#zxid > 0 && this.#zxid < seenZxid;
@@ -111,7 +112,7 @@ export class HistoryCheck {
     this.#queue?.onReply(header, reader);
   }
 
-  #endQuestion(): void {
+  #endProbe(): void {
     this.#connection?.abandon();
     this.#connection = undefined;
     this.#queue?.failAll('connectionLoss');
@@ -119,10 +120,9 @@ export class HistoryCheck {
   }
 }
 
-/** Resolves when a quorum has, and has the session ended by the same write. */
-function decideSomething(queue: RequestQueue, deadlineMs: number): Promise<void> {
+/** Commits a no-op write, and closes the temporary session in the same batch. */
+function commitNoOp(queue: RequestQueue, deadlineMs: number): Promise<void> {
   const decided = submitOwn(queue, confirmOperation, null, deadlineMs);
-  // Nobody waits for the answer.
   submitOwn(queue, closeSessionOperation, null, deadlineMs).catch(() => undefined);
   return decided;
 }

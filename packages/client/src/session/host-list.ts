@@ -3,7 +3,7 @@ import { FAILURE_KEPT_MS } from '../limits.ts';
 import type { FoundServer, Runtime } from '../runtime.ts';
 import { shuffled } from '../shuffled.ts';
 
-/** Round trips up to this are all near. */
+/** Servers with a round-trip time up to this are considered equally near. */
 const NEAR_MS = 2;
 const MEASURE_WEIGHT = 0.3;
 
@@ -11,24 +11,24 @@ interface Known {
   readonly target: HostPort;
   /** The priority of its SRV record. */
   readonly priority: number;
-  /** Attempts that failed since the last one that succeeded. */
+  /** Consecutive failed attempts. */
   failures: number;
   failedMs: number;
-  /** Smoothed round trip; undefined before the first. */
+  /** Smoothed round-trip time; undefined until measured. */
   roundTripMs: number | undefined;
-  /** Whether the newest attempt failed for a reason that trying again does not change. */
-  isHopeless: boolean;
+  /** True if the last attempt failed permanently. */
+  isFatal: boolean;
 }
 
-const UNKNOWN = { failures: 0, failedMs: 0, roundTripMs: undefined, isHopeless: false };
+const UNKNOWN = { failures: 0, failedMs: 0, roundTripMs: undefined, isFatal: false };
 
-/** Whether trying again may help. */
-export type FailureKind = 'passing' | 'lasting';
+/** Says whether a retry may help. */
+export type FailureKind = 'transient' | 'permanent';
 
 /**
- * The servers, in the order in which they are tried: by chance, so that clients spread; but those
- * that failed lately after the others, and those that are several times further away, or slower to
- * answer, after the near ones.
+ * Orders the servers for connection attempts. The order is random, to spread clients, except that
+ * servers which failed recently come last, and servers with several times the round-trip time come
+ * after nearer ones.
  */
 export class HostList {
   #known: readonly Known[];
@@ -44,7 +44,7 @@ export class HostList {
     return this.#known.map(({ target }) => target);
   }
 
-  /** Between two rounds: these are the servers from now on. Those that stay keep what is known of them. */
+  /** Replaces the list between rounds. Servers that remain keep their statistics. */
   replace(servers: readonly FoundServer[]): void {
     const before = new Map(this.#known.map((known) => [keyOf(known.target), known]));
     const distinct = new Map(servers.map((server) => [keyOf(server.target), server]));
@@ -54,17 +54,17 @@ export class HostList {
     this.#round = [];
   }
 
-  /** Whether all have been tried since the round began. */
+  /** True if every server has been tried in this round. */
   get isRoundOver(): boolean {
     return this.#round.length === 0;
   }
 
-  /** Whether each of them has failed for a reason that trying again does not change. */
-  get areHopeless(): boolean {
-    return this.#known.every(({ isHopeless }) => isHopeless);
+  /** True if every server has failed permanently. */
+  get areAllFatal(): boolean {
+    return this.#known.every(({ isFatal }) => isFatal);
   }
 
-  /** Begins again with all of them; `last` is tried last. */
+  /** Starts a round with all servers; `last` is tried last. */
   beginRound(last?: HostPort): void {
     const rank = (known: Known): number =>
       (known.target === last ? 1_000 : 0) + this.#recentFailures(known);
@@ -73,13 +73,16 @@ export class HostList {
     );
   }
 
-  /** The next to try; begins a round where none is under way. */
+  /** Returns the next server to try, starting a round if necessary. */
   next(): HostPort {
     if (this.isRoundOver) this.beginRound();
     return this.#round.shift()!.target;
   }
 
-  /** Servers of no worse priority, and by chance alone: the one that failed lately has the fewest clients. */
+  /**
+   * Returns the other servers of equal or better priority, in random order. Recent failures are
+   * ignored, because a restarted server has the fewest clients.
+   */
   othersThan(current: HostPort): readonly HostPort[] {
     const worst = this.#find(current).priority;
     const others = this.#known.filter(
@@ -88,11 +91,11 @@ export class HostList {
     return shuffled(others, this.#runtime).map(({ target }) => target);
   }
 
-  /** It took the session. */
+  /** Records that the server accepted the session. */
   onServing(target: HostPort): void {
     const known = this.#find(target);
     known.failures = 0;
-    known.isHopeless = false;
+    known.isFatal = false;
     this.#round = [];
   }
 
@@ -105,17 +108,17 @@ export class HostList {
 
   onFailed(target: HostPort, kind: FailureKind): void {
     const known = this.#find(target);
-    known.isHopeless = kind === 'lasting';
+    known.isFatal = kind === 'permanent';
     known.failures = this.#recentFailures(known) + 1;
     known.failedMs = this.#runtime.nowMs();
   }
 
-  /** One that failed long ago is as good as any other. */
+  /** Old failures are forgotten. */
   #recentFailures({ failures, failedMs }: Known): number {
     return this.#runtime.nowMs() - failedMs > FAILURE_KEPT_MS ? 0 : Math.min(failures, 3);
   }
 
-  /** The server that a client stays with may have left the list meanwhile. */
+  /** The current server may have been removed from the list in the meantime. */
   #find(target: HostPort): Known {
     const found = this.#known.find((known) => known.target === target);
     return found ?? { target, priority: Infinity, ...UNKNOWN };
@@ -124,7 +127,7 @@ export class HostList {
 
 const keyOf = ({ host, port, address = '' }: HostPort): string => `${host} ${port} ${address}`;
 
-/** 0 for what is near or not measured; one more for each factor of four. */
+/** Returns 0 for a near or unmeasured server, plus one per factor of four in round-trip time. */
 function distance({ roundTripMs = 0 }: Known): number {
   return roundTripMs <= NEAR_MS ? 0 : Math.ceil(Math.log2(roundTripMs / NEAR_MS) / 2);
 }

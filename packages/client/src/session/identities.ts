@@ -5,11 +5,11 @@ import type { Output } from './output.ts';
 /** A client's credentials, in a scheme such as `digest`. */
 export interface AuthInfo {
   readonly scheme: string;
-  /** In scheme digest: `user:password`. */
+  /** For the `digest` scheme: `user:password`. */
   readonly auth: Uint8Array;
 }
 
-/** What else such a request holds. */
+/** Fixed overhead of an auth request. */
 const HEAD_BYTES = 20;
 
 interface Identity {
@@ -23,25 +23,25 @@ interface Identity {
 export class Identities {
   readonly #bytesMax: number;
   readonly #known: Identity[];
-  /** Presented on this connection, in the order in which it answers. */
+  /** Credentials sent on this connection and awaiting a reply, in order. */
   #unanswered: Identity[] = [];
 
-  /** @param bytesMax the longest request that servers take; throws `tooLarge` for more */
+  /** @param bytesMax the maximum request size; a larger credential throws `tooLarge` */
   constructor(infos: readonly AuthInfo[], bytesMax: number) {
     this.#bytesMax = bytesMax;
     for (const info of infos) this.#assertFits(info);
     this.#known = infos.map(identityOf);
   }
 
-  /** Resolves when servers have accepted all of them. */
+  /** Resolves when all credentials have been accepted. */
   async accepted(): Promise<void> {
     for (const { accepted } of this.#known) await accepted;
   }
 
   /**
-   * Resolves when a server has accepted it.
+   * Adds a credential, and resolves when a server has accepted it.
    *
-   * @param output undefined: on the next connection
+   * @param output the current connection, or undefined to wait for the next one
    */
   add(info: AuthInfo, output: Output | undefined): Promise<void> {
     this.#assertFits(info);
@@ -51,13 +51,15 @@ export class Identities {
     return identity.accepted;
   }
 
-  /** On a new connection, before watches and requests, which may need them. */
+  /** Sends all credentials on a new connection, before the watches and requests that need them. */
   presentAll(output: Output): void {
     this.#unanswered = [];
     for (const identity of this.#known) this.#present(identity, output);
   }
 
-  /** The server's answer to the oldest that is unanswered; returned when it is a refusal. */
+  /**
+   * Handles the reply for the oldest unanswered credential. Returns an error if it was rejected.
+   */
   onReply(error: number): ClientError | undefined {
     const identity = this.#unanswered.shift();
     if (error === ErrorCode.ok) {
@@ -69,17 +71,17 @@ export class Identities {
     return refusal;
   }
 
-  /** Nobody will be asked any more. */
+  /** Rejects all credentials that are still pending. */
   onClosed(reason: Error | undefined): void {
     const error = new ClientError('closed', { operation: 'addAuth', cause: reason });
     for (const identity of this.#known) identity.onRefused(error);
   }
 
-  /** It is presented on each connection, which would end each time. */
+  /** An oversized credential would be sent on every connection and break each one. */
   #assertFits({ scheme, auth }: AuthInfo): void {
     const bytes = auth.length + 3 * scheme.length + HEAD_BYTES;
     if (bytes <= this.#bytesMax) return;
-    const why = `it has ${auth.length} bytes, and servers take ${this.#bytesMax} in a request`;
+    const why = `the credential has ${auth.length} bytes; the limit is ${this.#bytesMax}`;
     throw new ClientError('tooLarge', { operation: 'addAuth', why });
   }
 
@@ -103,7 +105,7 @@ function identityOf(info: AuthInfo): Identity {
     onAccepted = resolve;
     onRefused = reject;
   });
-  // Most of the time nobody waits for it.
+  // Usually no caller awaits this promise.
   accepted.catch(() => undefined);
   return { info, accepted, onAccepted, onRefused };
 }

@@ -5,14 +5,14 @@ import type { Runtime } from '../runtime.ts';
 import type { Connection } from './connection.ts';
 import { cleared } from './timer.ts';
 
-/** A ping is sent after this part of the session's timeout without a request. */
+/** A ping is sent after this share of the session timeout without a request. */
 const PING_AFTER = 1 / 3;
-/** After this much silence a connection counts as dead; the rest is for finding another. */
+/** The connection is dead after this share without data; the rest is left for reconnecting. */
 const DEAD_AFTER = 2 / 3;
-/** Time to read what came while this process stood still. */
-const SECOND_LOOK_MS = 50;
+/** Time allowed for reading data that arrived while this process was stalled. */
+const RECHECK_MS = 50;
 
-/** Pings the server while nothing else is sent, and gives up a connection that says nothing. */
+/** Pings the server while the connection is idle, and closes an unresponsive connection. */
 export class KeepAlive {
   readonly #runtime: Runtime;
   readonly #onAnswered: (target: HostPort, sentMs: number) => void;
@@ -20,10 +20,10 @@ export class KeepAlive {
   #timeoutMs = 0;
   #timer: unknown;
   #dueMs = 0;
-  /** When the oldest ping was sent that is not answered; 0: none. */
+  /** Send time of the oldest unanswered ping, or 0. */
   #pingSentMs = 0;
 
-  /** @param onAnswered a ping that was sent then is answered now */
+  /** @param onAnswered called when the ping sent at `sentMs` is answered */
   constructor(runtime: Runtime, onAnswered: (target: HostPort, sentMs: number) => void) {
     this.#runtime = runtime;
     this.#onAnswered = onAnswered;
@@ -56,8 +56,8 @@ export class KeepAlive {
     const deadMs = this.#timeoutMs * DEAD_AFTER;
     if (silenceMs >= deadMs) {
       const hasStalled = nowMs - this.#dueMs > STALL_MS;
-      // The answer may be here, unread, since it was us who stood still.
-      if (hasStalled && silenceMs < this.#timeoutMs) return this.#schedule(SECOND_LOOK_MS);
+      // This process was stalled, so the reply may be waiting unread.
+      if (hasStalled && silenceMs < this.#timeoutMs) return this.#schedule(RECHECK_MS);
       return connection.close(new Error(`no answer for ${Math.round(silenceMs)} ms`));
     }
     const idleMs = nowMs - connection.lastSentMs;

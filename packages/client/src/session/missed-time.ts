@@ -2,34 +2,34 @@ import { MISSED_MS_MIN } from '../limits.ts';
 import type { Runtime } from '../runtime.ts';
 
 /**
- * Time that the monotonic clock leaves out. On Linux it stands still while a machine is suspended,
- * and everywhere while a virtual machine is paused; the servers' time goes on. The wall clock shows
- * it, once it is right again. It may also be set ahead by somebody: that looks the same, and counts
- * too, since nobody is hurt by one who thinks that more time has passed.
+ * Measures time that the monotonic clock misses. That clock stops while a Linux machine is
+ * suspended or a virtual machine is paused, but the servers' time keeps running. The wall clock
+ * reveals the gap once it is corrected. Setting the wall clock forward looks the same and is
+ * counted too, which is safe: overestimating elapsed time does no harm.
  */
 export class MissedTime {
   readonly #clocks: Pick<Runtime, 'nowMs' | 'wallMs'>;
-  /** By how much the wall clock is ahead of the monotonic one. */
+  /** The wall clock's offset from the monotonic clock. */
   #aheadMs: number;
   #totalMs = 0;
   #noticedMs = Number.NEGATIVE_INFINITY;
 
   constructor(clocks: Pick<Runtime, 'nowMs' | 'wallMs'>) {
     this.#clocks = clocks;
-    this.#aheadMs = this.#look();
+    this.#aheadMs = this.#check();
   }
 
-  /** When some was noticed last, on the monotonic clock. */
+  /** Monotonic time at which a gap was last detected. */
   get noticedMs(): number {
     return this.#noticedMs;
   }
 
-  /** Looks at the clocks; all that was missed since this object was made. */
+  /** Checks the clocks, and returns the total time missed since construction. */
   totalMs(): number {
-    const isSame = Math.abs(this.#look() - this.#aheadMs) < MISSED_MS_MIN;
+    const isSame = Math.abs(this.#check() - this.#aheadMs) < MISSED_MS_MIN;
     if (isSame) return this.#totalMs;
-    // This process may have stood still between its looks at the two clocks.
-    const aheadMs = this.#look();
+    // Measure again: the process may have stalled between reading the two clocks.
+    const aheadMs = this.#check();
     const jumpMs = aheadMs - this.#aheadMs;
     if (Math.abs(jumpMs) < MISSED_MS_MIN) return this.#totalMs;
     this.#aheadMs = aheadMs;
@@ -40,7 +40,7 @@ export class MissedTime {
     return this.#totalMs;
   }
 
-  #look(): number {
+  #check(): number {
     const nowMs = this.#clocks.nowMs();
     return this.#clocks.wallMs() - nowMs;
   }

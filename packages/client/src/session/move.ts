@@ -6,35 +6,34 @@ import type { WatchRegistry } from '../watches/registry.ts';
 import type { Connection } from './connection.ts';
 import type { Connector } from './connector.ts';
 import type { RequestQueue } from './request-queue.ts';
-import { askWord } from './ask-word.ts';
+import { askWord } from './four-letter-word.ts';
 import { cleared } from './timer.ts';
 
-/** In the answer of a server that has room for this client, and has a leader. */
+/** Matches the `srvr` reply of a server that has a leader and room for this client. */
 const SERVING = /^Mode: (leader|follower|observer)/m;
 
-/** What a move works with. */
 export interface MoveParts {
   readonly runtime: Runtime;
   readonly queue: RequestQueue;
   readonly watches: WatchRegistry;
   readonly connector: Connector;
-  /** Gives the connection up without a word to the program. */
+  /** Drops the connection without notifying the application. */
   readonly leave: () => void;
-  /** The new connection takes so long that the program has to know. */
+  /** Called if reconnecting takes so long that the application must be notified. */
   readonly onLate: (reason: Error) => void;
 }
 
 /**
- * Goes to another server when this one asks for it, so that the program does not notice. It finds one that
- * serves, holds new requests back until those in flight are answered, and connects there. If one of the first two
- * steps fails, it stays.
+ * Moves the session to another server at the current server's request, transparently to the
+ * application. It finds a serving server, holds back new requests until those in flight are
+ * answered, and then reconnects. If either of the first two steps fails, the session stays.
  */
 export class Move {
   readonly #parts: MoveParts;
   #phase: 'away' | 'toOffer' | 'staying' | 'probing' | 'draining' | 'switching' = 'away';
   #connection: Connection | undefined;
   #target: HostPort | undefined;
-  #wish: number = MoveWish.ifUnnoticed;
+  #request: number = MoveWish.ifUnnoticed;
   #stepMs = 0;
   #probe: Transport | undefined;
   #timer: unknown;
@@ -43,12 +42,12 @@ export class Move {
     this.#parts = parts;
   }
 
-  /** The session counts as connected, though its connection is still being made. */
+  /** True while the new connection is being established; the session still counts as connected. */
   get isSwitching(): boolean {
     return this.#phase === 'switching';
   }
 
-  /** The session is served over this connection. */
+  /** Called when a connection starts serving the session. */
   start(connection: Connection, timeoutMs: number): void {
     this.stop();
     this.#connection = connection;
@@ -62,16 +61,16 @@ export class Move {
     this.#connection = undefined;
   }
 
-  /** Behind every reply. */
+  /** Called after every reply. */
   onReply(xid: number): void {
     if (this.#phase === 'draining') this.#switchIfDrained();
     else if (this.#phase === 'toOffer' && xid !== SpecialXid.auth) this.#offer();
   }
 
-  /** @param wish a `MoveWish`; anything else is a server's answer to the offer, which it took for a ping */
-  onAsked(wish: number): void {
-    if (wish !== MoveWish.ifUnnoticed && wish !== MoveWish.now) return;
-    this.#wish = wish;
+  /** @param request a `MoveWish`; other values come from a server that took our offer for a ping */
+  onAsked(request: number): void {
+    if (request !== MoveWish.ifUnnoticed && request !== MoveWish.now) return;
+    this.#request = request;
     if (this.#phase !== 'staying' || this.#connection === undefined || !this.#mayGo()) return;
     this.#phase = 'probing';
     this.#limitStep(() => this.#stay());
@@ -80,15 +79,17 @@ export class Move {
     });
   }
 
-  /** Not before something was answered: a server that demands a login cuts whoever pings without one. */
+  /**
+   * Offer only after a first reply: a server that requires a login drops a client that pings first.
+   */
   #offer(): void {
     this.#phase = 'staying';
     this.#connection?.output.ping(MOVE_XID);
   }
 
-  /** Persistent watches would miss what happens between the two connections. */
+  /** Persistent watches would miss events between the two connections. */
   #mayGo(): boolean {
-    return this.#wish === MoveWish.now || !this.#parts.watches.hasLasting;
+    return this.#request === MoveWish.now || !this.#parts.watches.hasPersistent;
   }
 
   #probeFirst([target, ...rest]: readonly HostPort[]): void {
@@ -112,7 +113,7 @@ export class Move {
     this.#phase = 'switching';
     this.#limitStep(() => {
       this.stop();
-      onLate(new Error(`changing servers takes over ${this.#stepMs} ms`));
+      onLate(new Error(`changing servers took over ${this.#stepMs} ms`));
     });
     connector.moveTo(this.#target);
   }

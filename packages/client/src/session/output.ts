@@ -5,34 +5,34 @@ import type { Runtime, Transport } from '../runtime.ts';
 const BYTES_INITIAL = 16 * 1024;
 
 /**
- * Requests on their way into a connection. What is written in one turn of the event loop goes out
- * with one write; what is written while the connection takes that, with the next. Two buffers take
- * turns, so that nothing is copied.
+ * Batches outgoing requests. Everything written in one event loop turn is sent in one socket write,
+ * and whatever is written during that write goes into the next. Two buffers alternate to avoid
+ * copying.
  */
 export class Output {
   readonly #runtime: Runtime;
   readonly #transport: Transport;
   readonly #onFlush: () => void;
-  /** Whoever adds a frame to it calls `flushSoon` afterwards. */
+  /** Call `flushSoon` after adding a frame. */
   writer = new JuteWriter(BYTES_INITIAL);
   #other = new JuteWriter(BYTES_INITIAL);
   #isScheduled = false;
   #isWriting = false;
   #isClosed = false;
 
-  /** @param onFlush is called before each write */
+  /** @param onFlush called before each write */
   constructor(runtime: Runtime, transport: Transport, onFlush: () => void) {
     this.#runtime = runtime;
     this.#transport = transport;
     this.#onFlush = onFlush;
   }
 
-  /** Bytes that the connection has not been given yet. */
+  /** Bytes not yet passed to the transport. */
   get pendingBytes(): number {
     return this.writer.length;
   }
 
-  /** Forgets a frame that was begun at `start`, and the memory that a long one took. */
+  /** Discards the frame that begins at `start`, and releases the buffer if it has grown large. */
   takeBack(start: number): void {
     this.writer.truncate(start);
     const isLarge = start === 0 && this.writer.capacity > OUTGOING_BYTES_KEPT;

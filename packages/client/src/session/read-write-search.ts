@@ -1,12 +1,12 @@
 import { ATTEMPT_MS_MAX, READ_WRITE_SEARCH_MS_MAX, READ_WRITE_SEARCH_MS_MIN } from '../limits.ts';
 import type { Runtime, Transport } from '../runtime.ts';
-import { askWord } from './ask-word.ts';
+import { askWord } from './four-letter-word.ts';
 import type { HostList } from './host-list.ts';
 import { cleared } from './timer.ts';
 
 /**
- * While the client is with a read-only server: asks one server after the other, with the
- * four-letter word isro, whether it has a quorum.
+ * While the client is connected to a read-only server, polls the servers in turn with the
+ * four-letter word `isro` to find one that has a quorum.
  */
 export class ReadWriteSearch {
   readonly #runtime: Runtime;

@@ -12,20 +12,18 @@ import { cleared } from './timer.ts';
 
 const XID_MAX = 0x7fff_ffff;
 
-/** The options of a queue. */
 export interface RequestQueueOptions {
   readonly runtime: Runtime;
   readonly chroot: Chroot;
   readonly requestsMax: number;
   readonly requestBytesMax: number;
-  /** A quorum has executed a write that was sent then. */
+  /** Called when the write sent at `sentMs` has been committed by a quorum. */
   readonly onWriteAnswered?: (sentMs: number) => void;
 }
 
 /**
- * All requests of a session: those in flight, in the order in which they were sent, which is the
- * order of their replies, and those that wait for a connection. One timer watches over all
- * deadlines: it looks through them when the earliest is due.
+ * A session's pending requests: those in flight, whose replies arrive in send order, and those
+ * waiting for a connection. A single timer, set to the earliest deadline, handles all timeouts.
  */
 export class RequestQueue {
   readonly sizes: RequestSizes;
@@ -43,7 +41,7 @@ export class RequestQueue {
     this.sizes = new RequestSizes(options.requestBytesMax);
   }
 
-  /** Waiting and in flight. */
+  /** Number of waiting and in-flight requests. */
   get length(): number {
     return this.#inFlight.length + this.#waiting.length;
   }
@@ -52,7 +50,9 @@ export class RequestQueue {
     return this.#inFlight.length;
   }
 
-  /** Sends the request, or keeps it until there is a connection. A full queue refuses it. */
+  /**
+   * Sends the request, or queues it until there is a connection. Rejects it if the queue is full.
+   */
   submit(request: SessionRequest): void {
     if (this.length >= this.#options.requestsMax || this.#isOutputFull()) {
       return request.failWith('tooMany');
@@ -62,7 +62,7 @@ export class RequestQueue {
     else this.#send(request, this.#output);
   }
 
-  /** Sends what has waited. */
+  /** Sends the waiting requests. */
   onConnected(output: Output): void {
     this.#output = output;
     for (const request of this.#waiting.drain()) {
@@ -70,12 +70,12 @@ export class RequestQueue {
     }
   }
 
-  /** Requests wait until `onConnected`; those in flight are still answered. */
+  /** Holds back new requests until `onConnected`; those in flight are still answered. */
   pause(): void {
     this.#output = undefined;
   }
 
-  /** Requests in flight are lost: reads are sent again, and writes are indeterminate. */
+  /** Requeues in-flight reads, and fails in-flight writes as indeterminate. */
   onDisconnected(by: ClosedBy): void {
     this.#output = undefined;
     const waiting = this.#waiting.drain();
@@ -89,11 +89,11 @@ export class RequestQueue {
     for (const request of waiting) this.#waiting.push(request);
   }
 
-  /** The reader is behind the header. Throws for a reply that is not the next one's. */
+  /** The reader is positioned after the header. Throws if the reply is out of order. */
   onReply({ xid, error }: ReplyHeader, reader: JuteReader): void {
     const request = this.#inFlight.peek();
     if (request?.xid !== xid) {
-      const message = `reply ${xid} where ${request?.xid ?? 'none'} was to come`;
+      const message = `got reply ${xid}, expected ${request?.xid ?? 'none'}`;
       throw new ClientError('protocolViolation', { message });
     }
     this.#inFlight.shift();
@@ -104,14 +104,13 @@ export class RequestQueue {
     request.answer(error, reader, this.#options.chroot);
   }
 
-  /** Nothing is left afterwards. */
   failAll(code: ClientErrorCode, cause?: unknown): void {
     for (const request of this.#inFlight.drain()) request.failWith(code, cause);
     for (const request of this.#waiting.drain()) request.failWith(code, cause);
     this.#clearTimer();
   }
 
-  /** Whether a request that leaves a watch on this path is under way. */
+  /** Returns true if a pending request sets a watch on this path. */
   isWatching(path: string): boolean {
     for (const queue of [this.#inFlight, this.#waiting]) {
       for (const request of queue) if (request.watchedPath === path) return true;
@@ -124,7 +123,7 @@ export class RequestQueue {
     return this.sizes.onClosedByServer(longestBytes, this.#options.runtime.nowMs());
   }
 
-  /** Its length may be why the server closed the connection, and would be again. */
+  /** Handles a request whose size may have caused the disconnect, and would cause it again. */
   #onSuspect(request: SessionRequest): void {
     const isSure = this.sizes.isSure(this.#options.runtime.nowMs());
     if (request.isRead && !isSure) {
@@ -132,8 +131,8 @@ export class RequestQueue {
       return;
     }
     const why =
-      `the server disconnected after this request of ${request.bytes} bytes, the longest so far: ` +
-      'its jute.maxbuffer is probably less';
+      `the server disconnected after this request of ${request.bytes} bytes, the largest so far: ` +
+      'its jute.maxbuffer is probably lower';
     request.failWith('tooLarge', undefined, why);
   }
 
@@ -182,7 +181,7 @@ export class RequestQueue {
     if (nextMs < Number.POSITIVE_INFINITY) this.#setTimer(nextMs);
   };
 
-  /** Drops requests that wait; the others keep their places, since their replies still come. */
+  /** Drops settled waiting requests. In-flight ones stay, because their replies still arrive. */
   #dropSettled(): void {
     for (const request of this.#waiting.drain()) {
       if (!request.isSettled) this.#waiting.push(request);

@@ -6,52 +6,52 @@ import {
 } from '../limits.ts';
 
 const NONE = Number.POSITIVE_INFINITY;
-/** What else a frame of watches holds. */
+/** Fixed overhead of a request that restores watches. */
 const RESTORE_HEAD_BYTES = 64;
 
 /**
- * How long a request may be. A server that is sent a longer one than its `jute.maxbuffer` closes
- * the connection without a word, and everything else that was under way on it is lost too. So what
- * is longer than servers take by default is not sent. Where a server takes less, that shows by what
- * happens: it closes the connection behind a request that is longer than all that were answered.
+ * Tracks the maximum request size. A server that receives a request larger than its
+ * `jute.maxbuffer` silently closes the connection, which also fails all other in-flight requests.
+ * So requests above the configured limit are never sent. A lower server limit is inferred when the
+ * connection closes after a request larger than any that has been answered.
  */
 export class RequestSizes {
   readonly #bytesMax: number;
-  /** The longest that a server has answered. */
+  /** Size of the largest request that a server has answered. */
   #answeredBytes = 0;
-  /** The request length after which servers closed the connection lately, and how often. */
+  /** The request size that recently preceded disconnects, and the number of those disconnects. */
   #suspectBytes = NONE;
   #closings = 0;
   #closedMs = 0;
   #restoreBytesMax: number;
 
-  /** @param bytesMax of one request, without the length before it */
+  /** @param bytesMax maximum request size, excluding the length prefix */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
     this.#restoreBytesMax = Math.min(RESTORE_BYTES_MAX, bytesMax - RESTORE_HEAD_BYTES);
   }
 
-  /** The longest request that sets watches again. */
+  /** Maximum size of a request that restores watches. */
   get restoreBytesMax(): number {
     return this.#restoreBytesMax;
   }
 
-  /** Why a request is too long to be sent; undefined: it is not. */
+  /** Returns the reason why a request is too large to send, or undefined if it fits. */
   refusalOf(bytes: number, nowMs: number): string | undefined {
     if (bytes > this.#bytesMax) {
       return (
-        `the request has ${bytes} bytes, and ${this.#bytesMax} are allowed: store less, ` +
+        `the request has ${bytes} bytes; the limit is ${this.#bytesMax}: store less, ` +
         "or raise the servers' jute.maxbuffer and requestBytesMax"
       );
     }
     if (bytes < this.#suspectBytes || !this.isSure(nowMs)) return undefined;
     return (
       `the request has ${bytes} bytes, and the servers disconnected after one of ` +
-      `${this.#suspectBytes}: their jute.maxbuffer is less`
+      `${this.#suspectBytes}: their jute.maxbuffer is lower`
     );
   }
 
-  /** Whether it happened more than once. */
+  /** Returns true if large requests have recently caused more than one disconnect. */
   isSure(nowMs: number): boolean {
     return this.#closings > 1 && nowMs - this.#closedMs < REFUSAL_KEPT_MS;
   }
@@ -63,10 +63,10 @@ export class RequestSizes {
   }
 
   /**
-   * The server has closed the connection.
+   * Records a disconnect by the server.
    *
-   * @param longestBytes of the requests without an answer
-   * @returns from which length on a request is likely to be the reason; Infinity: none is
+   * @param longestBytes size of the largest unanswered request
+   * @returns the size from which a request is the likely cause, or Infinity if none is
    */
   onClosedByServer(longestBytes: number, nowMs: number): number {
     if (longestBytes < SUSPECT_BYTES_MIN || longestBytes <= this.#answeredBytes) return NONE;
@@ -77,7 +77,7 @@ export class RequestSizes {
     return longestBytes;
   }
 
-  /** The same, while watches were being set again: they are sent in smaller parts from now on. */
+  /** Records a disconnect while watches were being restored, and halves the restore size. */
   onRestoreLost(): void {
     this.#restoreBytesMax = Math.max(RESTORE_BYTES_MIN, this.#restoreBytesMax / 2);
   }

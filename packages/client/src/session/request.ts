@@ -3,7 +3,7 @@ import type { JuteReader, JuteWriter } from '@bellwether/protocol';
 import { ClientError, codeOf, type ClientErrorCode } from '../errors.ts';
 import type { Chroot } from '../paths.ts';
 
-/** A server that answers so does not say what became of a write. */
+/** Server errors that leave the outcome of a write unknown. */
 const UNDECIDED: ReadonlySet<ClientErrorCode> = new Set<ClientErrorCode>([
   'connectionLoss',
   'operationTimeout',
@@ -12,55 +12,55 @@ const UNDECIDED: ReadonlySet<ClientErrorCode> = new Set<ClientErrorCode>([
   'runtimeInconsistency',
 ]);
 
-/** No server's limit for requests is lower. */
+/** The lowest request size limit that a server can have. */
 const SERVER_LIMIT_BYTES_MIN = 1024;
 
-/** How one kind of request is written and its reply read. */
+/** Encodes one kind of request and decodes its reply. */
 export interface Operation<Query, Result> {
   readonly name: string;
   readonly opCode: number;
   /** A read can be sent again after its reply was lost; a write then has an unknown outcome. */
   readonly kind: 'read' | 'write';
   write(writer: JuteWriter, query: Query): void;
-  /** Throws ClientError for an answer that is a failure. */
+  /** Throws a ClientError if the reply reports a failure. */
   read(reader: JuteReader, chroot: Chroot): Result;
-  /** What an error of the server means as a result: exists takes noNode for an answer. */
+  /** Converts a server error to a result; for example, `exists` returns null for `noNode`. */
   readonly resultOfError?: (error: number) => Result | undefined;
 }
 
-/** Is told how the server answered, before the caller is, who may not be waiting any more. */
+/** Receives the server's result code before the caller, which may have stopped waiting. */
 export type OnAnswer = (error: number, caller: 'waits' | 'gone') => void;
 
-/** What a request is about. */
+/** An operation with its arguments. */
 export interface RequestSubject<Query, Result> {
   readonly operation: Operation<Query, Result>;
   readonly query: Query;
-  /** As the caller knows it, for errors. */
+  /** The client path, for error messages. */
   readonly path: string | undefined;
-  /** As the server knows it, of a request that leaves a watch. */
+  /** The server path, if the request sets a watch. */
   readonly watchedPath?: string | undefined;
   readonly onAnswer?: OnAnswer | undefined;
 }
 
-/** A request as its session sees it, whatever its types are. */
+/** The session's untyped view of a request. */
 export interface SessionRequest {
   readonly deadlineMs: number;
-  /** Its number on the connection it was sent on. */
+  /** The request's id on the connection that it was sent on. */
   xid: number;
-  /** When it was written; 0: never. */
+  /** Send time, or 0 if it has not been sent. */
   sentMs: number;
-  /** Its length as it was sent. */
+  /** Encoded size. */
   bytes: number;
   readonly isSettled: boolean;
-  /** Can be sent again. */
+  /** Reads can be sent again. */
   readonly isRead: boolean;
   readonly watchedPath: string | undefined;
-  /** Header and body, without the length before them. */
+  /** Writes the header and body, without the length prefix. */
   encode(writer: JuteWriter): void;
-  /** Reads the reply behind its header, and settles. Throws when the reply cannot be read. */
+  /** Decodes the reply body and settles the request. Throws if the reply is malformed. */
   answer(error: number, reader: JuteReader, chroot: Chroot): void;
   fail(error: Error): void;
-  /** Fails with an error of this client's own. A write that left has an unknown outcome. */
+  /** Fails with a client-side error. A write that has been sent is indeterminate. */
   failWith(code: ClientErrorCode, cause?: unknown, why?: string): void;
 }
 
@@ -150,7 +150,7 @@ export class Request<Query, Result> implements SessionRequest {
     const code = codeOf(error);
     const indeterminate = !this.isRead && UNDECIDED.has(code);
     const subject = { operation: operation.name, path };
-    // Bellwether answers so where ZooKeeper closes the connection; our writes are well formed.
+    // Our writes are well formed, so this is Bellwether rejecting an oversized request.
     if (code === 'marshallingError' && !this.isRead && this.bytes > SERVER_LIMIT_BYTES_MIN) {
       const why = `the request has ${this.bytes} bytes, more than the server's jute.maxbuffer`;
       return this.fail(new ClientError('tooLarge', { ...subject, number: error, why }));
@@ -164,7 +164,7 @@ export class Request<Query, Result> implements SessionRequest {
   }
 }
 
-/** A request that the client makes for itself: it has no path, and nobody can abort it. */
+/** Submits an internal request, which has no path and cannot be aborted. */
 export function submitOwn<Query, Result>(
   queue: { submit(request: SessionRequest): void },
   operation: Operation<Query, Result>,

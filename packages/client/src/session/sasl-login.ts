@@ -2,11 +2,14 @@ import { isClientError } from '../errors.ts';
 import type { SaslCredential } from '../options.ts';
 import type { Connection } from './connection.ts';
 import { RequestQueue, type RequestQueueOptions } from './request-queue.ts';
-import { authenticate } from './sasl-exchange.ts';
+import { saslOperation } from '../operations/catalogue.ts';
+import { EMPTY } from '../operations/results.ts';
+import { answerChallenge } from './digest-md5.ts';
+import { submitOwn } from './request.ts';
 
-/** The login by SASL with which a connection begins, ahead of the session's own requests. */
+/** The SASL login at the start of a connection, before the session's own requests. */
 export class SaslLogin {
-  /** Requests by which the client proves who it is, while it does. */
+  /** The queue for the login requests; undefined unless a login is in progress. */
   queue: RequestQueue | undefined;
   readonly #options: RequestQueueOptions;
   readonly #onRefused: (error: Error) => void;
@@ -16,7 +19,7 @@ export class SaslLogin {
     this.#onRefused = onRefused;
   }
 
-  /** Never rejects: a failure that is no refusal closes the connection. */
+  /** Never rejects. Any failure other than refused credentials closes the connection. */
   async run(
     connection: Connection,
     sasl: SaslCredential,
@@ -41,9 +44,22 @@ export class SaslLogin {
     }
   }
 
-  /** The connection is gone. */
+  /** Abandons the login when the connection closes. */
   stop(): void {
     this.queue?.failAll('connectionLoss');
     this.queue = undefined;
   }
+}
+
+/**
+ * Authenticates with SASL DIGEST-MD5. Must precede all other requests on a connection. Rejects with
+ * `authFailed` if the server refuses the credentials.
+ */
+export async function authenticate(
+  queue: RequestQueue,
+  credential: SaslCredential,
+  deadlineMs: number,
+): Promise<void> {
+  const challenge = await submitOwn(queue, saslOperation, EMPTY, deadlineMs);
+  await submitOwn(queue, saslOperation, answerChallenge(challenge, credential), deadlineMs);
 }

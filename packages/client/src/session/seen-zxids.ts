@@ -1,21 +1,21 @@
 import { SpecialXid, type ReplyHeader } from '@bellwether/protocol';
 
-/** How far a client has come in the servers' history, over all its sessions. */
+/** The client's position in the servers' history, across all its sessions. */
 export class SeenZxids {
-  /** Newest of all: a server that is behind it must not serve this client. */
+  /** The highest zxid seen. A server that is behind it must not serve this client. */
   newest = 0;
-  /** Up to it, all events of watches have come: told <= newest. */
-  told = 0;
-  /** Requests that set watches again without their answers; undefined: not sent yet. */
+  /** All watch events up to this zxid have arrived. Invariant: notified <= newest. */
+  notified = 0;
+  /** Number of unanswered requests that restore watches; undefined until they are sent. */
   #restoresPending: number | undefined;
 
-  /** The servers have another history, where these numbers mean something else. */
+  /** Resets the position after the servers' history has diverged. */
   forget(): void {
     this.newest = 0;
-    this.told = 0;
+    this.notified = 0;
   }
 
-  /** Whether watches are being set again, and some answers are to come. */
+  /** True while replies to the watch restoration are outstanding. */
   get isRestoring(): boolean {
     return (this.#restoresPending ?? 0) > 0;
   }
@@ -24,19 +24,19 @@ export class SeenZxids {
     this.#restoresPending = undefined;
   }
 
-  /** @param count of the requests that set watches again on this connection */
+  /** @param count number of requests that restore watches on this connection */
   onRestoring(count: number): void {
     this.#restoresPending = count;
   }
 
   onReply({ xid, zxid }: ReplyHeader): void {
     this.newest = Math.max(this.newest, zxid);
-    // Several events may have one zxid, and the connection break between them.
+    // Several events can share a zxid, and the connection can break between them.
     if (xid === SpecialXid.event || this.#restoresPending !== 0) return;
-    this.told = Math.max(this.told, zxid);
+    this.notified = Math.max(this.notified, zxid);
   }
 
-  /** Part of the watches is set again. True: all of them are. */
+  /** Handles one restore reply. Returns true once all watches are restored. */
   onRestored(header: ReplyHeader): boolean {
     if (this.#restoresPending !== undefined) this.#restoresPending--;
     this.onReply(header);

@@ -1,35 +1,35 @@
 import { isIP } from 'node:net';
 import { isServiceName } from '@bellwether/basics';
 import type { HostPort } from '../connect-string.ts';
-import { DISCOVERY_PATIENCE_MS } from '../limits.ts';
+import { DISCOVERY_WAIT_MS } from '../limits.ts';
 import type { FoundServer, Runtime } from '../runtime.ts';
 import { cleared } from './timer.ts';
 
-/** One server as it was written, and those that it stood for last. */
+/** A connect string entry and the servers that it last resolved to. */
 interface Name {
   readonly written: HostPort;
   found: readonly FoundServer[];
-  /** A name is asked for once at a time. */
+  /** True while a lookup is in progress; there is at most one per name. */
   isAsked: boolean;
 }
 
 export interface ServerNamesHandlers {
-  /** All that are known now. */
+  /** Receives all servers that are currently known. */
   onServers(servers: readonly FoundServer[]): void;
-  /** A name stands for no server, and never did. */
+  /** Called when the lookup fails for a name that has never resolved. */
   onUnknown(error: Error): void;
 }
 
 /**
- * Finds out which servers the names of a connect string stand for: SRV records, and names with several
- * addresses. What was found last holds while the name servers fail or are slow.
+ * Resolves the names in a connect string, including SRV names and names with several addresses. The
+ * last results stay in use while DNS is slow or failing.
  */
 export class ServerNames {
   readonly #runtime: Runtime;
   readonly #names: readonly Name[];
   readonly #handlers: ServerNamesHandlers;
   #onDone: (() => void) | undefined;
-  /** Runs while slow names are waited for. */
+  /** Limits the wait for slow lookups. */
   #timer: unknown;
 
   constructor(hosts: readonly HostPort[], runtime: Runtime, handlers: ServerNamesHandlers) {
@@ -41,7 +41,7 @@ export class ServerNames {
     });
   }
 
-  /** Asks for all names again. Calls back at once where there are only addresses. */
+  /** Resolves all names again. Calls back immediately if there are only IP addresses. */
   refresh(onDone: () => void): void {
     const runtime = this.#runtime;
     const names = this.#names.filter(({ written }) => isIP(written.host) === 0);
@@ -50,14 +50,14 @@ export class ServerNames {
     this.#onDone = onDone;
     this.#timer = runtime.setTimer(() => {
       this.#timer = undefined;
-      this.#look();
-    }, DISCOVERY_PATIENCE_MS);
+      this.#check();
+    }, DISCOVERY_WAIT_MS);
     for (const name of names) {
       if (!name.isAsked) void this.#await(name, runtime.discover(name.written));
     }
   }
 
-  /** Nobody is called back any more. */
+  /** Cancels the pending callback. */
   stop(): void {
     this.#timer = cleared(this.#runtime, this.#timer);
     this.#onDone = undefined;
@@ -72,15 +72,15 @@ export class ServerNames {
       if (isMissed) this.#handlers.onUnknown(error as Error);
     }
     name.isAsked = false;
-    this.#look();
+    this.#check();
   }
 
-  #look(): void {
+  #check(): void {
     const onDone = this.#onDone;
     if (onDone === undefined) return;
     const servers = this.#names.flatMap(({ found }) => found);
-    const isPatient = this.#timer !== undefined || servers.length === 0;
-    if (isPatient && this.#names.some(({ isAsked }) => isAsked)) return;
+    const mayWait = this.#timer !== undefined || servers.length === 0;
+    if (mayWait && this.#names.some(({ isAsked }) => isAsked)) return;
     this.stop();
     this.#handlers.onServers(servers);
     onDone();

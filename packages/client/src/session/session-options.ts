@@ -6,7 +6,6 @@ import type { Runtime } from '../runtime.ts';
 import type { AuthInfo } from './identities.ts';
 import type { ConnectionState } from './session.ts';
 
-/** The options of a session. */
 export interface SessionOptions {
   readonly runtime: Runtime;
   readonly hosts: readonly HostPort[];
@@ -21,11 +20,11 @@ export interface SessionOptions {
   readonly replyBytesMax: number;
 }
 
-/** What a session tells its client. */
+/** Callbacks through which a session reports to its client. */
 export interface SessionHandlers {
   onState(state: ConnectionState, reason: Error | undefined): void;
-  /** Something went wrong that the session gets over by itself. */
+  /** Reports an error that the session recovers from automatically. */
   onProblem(error: Error): void;
-  /** No server will take this client as things are; it goes on trying. */
-  onHopeless(error: ClientError): void;
+  /** Reports that every server has failed permanently. The session keeps trying. */
+  onFatal(error: ClientError): void;
 }

@@ -14,12 +14,13 @@ import { ClientError } from '../errors.ts';
 import { ATTEMPT_MS_MAX, ATTEMPT_MS_MIN } from '../limits.ts';
 import type { WatchRegistry } from '../watches/registry.ts';
 import { writeRestore } from '../watches/restore.ts';
-import { Connection, type ClosedBy } from './connection.ts';
+import { type ClosedBy, Connection } from './connection.ts';
 import { Connector } from './connector.ts';
 import {
+  formatSessionId,
+  type HandshakeResponse,
   NO_SESSION,
   reportsInTicks,
-  type HandshakeResponse,
   type SessionKey,
 } from './handshake.ts';
 import { HistoryCheck } from './history-check.ts';
@@ -29,7 +30,6 @@ import { KeepAlive } from './keep-alive.ts';
 import { ReadWriteSearch } from './read-write-search.ts';
 import { MissedTime } from './missed-time.ts';
 import { Move } from './move.ts';
-import { connectionLost, otherHistory, sessionExpired } from './reasons.ts';
 import { RequestQueue } from './request-queue.ts';
 import type { SessionRequest } from './request.ts';
 import { SaslLogin } from './sasl-login.ts';
@@ -37,25 +37,30 @@ import { SeenZxids } from './seen-zxids.ts';
 import { ServerNames } from './server-names.ts';
 import type { SessionHandlers, SessionOptions } from './session-options.ts';
 import { SessionSafety } from './session-safety.ts';
-import { Vigil } from './vigil.ts';
+import { SessionConfirmer } from './confirmer.ts';
 
 /**
- * connecting: there has been no session yet. connected: fine. readOnly: with a server that has no
- * quorum and answers reads only. suspended: no connection; the session may live. lost: the session
- * is gone, a new one is being asked for. closed: by the caller, or because a proof was refused.
+ * The state of a client's connection.
+ *
+ * - `connecting`: there has been no session yet.
+ * - `connected`: the session is active.
+ * - `readOnly`: connected to a server without a quorum, which serves only reads.
+ * - `suspended`: disconnected; the session may still be alive.
+ * - `lost`: the session has ended, and the client is requesting a new one.
+ * - `closed`: closed by the application, or because authentication failed.
  */
 export type ConnectionState =
   'connecting' | 'connected' | 'readOnly' | 'suspended' | 'lost' | 'closed';
 
-/** One session after the other, each over one connection after the other. */
+/** Maintains a session across reconnects, and replaces it when it expires. */
 export class Session {
   state: ConnectionState = 'connecting';
   key: SessionKey = NO_SESSION;
   timeoutMs = 0;
-  /** Why it was closed, when that was not asked for. */
+  /** The error that closed the session; undefined if the application closed it. */
   closeReason: Error | undefined;
   readonly queue: RequestQueue;
-  readonly vigil: Vigil;
+  readonly confirmer: SessionConfirmer;
   readonly #options: SessionOptions;
   readonly #handlers: SessionHandlers;
   readonly #watches: WatchRegistry;
@@ -68,7 +73,7 @@ export class Session {
   readonly #login: SaslLogin;
   readonly #move: Move;
   readonly #safety: SessionSafety;
-  /** Kept for the next session: nobody reads there what is older than what was read in this one. */
+  /** Kept across sessions, so that reads never go back in time. */
   readonly #zxids = new SeenZxids();
   #connection: Connection | undefined;
 
@@ -84,7 +89,7 @@ export class Session {
     );
     const onWriteAnswered = (sentMs: number): void => this.#safety.onWriteAnswered(sentMs);
     this.queue = new RequestQueue({ ...options, onWriteAnswered });
-    this.vigil = new Vigil(runtime, this);
+    this.confirmer = new SessionConfirmer(runtime, this);
     this.#keepAlive = new KeepAlive(runtime, (target, sentMs) => this.#onPong(target, sentMs));
     this.#hosts = new HostList(hosts, runtime);
     const names = new ServerNames(hosts, runtime, {
@@ -112,14 +117,14 @@ export class Session {
     this.#connector.start();
   }
 
-  /** The server that is connected to now. */
+  /** The currently connected server. */
   get server(): HostPort | undefined {
     return this.state === 'connected' || this.state === 'readOnly'
       ? this.#connection?.target
       : undefined;
   }
 
-  /** Until then no server has expired the session, whatever happens. Monotonic ms. */
+  /** Monotonic time before which no server can have expired the session. */
   get safeUntilMs(): number {
     return this.state === 'closed' ? 0 : this.#safety.untilMs;
   }
@@ -130,17 +135,17 @@ export class Session {
     else if (!request.isSettled) this.queue.submit(request);
   }
 
-  /** Goes on with another server, where there is one. */
+  /** Drops the connection and continues with another server, if there is one. */
   leaveServer(reason: Error): void {
     this.#connection?.close(reason);
   }
 
-  /** Resolves when a server has accepted all that the client was given to prove itself with. */
+  /** Resolves when a server has accepted all of the client's credentials. */
   proved(): Promise<void> {
     return this.#identities.accepted();
   }
 
-  /** On this connection and each later one; resolves when a server has accepted it. */
+  /** Adds a credential to this and all later connections. Resolves when a server accepts it. */
   addAuth(info: AuthInfo): Promise<void> {
     if (this.state === 'closed') {
       const about = { operation: 'addAuth', cause: this.closeReason };
@@ -151,8 +156,8 @@ export class Session {
   }
 
   /**
-   * Ends everything, and fails what is left with `closed`, whose `cause` is the reason. The server is not
-   * told.
+   * Shuts down without notifying the server. Pending requests fail with `closed`, with `reason` as
+   * the `cause`.
    */
   finish(reason?: Error): void {
     if (this.state === 'closed') return;
@@ -160,7 +165,7 @@ export class Session {
     this.#forgetConnection();
     this.#connector.stop();
     this.#history.stop();
-    this.vigil.stop();
+    this.confirmer.stop();
     this.#setState('closed', reason);
     this.queue.failAll('closed', reason);
     this.#identities.onClosed(reason);
@@ -200,7 +205,7 @@ export class Session {
     this.#history.stop();
     this.#hosts.onRoundTrip(target, connectedMs - dialledMs);
     this.timeoutMs = response.timeoutMs;
-    // A read-only server makes up a session, which no other server knows.
+    // A read-only server invents a session that no other server knows.
     if (!response.readOnly) {
       const isNew = this.key === NO_SESSION;
       this.#safety.onOpened(connectedMs, response.timeoutMs, isNew ? 'new' : 'resumed');
@@ -213,20 +218,20 @@ export class Session {
     else void this.#login.run(connection, sasl, response.timeoutMs, open);
   }
 
-  /** Identities come first, since watches and requests may need them; then watches, then requests. */
+  /** Sends the credentials first, since the rest may need them; then watches, then requests. */
   #open(connection: Connection, { readOnly }: HandshakeResponse): void {
     const { output } = connection;
     this.#identities.presentAll(output);
     const { restoreBytesMax } = this.queue.sizes;
-    const { told } = this.#zxids;
-    this.#zxids.onRestoring(writeRestore(output.writer, this.#watches, told, restoreBytesMax));
+    const { notified } = this.#zxids;
+    this.#zxids.onRestoring(writeRestore(output.writer, this.#watches, notified, restoreBytesMax));
     output.flushSoon();
     this.queue.onConnected(output);
     if (readOnly) this.#search.start();
     this.#move.start(connection, this.timeoutMs);
-    // After a move it has been connected all along.
+    // During a move the state has stayed `connected`.
     if (readOnly || this.state !== 'connected') this.#setState(readOnly ? 'readOnly' : 'connected');
-    this.vigil.onConnected();
+    this.confirmer.onConnected();
   }
 
   #onReply(connection: Connection, reader: JuteReader): void {
@@ -269,7 +274,7 @@ export class Session {
     this.#lose(sessionExpired(this.key, this.timeoutMs));
   }
 
-  /** What this client has seen does not count any more. */
+  /** Starts over, because the zxids that this client has seen are no longer valid. */
   #onOtherHistory(): void {
     this.#zxids.forget();
     const reason = otherHistory();
@@ -285,7 +290,7 @@ export class Session {
     this.#forgetConnection();
     this.key = NO_SESSION;
     this.#safety.onLost();
-    // First, so that what listeners ask for waits for the next session.
+    // Fail the queue first, so that requests made by listeners wait for the next session.
     this.queue.failAll('sessionExpired', reason);
     this.#setState('lost', reason);
     this.#watches.onSessionLost();
@@ -307,8 +312,8 @@ export class Session {
     if (!wasServing) {
       this.#history.onFailed(target, isRefusal ? 'refused' : 'unreachable', this.#zxids.newest);
     }
-    this.#connector.onClosed(target, problem.tlsFailure === undefined ? 'passing' : 'lasting');
-    if (this.#hosts.areHopeless) this.#handlers.onHopeless(problem);
+    this.#connector.onClosed(target, problem.tlsFailure === undefined ? 'transient' : 'permanent');
+    if (this.#hosts.areAllFatal) this.#handlers.onFatal(problem);
   }
 
   #forgetConnection(): void {
@@ -325,7 +330,7 @@ export class Session {
     this.#hosts.onRoundTrip(target, this.#options.runtime.nowMs() - sentMs);
   }
 
-  /** As a function: the compiler does not know that listeners change the state. */
+  /** A method, because TypeScript does not know that listeners can change the state. */
   #isClosed(): boolean {
     return this.state === 'closed';
   }
@@ -334,4 +339,34 @@ export class Session {
     this.state = state;
     this.#handlers.onState(state, reason);
   }
+}
+
+/** Describes a closed connection, for logs. */
+export function connectionLost(
+  { target }: Connection,
+  cause: Error,
+  isRefusal: boolean,
+): ClientError {
+  const why = isRefusal
+    ? ' without an answer: it has no quorum, too many clients, or outdated data'
+    : '';
+  const at = target.address === undefined ? '' : ` at ${target.address}`;
+  const message = `${target.host}:${target.port}${at}: ${cause.message}${why}`;
+  const tlsFailure = cause instanceof TlsError ? cause.failure : undefined;
+  return new ClientError('connectionLoss', { message, cause, tlsFailure });
+}
+
+/** The error for a session that the servers do not know. */
+export function sessionExpired(key: SessionKey, timeoutMs: number): ClientError {
+  const message =
+    `session ${formatSessionId(key)} expired after ${timeoutMs} ms, or the ` +
+    "servers' data was deleted; starting a new session";
+  return new ClientError('sessionExpired', { message });
+}
+
+/** The error for a diverged history. See `HistoryCheck`. */
+export function otherHistory(): ClientError {
+  const message =
+    "the servers' data is older than this client has seen (deleted or restored); starting a new session";
+  return new ClientError('sessionExpired', { message });
 }

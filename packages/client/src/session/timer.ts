@@ -1,6 +1,6 @@
 import type { Runtime } from '../runtime.ts';
 
-/** Clears a timer that may never have been set. @returns what its field holds from now on */
+/** Clears a timer, if set. Returns undefined, to be assigned to the timer's field. */
 export function cleared(runtime: Runtime, timer: unknown): undefined {
   if (timer !== undefined) runtime.clearTimer(timer);
 }

@@ -1,6 +1,6 @@
 /**
- * What recipes are tested with, in processes and in the simulator: clients that play every recipe,
- * and a judge who decides whether what they did was right. Not part of what the client promises.
+ * Test support for recipes, in real processes and in the simulator: clients that exercise every
+ * recipe, and a judge that checks their behaviour. Not part of the public API.
  */
 export { LocalJudge, type Judge } from './judge.ts';
 export { findLeftovers, judgeTheEnd } from './leftovers.ts';

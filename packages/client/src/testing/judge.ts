@@ -1,7 +1,7 @@
 import { Ledger, type Outcome } from './ledger.ts';
 import { Referee, type Claim, type Rule } from './referee.ts';
 
-/** The resources that recipes protect in a soak. */
+/** The resources that recipes protect in a soak test. */
 export const RULES = {
   lock: { most: 1 },
   lockOfCurator: { most: 1 },
@@ -11,17 +11,17 @@ export const RULES = {
 } as const satisfies Readonly<Record<string, Rule>>;
 export type Resource = keyof typeof RULES;
 
-/** What roles tell of what they do; from another process, so that each takes its time. */
+/** Receives the roles' reports. Asynchronous, because it may run in another process. */
 export interface Judge {
-  look(): Promise<number>;
+  now(): Promise<number>;
   claim(claim: Claim): Promise<'accepted' | 'refused'>;
   leave(resource: string, token: number): Promise<void>;
   count(counter: string, outcome: Outcome): Promise<void>;
   put(item: string, outcome: Outcome): Promise<void>;
   complete(item: string, outcome: Outcome): Promise<void>;
-  /** A barrier is there for certain from `raised` on until `lifting`. */
+  /** The barrier is certain to be raised between `raised` and `lifting`. */
   barrier(what: 'raised' | 'lifting'): Promise<void>;
-  /** Somebody who looked then has passed now. */
+  /** Reports that a client which began waiting at `lookedAt` has passed the barrier. */
   passed(lookedAt: number): Promise<void>;
 }
 
@@ -31,8 +31,8 @@ export class LocalJudge implements Judge {
   readonly ledger = new Ledger();
   #raisedAt: number | undefined;
 
-  look(): Promise<number> {
-    return Promise.resolve(this.referee.look());
+  now(): Promise<number> {
+    return Promise.resolve(this.referee.now());
   }
 
   claim(claim: Claim): Promise<'accepted' | 'refused'> {
@@ -62,7 +62,7 @@ export class LocalJudge implements Judge {
 
   passed(lookedAt: number): Promise<void> {
     if (this.#raisedAt !== undefined && lookedAt >= this.#raisedAt) {
-      this.referee.violations.push('barrier: somebody passed while it was raised');
+      this.referee.violations.push('barrier: a client passed while it was raised');
     }
     return Promise.resolve();
   }

@@ -1,7 +1,7 @@
-/** What became of something, as far as whoever did it knows. */
+/** The outcome of an operation, as far as its client knows. */
 export type Outcome = 'done' | 'unknown';
 
-/** Counts what was counted and queued, to be held against what the servers have at the end. */
+/** Records counter and queue operations, for comparison with the servers' final state. */
 export class Ledger {
   readonly #counts = new Map<string, Record<Outcome, number>>();
   readonly #put = new Map<string, Outcome>();
@@ -23,14 +23,14 @@ export class Ledger {
     else this.#completed.set(item, (this.#completed.get(item) ?? 0) + 1);
   }
 
-  /** What is wrong with the number at the end; undefined: nothing. */
+  /** Checks a counter's final value. Returns a description of the problem, if any. */
   judgeCount(counter: string, value: number): string | undefined {
     const { done, unknown } = this.#counts.get(counter) ?? { done: 0, unknown: 0 };
     if (value >= done && value <= done + unknown) return undefined;
     return `${counter} is ${value}, after ${done} additions and ${unknown} that are unknown`;
   }
 
-  /** What is wrong with the items, when the queue has been emptied. */
+  /** Checks the items after the queue has been drained, and returns the problems. */
   judgeItems(): readonly string[] {
     const wrong: string[] = [];
     for (const [item, times] of this.#completed) {

@@ -3,7 +3,7 @@ import { isClientError } from '../errors.ts';
 import { PriorityQueue, Queue } from '../recipes/index.ts';
 import type { LocalJudge } from './judge.ts';
 
-/** Under these, whatever a recipe makes for a client goes with it. */
+/** Paths that must have no children once all clients have finished. */
 const EMPTY_IN_THE_END = [
   '/lock',
   '/lock-of-curator',
@@ -20,7 +20,7 @@ const EMPTY_IN_THE_END = [
   '/priorities/waiting',
 ];
 
-/** Empties the queues and holds what was counted against what is there; returns what is wrong. */
+/** Drains the queues, compares the ledger with the servers' state, and returns the problems. */
 export async function judgeTheEnd(client: Client, judge: LocalJudge): Promise<readonly string[]> {
   await client.sync();
   const wrong: (string | undefined)[] = [];
@@ -38,7 +38,7 @@ export async function judgeTheEnd(client: Client, judge: LocalJudge): Promise<re
   return wrong.filter((what) => what !== undefined);
 }
 
-/** Znodes that nobody took away. */
+/** Lists znodes that were not cleaned up. */
 export async function findLeftovers(client: Client): Promise<readonly string[]> {
   await client.sync();
   const found: string[] = [];

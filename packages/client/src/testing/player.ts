@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { Client } from '../client.ts';
-import { pause } from '../recipes/support/persist.ts';
+import { pause } from '../recipes/support/retry.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Judge } from './judge.ts';
 import { countingRoles } from './roles/counting.ts';
@@ -9,24 +9,23 @@ import { meetingRoles } from './roles/meeting.ts';
 import { presenceRoles } from './roles/presence.ts';
 import { isExpected, type Role } from './roles/role.ts';
 
-/** The options of a player. */
 export interface PlayerOptions {
   readonly servers: string;
-  /** Which of the clients it is, from 0. */
+  /** Zero-based index of this client. */
   readonly index: number;
   readonly clients: number;
   readonly sessionTimeoutMs: number;
-  /** Between two steps of a role, on average. */
+  /** Average delay between the steps of a role. */
   readonly pauseMs: number;
   readonly judge: Judge;
   readonly runtime: Runtime;
   readonly random: () => number;
 }
 
-/** One client that plays every role, each again and again. */
+/** A client that runs all roles in a loop. */
 export class Player {
   readonly client: Client;
-  /** Steps that ended well, by role. */
+  /** Number of successful steps per role. */
   readonly progress = new Map<string, number>();
   /** Errors that no fault explains. */
   readonly problems: string[] = [];
@@ -54,23 +53,23 @@ export class Player {
     this.#playing = Promise.all(this.#roles.map((role) => this.#repeat(role)));
   }
 
-  /** Now that all is healed, each role is right once before that; returns those that are not. */
+  /** After healing, waits for each role to reach a correct state. Returns those that do not. */
   async settle(withinMs: number): Promise<readonly string[]> {
     const { runtime } = this.#options;
     const untilMs = runtime.nowMs() + withinMs;
-    const looks = this.#roles.map(async ({ name, settled }) => {
+    const checks = this.#roles.map(async ({ name, settled }) => {
       for (;;) {
-        const what = await look(settled);
+        const what = await check(settled);
         if (what === undefined) return [];
         const isOver = runtime.nowMs() > untilMs;
         if (isOver) return [`client ${this.#options.index}: ${name}: ${what}`];
         await pause(this.client, undefined, 50);
       }
     });
-    return (await Promise.all(looks)).flat();
+    return (await Promise.all(checks)).flat();
   }
 
-  /** Ends the roles; the client lives on. */
+  /** Stops the roles but keeps the client open. */
   async rest(): Promise<void> {
     this.#stop.abort();
     await this.#playing;
@@ -92,15 +91,15 @@ export class Player {
         await step();
         this.progress.set(name, (this.progress.get(name) ?? 0) + 1);
       } catch (error) {
-        const isPassing = isExpected(error) || signal.aborted;
-        if (!isPassing) this.problems.push(`client ${index}: ${name}: ${describe(error)}`);
+        const isTransientError = isExpected(error) || signal.aborted;
+        if (!isTransientError) this.problems.push(`client ${index}: ${name}: ${describe(error)}`);
       }
       await pause(this.client, signal, pauseMs * 2 * random());
     }
   }
 }
 
-async function look(settled: Role['settled']): Promise<string | undefined> {
+async function check(settled: Role['settled']): Promise<string | undefined> {
   try {
     return await settled?.();
   } catch (error) {

@@ -1,45 +1,43 @@
-/** What is protected by one recipe, and how many may hold it at once. */
+/** The rule for one protected resource. */
 export interface Rule {
-  /** How many may have it at the same time without sharing it: 1 for locks. */
+  /** Maximum number of concurrent exclusive holders: 1 for locks. */
   readonly most: number;
 }
 
-/** Somebody who says that it holds something. */
+/** A client's claim to hold a resource. */
 export interface Claim {
   readonly resource: string;
   /** The holder's name, for the report. */
   readonly holder: string;
   readonly token: number;
-  /** Readers share it with each other, but not with writers. */
+  /** Readers share the resource with each other, but not with writers. */
   readonly mode: 'exclusive' | 'shared';
-  /** What `look` said, before the holder looked whether it holds it and found that it does. */
+  /** The result of `now()`, fetched before the holder verified its hold. */
   readonly lookedAt: number;
 }
 
 interface Belief extends Claim {
-  /** The holder believed it from here to there, for certain. */
+  /** The interval in which the holder certainly believed that it held the resource. */
   readonly from: number;
   until: number;
   hasLeft: boolean;
 }
 
-/** The most beliefs that are kept for one resource. */
+/** Maximum number of beliefs kept per resource. */
 const BELIEFS_KEPT = 200;
 
 /**
- * Decides who held what when, and knows nothing of clients, sessions or clocks: only the order in
- * which it was told. Whoever holds something asks for a number (`look`), then looks whether it
- * still holds it, then says so with the number. So it believed that it held it at some moment after
- * the number was given out; and since nobody holds again what it has lost, also at all moments
- * before, back to its first claim. More believers at one moment than the rule allows is a
- * violation.
+ * Checks mutual exclusion using only the order of reports, without clocks or sessions. A holder
+ * fetches the logical time (`now`), verifies its hold, and then sends a claim with that time. So it
+ * believed in its hold at some later moment and, because a lost hold never returns, at every moment
+ * since its first claim. More simultaneous believers than the rule allows is a violation.
  *
- * It is the protected resource, too: a token lower than the highest is refused. A claim that was on
- * its way while another took over is refused, and no violation.
+ * The referee also acts as the fenced resource and refuses a token lower than the highest. A claim
+ * that was in flight while another holder took over is refused, but is not a violation.
  */
 export class Referee {
   readonly violations: string[] = [];
-  /** Claims by resource, and those among them that came too late. */
+  /** Accepted claims per resource, and the number refused as too late. */
   readonly accepted = new Map<string, number>();
   refused = 0;
   readonly #rules: ReadonlyMap<string, Rule>;
@@ -50,17 +48,17 @@ export class Referee {
     this.#rules = new Map(Object.entries(rules));
   }
 
-  /** The number of what happened last. */
-  look(): number {
+  /** Returns the logical time of the latest event. */
+  now(): number {
     return this.#now;
   }
 
-  /** Something else happened. */
+  /** Advances the logical time for an event other than a claim. */
   tick(): number {
     return ++this.#now;
   }
 
-  /** Again and again while it is held. `refused`: somebody else has it by now. */
+  /** Called repeatedly during a hold. Returns `refused` if another holder has taken over. */
   claim(claim: Claim): 'accepted' | 'refused' {
     this.#now++;
     const beliefs = this.#beliefsIn(claim.resource);
@@ -79,14 +77,14 @@ export class Referee {
     return 'accepted';
   }
 
-  /** It is given back. */
+  /** Records a release. */
   leave(resource: string, token: number): void {
     this.#now++;
     const belief = this.#beliefsIn(resource).find((each) => each.token === token);
     if (belief !== undefined) belief.hasLeft = true;
   }
 
-  /** A new claim with a token that is not the highest. */
+  /** Returns true for a new claim whose token has been superseded. */
   #comesTooLate(claim: Claim, beliefs: readonly Belief[]): boolean {
     if (this.#ruleOf(claim.resource).most > 1) return false;
     const newer = beliefs.find((other) => other.token > claim.token && isRival(claim, other));
@@ -103,7 +101,7 @@ export class Referee {
     const beside = beliefs.filter(
       (other) => other !== belief && isRival(belief, other) && overlap(belief, other),
     );
-    // The most crowded moment begins with somebody's belief.
+    // The maximum overlap always occurs at the start of some belief.
     const moments = [belief, ...beside].map(({ from }) => from);
     for (const moment of moments) {
       if (moment < belief.from || moment > belief.until) continue;

@@ -1,37 +1,35 @@
-/** What a watch tells about a znode. */
+/** The kind of change that a watch reports. */
 export type ZnodeEventType = 'created' | 'deleted' | 'dataChanged' | 'childrenChanged';
 
 /** A change of a znode. */
 export interface ZnodeEvent {
   readonly type: ZnodeEventType;
-  /** Which znode: below the watched one, when the watch is recursive. */
+  /** The znode that changed. For a recursive watch it may be a descendant of the watched path. */
   readonly path: string;
 }
 
-/**
- * A persistent watch may have missed something, and is in force again: read again what it is about.
- */
+/** A persistent watch may have missed events and is active again. Read the watched data again. */
 export interface GapEvent {
   readonly type: 'gap';
   /** The watched path. */
   readonly path: string;
 }
 
-/** What a persistent watch yields. */
+/** An event from a persistent watch. */
 export type WatchEvent = ZnodeEvent | GapEvent;
 
-/** The watch ended without having seen anything. */
+/** The watch ended without observing a change. */
 export interface WatchEndEvent {
   /**
-   * `lost`: the session is gone, and its watches with it. `removed`: the server took the watch
-   * away. `closed`: the client was closed.
+   * `lost`: the session ended, along with its watches. `removed`: the server removed the watch.
+   * `closed`: the client was closed.
    */
   readonly type: 'lost' | 'removed' | 'closed';
   /** The watched path. */
   readonly path: string;
 }
 
-/** What a one-shot watch is called with, once. */
+/** The single event that a one-shot watch receives. */
 export type OneShotEvent = ZnodeEvent | WatchEndEvent;
 
 /** Called once for a one-shot watch, at the latest when the client is closed. */

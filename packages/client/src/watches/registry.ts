@@ -5,28 +5,28 @@ import { callSafely } from '../call-safely.ts';
 import { parentOf, type Chroot } from '../paths.ts';
 import type { OnWatch, WatchEndEvent, WatchEvent, ZnodeEventType } from './events.ts';
 
-/** The watch lists of SetWatches2; the keys of all are paths as the server knows them. */
+/** The watch lists of SetWatches2. All are keyed by server path. */
 export const ONE_SHOT_KINDS = ['data', 'exists', 'children'] as const;
-export const LASTING_KINDS = ['persistent', 'recursive'] as const;
+export const PERSISTENT_KINDS = ['persistent', 'recursive'] as const;
 export type OneShotKind = (typeof ONE_SHOT_KINDS)[number];
-export type LastingKind = (typeof LASTING_KINDS)[number];
-export type WatchKind = OneShotKind | LastingKind;
+export type PersistentKind = (typeof PERSISTENT_KINDS)[number];
+export type WatchKind = OneShotKind | PersistentKind;
 
-/** What a persistent watch tells its owner. */
-export interface LastingWatch {
+/** The callbacks of a persistent watch. */
+export interface PersistentWatch {
   onEvent(event: WatchEvent): void;
   onEnd(type: WatchEndEvent['type']): void;
 }
 
-/** A one-shot watch that a read wants to leave. */
+/** A one-shot watch requested by a read. */
 export interface OneShotWatch {
   readonly onWatch: OnWatch;
-  /** Takes it back. */
+  /** Cancels the watch. */
   readonly signal: AbortSignal | undefined;
 }
 
 type ByPath<W> = Map<string, Set<W>>;
-/** What has to be undone when each one-shot watch ends. */
+/** Maps each path to its one-shot watches and their cleanup functions. */
 type OneShotByPath = Map<string, Map<OnWatch, () => void>>;
 
 const EVENT_NAMES: ReadonlyMap<number, ZnodeEventType> = new Map([
@@ -36,7 +36,7 @@ const EVENT_NAMES: ReadonlyMap<number, ZnodeEventType> = new Map([
   [WatchEventType.nodeChildrenChanged, 'childrenChanged'],
 ]);
 
-/** Which one-shot watches an event ends. */
+/** The kinds of one-shot watch that each event fires. */
 const FIRES: Readonly<Record<ZnodeEventType, readonly OneShotKind[]>> = {
   created: ['data', 'exists'],
   dataChanged: ['data', 'exists'],
@@ -44,48 +44,48 @@ const FIRES: Readonly<Record<ZnodeEventType, readonly OneShotKind[]>> = {
   childrenChanged: ['children'],
 };
 
-/** Which watches the server's word that it removed one ends. */
+/** The kinds of watch that each removal event from the server ends. */
 const REMOVES: ReadonlyMap<number, readonly WatchKind[]> = new Map([
   [WatchEventType.dataWatchRemoved, ['data', 'exists']],
   [WatchEventType.childWatchRemoved, ['children']],
   [WatchEventType.persistentWatchRemoved, ['persistent', 'recursive']],
 ]);
 
-/** The watches of a session, as this side knows them. */
+/** The client-side record of a session's watches. */
 export class WatchRegistry {
   readonly #chroot: Chroot;
   readonly #watchesMax: number;
-  readonly #onTakenBack: (path: string) => void;
+  readonly #onCancelled: (path: string) => void;
   readonly #oneShot: Readonly<Record<OneShotKind, OneShotByPath>> = {
     data: new Map(),
     exists: new Map(),
     children: new Map(),
   };
-  readonly #lasting: Readonly<Record<LastingKind, ByPath<LastingWatch>>> = {
+  readonly #persistent: Readonly<Record<PersistentKind, ByPath<PersistentWatch>>> = {
     persistent: new Map(),
     recursive: new Map(),
   };
   #count = 0;
 
-  /** @param onTakenBack a one-shot watch on this path was taken back by its owner */
-  constructor(chroot: Chroot, watchesMax: number, onTakenBack: (path: string) => void) {
+  /** @param onCancelled called when the owner cancels a one-shot watch on this path */
+  constructor(chroot: Chroot, watchesMax: number, onCancelled: (path: string) => void) {
     this.#chroot = chroot;
     this.#watchesMax = watchesMax;
-    this.#onTakenBack = onTakenBack;
+    this.#onCancelled = onCancelled;
   }
 
-  /** Watches of all kinds. */
+  /** Number of watches of all kinds. */
   get count(): number {
     return this.#count;
   }
 
-  /** Throws `tooMany` when there is no room for one more. */
+  /** Throws `tooMany` if the watch limit has been reached. */
   assertRoom(): void {
     if (this.#count < this.#watchesMax) return;
-    throw new ClientError('tooMany', { message: `there are ${this.#count} watches` });
+    throw new ClientError('tooMany', { message: `too many watches: ${this.#count}` });
   }
 
-  /** The watch that an answered read has left. */
+  /** Registers the watch that a completed read has set. */
   onRead(kind: OneShotKind, path: string, watch: OneShotWatch, error: number): void {
     if (error === ErrorCode.ok) {
       this.#addOneShot(kind === 'exists' ? 'data' : kind, path, watch);
@@ -94,63 +94,63 @@ export class WatchRegistry {
     }
   }
 
-  addLasting(kind: LastingKind, path: string, watch: LastingWatch): void {
-    this.#add(this.#lasting[kind], path, watch);
+  addPersistent(kind: PersistentKind, path: string, watch: PersistentWatch): void {
+    this.#add(this.#persistent[kind], path, watch);
   }
 
-  removeLasting(kind: LastingKind, path: string, watch: LastingWatch): void {
-    this.#remove(this.#lasting[kind], path, watch);
+  removePersistent(kind: PersistentKind, path: string, watch: PersistentWatch): void {
+    this.#remove(this.#persistent[kind], path, watch);
   }
 
-  /** Whether anybody here watches this very path, in any way. */
+  /** Returns true if any kind of watch is set on exactly this path. */
   isWatched(path: string): boolean {
-    return [...Object.values(this.#oneShot), ...Object.values(this.#lasting)].some((watches) =>
+    return [...Object.values(this.#oneShot), ...Object.values(this.#persistent)].some((watches) =>
       (watches as ReadonlyMap<string, unknown>).has(path),
     );
   }
 
-  /** Paths of one kind, to be restored. */
+  /** Returns the paths with watches of one kind, for restoring them. */
   paths(kind: WatchKind): Iterable<string> {
     const watches =
-      kind === 'persistent' || kind === 'recursive' ? this.#lasting[kind] : this.#oneShot[kind];
+      kind === 'persistent' || kind === 'recursive' ? this.#persistent[kind] : this.#oneShot[kind];
     return (watches as ReadonlyMap<string, unknown>).keys();
   }
 
-  /** Hands an event of the server to those it is for. */
+  /** Dispatches a server event to the matching watches. */
   onEvent({ type, path }: WatcherEvent): void {
     const name = EVENT_NAMES.get(type);
     if (name === undefined) return this.#onRemoved(type, path);
     const event = { type: name, path: this.#chroot.inside(path) };
     for (const kind of FIRES[name]) this.#fire(kind, path, (onWatch) => onWatch(event));
-    for (const watch of this.#lasting.persistent.get(path) ?? []) watch.onEvent(event);
-    // The server tells recursive watches of children by their own events.
-    if (name !== 'childrenChanged') this.#tellAncestors(path, event);
+    for (const watch of this.#persistent.persistent.get(path) ?? []) watch.onEvent(event);
+    // Recursive watches see child changes as events on the children themselves.
+    if (name !== 'childrenChanged') this.#notifyAncestors(path, event);
   }
 
-  /** Whether there is any persistent watch. */
-  get hasLasting(): boolean {
-    return this.#lasting.persistent.size + this.#lasting.recursive.size > 0;
+  /** True if there is any persistent watch. */
+  get hasPersistent(): boolean {
+    return this.#persistent.persistent.size + this.#persistent.recursive.size > 0;
   }
 
-  /** All persistent watches are in force again after a time in which nobody told them anything. */
+  /** Sends a `gap` to every persistent watch after the watches have been restored. */
   onRestored(): void {
-    this.#eachLasting((path, watch) => watch.onEvent({ type: 'gap', path }));
+    this.#eachPersistent((path, watch) => watch.onEvent({ type: 'gap', path }));
   }
 
-  /** One-shot watches are gone with the session; persistent ones will be set up in the next. */
+  /** Ends the one-shot watches. Persistent ones are restored in the next session. */
   onSessionLost(): void {
     this.#endOneShot('lost');
   }
 
   onClosed(): void {
     this.#endOneShot('closed');
-    this.#eachLasting((_path, watch) => watch.onEnd('closed'));
-    for (const watches of Object.values(this.#lasting)) watches.clear();
+    this.#eachPersistent((_path, watch) => watch.onEnd('closed'));
+    for (const watches of Object.values(this.#persistent)) watches.clear();
     this.#count = 0;
   }
 
-  #tellAncestors(path: string, event: WatchEvent): void {
-    const { recursive } = this.#lasting;
+  #notifyAncestors(path: string, event: WatchEvent): void {
+    const { recursive } = this.#persistent;
     if (recursive.size === 0) return;
     for (let at = path; ; at = parentOf(at)) {
       for (const watch of recursive.get(at) ?? []) watch.onEvent(event);
@@ -162,8 +162,8 @@ export class WatchRegistry {
     const inside = this.#chroot.inside(path);
     for (const kind of REMOVES.get(type) ?? []) {
       if (kind === 'persistent' || kind === 'recursive') {
-        const watches = [...(this.#lasting[kind].get(path) ?? [])];
-        for (const watch of watches) this.#remove(this.#lasting[kind], path, watch);
+        const watches = [...(this.#persistent[kind].get(path) ?? [])];
+        for (const watch of watches) this.#remove(this.#persistent[kind], path, watch);
         for (const watch of watches) watch.onEnd('removed');
       } else {
         this.#fire(kind, path, (onWatch) => onWatch({ type: 'removed', path: inside }));
@@ -171,19 +171,19 @@ export class WatchRegistry {
     }
   }
 
-  #fire(kind: OneShotKind, path: string, tell: (onWatch: OnWatch) => void): void {
+  #fire(kind: OneShotKind, path: string, notify: (onWatch: OnWatch) => void): void {
     const watches = this.#oneShot[kind].get(path);
     if (watches === undefined) return;
     this.#oneShot[kind].delete(path);
     this.#count -= watches.size;
     for (const [onWatch, release] of watches) {
       release();
-      callSafely(tell, onWatch);
+      callSafely(notify, onWatch);
     }
   }
 
   #addOneShot(kind: OneShotKind, path: string, { onWatch, signal }: OneShotWatch): void {
-    if (signal?.aborted === true) return this.#onTakenBack(path);
+    if (signal?.aborted === true) return this.#onCancelled(path);
     let watches = this.#oneShot[kind].get(path);
     if (watches === undefined) this.#oneShot[kind].set(path, (watches = new Map()));
     if (watches.has(onWatch)) return;
@@ -199,7 +199,7 @@ export class WatchRegistry {
     this.#count--;
     if (watches.size > 0) return;
     this.#oneShot[kind].delete(path);
-    this.#onTakenBack(path);
+    this.#onCancelled(path);
   }
 
   #endOneShot(type: WatchEndEvent['type']): void {
@@ -211,10 +211,10 @@ export class WatchRegistry {
     }
   }
 
-  #eachLasting(tell: (path: string, watch: LastingWatch) => void): void {
-    for (const watches of Object.values(this.#lasting)) {
+  #eachPersistent(notify: (path: string, watch: PersistentWatch) => void): void {
+    for (const watches of Object.values(this.#persistent)) {
       for (const [path, set] of Array.from(watches)) {
-        for (const watch of Array.from(set)) tell(this.#chroot.inside(path), watch);
+        for (const watch of Array.from(set)) notify(this.#chroot.inside(path), watch);
       }
     }
   }

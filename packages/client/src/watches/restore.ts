@@ -5,16 +5,21 @@ import {
   writeSetWatchesRequest,
   type JuteWriter,
 } from '@bellwether/protocol';
-import { LASTING_KINDS, ONE_SHOT_KINDS, type WatchKind, type WatchRegistry } from './registry.ts';
+import {
+  PERSISTENT_KINDS,
+  ONE_SHOT_KINDS,
+  type WatchKind,
+  type WatchRegistry,
+} from './registry.ts';
 
 type Lists = Record<WatchKind, string[]>;
 
 /**
- * Writes the requests that set all watches again on a new connection, each of bounded size. Returns
- * how many answers are to come.
+ * Writes size-limited requests that restore all watches on a new connection. Returns the number of
+ * requests.
  *
- * @param relativeZxid up to which the client was told: the server tells of what was changed since
- * @param bytesMax of one request, unless it has a single path that is longer
+ * @param relativeZxid the last zxid whose events arrived; the server reports later changes
+ * @param bytesMax maximum request size, exceeded only by a single longer path
  */
 export function writeRestore(
   writer: JuteWriter,
@@ -25,21 +30,21 @@ export function writeRestore(
   let count = 0;
   for (const lists of split(registry, bytesMax)) {
     const start = writer.beginFrame();
-    const hasLasting = LASTING_KINDS.some((kind) => lists[kind].length > 0);
+    const hasPersistent = PERSISTENT_KINDS.some((kind) => lists[kind].length > 0);
     writer.writeInt(SpecialXid.setWatches);
-    // Servers before 3.6 know only the first, and clients of theirs have no persistent watches.
-    writer.writeInt(hasLasting ? OpCode.setWatches2 : OpCode.setWatches);
+    // Servers before 3.6 support only setWatches, and have no persistent watches.
+    writer.writeInt(hasPersistent ? OpCode.setWatches2 : OpCode.setWatches);
     const oneShot = {
       relativeZxid,
       dataWatches: lists.data,
       existWatches: lists.exists,
       childWatches: lists.children,
     };
-    if (hasLasting) {
+    if (hasPersistent) {
       const persistentWatches = lists.persistent;
       const persistentRecursiveWatches = lists.recursive;
-      const lasting = { persistentWatches, persistentRecursiveWatches };
-      writeSetWatches2Request(writer, { ...oneShot, ...lasting });
+      const persistent = { persistentWatches, persistentRecursiveWatches };
+      writeSetWatches2Request(writer, { ...oneShot, ...persistent });
     } else {
       writeSetWatchesRequest(writer, oneShot);
     }
@@ -52,9 +57,9 @@ export function writeRestore(
 function* split(registry: WatchRegistry, bytesMax: number): Iterable<Lists> {
   let lists = empty();
   let bytes = 0;
-  for (const kind of [...ONE_SHOT_KINDS, ...LASTING_KINDS]) {
+  for (const kind of [...ONE_SHOT_KINDS, ...PERSISTENT_KINDS]) {
     for (const path of registry.paths(kind)) {
-      // At most three bytes for each UTF-16 unit, and the length before them.
+      // At most three bytes per UTF-16 unit, plus the length prefix.
       const size = 4 + path.length * 3;
       if (bytes > 0 && bytes + size > bytesMax) {
         yield lists;

@@ -1,7 +1,7 @@
 import { addAbortListener, removeAbortListener } from '../abort-listeners.ts';
 import { ClientError, isClientError } from '../errors.ts';
 import type { WatchEndEvent, WatchEvent } from './events.ts';
-import type { LastingWatch } from './registry.ts';
+import type { PersistentWatch } from './registry.ts';
 
 type Next = IteratorResult<WatchEvent, undefined>;
 
@@ -12,29 +12,29 @@ interface Waiting {
 
 const DONE: Next = { done: true, value: undefined };
 
-/** How a stream is tied to its client. */
+/** The parts of the client that a stream uses. */
 export interface WatchStreamPorts {
-  /** Sets the watch up on the server; the stream hears of events from its answer on. */
-  start(stream: LastingWatch): Promise<void>;
-  /** Between two attempts to do so. */
+  /** Adds the watch on the server. Events flow from the reply onwards. */
+  start(stream: PersistentWatch): Promise<void>;
+  /** Waits between attempts to add the watch. */
   pause(): Promise<void>;
-  stop(stream: LastingWatch): void;
+  stop(stream: PersistentWatch): void;
   readonly eventsMax: number;
-  /** For the gap event of a stream that could not keep up. */
+  /** The path reported in the `gap` event after an overflow. */
   readonly path: string;
   readonly signal: AbortSignal | undefined;
 }
 
 /**
- * The events of a persistent watch, to be read with `for await`. It goes on through reconnects and
- * new sessions, each of which yields a `gap`, since changes may have been missed there. Leaving the
- * loop, `close()`, the signal, or closing the client ends it.
+ * The events of a persistent watch, to be read with `for await`. The stream survives reconnects and
+ * new sessions, and yields a `gap` after each because changes may have been missed. It ends when
+ * you leave the loop, call `close()`, abort the signal or close the client.
  */
 export class WatchStream implements AsyncIterableIterator<WatchEvent> {
-  /** Resolves when the watch is in force: what is changed after that is seen. */
+  /** Resolves when the watch is active; later changes are reported. */
   readonly ready: Promise<void>;
   readonly #ports: WatchStreamPorts;
-  readonly #watch: LastingWatch;
+  readonly #watch: PersistentWatch;
   readonly #onAbort = (): void => this.#end(undefined);
   #events: WatchEvent[] = [];
   #waiting: Waiting[] = [];
@@ -48,11 +48,11 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
       onEnd: (type) => this.#onEnd(type),
     };
     this.ready = this.#start();
-    // Whoever iterates sees the error too; nobody has to wait for `ready`.
+    // Awaiting `ready` is optional: the iterator throws the error too.
     this.ready.catch(() => undefined);
   }
 
-  /** The next event. Rejects when the watch was refused or taken away. */
+  /** Returns the next event. Rejects if the server refused or removed the watch. */
   next(): Promise<Next> {
     const event = this.#events.shift();
     if (event !== undefined) return Promise.resolve({ done: false, value: event });
@@ -65,14 +65,14 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
-  /** Leaving a `for await` loop calls it. */
+  /** Ends the watch and discards buffered events. Called when a `for await` loop is left. */
   return(): Promise<Next> {
     this.#events = [];
     this.#end(undefined);
     return Promise.resolve(DONE);
   }
 
-  /** Ends the watch; events that are waiting can still be read. */
+  /** Ends the watch. Buffered events can still be read. */
   close(): void {
     this.#end(undefined);
   }
@@ -87,7 +87,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
     addAbortListener(signal, this.#onAbort);
     try {
       await this.#setUp();
-      // It was ended meanwhile.
+      // The stream was closed in the meantime.
       if (this.#isOver) this.#ports.stop(this.#watch);
     } catch (error) {
       if (!this.#isOver) this.#end(error as Error);
@@ -95,7 +95,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
     }
   }
 
-  /** A connection, a session or a server that is slow is no reason to give up. */
+  /** Retries after connection loss, session expiry and timeouts. */
   async #setUp(): Promise<void> {
     for (;;) {
       try {
@@ -120,7 +120,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
   #onEnd(type: WatchEndEvent['type']): void {
     const { path } = this.#ports;
     if (type === 'closed') return this.#end(undefined);
-    const message = `${path}: the server took the watch away`;
+    const message = `${path}: the server removed the watch`;
     this.#end(new ClientError('noWatcher', { path, message }));
   }
 

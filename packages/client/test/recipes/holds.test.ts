@@ -358,20 +358,20 @@ describe('an ephemeral that is kept', () => {
 
 it('an instance says by itself whether it wants calls', async () => {
   const registry = new ServiceRegistry(client, '/services');
-  let isWell = true;
+  let isHealthy = true;
   const registering = registry.register('web', {
     address: 'here',
-    health: { check: () => isWell, intervalMs: 1_000 },
+    health: { check: () => isHealthy, intervalMs: 1_000 },
   });
   await world.advance(10);
   const registration = await registering;
   const directory = await registry.discover('web');
   expect(directory.pick()?.address).toBe('here');
-  isWell = false;
+  isHealthy = false;
   await world.advance(1_100);
   expect(directory.instances[0]?.enabled).toBe(false);
   expect(directory.pick()).toBeUndefined();
-  isWell = true;
+  isHealthy = true;
   await world.advance(1_100);
   expect(directory.pick()?.address).toBe('here');
   await registration.close();

@@ -79,12 +79,12 @@ const cases: Record<string, Case> = {
       return () => undefined;
     },
     wait: (options) => new Barrier(client, '/a').wait(options),
-    says: `/a: nothing within 700 ms: the barrier is there since ${MADE}`,
+    says: `/a: nothing within 700 ms: the barrier has been raised since ${MADE}`,
   },
   DoubleBarrier: {
     occupy: () => Promise.resolve(() => undefined),
     wait: (options) => new DoubleBarrier(client, '/a', 3).enter(options),
-    says: '/a: nothing within 700 ms: 0 of 2 others are there',
+    says: '/a: nothing within 700 ms: 0 of 2 other members have entered',
   },
   Queue: {
     occupy: async () => {

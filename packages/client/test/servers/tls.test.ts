@@ -205,6 +205,6 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
   it('says at once what is wrong with its options', () => {
     const make = (tls: TlsOptions) => () => new Client('localhost', { tls });
     expect(make({ ca: '/etc/ca.pem' })).toThrow('ca in tls has no certificate in PEM');
-    expect(make({ cert: 'x', key: 'y' })).toThrow('the options for TLS are refused');
+    expect(make({ cert: 'x', key: 'y' })).toThrow('invalid TLS options');
   });
 });

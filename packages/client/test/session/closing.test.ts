@@ -46,7 +46,7 @@ it('connect rejects when no server can be reached, and leaves nothing behind', a
   expect(await connecting).toMatchObject({
     code: 'cannotConnect',
     retryable: true,
-    message: 'no session in time: one:2181: ECONNREFUSED',
+    message: 'timed out connecting: one:2181: ECONNREFUSED',
   });
   expect(world.timerCount).toBe(0);
 });

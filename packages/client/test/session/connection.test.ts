@@ -91,7 +91,7 @@ describe('a connection', () => {
     client.on('problem', ({ message }) => problems.push(message));
     await world.advance(13_000);
     expect(new Set(world.dialled).size).toBe(2);
-    expect(problems[0]).toContain('no address was found within 12000 ms');
+    expect(problems[0]).toContain('no DNS result within 12000 ms');
   });
 
   it('does not race in circles when servers accept and close again', async () => {

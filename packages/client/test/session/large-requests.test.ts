@@ -85,7 +85,7 @@ describe('a server that takes less than is usual', () => {
     expect(states).toEqual(['suspended', 'reconnected', 'suspended', 'reconnected']);
     const error = await failure(client.setData('/a', data));
     expect(error).toMatchObject({ code: 'tooLarge', indeterminate: false });
-    expect(error.message).toContain('their jute.maxbuffer is less');
+    expect(error.message).toContain('their jute.maxbuffer is lower');
     await client.setData('/a', Buffer.alloc(150_000));
     expect(states).toHaveLength(4);
     // Somebody may have raised it.

@@ -7,7 +7,7 @@ import { CutRuntime } from '../servers/cut-runtime.ts';
 import { seededRandom } from './random.ts';
 
 const JUDGED = [
-  'look',
+  'now',
   'claim',
   'leave',
   'count',

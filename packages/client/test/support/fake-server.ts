@@ -107,7 +107,7 @@ export class FakeConnection implements Transport {
   readonly #server: FakeServer;
   readonly #handlers: TransportHandlers;
   readonly #frames = new FrameReader(1 << 20);
-  #isGreeted = false;
+  #isEstablished = false;
   #isOver = false;
 
   constructor(server: FakeServer, handlers: TransportHandlers) {
@@ -151,7 +151,7 @@ export class FakeConnection implements Transport {
 
   #onFrame(frame: Uint8Array): void {
     const reader = new JuteReader(frame);
-    if (!this.#isGreeted) return this.#greet(reader);
+    if (!this.#isEstablished) return this.#greet(reader);
     const { xid, opCode } = readRequestHeader(reader);
     const received = { xid, opCode, body: frame.subarray(reader.offset) };
     this.#server.received.push(received);
@@ -178,7 +178,7 @@ export class FakeConnection implements Transport {
     const server = this.#server;
     const request = readConnectRequest(reader);
     server.handshakes.push(request);
-    this.#isGreeted = true;
+    this.#isEstablished = true;
     if (server.handshake === 'ignore') return;
     const isLater = request.lastZxidSeen > server.zxid;
     if (server.minds === 'laterZxids' && isLater) return this.close('ECONNRESET');

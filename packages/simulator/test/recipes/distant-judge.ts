@@ -23,7 +23,7 @@ export function distantJudge(
       });
     });
   return {
-    look: () => ask(() => judge.look()),
+    look: () => ask(() => judge.now()),
     claim: (claim) => ask(() => judge.claim(claim)),
     leave: (resource, token) => ask(() => judge.leave(resource, token)),
     count: (counter, outcome) => ask(() => judge.count(counter, outcome)),

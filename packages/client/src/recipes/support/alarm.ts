@@ -3,8 +3,8 @@ import type { WatchOptions } from '../../watching-client.ts';
 import { LazySignal } from './lazy-signal.ts';
 
 /**
- * Something that happens, for one who waits: events between two waits are not forgotten. Whoever
- * makes one closes it, which takes its watches back.
+ * An auto-reset event for a single waiter: a ring between two waits is remembered. The owner must
+ * close it, which cancels its watches.
  */
 export class Alarm {
   readonly #closing = new LazySignal();
@@ -12,12 +12,12 @@ export class Alarm {
   #isRung = false;
   #wake: (() => void) | undefined;
 
-  /** @param alsoRings is called whenever it is rung */
+  /** @param alsoRings called on every ring */
   constructor(alsoRings?: () => void) {
     this.#alsoRings = alsoRings;
   }
 
-  /** For a read: what it leaves rings the alarm. */
+  /** Read options that set a watch which rings this alarm. */
   get watch(): WatchOptions {
     return { onWatch: this.ring, watchSignal: this.closed };
   }
@@ -33,7 +33,7 @@ export class Alarm {
     this.#alsoRings?.();
   };
 
-  /** Resolves when it has been rung since the last wait, or the signal aborts. */
+  /** Resolves when the alarm has rung since the last wait, or when the signal aborts. */
   async wait(signal?: AbortSignal): Promise<void> {
     if (!this.#isRung && signal?.aborted !== true) {
       await new Promise<void>((resolve) => {
@@ -49,7 +49,7 @@ export class Alarm {
     this.#isRung = false;
   }
 
-  /** Takes back the watches that were left with it. */
+  /** Cancels the watches that were set with this alarm. */
   close(): void {
     this.#closing.abort(() => 'closed');
   }

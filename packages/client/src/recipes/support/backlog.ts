@@ -1,16 +1,16 @@
-/** A queue of so many items is read for each one that is taken: nothing in it is overlooked. */
+/** A queue up to this size is listed on every take, so that no item is overlooked. */
 const SHORT_ITEMS_MAX = 1_000;
-/** The most names that are kept of a longer queue. */
+/** Maximum number of names cached for a longer queue. */
 const KEPT_ITEMS_MAX = 10_000;
-/** A longer one is read again after so many times as long as that took. */
+/** A cached listing stays valid for this multiple of the time it took to read. */
 const PAUSE_FACTOR = 10;
 
-/** The first items of a long queue, so that not all of its names are read for each of them. */
+/** Caches the head of a long queue, to avoid listing the whole queue on every take. */
 export class Backlog {
-  /** When it was read last; false before that. */
+  /** True if the queue was short when it was last listed. */
   isShort = false;
   readonly #nowMs: () => number;
-  /** In order. */
+  /** Sorted. */
   #names = new Set<string>();
   #freshUntilMs = 0;
 
@@ -18,7 +18,7 @@ export class Backlog {
     this.#nowMs = nowMs;
   }
 
-  /** Names that come first, but for those that were seen; none when the queue has to be read. */
+  /** Returns the first names that are not in `seen`; none if the queue must be listed again. */
   next(count: number, seen: ReadonlySet<string>): readonly string[] {
     const found: string[] = [];
     if (this.#nowMs() >= this.#freshUntilMs) return found;
@@ -29,16 +29,16 @@ export class Backlog {
     return found;
   }
 
-  /** It is not in the queue any more. */
+  /** Forgets an item that has left the queue. */
   drop(name: string): void {
     this.#names.delete(name);
   }
 
   /**
-   * All names were read, which began then.
+   * Stores a complete listing that was requested at `startedMs`.
    *
-   * @param taken so many of them are taken, and may come back
-   * @returns those that come first, in order
+   * @param taken the number of items that are currently taken and may be released
+   * @returns the first names, sorted
    */
   fill(names: readonly string[], taken: number, startedMs: number): readonly string[] {
     const first = firstOf(names, KEPT_ITEMS_MAX + taken);
@@ -50,7 +50,7 @@ export class Backlog {
   }
 }
 
-/** In order. Sorting a million names takes a second, in which nothing else happens. */
+/** Returns the smallest `count` names. Sorting a million names would block for a second. */
 function firstOf(names: readonly string[], count: number): readonly string[] {
   const first: string[] = [];
   let last: string | undefined;

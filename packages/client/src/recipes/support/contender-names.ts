@@ -1,14 +1,14 @@
 /**
- * How the znodes of those who queue are called. Which it is decides with whom a recipe can share its
- * znodes: kazoo's recipes see names of kazoo's kind only, and Curator's see Curator's.
+ * The naming scheme of contender znodes. It determines interoperability, because kazoo and Curator
+ * each recognize only their own names.
  */
 export type Layout = 'kazoo' | 'curator';
 
-/** What a contender is there for. */
+/** The kind of hold that a contender requests. */
 export type Role = 'exclusive' | 'write' | 'read' | 'latch' | 'lease';
 
 const NAMES: Readonly<Record<Layout, Readonly<Record<Role, string>>>> = {
-  // kazoo's write locks and elections are its locks; it has no latch, and its leases no sequence.
+  // kazoo uses lock names for write locks and elections; its leases have no sequence number.
   kazoo: {
     exclusive: '__lock__',
     write: '__lock__',
@@ -26,18 +26,18 @@ const NAMES: Readonly<Record<Layout, Readonly<Record<Role, string>>>> = {
 };
 
 const ALL = [...new Set(Object.values(NAMES).flatMap((names) => Object.values(names)))];
-/** The server's number at the end has ten digits, and a sign once it has overflowed. */
+/** The sequence number has ten digits, and a minus sign after it overflows. */
 const CONTENDER = new RegExp(`(${ALL.join('|')})(-?\\d{10})$`);
 const READERS: readonly string[] = [NAMES.kazoo.read, NAMES.curator.read];
 
-/** One of those who queue, whoever's client it is. */
+/** A holder or waiter, from any client library. */
 export interface Contender {
   readonly name: string;
   readonly sequence: number;
   readonly isReader: boolean;
 }
 
-/** What a contender's name begins with, by which it is found again when an answer was lost. */
+/** Returns the unique name prefix by which a contender finds its znode after a lost reply. */
 export function uniquePrefix(layout: Layout, id: string): string {
   return layout === 'kazoo' ? id.replaceAll('-', '') : `_c_${id}-`;
 }
@@ -47,7 +47,7 @@ export function contenderName(layout: Layout, role: Role, id: string): string {
   return `${uniquePrefix(layout, id)}${NAMES[layout][role]}`;
 }
 
-/** Those of the children who queue, first come first. Contenders of other layouts count too. */
+/** Returns the children that are contenders, in any layout, in arrival order. */
 export function sortContenders(children: readonly string[]): readonly Contender[] {
   const contenders: Contender[] = [];
   for (const name of children) {
@@ -57,7 +57,7 @@ export function sortContenders(children: readonly string[]): readonly Contender[
   return contenders.sort((a, b) => a.sequence - b.sequence);
 }
 
-/** All children: of the leases of a semaphore each counts. Those of kazoo have no number. */
+/** Returns all children: each counts as a semaphore lease, and kazoo's have no sequence number. */
 export function sortAll(children: readonly string[]): readonly Contender[] {
   const contenders = children.map(
     (name) => toContender(name) ?? { name, sequence: -1, isReader: false },

@@ -1,11 +1,11 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../../client.ts';
 import { ClientError, isClientError } from '../../errors.ts';
-import { checkOptions } from '../../given.ts';
+import { checkOptions } from '../../arguments.ts';
 import { Alarm } from './alarm.ts';
-import { isAborted, persist } from './persist.ts';
+import { isAborted, retry } from './retry.ts';
 
-/** Until when changes are of interest. */
+/** Options for iterating over changes. */
 export interface ChangesOptions {
   /** Ends the iteration. */
   readonly signal?: AbortSignal;
@@ -13,12 +13,12 @@ export interface ChangesOptions {
 export const CHANGES_OPTIONS: KnownOptions<ChangesOptions> = { signal: 'signal' };
 
 /**
- * Keeps a copy of something up to date: reads it with watches, and again when one of them fires. It
- * goes on through reconnects and new sessions. Between a change and the next reading there may be
- * more changes: each copy is newer than the one before, not each state is seen.
+ * Keeps a cached value up to date by reading it with watches, and again whenever one fires. It
+ * survives reconnects and new sessions. Each value is newer than the previous one, but intermediate
+ * states may be skipped.
  */
 export class Follower<T> {
-  /** Resolves with the first copy; rejects when the servers refuse it. */
+  /** Resolves after the first read; rejects if the servers refuse it. */
   readonly ready: Promise<void>;
   readonly #client: Client;
   readonly #read: (alarm: Alarm) => Promise<T>;
@@ -27,10 +27,7 @@ export class Follower<T> {
   #current: { readonly value: T } | undefined;
   #error: Error | undefined;
 
-  /**
-   * @param read leaves watches that ring the alarm when what it read is out of date; may be
-   * repeated
-   */
+  /** @param read reads the value and sets watches that ring the alarm; must be safe to retry */
   constructor(client: Client, read: (alarm: Alarm) => Promise<T>) {
     this.#client = client;
     this.#read = read;
@@ -40,17 +37,17 @@ export class Follower<T> {
       onReady = resolve;
       onFailed = reject;
     });
-    // Whoever reads sees the error too; nobody has to wait for `ready`.
+    // Awaiting `ready` is optional: `changes` throws the error too.
     this.ready.catch(() => undefined);
     void this.#follow(onReady, onFailed);
   }
 
-  /** The newest copy; undefined before the first. */
+  /** The latest value; undefined before the first read. */
   get current(): T | undefined {
     return this.#current?.value;
   }
 
-  /** The newest copy now, and each newer one. */
+  /** Yields the latest value, and then each newer one. */
   async *changes(options: ChangesOptions = NO_OPTIONS): AsyncGenerator<T, void> {
     checkOptions(options, CHANGES_OPTIONS);
     const { signal } = options;
@@ -76,7 +73,7 @@ export class Follower<T> {
     }
   }
 
-  /** Iterations end, and watches are taken back; the last copy stays. */
+  /** Ends all iterations and cancels the watches. The last value remains readable. */
   close(): void {
     this.#controller.abort();
     for (const alarm of this.#readers) alarm.ring();
@@ -87,7 +84,7 @@ export class Follower<T> {
     const alarm = new Alarm();
     try {
       while (!signal.aborted) {
-        const value = await persist(this.#client, () => this.#read(alarm), signal);
+        const value = await retry(this.#client, () => this.#read(alarm), signal);
         this.#current = { value };
         for (const reader of this.#readers) reader.ring();
         onReady();

@@ -5,40 +5,40 @@ import { NOTICE_SHARE } from '../../limits.ts';
 import type { ConnectionState } from '../../session/session.ts';
 import type { Alarm } from './alarm.ts';
 import { LazySignal } from './lazy-signal.ts';
-import { waitFor, type WaitOptions } from './patience.ts';
-import { deleteSurely, pause, type Deletion } from './persist.ts';
+import { waitFor, type WaitOptions } from './wait.ts';
+import { ensureDeleted, pause, type Deletion } from './retry.ts';
 
 /**
- * What a holder does while there is no connection. `holdOn`: it goes on for as long as no server
- * can have expired the session, and is told to stop shortly before one may. `stop`: it counts as
- * lost at once, and whoever comes back has to acquire again.
+ * A holder's behaviour while the client is disconnected. With `holdOn`, it keeps the hold while no
+ * server can have expired the session, and its signal aborts shortly before one may. With `stop`,
+ * the hold is lost immediately and must be acquired again.
  */
 export type WhenSuspended = 'stop' | 'holdOn';
 export const WHEN_SUSPENDED_DEFAULT: WhenSuspended = 'holdOn';
 
-/** An ephemeral of the present session that stands for what is held. */
+/** The ephemeral znode that represents a hold. */
 export interface Token {
   readonly path: string;
   readonly czxid: number;
-  /** The client's session when it was made. */
+  /** The client's session number when the znode was created. */
   readonly sessionNumber: number;
-  /** Deletes what else was left; beside the znode itself. */
+  /** Deletes any duplicate znodes left by retried creates. */
   readonly cleanUp?: () => Promise<void>;
 }
 
 /**
- * Something that is held: a lock, a leadership, a lease of a semaphore.
+ * A held lock, leadership or semaphore lease.
  *
- * The servers guarantee that nobody else holds it for as long as this session lives. This process
- * cannot know that at every moment: it may stand still, or be cut off. Therefore it stops when
- * `signal` aborts, looks at `isHeld` before each step that matters, and hands `fencingToken` to
- * whatever it changes, which refuses a token lower than the highest it has seen. Only the last is
- * safe against a process that stands still between looking and acting.
+ * The servers guarantee exclusivity while this session is alive, but a paused or disconnected
+ * process cannot always know that it is. So stop when `signal` aborts, check `isHeld` before each
+ * critical step, and pass `fencingToken` to the protected resource, which should reject any token
+ * lower than the highest it has seen. Only the token protects against a pause between the check and
+ * the action.
  */
 export class Hold {
-  /** The znode that stands for it. */
+  /** The path of the znode that represents the hold. */
   readonly path: string;
-  /** Higher than that of every earlier holder. */
+  /** Higher than the token of every earlier holder. */
   readonly fencingToken: number;
   readonly #client: Client;
   readonly #token: Token;
@@ -48,8 +48,8 @@ export class Hold {
   readonly #onState = (state: ConnectionState): void => this.#onChange(state);
   #isOver = false;
   #timer: unknown;
-  #endVigil: (() => void) | undefined;
-  /** When it ended; somebody else's may be there when ours was gone. */
+  #stopConfirming: (() => void) | undefined;
+  /** The znode's state when the hold ended. If ours is gone, another client's may have its path. */
   #znode: 'there' | 'gone' = 'there';
   #released: Promise<Deletion> | undefined;
   #whyLost: string | undefined;
@@ -66,32 +66,30 @@ export class Hold {
     if (client.sessionNumber === token.sessionNumber) this.#onChange(client.state);
     else this.lose('the session was lost');
     if (this.#isOver) return;
-    this.#endVigil = client.keepSessionConfirmed();
+    this.#stopConfirming = client.keepSessionConfirmed();
     this.#watchClock();
     void this.#watchZnode();
   }
 
-  /** Whether its signal has aborted, without making one. */
+  /** Returns true if the hold's signal has aborted, without creating the signal. */
   static isStopped(hold: Hold): boolean {
     return hold.#stopping.isAborted;
   }
 
   /**
-   * Aborts when it is time to stop: a twelfth of the session's timeout before somebody else may
-   * have it, or at once where nobody could know that before; and when it is released.
+   * Aborts when the holder must stop: a twelfth of the session timeout before another client may
+   * acquire the hold, immediately after an unforeseeable loss, or on release.
    */
   get signal(): AbortSignal {
     return this.#stopping.signal;
   }
 
-  /** Whether nobody else can have it, as far as can be known here and now: by the clock, too. */
+  /** True if no other client can hold it at this moment. Checks the clock on every access. */
   get isHeld(): boolean {
     return !this.#isOver && this.#safeMs > 0;
   }
 
-  /**
-   * `lost`, when that has happened; undefined while it is held, and when it was released before.
-   */
+  /** A `lost` error if the hold was lost; undefined while it is held or after a normal release. */
   get loss(): ClientError | undefined {
     const isReleased = this.#isOver && this.#whyLost === undefined;
     if (isReleased || this.isHeld) return undefined;
@@ -99,8 +97,8 @@ export class Hold {
   }
 
   /**
-   * Resolves when the next one can have it. Goes on through reconnects, also when the waiting ends;
-   * may be called twice.
+   * Releases the hold, and resolves when the next waiter can acquire it. The release continues
+   * across reconnects and after an abort or timeout. Safe to call more than once.
    */
   release(options: WaitOptions = NO_OPTIONS): Promise<void> {
     const released = this.#end('it was released', 'there');
@@ -109,22 +107,20 @@ export class Hold {
     return waitFor(this.#client, options, wait, { path: this.path });
   }
 
-  /** A holder that may have lost it gives it up, and learns what became of the znode. */
+  /** Abandons a hold that may be lost, and reports what happened to its znode. */
   giveUp(): Promise<Deletion> {
     this.lose('the session may have expired');
     return this.#end('it was given up', 'there');
   }
 
-  /**
-   * It may be lost: whoever works with it stops, and the znode is taken away when that is possible.
-   */
+  /** Marks the hold as lost: aborts the signal and deletes the znode as soon as possible. */
   lose(why: string, znode: 'there' | 'gone' = 'there'): void {
     if (!this.#isOver) this.#whyLost = why;
-    // There is nobody to tell; what remains ends with the session.
+    // There is no caller to report to, and the znode disappears with the session anyway.
     this.#end(why, znode).catch(() => undefined);
   }
 
-  /** It is done, and its znode went with that: no loss, even if it looked like one. */
+  /** Ends a hold whose znode was deleted on completion of the work, which is not a loss. */
   async onDone(): Promise<void> {
     this.#whyLost = undefined;
     await this.#end('it is done', 'gone');
@@ -134,20 +130,20 @@ export class Hold {
     return this.release();
   }
 
-  /** Once, also when a listener of the signal releases it in the middle of this. */
+  /** Runs only once, even if a signal listener calls `release` from inside it. */
   #end(why: string, znode: 'there' | 'gone'): Promise<Deletion> {
     if (!this.#isOver) {
       this.#znode = znode;
       this.#client.off('state', this.#onState);
       if (this.#timer !== undefined) this.#client.runtime.clearTimer(this.#timer);
-      this.#endVigil?.();
+      this.#stopConfirming?.();
       this.#isOver = true;
-      this.#tellToStop(why);
+      this.#abortSignal(why);
     }
     return (this.#released ??= this.#giveBack());
   }
 
-  #tellToStop(why: string): void {
+  #abortSignal(why: string): void {
     this.#stopping.abort(() => this.#lostError(why));
   }
 
@@ -159,9 +155,9 @@ export class Hold {
   async #giveBack(): Promise<Deletion> {
     let deletion: Deletion = 'goneBefore';
     try {
-      if (this.#znode === 'there') deletion = await deleteSurely(this.#client, this.#token);
+      if (this.#znode === 'there') deletion = await ensureDeleted(this.#client, this.#token);
     } finally {
-      // Not sooner: the deletion uses the watch up, which saves the request that takes it back.
+      // Close only now: the deletion fires the watch, which saves a request to remove it.
       this.#guard.close();
     }
     await this.#token.cleanUp?.();
@@ -187,25 +183,25 @@ export class Hold {
     }
   }
 
-  /** For how long no server can have expired the session. */
+  /** Time remaining until a server may expire the session. */
   get #safeMs(): number {
     return this.#client.sessionSafeUntilMs - this.#client.runtime.nowMs();
   }
 
-  /** The connection may be silent, and the session expire, before that is noticed. */
+  /** Uses a timer, because the session can expire before a dead connection is noticed. */
   #watchClock(): void {
     const noticeMs = this.#client.sessionTimeoutMs * NOTICE_SHARE;
-    const look = (): void => {
+    const check = (): void => {
       if (this.#safeMs > noticeMs) return this.#watchClock();
-      // Also after a reconnect nobody else has it before this is over: whoever stops has the time.
+      // Even after a reconnect, keep the znode for the notice period so the holder can stop.
       const end = (): void => this.lose('the session may have expired');
       this.#timer = this.#client.runtime.setTimer(end, Math.max(0, this.#safeMs));
-      this.#tellToStop('the session may expire soon');
+      this.#abortSignal('the session may expire soon');
     };
-    this.#timer = this.#client.runtime.setTimer(look, Math.max(1, this.#safeMs - noticeMs));
+    this.#timer = this.#client.runtime.setTimer(check, Math.max(1, this.#safeMs - noticeMs));
   }
 
-  /** Somebody deletes the znode: then it is lost. */
+  /** Loses the hold if another client deletes its znode. */
   async #watchZnode(): Promise<void> {
     const signal = this.#guard.closed;
     for (;;) {
@@ -217,7 +213,7 @@ export class Hold {
           this.lose('its znode was deleted', 'gone');
         }
       } catch {
-        // The connection's own events decide.
+        // Retry: state changes and the clock decide whether the hold is lost.
         await pause(this.#client, signal);
         this.#guard.ring();
       }

@@ -1,6 +1,6 @@
 /**
- * An AbortController that makes its signal, and the reason, only for somebody who asks. Each of
- * the two takes more processor time than a request to a server.
+ * An AbortController that creates its signal and abort reason only on demand. Each of them costs
+ * more CPU time than a request to a server.
  */
 export class LazySignal {
   #controller: AbortController | undefined;
@@ -18,7 +18,7 @@ export class LazySignal {
     return this.#controller.signal;
   }
 
-  /** The first reason counts. */
+  /** Only the first call has an effect. */
   abort(makeReason: () => unknown): void {
     if (this.isAborted) return;
     this.#makeReason = makeReason;

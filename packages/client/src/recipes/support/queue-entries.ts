@@ -6,25 +6,25 @@ import { QueueItem } from '../queue-item.ts';
 import { Alarm } from './alarm.ts';
 import { Backlog } from './backlog.ts';
 import { Hold, type WhenSuspended } from './hold.ts';
-import { deleteSurely, persist } from './persist.ts';
+import { ensureDeleted, retry } from './retry.ts';
 
-/** Items of a long queue that are looked at together: others may have done them. */
-const LOOKED_AT = 32;
+/** Number of cached items checked per batch, since other consumers may have completed them. */
+const BATCH_SIZE = 32;
 
-/** Where a queue has its items, and the marks of those that are taken. */
+/** The parent paths of a queue's entries and of the markers for taken entries. */
 export interface QueuePlaces {
   readonly entries: string;
   readonly taken: string;
 }
 
-/** The items of a queue, as one who takes them sees them. */
+/** The consumer's view of a queue's entries. */
 export class QueueEntries {
   readonly #client: Client;
   readonly #entries: string;
   readonly #taken: string;
   readonly #whenSuspended: WhenSuspended;
   readonly #backlog: Backlog;
-  /** Under way: of a long queue one is enough for all who take at the same time. */
+  /** The listing in progress. For a long queue, concurrent takes share it. */
   #reading: Promise<void> | undefined;
 
   constructor(client: Client, { entries, taken }: QueuePlaces, whenSuspended: WhenSuspended) {
@@ -35,7 +35,7 @@ export class QueueEntries {
     this.#backlog = new Backlog(() => client.runtime.nowMs());
   }
 
-  /** @param watch is left when there is none: on what may change that */
+  /** @param watch set on the entries and the markers when they are listed */
   async takeFirst(watch: WatchOptions): Promise<QueueItem | undefined> {
     for (;;) {
       const item = await this.#takeKnown();
@@ -45,11 +45,11 @@ export class QueueEntries {
     }
   }
 
-  /** Takes an item from a long queue whose names were read lately. */
+  /** Takes an item from the cached head of a long queue. */
   async #takeKnown(): Promise<QueueItem | undefined> {
     const seen = new Set<string>();
     for (;;) {
-      const names = this.#backlog.next(LOOKED_AT, seen);
+      const names = this.#backlog.next(BATCH_SIZE, seen);
       if (names.length === 0) return undefined;
       const [taken, ...stats] = await Promise.all([
         this.#client.getChildren(this.#taken),
@@ -80,7 +80,7 @@ export class QueueEntries {
     return { first: this.#backlog.fill(entries.children, taken.length, startedMs), taken };
   }
 
-  /** The first that is free, and still is when it is asked for. */
+  /** Takes the first of `names` that is still free. */
   async #takeOneOf(
     names: readonly string[],
     taken: readonly string[],
@@ -102,19 +102,19 @@ export class QueueEntries {
     if (czxid === undefined) return undefined;
     const token = { path: takenPath, czxid, sessionNumber };
     try {
-      const { data } = await persist(this.#client, () => this.#client.getData(entryPath));
+      const { data } = await retry(this.#client, () => this.#client.getData(entryPath));
       const guard = new Alarm();
       guard.ring();
       const hold = new Hold(this.#client, token, guard, this.#whenSuspended);
       return Hold.isStopped(hold) ? undefined : new QueueItem(this.#client, entryPath, data, hold);
     } catch (error) {
-      await deleteSurely(this.#client, token);
+      await ensureDeleted(this.#client, token);
       if (isClientError(error, 'noNode')) return undefined;
       throw error;
     }
   }
 
-  /** undefined: somebody else has it. */
+  /** Marks an entry as taken. Returns undefined if another consumer has it. */
   async #mark(path: string, id: string): Promise<number | undefined> {
     try {
       return (await this.#client.create(path, id, { kind: 'ephemeral' })).stat.czxid;
@@ -122,8 +122,8 @@ export class QueueEntries {
       if (isClientError(error, 'nodeExists')) return undefined;
       if (!isClientError(error) || !error.indeterminate) throw error;
     }
-    // The answer was lost: the id tells whether it is ours.
-    return persist(this.#client, async () => {
+    // The reply was lost, so use the id to check whether the marker is ours.
+    return retry(this.#client, async () => {
       await this.#client.sync(path);
       try {
         const { data, stat } = await this.#client.getData(path);

@@ -3,13 +3,13 @@ import type { Client } from '../../client.ts';
 import { isClientError, type ClientError } from '../../errors.ts';
 import type { DataAndStat } from '../../operations/results.ts';
 import { parentOf } from '../../paths.ts';
-import { isTransient, pause, persist } from './persist.ts';
+import { isTransient, pause, retry } from './retry.ts';
 
-/** After so many collisions in a row, those who change the same znode step aside by chance. */
+/** After this many consecutive version conflicts, writers back off for a random time. */
 const COLLISIONS_BEFORE_PAUSE = 3;
 const PAUSE_MS_MAX = 50;
 
-/** The data of a znode; null when there is none. */
+/** Reads a znode, or returns null if it does not exist. */
 export function readOrNull(
   client: Client,
   path: string,
@@ -23,16 +23,14 @@ export function readOrNull(
       throw error;
     }
   };
-  return persist(client, read, signal);
+  return retry(client, read, signal);
 }
 
 /**
- * Changes data by what it was, as often as it takes for nobody to come between. Makes the znode
- * when it is missing.
+ * Performs a read-modify-write, retrying on version conflicts. Creates the znode if it is missing.
  *
- * When an answer was lost, it looks whether the version is still the one that was to be replaced:
- * if so, the write did not happen and is tried again. If not, nobody can know whose write it was,
- * and the error is passed on with `indeterminate`.
+ * After a lost reply it checks the version. If that is unchanged, the write was not applied and is
+ * retried. Otherwise the writer cannot be determined, and the `indeterminate` error is rethrown.
  */
 export async function updateData(
   client: Client,
@@ -82,7 +80,7 @@ async function assertUnchanged(
   if (!error.indeterminate) return;
   let now: DataAndStat | null;
   try {
-    await persist(client, () => client.sync(path, { signal }), signal);
+    await retry(client, () => client.sync(path, { signal }), signal);
     now = await readOrNull(client, path, signal);
   } catch {
     throw error;

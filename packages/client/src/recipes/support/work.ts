@@ -1,6 +1,6 @@
 import { ClientError, isClientError } from '../../errors.ts';
 
-/** Something that is held while somebody works: a hold, or a queue's item. */
+/** A hold or a queue item. */
 interface Held {
   readonly signal: AbortSignal;
   readonly loss: ClientError | undefined;
@@ -8,9 +8,9 @@ interface Held {
 }
 
 /**
- * Works while something is held, and gives it back whatever happens. What the work returned counts
- * only if it was held to the end: otherwise this rejects with `lost`, whose `cause` is what the
- * work rejected with. What it rejected with before is passed on as it is.
+ * Runs `work` while `held` is held, and always releases it. The result counts only if the hold
+ * lasted to the end; otherwise this rejects with `lost`, whose `cause` is the error of `work`. An
+ * error thrown while the hold is intact is rethrown unchanged.
  */
 export async function workWith<T, Thing extends Held>(
   held: Thing,
@@ -20,7 +20,7 @@ export async function workWith<T, Thing extends Held>(
   const { loss } = held;
   const released = held.release();
   if (loss !== undefined) {
-    // It goes with the session, or as soon as there is a connection: nobody has to wait for that.
+    // Do not wait: the znode is removed on reconnect or when the session expires.
     released.catch(() => undefined);
     throw outcome.status === 'fulfilled' ? loss : withCause(loss, outcome.reason, held.signal);
   }
@@ -32,7 +32,7 @@ export async function workWith<T, Thing extends Held>(
   throw outcome.reason;
 }
 
-/** Work that ends since the signal says so has nothing to add. */
+/** Attaches the work's error as the cause, unless the work only reacted to the signal. */
 function withCause(loss: ClientError, cause: unknown, signal: AbortSignal): ClientError {
   if (isClientError(cause, 'lost')) return cause;
   if (isStop(cause, signal)) return loss;
@@ -40,7 +40,7 @@ function withCause(loss: ClientError, cause: unknown, signal: AbortSignal): Clie
   return new ClientError('lost', { message, cause, path });
 }
 
-/** Whether somebody rejected only because the signal told it to stop. */
+/** Returns true if the error is only a reaction to the aborted signal. */
 export function isStop(error: unknown, signal: AbortSignal): boolean {
   if (!signal.aborted) return false;
   // Not `instanceof Error`: under Jest, the errors of Node.js's own modules are of another realm.

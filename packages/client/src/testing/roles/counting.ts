@@ -1,6 +1,6 @@
 import { Counter, PriorityQueue, Queue, SharedValue } from '../../recipes/index.ts';
-import { pause } from '../../recipes/support/persist.ts';
-import { outcomeOf, patience, type Role, type Stage } from './role.ts';
+import { pause } from '../../recipes/support/retry.ts';
+import { outcomeOf, waitOptions, type Role, type Stage } from './role.ts';
 
 type AnyQueue = Queue | PriorityQueue;
 
@@ -19,7 +19,7 @@ async function counted(
   }
 }
 
-/** While there are more, nothing is put: each taker reads the names of all. */
+/** Nothing is put above this queue size, because each consumer lists all items. */
 const BACKLOG_MAX = 50;
 
 async function put(
@@ -39,10 +39,10 @@ async function put(
   }
 }
 
-/** Takes an item, and does it, or gives it back. */
+/** Takes an item, and completes or releases it. */
 async function take(stage: Stage, queue: AnyQueue): Promise<void> {
   const { client, judge, random } = stage;
-  const item = await queue.take(patience(stage));
+  const item = await queue.take(waitOptions(stage));
   if (random() < 0.1) return item.release({ timeoutMs: 60_000 });
   await pause(client, item.signal, random() * 5);
   try {
@@ -56,7 +56,7 @@ async function take(stage: Stage, queue: AnyQueue): Promise<void> {
   }
 }
 
-/** What is counted and queued may not be lost, nor happen twice. */
+/** Counter and queue roles, whose operations must be neither lost nor duplicated. */
 export function countingRoles(stage: Stage): readonly Role[] {
   const { client, index, random } = stage;
   const counter = new Counter(client, '/counter');
@@ -69,17 +69,17 @@ export function countingRoles(stage: Stage): readonly Role[] {
   return [
     {
       name: 'Counter',
-      step: () => counted(stage, 'counter', () => counter.add(1, patience(stage))),
+      step: () => counted(stage, 'counter', () => counter.add(1, waitOptions(stage))),
     },
     {
       name: 'SharedValue',
-      step: () => counted(stage, 'value', () => value.update(increment, patience(stage))),
+      step: () => counted(stage, 'value', () => value.update(increment, waitOptions(stage))),
     },
     {
       name: 'Queue, put',
       step: () => {
         const item = name();
-        return put(stage, queue, item, () => queue.put(item, patience(stage)));
+        return put(stage, queue, item, () => queue.put(item, waitOptions(stage)));
       },
     },
     { name: 'Queue, take', step: () => take(stage, queue) },
@@ -89,7 +89,7 @@ export function countingRoles(stage: Stage): readonly Role[] {
         const item = name();
         const priority = Math.floor(random() * 5);
         return put(stage, priorities, item, () =>
-          priorities.put(item, { priority, ...patience(stage) }),
+          priorities.put(item, { priority, ...waitOptions(stage) }),
         );
       },
     },

@@ -1,14 +1,14 @@
 import type { Claim } from '../referee.ts';
 import type { Resource } from '../judge.ts';
 import { LeaderElection, Lock, ReadWriteLock, Semaphore, type Hold } from '../../recipes/index.ts';
-import { pause } from '../../recipes/support/persist.ts';
-import { patience, type Role, type Stage } from './role.ts';
+import { pause } from '../../recipes/support/retry.ts';
+import { waitOptions, type Role, type Stage } from './role.ts';
 
-/** Now and then something is held for so long that a fault comes in between. */
+/** Some holds last long enough for a fault to interrupt them. */
 const LONG_WORK_MS_MAX = 3_000;
 const LONG_WORK_SHARE = 0.03;
 
-/** Works with what it holds, and tells the judge again and again that it still does. */
+/** Simulates work under a hold, and repeatedly reports the claim to the judge. */
 async function work(
   stage: Stage,
   resource: Resource,
@@ -21,12 +21,12 @@ async function work(
   const holder = `client ${index}`;
   try {
     do {
-      const lookedAt = await judge.look();
-      // Whatever happens to this process here, the judge has to be able to tell.
+      const lookedAt = await judge.now();
+      // The judge must stay correct even if this process pauses here.
       if (!hold.isHeld) return;
       const token = hold.fencingToken;
       await judge.claim({ resource, holder, token, mode, lookedAt });
-      // Whoever is told to stop still has it, for as long as `isHeld` says so.
+      // Ignore the signal: the hold remains valid for as long as `isHeld` is true.
       await pause(client, undefined, 5);
     } while (client.runtime.nowMs() < untilMs);
   } finally {
@@ -35,7 +35,7 @@ async function work(
   }
 }
 
-/** Locks of every kind, and elections. */
+/** Roles for all kinds of locks and for elections. */
 export function holdingRoles(stage: Stage): readonly Role[] {
   const { client, index, random } = stage;
   const id = `client ${index}`;
@@ -48,15 +48,15 @@ export function holdingRoles(stage: Stage): readonly Role[] {
   return [
     {
       name: 'Lock',
-      step: async () => work(stage, 'lock', await lock.acquire(patience(stage))),
+      step: async () => work(stage, 'lock', await lock.acquire(waitOptions(stage))),
     },
     {
       name: 'Lock (curator)',
       step: async () => {
         const hold =
           random() < 0.5
-            ? await curators.tryAcquire(patience(stage))
-            : await curators.acquire(patience(stage));
+            ? await curators.tryAcquire(waitOptions(stage))
+            : await curators.acquire(waitOptions(stage));
         if (hold !== undefined) await work(stage, 'lockOfCurator', hold);
       },
     },
@@ -64,20 +64,20 @@ export function holdingRoles(stage: Stage): readonly Role[] {
       name: 'ReadWriteLock',
       step: async () => {
         if (random() < 0.3) {
-          const hold = await readWrite.acquireWrite(patience(stage));
+          const hold = await readWrite.acquireWrite(waitOptions(stage));
           return work(stage, 'readWriteLock', hold);
         }
-        const hold = await readWrite.acquireRead(patience(stage));
+        const hold = await readWrite.acquireRead(waitOptions(stage));
         return work(stage, 'readWriteLock', hold, 'shared');
       },
     },
     {
       name: 'LeaderElection',
-      step: async () => work(stage, 'election', await election.campaign(patience(stage))),
+      step: async () => work(stage, 'election', await election.campaign(waitOptions(stage))),
     },
     {
       name: 'Semaphore',
-      step: async () => work(stage, 'semaphore', await semaphore.acquire(patience(stage))),
+      step: async () => work(stage, 'semaphore', await semaphore.acquire(waitOptions(stage))),
     },
   ];
 }

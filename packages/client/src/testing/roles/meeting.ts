@@ -1,8 +1,8 @@
 import { Barrier, DoubleBarrier } from '../../recipes/index.ts';
-import { pause } from '../../recipes/support/persist.ts';
+import { pause } from '../../recipes/support/retry.ts';
 import type { Role, Stage } from './role.ts';
 
-/** A barrier that the first client raises and lifts; a double one for each pair of clients. */
+/** A barrier that the first client raises and lifts, and a double barrier per pair of clients. */
 export function meetingRoles(stage: Stage): readonly Role[] {
   const { client, index, clients, judge, random, signal } = stage;
   const barrier = new Barrier(client, '/barrier');
@@ -14,7 +14,7 @@ export function meetingRoles(stage: Stage): readonly Role[] {
     await barrier.lift();
   };
   const pass = async (): Promise<void> => {
-    const lookedAt = await judge.look();
+    const lookedAt = await judge.now();
     await barrier.wait({ signal, timeoutMs: 30_000 });
     await judge.passed(lookedAt);
   };

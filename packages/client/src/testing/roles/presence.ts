@@ -10,17 +10,17 @@ import {
   type Registration,
   type ServiceDirectory,
 } from '../../recipes/index.ts';
-import { pause } from '../../recipes/support/persist.ts';
+import { pause } from '../../recipes/support/retry.ts';
 import type { Role, Stage } from './role.ts';
 
-/** A copy that went back. */
+/** Thrown when a cached value goes back in time. */
 class Regression extends Error {
   constructor(what: string, before: number, after: number) {
     super(`${what} went back from ${before} to ${after}`);
   }
 }
 
-/** Looks that what is read anew is never older than what was read before. */
+/** Checks that successive reads never go back in time. */
 class Forward {
   readonly #what: string;
   #newest = 0;
@@ -163,7 +163,7 @@ function ephemeralRole({ client, index, random }: Stage): Role {
     step: async () => {
       node ??= new PersistentEphemeral(client, path, '0');
       await node.setData(String(++value), { timeoutMs: 30_000 });
-      // By somebody's hand: it has to come back.
+      // Delete the znode behind the recipe's back; it must be recreated.
       if (random() < 0.1) await client.delete(path).catch(() => undefined);
     },
     settled: async () => {

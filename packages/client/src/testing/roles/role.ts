@@ -2,28 +2,26 @@ import type { Client } from '../../client.ts';
 import { isClientError } from '../../errors.ts';
 import type { Judge } from '../judge.ts';
 
-/** In what a role is played. */
+/** The context in which a role runs. */
 export interface Stage {
   readonly client: Client;
-  /** Which of the clients it is, from 0. */
+  /** Zero-based index of this client. */
   readonly index: number;
   readonly clients: number;
   readonly judge: Judge;
   /** In [0, 1). */
   readonly random: () => number;
-  /** The soak ends. */
+  /** Aborts when the soak test ends. */
   readonly signal: AbortSignal;
 }
 
-/** What a client does again and again with one recipe. */
+/** A repeated use of one recipe by a client. */
 export interface Role {
   readonly name: string;
   readonly step: () => Promise<void>;
-  /** Gives back what it has, after the last step. */
+  /** Releases the role's resources after the last step. */
   readonly end?: () => Promise<void> | void;
-  /**
-   * What is wrong, looked at when all is quiet and healed; undefined: nothing, or not yet right.
-   */
+  /** Checks the state after healing. Returns a description of the problem, if any. */
   readonly settled?: () => Promise<string | undefined> | string | undefined;
 }
 
@@ -37,13 +35,13 @@ function isExpiry(error: unknown): boolean {
   return isClientError(error, 'sessionExpired');
 }
 
-/** What a write that rejected with this became; undefined: it did not happen. */
+/** Returns `unknown` if the failed write may have been applied, otherwise undefined. */
 export function outcomeOf(error: unknown): 'unknown' | undefined {
   return isClientError(error) && error.indeterminate ? 'unknown' : undefined;
 }
 
-/** Mostly as long as it takes; now and then so short that the waiting ends in the middle. */
-export function patience({ random, signal }: Stage): {
+/** Returns wait options: usually without a timeout, sometimes with one that expires mid-call. */
+export function waitOptions({ random, signal }: Stage): {
   signal: AbortSignal;
   timeoutMs?: number;
 } {

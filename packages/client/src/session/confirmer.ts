@@ -1,31 +1,31 @@
-import { CONFIRM_EVERY, CONFIRM_PATIENCE, STALL_MS } from '../limits.ts';
+import { CONFIRM_INTERVAL_SHARE, CONFIRM_TIMEOUT_SHARE, STALL_MS } from '../limits.ts';
 import { confirmOperation } from '../operations/catalogue.ts';
 import type { Runtime } from '../runtime.ts';
 import { submitOwn, type SessionRequest } from './request.ts';
 import { cleared } from './timer.ts';
 
-/** Time to read what came while this process stood still. */
-const SECOND_LOOK_MS = 50;
+/** Time allowed for reading data that arrived while this process was stalled. */
+const RECHECK_MS = 50;
 
-/** The session that is watched over. */
+/** The parts of a session that the confirmer uses. */
 export interface Watched {
   readonly timeoutMs: number;
   readonly state: string;
   submit(request: SessionRequest): void;
-  /** Goes on with another server, where there is one. */
+  /** Drops the connection and continues with another server, if there is one. */
   leaveServer(reason: Error): void;
 }
 
 /**
- * Has a quorum say that the session lives: once, or, while somebody needs to know, several times
- * within the session's timeout. A server that brings no answer may be dead, or cut off from the
- * others, which expire the session meanwhile: then another one is asked.
+ * Confirms with a quorum that the session is alive, either once or several times per session
+ * timeout. A server that does not reply may be dead, or partitioned from the others, which would
+ * expire the session; the client then switches servers.
  */
-export class Vigil {
+export class SessionConfirmer {
   readonly #runtime: Runtime;
   readonly #session: Watched;
   #keepers = 0;
-  /** Since when an answer is waited for. */
+  /** Start of the wait for the pending confirmation. */
   #askedMs: number | undefined;
   #timer: unknown;
 
@@ -34,13 +34,13 @@ export class Vigil {
     this.#session = session;
   }
 
-  /** Waits for an answer as long as the session's timeout. */
+  /** Confirms once, waiting up to the session timeout. */
   confirm(): Promise<void> {
     const session = this.#session;
     return submitOwn(session, confirmOperation, null, this.#runtime.nowMs() + session.timeoutMs);
   }
 
-  /** Confirms it again and again. Returns what ends that; a second call does nothing. */
+  /** Starts periodic confirmation. Returns an idempotent function that stops it. */
   keep(): () => void {
     let isKept = true;
     this.#keepers++;
@@ -53,7 +53,7 @@ export class Vigil {
     };
   }
 
-  /** There is a connection again, which has confirmed nothing yet. */
+  /** Confirms immediately on a new connection. */
   onConnected(): void {
     if (this.#keepers === 0) return;
     if (this.#askedMs !== undefined) this.#askedMs = this.#runtime.nowMs();
@@ -65,7 +65,7 @@ export class Vigil {
     this.#timer = cleared(this.#runtime, this.#timer);
   }
 
-  #schedule(delayMs = this.#session.timeoutMs * CONFIRM_EVERY): void {
+  #schedule(delayMs = this.#session.timeoutMs * CONFIRM_INTERVAL_SHARE): void {
     this.stop();
     const dueMs = this.#runtime.nowMs() + delayMs;
     this.#timer = this.#runtime.setTimer(() => this.#onTime(dueMs), delayMs);
@@ -74,20 +74,20 @@ export class Vigil {
   #onTime(dueMs: number): void {
     const nowMs = this.#runtime.nowMs();
     const waitedMs = this.#askedMs === undefined ? 0 : nowMs - this.#askedMs;
-    const patienceMs = this.#session.timeoutMs * CONFIRM_PATIENCE;
+    const limitMs = this.#session.timeoutMs * CONFIRM_TIMEOUT_SHARE;
     if (this.#session.state !== 'connected' || waitedMs === 0) {
       this.#confirmSoon();
       return this.#schedule();
     }
-    if (waitedMs < patienceMs) return this.#schedule(Math.max(1, patienceMs - waitedMs));
-    // The answer may be here, unread, since it was us who stood still.
-    if (nowMs - dueMs > STALL_MS) return this.#schedule(SECOND_LOOK_MS);
+    if (waitedMs < limitMs) return this.#schedule(Math.max(1, limitMs - waitedMs));
+    // This process was stalled, so the reply may be waiting unread.
+    if (nowMs - dueMs > STALL_MS) return this.#schedule(RECHECK_MS);
     this.#schedule();
     const reason = new Error(`no quorum has answered for ${Math.round(waitedMs)} ms`);
     this.#session.leaveServer(reason);
   }
 
-  /** One at a time, while there is somebody to ask. */
+  /** Sends a confirmation if connected and none is pending. */
   #confirmSoon(): void {
     if (this.#session.state !== 'connected' || this.#askedMs !== undefined) return;
     this.#askedMs = this.#runtime.nowMs();

@@ -4,13 +4,13 @@ import type { DataAndStat } from '../../operations/results.ts';
 import { joinPath } from '../../paths.ts';
 import { formatSessionId } from '../../session/handshake.ts';
 import { sortAll, sortContenders, type Contender } from './contender-names.ts';
-import { waitFor, type Waiting, type WaitOptions } from './patience.ts';
-import { persist } from './persist.ts';
+import { waitFor, type Waiting, type WaitOptions } from './wait.ts';
+import { retry } from './retry.ts';
 
 const ID_LENGTH_MAX = 100;
 
-/** What those in line say about themselves, first come first. */
-export function readLine(
+/** Reads the ids of all contenders, in arrival order. */
+export function readContenderIds(
   client: Client,
   path: string,
   options: WaitOptions,
@@ -18,15 +18,15 @@ export function readLine(
   const read = async (): Promise<readonly string[]> => {
     const contenders = await readContenders(client, path);
     const answers = await Promise.all(
-      contenders.map(({ name }) => readIfThere(client, path, name)),
+      contenders.map(({ name }) => readIfExists(client, path, name)),
     );
     return answers.flatMap((answer) => (answer === undefined ? [] : [answer.data.toString()]));
   };
-  return waitFor(client, options, (signal) => persist(client, read, signal), { path });
+  return waitFor(client, options, (signal) => retry(client, read, signal), { path });
 }
 
-/** Names the holders that a waiter in a line is waiting for. */
-export function inLine(
+/** Explains a timeout by naming the current holder. */
+export function blockedByHolder(
   client: Client,
   path: string,
 ): Pick<Waiting<unknown>, 'path' | 'findReason'> {
@@ -35,19 +35,19 @@ export function inLine(
 
 async function findHolder(client: Client, path: string): Promise<string> {
   const [first] = await readContenders(client, path);
-  const holder = first && (await readIfThere(client, path, first.name));
+  const holder = first && (await readIfExists(client, path, first.name));
   if (holder === undefined) return 'it has just been released';
-  return `held by ${nameOwner(holder)}, who asked for it at ${timeOf(holder)}`;
+  return `held by ${nameOwner(holder)}, requested at ${timeOf(holder)}`;
 }
 
-/** What it says about itself, or its session. */
+/** Names a znode's owner by its id, or by its session if it has no id. */
 export function nameOwner({ data, stat }: DataAndStat): string {
   const { ephemeralOwnerHigh: idHigh, ephemeralOwnerLow: idLow } = stat;
   const id = data.toString().slice(0, ID_LENGTH_MAX);
   return id === '' ? `session ${formatSessionId({ idHigh, idLow })}` : JSON.stringify(id);
 }
 
-/** When it was made, by the servers' clocks. */
+/** Formats the znode's creation time, which comes from the servers' clocks. */
 export function timeOf({ stat }: Pick<DataAndStat, 'stat'>): string {
   return new Date(stat.ctime).toISOString();
 }
@@ -57,7 +57,7 @@ export function emptyWhenGone(error: unknown): { readonly children: readonly str
   throw error;
 }
 
-/** First come first. */
+/** Lists the contenders in arrival order. */
 export async function readContenders(
   client: Client,
   path: string,
@@ -67,7 +67,7 @@ export async function readContenders(
   return role === 'lease' ? sortAll(children) : sortContenders(children);
 }
 
-export async function readIfThere(
+export async function readIfExists(
   client: Client,
   path: string,
   name: string,

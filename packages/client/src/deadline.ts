@@ -1,42 +1,42 @@
 import type { CallOptions } from '@bellwether/basics';
 import { addAbortListener, removeAbortListener } from './abort-listeners.ts';
 import { ClientError, isClientError } from './errors.ts';
-import { checkOptions } from './given.ts';
+import { checkOptions } from './arguments.ts';
 import { REQUEST_OPTIONS } from './options.ts';
 import type { Runtime } from './runtime.ts';
 import { cleared } from './session/timer.ts';
 
-/** How long a recipe waits: for ever, unless these say otherwise. */
+/** Limits the time that a recipe waits. By default it waits indefinitely. */
 export interface WaitOptions extends CallOptions {}
 
 /**
- * Does work that may wait for long, and rejects at once when the caller's patience ends: with
- * `aborted` or `operationTimeout`.
+ * Runs `work`, and rejects with `aborted` or `operationTimeout` as soon as the caller's signal
+ * aborts or the timeout expires.
  *
- * @param work has to look at the signal, whose reason is a ClientError, and to end soon then
- * @param discard gets a result that came too late
+ * @param work must stop promptly when its signal aborts; the signal's reason is a ClientError
+ * @param discard receives a result that arrives too late
  */
-export function spendPatience<T>(
+export function withDeadline<T>(
   runtime: Runtime,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<T>,
   discard: (late: T) => void = () => undefined,
 ): Promise<T> {
-  return withPatience(runtime, options, (signal) => orAborted(work, signal, discard));
+  return withTimeoutSignal(runtime, options, (signal) => orAborted(work, signal, discard));
 }
 
 /**
- * The same for work that may change something: it is waited for until it has ended, so that it is
- * known whether it may have happened.
+ * Like `withDeadline`, for work that writes. Waits for the work to finish, so that the error can
+ * say whether the write may have been applied.
  *
- * @param work hands the signal to each of its requests
+ * @param work must pass the signal to each of its requests
  */
-export function spendPatienceOnChange<T>(
+export function withWriteDeadline<T>(
   runtime: Runtime,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  return withPatience(runtime, options, async (signal) => {
+  return withTimeoutSignal(runtime, options, async (signal) => {
     try {
       throwIfAborted(signal);
       return await work(signal);
@@ -47,12 +47,12 @@ export function spendPatienceOnChange<T>(
   });
 }
 
-/** Rejects with the signal's reason. */
+/** Throws the signal's reason if it has aborted. */
 export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw signal.reason as Error;
 }
 
-/** Why it ended, and of what is not known whether it happened. */
+/** Combines the abort reason with the path and the `indeterminate` flag of the last error. */
 function withOutcome(reason: ClientError, last: ClientError): ClientError {
   const { code, message, cause } = reason;
   const { path, indeterminate } = last;
@@ -64,7 +64,7 @@ function withOutcome(reason: ClientError, last: ClientError): ClientError {
   });
 }
 
-async function withPatience<T>(
+async function withTimeoutSignal<T>(
   runtime: Runtime,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<T>,
@@ -76,12 +76,12 @@ async function withPatience<T>(
     controller.abort(new ClientError('aborted', { cause: outer?.reason }));
   };
   const onTime = (): void => {
-    const message = `nothing within ${timeoutMs} ms`;
+    const message = `timed out after ${timeoutMs} ms`;
     controller.abort(new ClientError('operationTimeout', { message }));
   };
   addAbortListener(outer, onOuterAbort);
-  const patienceMs = timeoutMs ?? Infinity;
-  const timer = patienceMs === Infinity ? undefined : runtime.setTimer(onTime, patienceMs);
+  const limitMs = timeoutMs ?? Infinity;
+  const timer = limitMs === Infinity ? undefined : runtime.setTimer(onTime, limitMs);
   try {
     return await work(controller.signal);
   } finally {

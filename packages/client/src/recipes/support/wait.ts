@@ -1,16 +1,16 @@
 import type { Client } from '../../client.ts';
 import { ClientError, isClientError } from '../../errors.ts';
-import { spendPatience, spendPatienceOnChange, type WaitOptions } from '../../patience.ts';
+import { withDeadline, withWriteDeadline, type WaitOptions } from '../../deadline.ts';
 
-export { throwIfAborted } from '../../patience.ts';
-export type { WaitOptions } from '../../patience.ts';
+export { throwIfAborted } from '../../deadline.ts';
+export type { WaitOptions } from '../../deadline.ts';
 
-/** How long a call that has timed out may take to find the reason. */
+/** Time allowed for finding out why a call timed out. */
 const REASON_MS_MAX = 200;
 
-/** What is waited for. */
+/** Describes a wait, for cleanup and error messages. */
 export interface Waiting<T> {
-  /** Gets a result that came too late. */
+  /** Receives a result that arrives too late. */
   readonly discard?: (late: T) => void;
   /** The path that the error names when the wait fails. */
   readonly path?: string;
@@ -18,7 +18,7 @@ export interface Waiting<T> {
   readonly findReason?: () => Promise<string>;
 }
 
-/** The work of a recipe that may wait, with the caller's patience. See `spendPatience`. */
+/** Runs a recipe's work under the caller's deadline, and explains a timeout. See `withDeadline`. */
 export async function waitFor<T>(
   client: Client,
   options: WaitOptions,
@@ -26,20 +26,20 @@ export async function waitFor<T>(
   waiting: Waiting<T> = {},
 ): Promise<T> {
   try {
-    return await spendPatience(client.runtime, options, work, waiting.discard);
+    return await withDeadline(client.runtime, options, work, waiting.discard);
   } catch (error) {
     if (!isClientError(error, 'operationTimeout') || waiting.path === undefined) throw error;
     throw await explain(client, error, waiting.path, waiting.findReason);
   }
 }
 
-/** The same for work that may change something. See `spendPatienceOnChange`. */
+/** Like `waitFor`, for work that writes. See `withWriteDeadline`. */
 export function waitForChange<T>(
   client: Client,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  return spendPatienceOnChange(client.runtime, options, work);
+  return withWriteDeadline(client.runtime, options, work);
 }
 
 async function explain(
@@ -48,12 +48,12 @@ async function explain(
   path: string,
   findReason: (() => Promise<string>) | undefined,
 ): Promise<ClientError> {
-  const patience = { timeoutMs: REASON_MS_MAX };
+  const waitOptions = { timeoutMs: REASON_MS_MAX };
   const find = async (): Promise<string | undefined> => {
     if (client.state !== 'connected') return `the client is ${client.state}`;
     return findReason?.();
   };
-  const reason = await spendPatience(client.runtime, patience, find).catch(() => undefined);
+  const reason = await withDeadline(client.runtime, waitOptions, find).catch(() => undefined);
   const why = reason === undefined ? '' : `: ${reason}`;
   return new ClientError(code, {
     path,

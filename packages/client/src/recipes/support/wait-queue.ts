@@ -13,68 +13,67 @@ import {
   type Role,
 } from './contender-names.ts';
 import { Hold, type Token, type WhenSuspended } from './hold.ts';
-import { throwIfAborted, waitFor, type WaitOptions } from './patience.ts';
-import { deleteSurely, isTransient, pause, persist } from './persist.ts';
-import { emptyWhenGone, inLine } from './read-line.ts';
+import { throwIfAborted, waitFor, type WaitOptions } from './wait.ts';
+import { ensureDeleted, isTransient, pause, retry } from './retry.ts';
+import { emptyWhenGone, blockedByHolder } from './contenders.ts';
 
-/** Where, as what and how to stand in line. */
-export interface LineOptions {
+/** Describes a wait queue and how a contender waits in it. */
+export interface WaitQueueOptions {
   readonly path: string;
   readonly layout: Layout;
   readonly role: Role;
-  /** What others can read about this contender. */
+  /** Data that other clients can read about this contender. */
   readonly data: string | Uint8Array;
   readonly whenSuspended: WhenSuspended;
   /**
-   * The one to wait for, of those before; undefined: it is our turn.
+   * Selects the contender to wait for, or returns undefined if it is our turn.
    *
-   * @param before first come first
+   * @param before the contenders ahead of us, in arrival order
    */
   readonly blocker: (before: readonly Contender[]) => Contender | undefined;
-  /** Whose leaving is a reason to look again. Default: the blocker's. */
+  /** The departures that trigger another check. Default: only the blocker's. */
   readonly wokenBy?: 'blocker' | 'anyone';
 }
 
-/** Everybody waits for the one just before. */
+/** Waits for the immediate predecessor. */
 export function nearest(before: readonly Contender[]): Contender | undefined {
   return before.at(-1);
 }
 
-/** Readers only wait for the writer before them. */
+/** Waits for the nearest preceding writer, as readers do. */
 export function nearestWriter(before: readonly Contender[]): Contender | undefined {
   return before.findLast(({ isReader }) => !isReader);
 }
 
 const childrenIn = ({ children }: { readonly children: readonly string[] }) => children;
 
-/** What a look at the line has shown. */
+/** The result of checking our position in the queue. */
 interface Seen {
   readonly isThere: boolean;
   readonly blocker: Contender | undefined;
 }
 
 /**
- * A place in a line of ephemeral sequential znodes, the basis of locks and elections. Each waits
- * for one other, so that nobody's leaving wakes more than who is concerned. The znode's name has a
- * part by which it is recognised when the answer to its creation was lost: then there is neither a
- * second one nor a forgotten one.
+ * A position in a queue of ephemeral sequential znodes, the basis of locks and elections. Each
+ * contender watches one other, which avoids a thundering herd. The znode's name has a unique
+ * prefix, so it can be found if the create reply is lost, and is neither duplicated nor leaked.
  */
 class Place {
   readonly #client: Client;
-  readonly #options: LineOptions;
+  readonly #options: WaitQueueOptions;
   readonly #prefix: string;
   readonly #name: string;
-  /** Rung when it is worth while to look again. */
+  /** Rings when our position should be checked again. */
   readonly #turn = new Alarm();
-  /** Rung when our own znode may be gone; goes on to watch over what is held. */
+  /** Rings when our own znode may be gone. The hold takes it over. */
   #guard = new Alarm(this.#turn.ring);
-  /** An answer was lost: there may be a znode of ours that we do not know. */
+  /** True if a create reply was lost, so that an unknown znode of ours may exist. */
   #isDoubtful = false;
   #token: Token | undefined;
-  /** The line as it was right behind the newest create, until it is looked at; undefined if that read failed. */
+  /** The listing pipelined after the latest create, until used; undefined if it failed. */
   #listing: Promise<readonly string[] | undefined> | undefined;
 
-  constructor(client: Client, options: LineOptions) {
+  constructor(client: Client, options: WaitQueueOptions) {
     const id = client.runtime.uuid();
     this.#client = client;
     this.#options = options;
@@ -82,7 +81,7 @@ class Place {
     this.#name = contenderName(options.layout, options.role, id);
   }
 
-  /** Waits for the turn. Rejects with the signal's reason, and then nothing is left behind. */
+  /** Waits for our turn. On abort, removes our znode and rejects with the signal's reason. */
   async wait(signal: AbortSignal): Promise<Hold> {
     try {
       for (;;) {
@@ -101,8 +100,8 @@ class Place {
     }
   }
 
-  /** The turn if it has come already; undefined, and nothing is left behind, if not. */
-  async look(signal: AbortSignal): Promise<Hold | undefined> {
+  /** Acquires without waiting. If it is not our turn, removes our znode and returns undefined. */
+  async tryTake(signal: AbortSignal): Promise<Hold | undefined> {
     try {
       const token = await this.#create(signal);
       this.#token = token;
@@ -118,10 +117,10 @@ class Place {
     }
   }
 
-  /** Takes the place away, and what may have been made in doubt. */
+  /** Deletes our znode, and any that a create with a lost reply may have left. */
   async leave(): Promise<void> {
     this.#guard.close();
-    if (this.#token !== undefined) await deleteSurely(this.#client, this.#token);
+    if (this.#token !== undefined) await ensureDeleted(this.#client, this.#token);
     if (this.#isDoubtful) await this.#deleteOthers(undefined);
   }
 
@@ -133,7 +132,7 @@ class Place {
       try {
         const kind = { kind: 'ephemeral', sequential: true, signal } as const;
         const creating = this.#client.create(joinPath(path, this.#name), data, kind);
-        // A server answers in order, so a lock that is free takes one round trip.
+        // Replies arrive in order, so pipelining this acquires a free lock in one round trip.
         this.#listing = this.#client
           .getChildren(path, { signal })
           .then(childrenIn, () => undefined);
@@ -142,7 +141,7 @@ class Place {
       } catch (error) {
         if (isClientError(error) && error.indeterminate) this.#isDoubtful = true;
         if (isClientError(error, 'noNode')) {
-          await persist(this.#client, () => this.#client.ensurePath(path), signal);
+          await retry(this.#client, () => this.#client.ensurePath(path), signal);
         } else if (!isTransient(error)) throw error;
         else await pause(this.#client, signal);
       }
@@ -151,9 +150,9 @@ class Place {
     }
   }
 
-  /** The znode that was made although the answer was lost. */
+  /** Finds a znode of ours whose create reply was lost. */
   #find(signal: AbortSignal): Promise<Token | undefined> {
-    return persist(
+    return retry(
       this.#client,
       async () => {
         const { sessionNumber } = this.#client;
@@ -168,7 +167,7 @@ class Place {
     );
   }
 
-  /** Ours, oldest first. The sync makes sure that a create which was decided is seen. */
+  /** Lists our znodes, oldest first. The sync ensures that a committed create is visible. */
   async #ownNames(): Promise<readonly string[]> {
     const { path } = this.#options;
     const [, { children }] = await Promise.all([
@@ -183,7 +182,7 @@ class Place {
     return name.startsWith(this.#prefix);
   }
 
-  /** undefined: the place is gone, with the session or by somebody's hand. */
+  /** Returns undefined if our znode is gone, because it expired or was deleted. */
   async #waitAt(token: Token, signal: AbortSignal): Promise<Hold | undefined> {
     for (;;) {
       const seen = await this.#see(token, {}, signal);
@@ -194,17 +193,17 @@ class Place {
     }
   }
 
-  /** Leaves a watch on who is waited for. False when that has gone already. */
+  /** Watches the blocker. Returns false if it is already gone. */
   async #isToWait(token: Token, blocker: Contender, signal: AbortSignal): Promise<boolean> {
     if (this.#options.wokenBy !== 'anyone') return this.#watch(blocker, signal);
     const seen = await this.#see(token, this.#turn.watch, signal);
     return seen.isThere && seen.blocker !== undefined;
   }
 
-  /** getData leaves no watch where there is nothing, as exists would for ever. */
+  /** Uses getData: on a missing znode, exists would set a watch that never fires. */
   #watch(blocker: Contender, signal: AbortSignal): Promise<boolean> {
     const path = joinPath(this.#options.path, blocker.name);
-    return persist(
+    return retry(
       this.#client,
       async () => {
         try {
@@ -219,11 +218,11 @@ class Place {
     );
   }
 
-  /** The contenders before us; and a watch on our own znode, which somebody may delete. */
+  /** Checks the contenders ahead of us, and watches our own znode in case it is deleted. */
   async #see(token: Token, watch: WatchOptions, signal: AbortSignal): Promise<Seen> {
     const listed = await this.#takeListing(token);
     if (listed !== undefined && listed.blocker === undefined && this.#isSessionConfirmed) {
-      // The hold leaves that watch, and nobody waits for it.
+      // The hold sets that watch in the background.
       this.#guard.ring();
       return listed;
     }
@@ -235,14 +234,14 @@ class Place {
       ]);
       return { ...seen, isThere: seen.isThere && own !== null && this.#isOfSession(token) };
     };
-    return persist(this.#client, see, signal);
+    return retry(this.#client, see, signal);
   }
 
-  /** undefined where it lacks our znode, or has a twin of it: then the line is read again. */
+  /** Returns undefined if the listing lacks our znode or has a duplicate, to force a new one. */
   async #takeListing(token: Token): Promise<Seen | undefined> {
     const children = await this.#listing;
     this.#listing = undefined;
-    if (children === undefined || this.#hasTwin(children, token)) return undefined;
+    if (children === undefined || this.#hasDuplicate(children, token)) return undefined;
     const seen = this.#seenIn(children, token);
     return seen.isThere && this.#isOfSession(token) ? seen : undefined;
   }
@@ -250,12 +249,12 @@ class Place {
   async #list(token: Token, watch: WatchOptions): Promise<Seen> {
     const listing = this.#client.getChildren(this.#options.path, watch).catch(emptyWhenGone);
     const { children } = await listing;
-    // Others may wait for it, and we for them.
-    if (this.#hasTwin(children, token)) await this.#deleteOthers(nameOf(token.path));
+    // Delete the duplicate to avoid a deadlock: others may wait for it while we wait for them.
+    if (this.#hasDuplicate(children, token)) await this.#deleteOthers(nameOf(token.path));
     return this.#seenIn(children, token);
   }
 
-  #hasTwin(children: readonly string[], token: Token): boolean {
+  #hasDuplicate(children: readonly string[], token: Token): boolean {
     const ours = nameOf(token.path);
     return children.some((name) => name !== ours && this.#isOurs(name));
   }
@@ -274,7 +273,7 @@ class Place {
     return this.#client.sessionNumber === token.sessionNumber;
   }
 
-  /** Whoever has waited for long does not know any more that its session lives. */
+  /** After a long wait, the session must be confirmed again before the hold can be trusted. */
   get #isSessionConfirmed(): boolean {
     const { runtime, sessionSafeUntilMs, sessionTimeoutMs } = this.#client;
     return sessionSafeUntilMs - runtime.nowMs() >= sessionTimeoutMs / 3;
@@ -289,7 +288,7 @@ class Place {
 
   async #deleteOthers(kept: string | undefined): Promise<void> {
     const { sessionNumber } = this.#client;
-    const names = await persist(this.#client, () => this.#ownNames()).catch(
+    const names = await retry(this.#client, () => this.#ownNames()).catch(
       (error: unknown): readonly string[] => {
         if (isClientError(error, 'closed', 'authFailed')) return [];
         throw error;
@@ -298,26 +297,30 @@ class Place {
     const paths = names
       .filter((name) => name !== kept)
       .map((name) => joinPath(this.#options.path, name));
-    await Promise.all(paths.map((path) => deleteSurely(this.#client, { path, sessionNumber })));
+    await Promise.all(paths.map((path) => ensureDeleted(this.#client, { path, sessionNumber })));
   }
 }
 
-/** Stands in line until it is our turn, as long as the caller's patience lasts. */
-export function acquire(client: Client, line: LineOptions, options: WaitOptions): Promise<Hold> {
-  return waitFor(client, options, (signal) => new Place(client, line).wait(signal), {
-    ...inLine(client, line.path),
-    discard: (hold) => hold.lose('it came too late'),
+/** Waits in the queue until it is our turn, the signal aborts or the timeout expires. */
+export function acquire(
+  client: Client,
+  queue: WaitQueueOptions,
+  options: WaitOptions,
+): Promise<Hold> {
+  return waitFor(client, options, (signal) => new Place(client, queue).wait(signal), {
+    ...blockedByHolder(client, queue.path),
+    discard: (hold) => hold.lose('acquired after the deadline'),
   });
 }
 
-/** Takes the turn if nobody has to be waited for; undefined otherwise. */
+/** Acquires if no contender blocks us; otherwise resolves with undefined. */
 export function tryAcquire(
   client: Client,
-  line: LineOptions,
+  queue: WaitQueueOptions,
   options: WaitOptions,
 ): Promise<Hold | undefined> {
-  return waitFor(client, options, (signal) => new Place(client, line).look(signal), {
-    path: line.path,
-    discard: (hold) => hold?.lose('it came too late'),
+  return waitFor(client, options, (signal) => new Place(client, queue).tryTake(signal), {
+    path: queue.path,
+    discard: (hold) => hold?.lose('acquired after the deadline'),
   });
 }

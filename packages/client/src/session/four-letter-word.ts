@@ -4,9 +4,9 @@ import type { Runtime, Transport } from '../runtime.ts';
 const ANSWER_BYTES_MAX = 4_096;
 
 /**
- * Asks a server a four-letter word. The answer is complete when the server closes the connection.
+ * Sends a four-letter word. The reply is complete when the server closes the connection.
  *
- * @returns what the caller destroys, at the latest when it has the answer
+ * @returns the transport, which the caller must destroy, at the latest after the reply
  */
 export function askWord(
   runtime: Runtime,

@@ -1,22 +1,22 @@
 import { addAbortListener, removeAbortListener } from '../../abort-listeners.ts';
 import type { Client } from '../../client.ts';
 import { isClientError } from '../../errors.ts';
-import { throwIfAborted } from '../../patience.ts';
+import { throwIfAborted } from '../../deadline.ts';
 
-/** Between two attempts, on average. */
+/** Average delay between attempts. */
 const PAUSE_MS = 50;
 
-/** Whether the same may succeed later: the connection, the session or a queue was the reason. */
+/** Returns true if a retry may succeed, in this session or the next. */
 export function isTransient(error: unknown): boolean {
   return isClientError(error) && (error.retryable || error.code === 'sessionExpired');
 }
 
-/** As a function: a loop that looks at a signal goes on until somebody else aborts it. */
+/** A function, so that TypeScript does not narrow `aborted` across an `await` in a loop. */
 export function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }
 
-/** Resolves early when the signal aborts. Its length varies, so that many do not go on together. */
+/** Sleeps, with jitter by default. Resolves early if the signal aborts or the client closes. */
 export function pause(
   client: Client,
   signal?: AbortSignal,
@@ -36,11 +36,11 @@ export function pause(
 }
 
 /**
- * Tries until it succeeds, or fails for a reason that does not pass.
+ * Retries until the attempt succeeds or fails permanently.
  *
- * @param attempt may be made twice without harm
+ * @param attempt must be idempotent
  */
-export async function persist<T>(
+export async function retry<T>(
   client: Client,
   attempt: () => Promise<T>,
   signal?: AbortSignal,
@@ -56,26 +56,26 @@ export async function persist<T>(
   }
 }
 
-/** An ephemeral of this client's, to be deleted. */
+/** An ephemeral znode of this client that is to be deleted. */
 export interface OwnZnode {
   readonly path: string;
-  /** The client's session when it was made: the znode goes with that session by itself. */
+  /** The client's session number when the znode was created; it expires with that session. */
   readonly sessionNumber: number;
-  /** Needed where others make znodes of the same path. */
+  /** Required if other clients create znodes at the same path. */
   readonly czxid?: number;
 }
 
 /**
- * What became of a znode that was to be deleted: that was done here, or it was gone before. It is
- * `unknown` when an answer was lost, and when the session ended.
+ * The outcome of a deletion: deleted by us, already gone, or `unknown` because a reply was lost or
+ * the session ended.
  */
 export type Deletion = 'done' | 'goneBefore' | 'unknown';
 
 /**
- * Deletes it, whatever the connection does meanwhile. Resolves when it is gone. When an answer was
- * lost, somebody else's may be there by now: that one is left alone.
+ * Deletes our znode, retrying across reconnects until it is gone. After a lost reply, another
+ * client's znode may have taken the path; that one is left alone.
  */
-export async function deleteSurely(client: Client, znode: OwnZnode): Promise<Deletion> {
+export async function ensureDeleted(client: Client, znode: OwnZnode): Promise<Deletion> {
   const { path, sessionNumber } = znode;
   let isDoubtful = false;
   while (client.sessionNumber === sessionNumber) {
