@@ -124,8 +124,9 @@ describe('an option that does not exist', () => {
       'layout is "Curator": did you mean "curator"?',
     );
     const registry = new recipes.ServiceRegistry(client, '/s');
-    const registering = { address: 'a', ports: 1 } as never;
-    expect((await failure(registry.register('web', registering))).message).toMatch(/"port"/);
+    // `Registering` is the deprecated name of `RegisterOptions`.
+    const options: recipes.RegisterOptions = { address: 'a', ports: 1 } as recipes.Registering;
+    expect((await failure(registry.register('web', options))).message).toMatch(/"port"/);
     expect(one.received).toEqual([]);
   });
 });

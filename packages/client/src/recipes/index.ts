@@ -16,7 +16,7 @@ export { Semaphore, type SemaphoreOptions } from './semaphore.ts';
 export type { ServiceInstance } from './service-instance.ts';
 export type { ServiceDirectory } from './service-directory.ts';
 export type { HealthCheck, Registration } from './service-registration.ts';
-export { ServiceRegistry, type Registering } from './service-registry.ts';
+export { ServiceRegistry, type Registering, type RegisterOptions } from './service-registry.ts';
 export { SharedValue } from './shared-value.ts';
 export { TreeCache, type TreeCacheOptions, type TreeChange } from './tree-cache.ts';
 export type { Layout } from './support/contender-names.ts';

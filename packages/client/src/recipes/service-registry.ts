@@ -11,7 +11,7 @@ import { retry } from './support/retry.ts';
 import { emptyWhenGone } from './support/contenders.ts';
 
 /** The details of an instance to register. */
-export interface Registering {
+export interface RegisterOptions {
   readonly address: string;
   readonly port?: number;
   readonly sslPort?: number;
@@ -22,7 +22,11 @@ export interface Registering {
   /** A periodic health check. Default: always healthy. */
   readonly health?: HealthCheck;
 }
-const REGISTERING: KnownOptions<Registering> = {
+
+/** @deprecated Use {@link RegisterOptions}. */
+export type Registering = RegisterOptions;
+
+const REGISTER_OPTIONS: KnownOptions<RegisterOptions> = {
   address: true,
   port: true,
   sslPort: true,
@@ -58,24 +62,24 @@ export class ServiceRegistry {
    */
   async register(
     name: string,
-    registering: Registering,
+    details: RegisterOptions,
     options: WaitOptions = NO_OPTIONS,
   ): Promise<Registration> {
-    checkOptions(registering, REGISTERING);
-    if (registering.health !== undefined) checkOptions(registering.health, HEALTH_CHECK);
+    checkOptions(details, REGISTER_OPTIONS);
+    if (details.health !== undefined) checkOptions(details.health, HEALTH_CHECK);
     const instance: ServiceInstance = {
       name,
-      id: registering.id ?? this.#client.runtime.uuid(),
-      address: registering.address,
-      port: registering.port ?? null,
-      sslPort: registering.sslPort ?? null,
-      payload: registering.payload ?? null,
+      id: details.id ?? this.#client.runtime.uuid(),
+      address: details.address,
+      port: details.port ?? null,
+      sslPort: details.sslPort ?? null,
+      payload: details.payload ?? null,
       registrationTimeUTC: this.#client.runtime.wallMs(),
       enabled: true,
     };
     const path = joinPath(joinPath(this.#path, name), instance.id);
     const node = await keepEphemeral(this.#client, path, encodeInstance(instance), options);
-    return new Registration(this.#client, node, instance, registering.health);
+    return new Registration(this.#client, node, instance, details.health);
   }
 
   /** Starts tracking the instances of a service. Close the directory when you are done. */
