@@ -6,10 +6,10 @@ const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url
 const NODE_PARTS = at('src/playground/browser/node-parts.ts');
 const PAGES = { dashboard: at('index.html'), playground: at('playground.html') };
 
-// vite reads the default export. `npm run build` runs it; `npm run docs:playground` does in mode 'plain'.
+// Vite reads the default export. Used by `npm run build`, and in mode 'plain' for the docs.
 export default defineConfig(({ mode }) => ({
   root: at('.'),
-  // The pages work below any path, and as plain files of a static host.
+  // Relative URLs let the pages work under any path and as static files.
   base: './',
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact', development: false } },
   define: { HAS_DASHBOARD: mode !== 'plain' },
@@ -19,11 +19,11 @@ export default defineConfig(({ mode }) => ({
     outDir: at('../bellwether/pages'),
     emptyOutDir: true,
     target: ['chrome123', 'firefox125', 'safari17.5'],
-    // A data: address would need an exception in the pages' Content-Security-Policy.
+    // A data: URL would need an exception in the pages' Content-Security-Policy.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
-    // The licenses of the packages that are built into the pages.
+    // The licenses of the bundled packages.
     license: { fileName: 'LICENSES.md' },
     rolldownOptions: { input: mode === 'plain' ? { playground: PAGES.playground } : PAGES },
   },

@@ -1,5 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { Notice, Top } from '../look/index.ts';
+import { Notice, Top } from '../ui/index.ts';
 import { ClusterTab } from './cluster/cluster-tab.tsx';
 import { FailoversTab } from './failovers/failovers-tab.tsx';
 import type { Parts } from './link/parts.ts';
@@ -7,35 +7,35 @@ import { useStore } from './link/store.ts';
 import { LoadTab } from './load/load-tab.tsx';
 import { Login } from './login.tsx';
 import { OperateTab } from './operate/operate-tab.tsx';
-import { hrefOf, type Place, type Tab, TABS, usePlace } from './place.ts';
+import { hrefOf, type Route, type Tab, TABS, useRoute } from './route.ts';
 import { SessionsTab } from './sessions/sessions-tab.tsx';
 import { ViewFrom } from './view-from.tsx';
 import { ZnodesTab } from './znodes/znodes-tab.tsx';
 
-export function App({ link, asker }: Pick<Parts, 'link' | 'asker'>) {
+export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   const state = useStore(link.state);
-  const place = usePlace();
+  const route = useRoute();
   const { address } = state;
   useEffect(() => {
-    // Another node may know the person differently.
-    asker.findOut().catch(() => undefined);
-  }, [asker, address]);
-  const parts = { link, asker, state };
+    // The user may have a different identity on another node.
+    api.loadIdentity().catch(() => undefined);
+  }, [api, address]);
+  const parts = { link, api, state };
   return (
     <>
       <Top page="dashboard">
         <ViewFrom link={link} state={state} />
-        <Login asker={asker} />
+        <Login api={api} />
       </Top>
-      <Tabs current={place.tab} />
+      <Tabs current={route.tab} />
       <main class="page" tabIndex={-1}>
         {state.phase === 'searching' && (
           <Notice tone="bad" live>
-            <strong>No answer from {new URL(address).host}.</strong>
-            <span>Asking the other nodes. What you see is from before.</span>
+            <strong>No response from {new URL(address).host}.</strong>
+            <span>Trying the other nodes. The data below may be out of date.</span>
           </Notice>
         )}
-        <CurrentTab place={place} parts={parts} />
+        <CurrentTab route={route} parts={parts} />
       </main>
     </>
   );
@@ -44,12 +44,12 @@ export function App({ link, asker }: Pick<Parts, 'link' | 'asker'>) {
 function Tabs({ current }: { readonly current: Tab }) {
   const links = useRef<HTMLElement>(null);
   useEffect(() => {
-    // On a phone it may be beside the screen.
+    // On a phone, the current tab may be scrolled out of view.
     const link = links.current?.querySelector('[aria-current]');
     link?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
   }, [current]);
   return (
-    <nav ref={links} class="tabs" aria-label="Parts">
+    <nav ref={links} class="tabs" aria-label="Views">
       {TABS.map(([tab, text]) => (
         <a key={tab} href={hrefOf(tab)} aria-current={tab === current ? 'page' : undefined}>
           {text}
@@ -59,8 +59,8 @@ function Tabs({ current }: { readonly current: Tab }) {
   );
 }
 
-function CurrentTab({ place, parts }: { readonly place: Place; readonly parts: Parts }) {
-  switch (place.tab) {
+function CurrentTab({ route, parts }: { readonly route: Route; readonly parts: Parts }) {
+  switch (route.tab) {
     case 'cluster':
       return <ClusterTab {...parts} />;
     case 'failovers':
@@ -68,7 +68,7 @@ function CurrentTab({ place, parts }: { readonly place: Place; readonly parts: P
     case 'load':
       return <LoadTab {...parts} />;
     case 'znodes':
-      return <ZnodesTab {...parts} path={place.rest === '' ? '/' : place.rest} />;
+      return <ZnodesTab {...parts} path={route.rest === '' ? '/' : route.rest} />;
     case 'sessions':
       return <SessionsTab {...parts} />;
     case 'operate':

@@ -1,10 +1,10 @@
-/* Figures as people read them. */
+/* Formats numbers, durations and sizes for display. */
 
 const whole = new Intl.NumberFormat('en');
 
 export const count = (value: number): string => whole.format(Math.round(value));
 
-/** 0.42, 4.2, 42: as many digits as say something. */
+/** Formats a number with about three significant digits: 0.42, 4.2, 42. */
 export function figure(value: number): string {
   if (value === 0) return '0';
   if (value < 0.005) return '<0.01';
@@ -50,14 +50,14 @@ export const clockTime = (ms: number): string => clock.format(ms);
 
 const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 
-/** The time of day, and the day where that is another than today. */
+/** Formats the time of day, with the date unless it is today. */
 export function time(ms: number): string {
   const date = new Date(ms);
   const isToday = date.toDateString() === new Date().toDateString();
   return isToday ? clock.format(date) : `${day.format(date)}, ${clock.format(date)}`;
 }
 
-/** 99.9995 %: as many nines as there are, and a digit more. */
+/** Formats a share as a percentage with all its nines and one more digit: 99.9995 %. */
 export function availability(share: number): string {
   if (share >= 1) return '100 %';
   const nines = Math.ceil(-Math.log10(1 - share));

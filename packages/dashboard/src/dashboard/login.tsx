@@ -1,19 +1,19 @@
 import { useRef, useState } from 'preact/hooks';
-import { Button, Notice } from '../look/index.ts';
-import type { Asker } from './link/ask.ts';
+import { Button, Notice } from '../ui/index.ts';
+import type { ApiClient } from './link/api-client.ts';
 import { useStore } from './link/store.ts';
 import { textIn } from './parts/form.ts';
 
 /** The login. The user's identity decides which znodes can be read and changed. */
-export function Login({ asker }: { readonly asker: Asker }) {
+export function Login({ api }: { readonly api: ApiClient }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const who = useStore(asker.who);
+  const who = useStore(api.who);
   const [error, setError] = useState<string>();
   const names = who?.identities.filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super') ?? [];
   const isSuper = who?.identities.some(({ scheme }) => scheme === 'super') === true;
   const logIn = async (user: string, password: string): Promise<void> => {
     try {
-      await asker.logIn(user, password);
+      await api.logIn(user, password);
       setError(undefined);
       dialog.current?.close();
     } catch (refused) {
@@ -25,11 +25,11 @@ export function Login({ asker }: { readonly asker: Asker }) {
     const form = new FormData(event.currentTarget as HTMLFormElement);
     void logIn(textIn(form, 'user'), textIn(form, 'password'));
   };
-  if (asker.isLoggedIn) {
+  if (api.isLoggedIn) {
     const [first] = names;
     return (
-      <Button kind="quiet" label="Log out" onClick={() => void asker.logOut()}>
-        {first?.id ?? 'somebody'}
+      <Button kind="quiet" label="Log out" onClick={() => void api.logOut()}>
+        {first?.id ?? 'unknown user'}
         {isSuper && ' (super user)'}
       </Button>
     );
@@ -43,8 +43,8 @@ export function Login({ asker }: { readonly asker: Asker }) {
         <form class="form" onSubmit={submit}>
           <h2 id="login-title">Log in</h2>
           <p class="muted">
-            With a user of scheme digest or SASL. ACLs decide what this user sees; a name without
-            rights sees what everybody does.
+            Use a digest or SASL account. ACLs decide which znodes it can see; an account without
+            permissions sees only public znodes.
           </p>
           <label>
             User

@@ -1,13 +1,13 @@
 import type { Parts } from './link/parts.ts';
 
-/** Which node the page has its news from. */
+/** Selects the node that the page gets its data from. */
 export function ViewFrom({ link, state }: Pick<Parts, 'link' | 'state'>) {
   const node = state.live?.view.node;
   const nodes = [...link.addresses.keys()].sort((a, b) => a - b);
   if (node === undefined || !nodes.includes(node)) return null;
   return (
     <label class="view-from" data-phase={state.phase}>
-      <span>Seen from</span>
+      <span>View from</span>
       <select
         value={String(node)}
         onChange={({ currentTarget }) => link.choose(Number(currentTarget.value))}

@@ -1,4 +1,4 @@
-import { mount } from '../look/index.ts';
+import { mount } from '../ui/index.ts';
 import { Page } from './page.tsx';
 import './playground.css';
 

@@ -1,11 +1,11 @@
 import type { NodeId } from '@bellwether/raft';
 import { useEffect, useReducer, useRef, useState } from 'preact/hooks';
-import { Notice, Panel, Top } from '../look/index.ts';
+import { Notice, Panel, Top } from '../ui/index.ts';
 import { hashOf, planOf } from './address.ts';
 import type { Act } from './model/acts.ts';
 import type { Plan } from './model/run.ts';
 import { Faults } from './panels/faults.tsx';
-import { Happenings, Voice } from './panels/happenings.tsx';
+import { EventList, Announcer } from './panels/event-list.tsx';
 import { Legend } from './panels/legend.tsx';
 import { Phases } from './panels/phases.tsx';
 import { Stories } from './panels/stories.tsx';
@@ -14,13 +14,13 @@ import { Transport } from './panels/transport.tsx';
 import { Player } from './player.ts';
 import { Stage } from './stage/stage.tsx';
 
-const isStill = (): boolean => matchMedia('(prefers-reduced-motion: reduce)').matches;
+const prefersReducedMotion = (): boolean => matchMedia('(prefers-reduced-motion: reduce)').matches;
 
 export function Page() {
-  const [player] = useState(() => new Player(planOf(location.hash), !isStill()));
+  const [player] = useState(() => new Player(planOf(location.hash), !prefersReducedMotion()));
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [chosen, choose] = useState<NodeId>(() => player.run.cluster.leader?.id ?? 1);
-  const mistake = usePlaying(player, () => redraw(0));
+  const failure = usePlaying(player, () => redraw(0));
   const { run } = player;
   const { cluster, plan } = run;
 
@@ -47,17 +47,22 @@ export function Page() {
     <>
       <Top page="playground" />
       <main class="playground">
-        <h1 class="unseen">A cluster to play with</h1>
+        <h1 class="visually-hidden">Cluster playground</h1>
         <Stories plan={plan} onOpen={open} />
-        {mistake !== undefined && (
+        {failure !== undefined && (
           <Notice tone="bad" live>
-            <strong>A promise was broken: {mistake}</strong>
-            <span>You have found a bug. The address of this page repeats it.</span>
+            <strong>Invariant violated: {failure}</strong>
+            <span>You have found a bug. The URL of this page reproduces it.</span>
           </Notice>
         )}
         <div class="playground-main">
           <div class="playground-stage">
-            <Stage cluster={cluster} chosen={chosen} moves={!isStill()} onChoose={choose} />
+            <Stage
+              cluster={cluster}
+              chosen={chosen}
+              moves={!prefersReducedMotion()}
+              onChoose={choose}
+            />
             <Legend />
             <Transport player={player} onChange={() => redraw(0)} />
           </div>
@@ -67,22 +72,22 @@ export function Page() {
           </Panel>
         </div>
         <div class="playground-side">
-          <Panel title={`Do something to node ${chosen}`}>
+          <Panel title={`Inject a fault into node ${chosen}`}>
             <Faults cluster={cluster} chosen={chosen} onAct={act} />
           </Panel>
-          <Panel title="What happens">
-            <Happenings run={run} />
+          <Panel title="Events">
+            <EventList run={run} />
           </Panel>
         </div>
-        <Voice events={cluster.chronicle.events} />
+        <Announcer events={cluster.chronicle.events} />
       </main>
     </>
   );
 }
 
-/** Lets time pass with each frame. Returns what the checks found wrong, after which it stands still. */
+/** Advances the simulation on each frame. Pauses and returns the message if an invariant fails. */
 function usePlaying(player: Player, onFrame: () => void): string | undefined {
-  const [mistake, setMistake] = useState<string>();
+  const [failure, setFailure] = useState<string>();
   const draw = useRef(onFrame);
   draw.current = onFrame;
   useEffect(() => {
@@ -95,15 +100,15 @@ function usePlaying(player: Player, onFrame: () => void): string | undefined {
       if (!player.isPlaying) return;
       try {
         player.frame(elapsedMs);
-        setMistake(undefined);
+        setFailure(undefined);
       } catch (error) {
         player.isPlaying = false;
-        setMistake(String(error));
+        setFailure(String(error));
       }
       draw.current();
     };
     frame = requestAnimationFrame(next);
     return () => cancelAnimationFrame(frame);
   }, [player]);
-  return mistake;
+  return failure;
 }

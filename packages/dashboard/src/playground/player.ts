@@ -2,21 +2,21 @@ import type { Act } from './model/acts.ts';
 import type { FlightKind } from './model/flights.ts';
 import { type Plan, Run } from './model/run.ts';
 
-/** How fast time passes: by itself slower while a leader is being replaced. */
+/** Playback speed. `auto` slows down during a failover. */
 export type Pace = 'auto' | 'slow' | 'fast';
 
-/** Virtual ms in each ms of the person who looks. */
+/** Virtual ms per real ms. */
 const RATES = { slow: 0.02, eventful: 0.035, calm: 0.09, fast: 0.25 } as const;
-/** After a pause of the page, as when another one was in front, time goes on where it was. */
+/** Caps the time per frame, so that a background tab resumes where it left off. */
 const FRAME_MS_MAX = 100;
-/** How much of the way to another rate is gone with each frame. */
+/** Share of the difference to the target rate that is closed per frame. */
 const EASING = 0.12;
-/** Longest time that a step passes over, in ms. */
+/** Maximum virtual time that one step skips. */
 const STEP_MS_MAX = 2_000;
-/** Messages that are worth a closer look. */
+/** Messages that slow down automatic playback. */
 const EVENTFUL: ReadonlySet<FlightKind> = new Set(['question', 'vote', 'yes', 'no', 'handOver']);
 
-/** Plays a run: lets time pass, or not, or goes back in it. */
+/** Plays, pauses and rewinds a run. */
 export class Player {
   run: Run;
   isPlaying: boolean;
@@ -28,7 +28,7 @@ export class Player {
     this.isPlaying = isPlaying;
   }
 
-  /** How many times slower than life time passes now. */
+  /** The current slowdown relative to real time. */
   get slowness(): number {
     return 1 / this.#rate;
   }
@@ -37,7 +37,7 @@ export class Player {
     this.run = new Run(plan);
   }
 
-  /** The page is drawn again, `elapsedMs` after the last time. */
+  /** Advances by one animation frame, `elapsedMs` after the previous one. */
   frame(elapsedMs: number): void {
     if (!this.isPlaying) return;
     this.#rate += (this.#wantedRate() - this.#rate) * EASING;
@@ -49,7 +49,7 @@ export class Player {
     this.run.act(act);
   }
 
-  /** To the next thing that is told. */
+  /** Advances to the next event. */
   stepForward(): void {
     const { run } = this;
     const { chronicle } = run.cluster;
@@ -57,7 +57,7 @@ export class Player {
     run.run(run.nowMs + STEP_MS_MAX, () => chronicle.count > count);
   }
 
-  /** To where the thing before the newest one was told: everything happens again up to there. */
+  /** Rewinds to the previous event by replaying the run from the start. */
   stepBack(): void {
     const { run } = this;
     const times = run.cluster.chronicle.events.map(({ atMs }) => run.since(atMs));

@@ -3,13 +3,13 @@ import type { SimulatedNode } from '@bellwether/simulator/parts';
 import type { Cluster } from './model/cluster.ts';
 
 const ROLES: Readonly<Record<Role, string>> = {
-  follower: 'follows',
-  preCandidate: 'asks',
-  candidate: 'campaigns',
-  leader: 'leads',
+  follower: 'follower',
+  preCandidate: 'pre-vote',
+  candidate: 'candidate',
+  leader: 'leader',
 };
 
-/** What a node is doing: a state for how it is drawn, and a word or two for people. */
+/** Returns a node's state, for styling, and its label. */
 export function roleOf(
   cluster: Cluster,
   { id, process }: SimulatedNode,
@@ -17,7 +17,7 @@ export function roleOf(
   if (process === undefined) return { state: 'dead', text: 'killed' };
   if (process.consensus.isPaused) return { state: 'frozen', text: 'frozen' };
   const { role, leaderId } = process.driver.core;
-  // One that leads nobody any more does not know it yet.
+  // A deposed leader that has not noticed yet.
   if (role === 'leader' && cluster.leader?.id !== id)
     return { state: 'former', text: 'old leader' };
   if (role === 'follower' && leaderId === 0) return { state: 'leaderless', text: 'no leader' };

@@ -6,10 +6,10 @@ const onPath = (process.env['PATH'] ?? '')
   .split(delimiter)
   .flatMap((directory) => NAMES.map((name) => join(directory, name)));
 
-/** The one that CHROMIUM names, or the first on PATH; undefined: there is none, and none is downloaded. */
+/** The browser from CHROMIUM or on PATH; undefined if there is none. It is never downloaded. */
 export const CHROMIUM = [process.env['CHROMIUM'] ?? '', ...onPath].find((path) => existsSync(path));
 
-/** It is to look at the tests' pages, and at nothing else. */
+/** Keeps the browser from contacting anything but the test pages. */
 export const FLAGS = [
   '--no-sandbox',
   '--no-first-run',
@@ -18,9 +18,9 @@ export const FLAGS = [
   '--disable-background-networking',
 ];
 
-/** Before the tests: why they are skipped, if they are. */
+/** Explains why the tests are skipped, if they are. */
 export function setup(): void {
   if (CHROMIUM !== undefined) return;
-  console.log('\nskipped: there is no Chromium here. Get it with: apt-get install chromium');
-  console.log('         or say where it is: CHROMIUM=/path/to/chrome npm run test:browser\n');
+  console.log('\nskipped: Chromium was not found. Install it with: apt-get install chromium');
+  console.log('         or set its path: CHROMIUM=/path/to/chrome npm run test:browser\n');
 }

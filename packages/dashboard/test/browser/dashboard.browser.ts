@@ -7,11 +7,11 @@ import { DevCluster } from './dev-cluster.ts';
 import { picture } from './pictures.ts';
 
 const SIZE = { width: 1200, height: 760 };
-/** Znodes that are made in one transaction. */
-const TOGETHER = 5_000;
+/** Znodes created per transaction. */
+const BATCH_SIZE = 5_000;
 const PHONE = { width: 390, height: 800 };
 const SCRIPT = '<script>document.title="hacked"</script>';
-/** The same as a name, which has no slashes. */
+/** A similar payload without slashes, for use as a znode name. */
 const IMAGE = '<script><img src="x" onerror="document.title=1">';
 
 describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
@@ -19,7 +19,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   let cluster: DevCluster;
   let client: Client;
   let page: Page;
-  const mistakes: string[] = [];
+  const errors: string[] = [];
 
   beforeAll(async () => {
     cluster = await DevCluster.start('--restart');
@@ -35,7 +35,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   });
   afterEach(async () => {
     await page.context().close();
-    expect(mistakes.splice(0)).toEqual([]);
+    expect(errors.splice(0)).toEqual([]);
   });
 
   async function open(
@@ -44,35 +44,35 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   ): Promise<void> {
     const context = await browser.newContext({ viewport: SIZE, ...options });
     page = await context.newPage();
-    // Shorter than a test may take, so that a failure names what was waited for.
+    // Shorter than the test timeout, so that a failure names the locator.
     page.setDefaultTimeout(15_000);
-    page.on('pageerror', (error) => mistakes.push(error.message));
+    page.on('pageerror', (error) => errors.push(error.message));
     page.on('console', (message) => {
-      if (/Content Security Policy/.test(message.text())) mistakes.push(message.text());
+      if (/Content Security Policy/.test(message.text())) errors.push(message.text());
     });
-    await page.addInitScript(noteWhenWell);
+    await page.addInitScript(markWhenHealthy);
     await page.goto(`${cluster.pages(1)}${hash}`);
   }
 
   const leader = async (): Promise<number> => {
-    const text = await page.getByRole('heading', { name: /Node \d leads/ }).innerText();
+    const text = await page.getByRole('heading', { name: /Node \d is the leader/ }).innerText();
     return Number(/Node (\d)/.exec(text)?.[1]);
   };
 
   test('shows the cluster within a second', async () => {
     await open();
-    await page.getByText('All is well').waitFor();
-    const [shown] = await page.evaluate(() => performance.getEntriesByName('well'));
+    await page.getByText('Healthy', { exact: true }).waitFor();
+    const [shown] = await page.evaluate(() => performance.getEntriesByName('healthy'));
     expectWithinASecond(shown!.startTime);
     await picture(page, 'dashboard-cluster');
   });
 
   test('shows the new leader within a second after the old one was killed', async () => {
     await open();
-    // The page has its news from the node that is killed.
+    // View the cluster from the node that will be killed.
     const old = await leader();
-    await page.getByLabel('Seen from').selectOption(String(old));
-    await expect.poll(() => page.getByLabel('Seen from').inputValue()).toBe(String(old));
+    await page.getByLabel('View from').selectOption(String(old));
+    await expect.poll(() => page.getByLabel('View from').inputValue()).toBe(String(old));
     await cluster.withoutRestarts(async () => {
       const killedMs = performance.now();
       process.kill(cluster.pid(old), 'SIGKILL');
@@ -81,21 +81,21 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
       await page.getByText('does not answer').first().waitFor();
       await picture(page, 'dashboard-node-lost');
     });
-    await page.getByText('All is well').waitFor();
+    await page.getByText('Healthy', { exact: true }).waitFor();
   });
 
-  test('hands leadership over, and shows the failover with its phases', async () => {
+  test('transfers leadership, and shows the failover with its phases', async () => {
     await open();
     const old = await leader();
     await page.getByRole('link', { name: 'Operate' }).click();
     const next = old === 2 ? 3 : 2;
-    await page.getByLabel('Who is to lead').selectOption(String(next));
+    await page.getByLabel('New leader').selectOption(String(next));
     expect(await page.getByText(/^bellwether transfer/).innerText()).toContain(`--to ${next}`);
-    await page.getByRole('button', { name: 'Hand over' }).click();
-    await page.getByText(`Node ${next} leads.`, { exact: true }).waitFor();
+    await page.getByRole('button', { name: 'Transfer' }).click();
+    await page.getByText(`Node ${next} is now the leader.`, { exact: true }).waitFor();
     await picture(page, 'dashboard-operate');
-    // A third node may hear the successor first: it then knows no cause, and predicts nothing.
-    await page.getByLabel('Seen from').selectOption(String(old));
+    // A third node may hear from the successor first, and then has no cause or prediction.
+    await page.getByLabel('View from').selectOption(String(old));
     await page.getByRole('link', { name: 'Failovers' }).click();
     await page.getByText(`node ${old} → node ${next}`).first().waitFor();
     await page
@@ -113,14 +113,14 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await item.waitFor();
     await item.focus();
     await page.keyboard.press('ArrowRight');
-    await page.getByText('Show more of 99,800').click();
-    await page.getByText('Show more of 99,600').waitFor();
+    await page.getByText('Show more (99,800 remaining)').click();
+    await page.getByText('Show more (99,600 remaining)').waitFor();
     await page.getByRole('searchbox').fill('99999');
     await page.getByRole('link', { name: '/many/n099999' }).click();
     await page.getByRole('heading', { name: 'n099999' }).waitFor();
   }, 60_000);
 
-  test('keeps what users wrote as text, and numbers as they are', async () => {
+  test('renders user data as text, and preserves large numbers', async () => {
     await open('#/znodes');
     await page.getByRole('treeitem', { name: /script/ }).click();
     await page.getByRole('heading', { name: IMAGE }).waitFor();
@@ -132,7 +132,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await picture(page, 'dashboard-znodes');
   });
 
-  test('shows a znode only to whom its ACL names, and changes it in that name', async () => {
+  test('shows a znode only to users in its ACL, and edits it as the logged-in user', async () => {
     const owner = await Client.connect(cluster.clients, {
       auth: [{ scheme: 'digest', auth: 'ann:secret' }],
     });
@@ -163,13 +163,13 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await row.getByText('127.0.0.1').waitFor();
     await picture(page, 'dashboard-sessions');
     await row.getByRole('button', { name: 'Close' }).click();
-    await row.getByRole('button', { name: 'Really close' }).click();
+    await row.getByRole('button', { name: 'Confirm close' }).click();
     await page.getByText(`Session ${id} is closed.`).waitFor();
     await expect.poll(() => client.exists('/here')).toBeNull();
     await other.close();
   });
 
-  test('draws the load as it comes, in dark too', async () => {
+  test('draws the load live, also in dark mode', async () => {
     const [first = ''] = cluster.clients.split(',');
     const busy = await Client.connect(first);
     await busy.create('/busy');
@@ -204,30 +204,30 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   );
 });
 
-/** In the page, whose clock begins when it is asked for. */
-function noteWhenWell(): void {
+/** Runs in the page, whose clock starts at navigation. */
+function markWhenHealthy(): void {
   const watch = new MutationObserver(() => {
-    if (!document.documentElement.textContent.includes('All is well')) return;
-    performance.mark('well');
+    if (!document.documentElement.textContent.includes('Healthy')) return;
+    performance.mark('healthy');
     watch.disconnect();
   });
   watch.observe(document, { subtree: true, childList: true, characterData: true });
 }
 
-/** In the page: a locator looks only twice a second after the first few times. */
+/** Runs in the page, because a locator soon backs off to polling twice a second. */
 function untilAnotherLeads(old: number): Promise<void> {
-  const another = new RegExp(`^Node [^${old}] leads`);
+  const another = new RegExp(`^Node [^${old}] is the leader`);
   return new Promise((resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       if (another.test(document.querySelector('.headline h1')?.textContent ?? '')) resolve();
     };
     const all = { subtree: true, childList: true, characterData: true };
-    new MutationObserver(look).observe(document, all);
-    look();
+    new MutationObserver(check).observe(document, all);
+    check();
   });
 }
 
-/** Nothing is quick where too many want the processor: then it is said, and not judged. */
+/** On an overloaded machine the time is logged instead of asserted. */
 function expectWithinASecond(ms: number): void {
   if (loadavg()[0]! < 2 * availableParallelism()) return expect(ms).toBeLessThan(1_000);
   console.log(`the machine is busy: ${Math.round(ms)} ms are not judged`);
@@ -235,9 +235,9 @@ function expectWithinASecond(ms: number): void {
 
 async function manyChildren(client: Client, parent: string, count: number): Promise<void> {
   await client.create(parent);
-  for (let from = 0; from < count; from += TOGETHER) {
+  for (let from = 0; from < count; from += BATCH_SIZE) {
     const transaction = client.multi();
-    for (let at = from; at < from + TOGETHER; at++) {
+    for (let at = from; at < from + BATCH_SIZE; at++) {
       transaction.create(`${parent}/n${String(at).padStart(6, '0')}`);
     }
     await transaction.commit();

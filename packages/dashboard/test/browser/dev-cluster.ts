@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url';
 import { findFreePortBlock } from '@bellwether/testbed';
 
 const CLI = fileURLToPath(new URL('../../../bellwether/dist/cli.js', import.meta.url));
-/** Three nodes have three each, and a fourth one could join. */
+/** Three ports for each of three nodes, plus room for a fourth node. */
 const PORTS_NEEDED = 12;
 /** The health ports come before the first client port. */
 const PORTS_BELOW = 10;
 
-/** `bellwether dev`, as people start it. */
+/** Runs `bellwether dev` as a user would. */
 export class DevCluster {
   readonly port: number;
   readonly #directory = mkdtempSync(join(tmpdir(), 'bellwether-dashboard-'));
@@ -32,7 +32,7 @@ export class DevCluster {
     }
   }
 
-  /** Resolves when it is ready. */
+  /** Resolves when the cluster is ready. */
   static async start(...args: readonly string[]): Promise<DevCluster> {
     const port = PORTS_BELOW + (await findFreePortBlock(PORTS_BELOW + PORTS_NEEDED));
     const cluster = new DevCluster(port, args);
@@ -44,12 +44,11 @@ export class DevCluster {
     return [0, 1, 2].map((offset) => `127.0.0.1:${this.port + offset}`).join(',');
   }
 
-  /** Where a node has its pages. */
+  /** Returns a node's dashboard URL. */
   pages(node: number): string {
     return `http://127.0.0.1:${this.port + 5 + node}/`;
   }
 
-  /** The number of the process of a node. */
   pid(node: number): number {
     const lines = readFileSync(join(this.#directory, 'pids'), 'utf8').trim().split('\n');
     const line = lines.find((one) => one.startsWith(`${node} `));
@@ -57,7 +56,7 @@ export class DevCluster {
     return Number(line.split(' ')[1]);
   }
 
-  /** No node is restarted before `work` has ended: the process that would do it is frozen. */
+  /** Prevents restarts until `work` has ended, by freezing the supervisor. */
   async withoutRestarts(work: () => Promise<void>): Promise<void> {
     this.#child.kill('SIGSTOP');
     try {

@@ -12,12 +12,12 @@ const BUILD = fileURLToPath(new URL('../../../../scripts/docs-playground.mjs', i
 const SIZE = { width: 1200, height: 860 };
 const PHONE = { width: 390, height: 800 };
 
-/** As plain files from a disk: there is no server. */
+/** Loaded from static files, without a server. */
 describe.skipIf(CHROMIUM === undefined)('the playground', () => {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-playground-'));
   let browser: Browser;
   let page: Page;
-  const mistakes: string[] = [];
+  const errors: string[] = [];
 
   beforeAll(async () => {
     execFileSync(process.execPath, [BUILD, directory], { stdio: ['ignore', 'ignore', 'inherit'] });
@@ -29,45 +29,46 @@ describe.skipIf(CHROMIUM === undefined)('the playground', () => {
   });
   afterEach(async () => {
     await page.context().close();
-    expect(mistakes.splice(0)).toEqual([]);
+    expect(errors.splice(0)).toEqual([]);
   });
 
   async function open(hash = '', options: BrowserContextOptions = {}): Promise<void> {
     const context = await browser.newContext({ viewport: SIZE, ...options });
     page = await context.newPage();
-    page.on('pageerror', (error) => mistakes.push(error.message));
+    page.on('pageerror', (error) => errors.push(error.message));
     await page.goto(`${pathToFileURL(join(directory, 'index.html')).href}${hash}`);
   }
 
   const button = (name: string) => page.getByRole('button', { name, exact: true });
-  const told = () => page.getByRole('region', { name: 'What happens' }).getByRole('listitem');
+  const reported = () => page.getByRole('region', { name: 'Events' }).getByRole('listitem');
 
-  test('shows a leader die, another one elected, and the writes go on', async () => {
+  test('shows a leader die, a new one elected, and writes resume', async () => {
     await open();
     await page.getByText('Fast', { exact: true }).click();
-    await told().filter({ hasText: 'asks the others' }).first().waitFor();
-    await told().filter({ hasText: 'has the votes of a majority: it leads' }).waitFor();
-    await told().filter({ hasText: 'Writes are confirmed again' }).waitFor();
+    await reported().filter({ hasText: 'asks the others' }).first().waitFor();
+    await reported().filter({ hasText: 'wins the election and becomes the leader' }).waitFor();
+    await reported().filter({ hasText: 'Writes resume' }).waitFor();
     await page.getByText(/ 0 of them lost/).waitFor();
   });
 
-  test('is worked by keyboard, and its address repeats what was done', async () => {
+  test('can be operated by keyboard, and its URL reproduces the run', async () => {
     await open('#nodes=5&seed=3', { reducedMotion: 'reduce' });
-    // Nothing moves by itself for people who do not want that.
+    // With reduced motion, playback starts paused.
     await button('Play').waitFor();
-    await page.getByRole('button', { name: /^Node \d leads/ }).focus();
+    await page.getByRole('button', { name: /^Node \d leader/ }).focus();
     await page.keyboard.press('Enter');
     await button('Kill').focus();
     await page.keyboard.press('Enter');
-    await button('On to the next event').focus();
-    const isTold = async (text: string) => (await told().filter({ hasText: text }).count()) > 0;
-    while (!(await isTold('votes for'))) await page.keyboard.press('Enter');
+    await button('Next event').focus();
+    const isReported = async (text: string) =>
+      (await reported().filter({ hasText: text }).count()) > 0;
+    while (!(await isReported('votes for'))) await page.keyboard.press('Enter');
     await picture(page, 'playground');
-    const events = await told().allInnerTexts();
+    const events = await reported().allInnerTexts();
     await page.reload();
-    await button('On to the next event').focus();
-    while ((await told().count()) < events.length) await page.keyboard.press('Enter');
-    expect(await told().allInnerTexts()).toEqual(events);
+    await button('Next event').focus();
+    while ((await reported().count()) < events.length) await page.keyboard.press('Enter');
+    expect(await reported().allInnerTexts()).toEqual(events);
   });
 
   test('fits a phone', async () => {
@@ -77,7 +78,7 @@ describe.skipIf(CHROMIUM === undefined)('the playground', () => {
       hasTouch: true,
       colorScheme: 'dark',
     });
-    await told().filter({ hasText: 'The network splits' }).waitFor();
+    await reported().filter({ hasText: 'The network splits' }).waitFor();
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
     expect(width).toBeLessThanOrEqual(PHONE.width);
   });

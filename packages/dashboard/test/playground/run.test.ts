@@ -6,14 +6,14 @@ import { Player } from '../../src/playground/player.ts';
 
 const PLAN = { seed: 7, nodes: 3, story: undefined, acts: [] };
 
-const told = ({ cluster }: Run): unknown => ({
+const reported = ({ cluster }: Run): unknown => ({
   events: cluster.chronicle.events,
   confirmed: cluster.confirmed,
   flights: cluster.flights.all,
 });
 
 describe('a run', () => {
-  test('is repeated by its address, with all that was done by hand, whatever the steps', () => {
+  test('is reproduced from its URL, including manual actions, at any step size', () => {
     const first = new Run(PLAN);
     for (let atMs = 0; atMs < 200; atMs += 1.7) first.run(atMs);
     first.act({ kind: 'kill', node: first.cluster.leader!.id });
@@ -24,11 +24,11 @@ describe('a run', () => {
 
     const second = new Run(planOf(hashOf(first.plan)));
     second.run(900);
-    expect(told(second)).toEqual(told(first));
+    expect(reported(second)).toEqual(reported(first));
     expect(second.cluster.chronicle.events.length).toBeGreaterThan(8);
   });
 
-  test('is another one with another seed', () => {
+  test('differs with another seed', () => {
     const [one, other] = [1, 2].map((seed) => new Run({ ...PLAN, seed }));
     expect(one!.cluster.confirmed).not.toEqual(other!.cluster.confirmed);
   });
@@ -47,14 +47,14 @@ describe('a run', () => {
   });
 });
 
-describe('an address', () => {
-  test('that makes no sense opens the usual', () => {
+describe('a URL', () => {
+  test('with invalid values opens the defaults', () => {
     expect(planOf('')).toMatchObject({ story: { id: 'leader-dies' }, seed: 1, acts: [] });
     const odd = planOf('#story=%3Cscript%3E&nodes=99&seed=x&acts=1-kill-9_x_5-explode-1_-1-kill-1');
     expect(odd).toEqual({ story: undefined, nodes: 3, seed: 1, acts: [] });
   });
 
-  test('keeps every kind of act', () => {
+  test('preserves every kind of action', () => {
     const acts = [
       { atMs: 12.5, act: { kind: 'freeze', node: 2 } },
       { atMs: 400, act: { kind: 'slow', from: 3, to: 1 } },

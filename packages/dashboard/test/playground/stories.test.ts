@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { Run } from '../../src/playground/model/run.ts';
 import { STORIES } from '../../src/playground/model/stories.ts';
 
-/** Longer than every story needs, with all that was wrong repaired. */
+/** Long enough for every story to finish and repair its faults. */
 const END_MS = 2_400;
-/** The stories hold whatever the seed is: STORY_SEEDS=100 tries as many. */
+/** The stories must hold for any seed; set STORY_SEEDS=100 to try more. */
 const SEEDS = Array.from({ length: Number(process.env['STORY_SEEDS'] ?? 1) }, (_, at) => at + 1);
 
-/** A story that has been told to its end. */
-class Told {
+/** A run of one story. */
+class StoryRun {
   readonly run: Run;
   readonly first: number;
 
@@ -23,18 +23,18 @@ class Told {
     return this.run.cluster.leader?.id ?? 0;
   }
 
-  /** Everything that was told so far. */
+  /** All event descriptions so far. */
   get text(): string {
     return this.run.cluster.chronicle.events.map(({ text }) => text).join('\n');
   }
 
-  /** Longest time for which a client waited, in ms. */
+  /** The highest write latency. */
   get longestWaitMs(): number {
     const waits = this.run.cluster.confirmed.filter(({ atMs }) => this.run.since(atMs) > 0);
     return Math.max(...waits.map(({ waitedMs }) => waitedMs));
   }
 
-  /** Every write that was confirmed is at every node, and nobody waits. */
+  /** Checks that every node has every confirmed write. */
   expectNothingLost(): void {
     const { nodes, confirmed } = this.run.cluster;
     expect(confirmed.length).toBeGreaterThan(20);
@@ -50,68 +50,70 @@ class Told {
 }
 
 describe.each(SEEDS)('with seed %i', (seed) => {
-  test('a leader dies: another one is elected, and the writes go on', () => {
-    const told = new Told('leader-dies', seed);
-    told.run.run(500);
-    expect(told.leader).not.toBe(told.first);
-    expect(told.text).toMatch(/agrees: it misses the leader too/);
-    expect(told.text).toMatch(/has the votes of a majority: it leads/);
-    expect(told.longestWaitMs).toBeLessThan(300);
-    told.run.run(END_MS);
-    told.expectNothingLost();
+  test('a leader dies: a new one is elected, and writes resume', () => {
+    const reported = new StoryRun('leader-dies', seed);
+    reported.run.run(500);
+    expect(reported.leader).not.toBe(reported.first);
+    expect(reported.text).toMatch(/agrees: it has lost the leader too/);
+    expect(reported.text).toMatch(/wins the election and becomes the leader/);
+    expect(reported.longestWaitMs).toBeLessThan(300);
+    reported.run.run(END_MS);
+    reported.expectNothingLost();
   });
 
-  test('a link is bad one way: a node asks, the others disagree, and nothing changes', () => {
-    const told = new Told('one-way', seed);
-    told.run.run(900);
-    expect(told.text).toMatch(/asks the others/);
-    expect(told.text).toMatch(/disagrees: it hears node/);
-    told.run.run(END_MS);
-    expect(told.leader).toBe(told.first);
-    // The client of the node that was left out asks another one.
-    expect(told.longestWaitMs).toBeLessThan(500);
-    told.expectNothingLost();
+  test('a link fails one way: a node asks, the others disagree, and nothing changes', () => {
+    const reported = new StoryRun('one-way', seed);
+    reported.run.run(900);
+    expect(reported.text).toMatch(/asks the others/);
+    expect(reported.text).toMatch(/disagrees: it still hears from node/);
+    reported.run.run(END_MS);
+    expect(reported.leader).toBe(reported.first);
+    // The client of the disconnected node switches to another one.
+    expect(reported.longestWaitMs).toBeLessThan(500);
+    reported.expectNothingLost();
   });
 
-  test('a split in the middle: only the larger side goes on', () => {
-    const told = new Told('split', seed);
-    told.run.run(1_300);
-    expect(told.leader).not.toBe(told.first);
-    expect(told.text).toMatch(
-      new RegExp(`Node ${told.first} no longer hears a majority, and stops`),
+  test('a network partition: only the majority makes progress', () => {
+    const reported = new StoryRun('split', seed);
+    reported.run.run(1_300);
+    expect(reported.leader).not.toBe(reported.first);
+    expect(reported.text).toMatch(
+      new RegExp(`Node ${reported.first} has lost contact with the majority and steps down`),
     );
-    told.run.run(END_MS);
-    told.expectNothingLost();
+    reported.run.run(END_MS);
+    reported.expectNothingLost();
   });
 
   test('an old leader returns: it drops what it could not confirm, and follows', () => {
-    const told = new Told('old-leader', seed);
-    told.run.run(800);
-    expect(told.leader).not.toBe(told.first);
-    told.run.run(END_MS);
-    expect(told.text).toMatch(new RegExp(`Node ${told.first} drops `));
-    expect(told.leader).not.toBe(told.first);
-    told.expectNothingLost();
+    const reported = new StoryRun('old-leader', seed);
+    reported.run.run(800);
+    expect(reported.leader).not.toBe(reported.first);
+    reported.run.run(END_MS);
+    expect(reported.text).toMatch(new RegExp(`Node ${reported.first} drops `));
+    expect(reported.leader).not.toBe(reported.first);
+    reported.expectNothingLost();
   });
 
   test('a slow disk: the leader hands over without an election', () => {
-    const told = new Told('slow-disk', seed);
-    told.run.run(1_500);
-    expect(told.text).toMatch(new RegExp(`Node ${told.first} is in trouble, and names node`));
-    expect(told.text).not.toMatch(/vote/);
-    expect(told.leader).not.toBe(told.first);
-    told.run.run(END_MS);
-    told.expectNothingLost();
+    const reported = new StoryRun('slow-disk', seed);
+    reported.run.run(1_500);
+    expect(reported.text).toMatch(
+      new RegExp(`Node ${reported.first} is unhealthy and transfers leadership to node`),
+    );
+    expect(reported.text).not.toMatch(/vote/);
+    expect(reported.leader).not.toBe(reported.first);
+    reported.run.run(END_MS);
+    reported.expectNothingLost();
   });
 
-  test('the last majority is lost: nothing is confirmed until it is back', () => {
-    const told = new Told('no-majority', seed);
-    told.run.run(500);
-    const before = told.run.cluster.confirmedCount;
-    told.run.run(1_500);
-    expect(told.run.cluster.confirmedCount).toBe(before);
-    told.run.run(END_MS);
-    expect(told.run.cluster.confirmedCount).toBeGreaterThan(before);
-    told.expectNothingLost();
+  test('the quorum is lost: nothing is confirmed until it is back', () => {
+    const reported = new StoryRun('no-majority', seed);
+    reported.run.run(500);
+    const before = reported.run.cluster.confirmedCount;
+    reported.run.run(1_500);
+    expect(reported.run.cluster.confirmedCount).toBe(before);
+    reported.run.run(END_MS);
+    expect(reported.run.cluster.confirmedCount).toBeGreaterThan(before);
+    reported.expectNothingLost();
   });
 });

@@ -30,7 +30,7 @@ describe('the data of a znode', () => {
     );
   });
 
-  it('keeps what JSON says when it is indented, digit for digit', () => {
+  it('keeps every digit when JSON is indented', () => {
     expect(indented('{"big":12345678901234567890,"none":[],"list":[1.0,{}]}')).toBe(
       '{\n  "big": 12345678901234567890,\n  "none": [],\n  "list": [\n    1.0,\n    {}\n  ]\n}',
     );

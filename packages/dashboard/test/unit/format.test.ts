@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import { availability, duration, figure, size, time } from '../../src/dashboard/format.ts';
 import { addressOf } from '../../src/dashboard/link/node-address.ts';
 import type { NodeSeen } from '../../src/dashboard/link/messages.ts';
-import { hrefOf, placeIn } from '../../src/dashboard/place.ts';
+import { hrefOf, parseRoute } from '../../src/dashboard/route.ts';
 import { quoted } from '../../src/dashboard/operate/command-line.tsx';
 
-it('writes figures as people read them', () => {
+it('formats numbers for display', () => {
   expect([0, 0.004, 0.4267, 4.2, 10, 42.34, 420.4, 4_200].map(figure)).toEqual([
     '0',
     '<0.01',
@@ -35,15 +35,15 @@ it('writes figures as people read them', () => {
   expect(time(0)).toMatch(/^1 Jan/);
 });
 
-it('finds the path of a znode in an address, whatever is in it', () => {
+it('round-trips any znode path through a URL', () => {
   for (const path of ['/', '/a/b', '/<script>', '/50%/ü?#&']) {
-    expect(placeIn(hrefOf('znodes', path))).toEqual({ tab: 'znodes', rest: path });
+    expect(parseRoute(hrefOf('znodes', path))).toEqual({ tab: 'znodes', rest: path });
   }
-  expect(placeIn('#/znodes/%')).toEqual({ tab: 'znodes', rest: '' });
-  expect(placeIn('#/nowhere')).toEqual({ tab: 'cluster', rest: '' });
+  expect(parseRoute('#/znodes/%')).toEqual({ tab: 'znodes', rest: '' });
+  expect(parseRoute('#/nowhere')).toEqual({ tab: 'cluster', rest: '' });
 });
 
-it('knows under which address this browser reaches a node', () => {
+it('finds the URL at which this browser can reach a node', () => {
   const at = (host: string, here: string): string | undefined =>
     addressOf({ pages: { host, port: 8080 } } as NodeSeen, new URL(here));
   expect(at('127.0.0.1', 'http://localhost:8081/')).toBe('http://localhost:8080/');
@@ -52,7 +52,7 @@ it('knows under which address this browser reaches a node', () => {
   expect(at('fd00::2', 'http://[fd00::1]:8081/')).toBe('http://[fd00::2]:8080/');
 });
 
-it('quotes what a shell would take apart', () => {
+it('quotes shell arguments', () => {
   expect(quoted('10.0.0.4:2888')).toBe('10.0.0.4:2888');
   expect(quoted("a; echo 'b'")).toBe(`'a; echo '\\''b'\\'''`);
 });

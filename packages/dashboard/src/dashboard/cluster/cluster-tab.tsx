@@ -1,9 +1,9 @@
-import { Notice, Panel } from '../../look/index.ts';
+import { Notice, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import { count, duration } from '../format.ts';
 import type { ClusterSeen, LiveNode } from '../link/messages.ts';
 import { Facts } from '../parts/facts.tsx';
-import { HearingTable } from './hearing-table.tsx';
+import { ConnectivityTable } from './connectivity-table.tsx';
 import { NodesTable } from './nodes-table.tsx';
 
 export function ClusterTab({ state }: Parts) {
@@ -18,8 +18,8 @@ export function ClusterTab({ state }: Parts) {
             <NodesTable cluster={cluster} live={live} />
           </Panel>
           {cluster.nodes.length > 1 && (
-            <Panel title="Who hears whom">
-              <HearingTable cluster={cluster} />
+            <Panel title="Connectivity">
+              <ConnectivityTable cluster={cluster} />
             </Panel>
           )}
         </>
@@ -33,7 +33,9 @@ interface Known {
   readonly cluster: ClusterSeen | undefined;
 }
 
-/** How it is in a sentence, and what to do. The leader is known at once, the rest a moment later. */
+/**
+ * Summarizes the cluster's state and problems. The leader is known before the health check ends.
+ */
 function Headline({ live, cluster }: Known) {
   const { leader, term } = live.view;
   const health = cluster?.health;
@@ -41,17 +43,17 @@ function Headline({ live, cluster }: Known) {
   const sinceMs = health?.leader?.node === leader ? health?.leader?.sinceMs : undefined;
   const tone = leader === null ? 'bad' : problems.length > 0 ? 'warn' : 'good';
   return (
-    <section class="headline" data-tone={tone} aria-label="State of the cluster">
+    <section class="headline" data-tone={tone} aria-label="Cluster status">
       <h1 aria-live="polite">
-        {leader === null ? 'No leader: writes wait' : `Node ${leader} leads`}
+        {leader === null ? 'No leader: writes are blocked' : `Node ${leader} is the leader`}
         {leader !== null && <small>{summaryOf(problems.length)}</small>}
       </h1>
       <Facts
         facts={[
           ['Term', count(term)],
-          ['Leads for', sinceMs ? duration(Math.max(0, live.atMs - sinceMs)) : '–'],
-          ['Voters', health === undefined ? '–' : `${health.votersAlive} of ${health.voters}`],
-          ['Can still lose', health === undefined ? '–' : canLose(health.tolerance)],
+          ['Leader for', sinceMs ? duration(Math.max(0, live.atMs - sinceMs)) : '–'],
+          ['Voters up', health === undefined ? '–' : `${health.votersAlive} of ${health.voters}`],
+          ['Can tolerate losing', health === undefined ? '–' : canLose(health.tolerance)],
         ]}
       />
       {problems.map(({ what, advice }) => (
@@ -65,12 +67,12 @@ function Headline({ live, cluster }: Known) {
 }
 
 function summaryOf(problems: number): string {
-  if (problems === 0) return 'All is well';
-  return problems === 1 ? 'One thing to look after' : `${problems} things to look after`;
+  if (problems === 0) return 'Healthy';
+  return problems === 1 ? '1 problem' : `${problems} problems`;
 }
 
 function canLose(tolerance: number): string {
-  if (tolerance < 0) return 'too many are lost';
+  if (tolerance < 0) return 'quorum lost';
   return tolerance === 1 ? '1 voter' : `${tolerance} voters`;
 }
 

@@ -1,4 +1,4 @@
-import { Tag, type Tone } from '../../look/index.ts';
+import { Tag, type Tone } from '../../ui/index.ts';
 import { count, duration, size } from '../format.ts';
 import type { ClusterSeen, LiveNode, NodeHealth, NodeSeen } from '../link/messages.ts';
 import { type Column, Table } from '../parts/table.tsx';
@@ -7,7 +7,7 @@ interface Row {
   readonly health: NodeHealth;
   readonly seen: NodeSeen | undefined;
   readonly isLeader: boolean;
-  /** Index of the newest entry that is committed there, as far as is known. */
+  /** The node's last known commit index. */
   readonly index: number | undefined;
 }
 
@@ -20,14 +20,14 @@ export function NodesTable({
 }) {
   const rows = cluster.health.nodes.map((health): Row => {
     const seen = cluster.nodes.find(({ node }) => node === health.node);
-    const told = live.health?.nodes.find(({ node }) => node === health.node);
+    const reported = live.health?.nodes.find(({ node }) => node === health.node);
     const isLeader = health.node !== null && health.node === live.view.leader;
     const isThere = health.state !== 'silent';
     return {
       health,
       seen,
       isLeader,
-      index: isThere ? (told?.commit ?? seen?.view.applied) : undefined,
+      index: isThere ? (reported?.commit ?? seen?.view.applied) : undefined,
     };
   });
   return (
@@ -53,7 +53,7 @@ const COLUMNS: readonly Column<Row>[] = [
   { title: 'Role', cell: (row) => <Tag tone={toneOf(row)}>{roleOf(row)}</Tag> },
   { title: 'State', cell: ({ health }) => stateOf(health) },
   {
-    title: 'Log',
+    title: 'Log index',
     kind: 'number',
     cell: ({ index, health }) => (
       <>
@@ -63,7 +63,7 @@ const COLUMNS: readonly Column<Row>[] = [
     ),
   },
   {
-    title: 'Answers in',
+    title: 'Response time',
     kind: 'number',
     cell: ({ seen }) => orDash(seen?.answerMs, duration),
   },
@@ -86,8 +86,9 @@ function toneOf({ isLeader, health }: Row): Tone {
 
 function roleOf({ isLeader, health }: Row): string {
   if (isLeader) return 'leader';
-  if (health.phase === 'joins' || health.phase === 'leaves') return health.phase;
-  if (health.role === null) return 'no member';
+  if (health.phase === 'joins') return 'joining';
+  if (health.phase === 'leaves') return 'leaving';
+  if (health.role === null) return 'not a member';
   if (health.role === 'learner') return 'learner';
   return health.state === 'silent' ? 'down' : 'follower';
 }
@@ -95,14 +96,14 @@ function roleOf({ isLeader, health }: Row): string {
 function stateOf({ state, reason }: NodeHealth): string {
   switch (state) {
     case 'serving':
-      return 'serves';
+      return 'serving';
     case 'waiting':
-      return 'waits for a leader';
+      return 'waiting for a leader';
     case 'heard':
-      return 'heard by the others only';
+      return 'reachable only by its peers';
     case 'silent':
-      return reason ?? 'no answer';
+      return reason ?? 'no response';
     case 'unknown':
-      return 'not known';
+      return 'unknown';
   }
 }

@@ -3,13 +3,13 @@ import type { Failover, Outlook } from '../link/messages.ts';
 import { PhaseBar } from './phases.tsx';
 
 const CAUSES: Readonly<Record<Failover['cause'], string>> = {
-  start: 'the node was started',
-  'connection closed': 'the leader’s process ended',
-  silence: 'the leader fell silent',
-  stall: 'the leader was stuck',
-  transfer: 'the leader handed over',
-  'lost quorum': 'the leader lost its majority',
-  campaign: 'another node had a reason',
+  start: 'the node started',
+  'connection closed': 'the leader’s connection closed',
+  silence: 'the leader stopped responding',
+  stall: 'the leader stalled',
+  transfer: 'leadership was transferred',
+  'lost quorum': 'the leader lost its quorum',
+  campaign: 'another node started an election',
 };
 
 type Kind = Outlook['failovers'][number]['kind'];

@@ -1,19 +1,19 @@
-import { Notice, Panel } from '../../look/index.ts';
+import { Notice, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import { availability, duration } from '../format.ts';
 import type { Failover, Failovers, Outlook } from '../link/messages.ts';
-import { useAnswer } from '../link/use-answer.ts';
+import { useQuery } from '../link/use-query.ts';
 import { Facts } from '../parts/facts.tsx';
 import { FailoverRow } from './failover-row.tsx';
 import { PhaseLegend } from './phases.tsx';
 
 const SHOWN_MAX = 100;
 
-export function FailoversTab({ asker, state }: Parts) {
+export function FailoversTab({ api, state }: Parts) {
   const { address, live } = state;
-  // A new one is asked for when there is one.
-  const past = useAnswer(() => asker.get<Failovers>('failovers'), [address, live?.failovers]);
-  const outlook = useAnswer(() => asker.get<Outlook>('outlook'), [address, live?.failovers]);
+  // Reload whenever the failover count changes.
+  const past = useQuery(() => api.get<Failovers>('failovers'), [address, live?.failovers]);
+  const outlook = useQuery(() => api.get<Outlook>('outlook'), [address, live?.failovers]);
   if (past.error !== undefined) return <Notice tone="bad">{past.error}</Notice>;
   if (past.answer === undefined) return <p class="muted">Loading …</p>;
   const all = past.answer.failovers.filter(({ cause }) => cause !== 'start');
@@ -32,7 +32,7 @@ export function FailoversTab({ asker, state }: Parts) {
   );
 }
 
-/** Its place is there before its figures are, so that nothing moves. */
+/** Shows placeholders while loading, to avoid a layout shift. */
 function Availability({ outlook }: { readonly outlook: Outlook | undefined }) {
   const shown = (field: Exclude<keyof Outlook, 'failovers'>, format: (value: number) => string) =>
     outlook === undefined ? '…' : format(outlook[field]);
@@ -43,7 +43,7 @@ function Availability({ outlook }: { readonly outlook: Outlook | undefined }) {
           ['Measured', shown('measuredAvailability', availability)],
           ['Planned', shown('plannedAvailability', availability)],
           ['Without a leader', shown('downMs', duration)],
-          ['In', shown('measuredMs', duration)],
+          ['Measured over', shown('measuredMs', duration)],
         ]}
       />
     </Panel>
@@ -60,7 +60,7 @@ interface ListProps {
 
 function FailoverList({ failovers, outlook, noLeader, node }: ListProps) {
   if (failovers.length === 0) {
-    return <p class="muted">Node {node} has seen none since it was started.</p>;
+    return <p class="muted">Node {node} has seen no failovers since it started.</p>;
   }
   return (
     <ol class="failovers">

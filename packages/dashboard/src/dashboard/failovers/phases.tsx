@@ -23,12 +23,12 @@ export function PhaseLegend() {
 
 interface PhaseBarProps {
   readonly phasesMs: PhasesMs;
-  /** What the whole width stands for. */
+  /** The duration that the full width represents. */
   readonly scaleMs: number;
   readonly kind: 'measured' | 'predicted';
 }
 
-/** The phases one after the other, each as long as it took. */
+/** A stacked bar of the phases' durations. */
 export function PhaseBar({ phasesMs, scaleMs, kind }: PhaseBarProps) {
   const text = PHASES.filter((phase) => phasesMs[phase] > 0)
     .map((phase) => `${PHASE_NAMES[phase]} ${duration(phasesMs[phase])}`)

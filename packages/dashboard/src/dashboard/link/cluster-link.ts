@@ -3,19 +3,19 @@ import { addressOf } from './node-address.ts';
 import { Store } from './store.ts';
 
 export interface LinkState {
-  /** searching: the node is gone, and another one is looked for. */
+  /** `searching` means that the node is unreachable and the page is trying the others. */
   readonly phase: 'connecting' | 'live' | 'searching';
-  /** The node that tells, by the address of its pages. */
+  /** The base URL of the connected node. */
   readonly address: string;
   readonly live: LiveNode | undefined;
   readonly cluster: ClusterSeen | undefined;
 }
 
-/** A node tells something each second; one that is silent for longer hangs, or is cut off. */
+/** A node sends an event every second; a longer silence means that it is stalled or unreachable. */
 const SILENT_MS_MAX = 2_500;
 const RETRY_MS = 250;
 
-/** Hears what happens from one node, and from the next one when that is gone. */
+/** Subscribes to one node's event stream, and fails over to the next node when it stops. */
 export class ClusterLink {
   readonly state: Store<LinkState>;
   readonly #home: string;
@@ -23,7 +23,7 @@ export class ClusterLink {
   #source: EventSource | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param home the page's own address */
+  /** @param home the page's own base URL */
   constructor(home: string) {
     this.#home = home;
     this.state = new Store<LinkState>({
@@ -36,7 +36,7 @@ export class ClusterLink {
 
   start(): void {
     this.#connect(this.#home);
-    // A browser has few connections to a host: pages that nobody looks at leave them to the others.
+    // Browsers limit connections per host, so hidden tabs release theirs.
     document.addEventListener('visibilitychange', () => {
       if (document.hidden) this.#rest();
       else this.#connect(this.state.value.address);
@@ -48,12 +48,12 @@ export class ClusterLink {
     clearTimeout(this.#timer);
   }
 
-  /** Where each node has its pages, as far as this browser can reach them. */
+  /** The base URL of each node that this browser can reach. */
   get addresses(): ReadonlyMap<number, string> {
     return this.#addresses;
   }
 
-  /** Sees the cluster with the eyes of another node. */
+  /** Switches to another node's view of the cluster. */
   choose(node: number): void {
     const address = this.#addresses.get(node);
     if (address !== undefined) this.#connect(address);
@@ -89,7 +89,7 @@ export class ClusterLink {
     const wasLive = this.state.value.phase === 'live';
     this.state.set({ ...this.state.value, phase: 'searching' });
     this.#rest();
-    // The first other node is asked at once; later ones after a pause, lest the page do nothing else.
+    // Try the first fallback immediately, and pause before later ones to avoid a busy loop.
     const next = this.#after(address);
     this.#timer = setTimeout(() => this.#connect(next), wasLive ? 0 : pauseMs);
   }
@@ -99,7 +99,10 @@ export class ClusterLink {
     return all[(all.indexOf(address) + 1) % all.length] ?? this.#home;
   }
 
-  /** A node that has never seen this page would turn it away, once it could not ask the others who it is. */
+  /**
+   * Records the nodes' URLs and contacts each new one. A node must verify this page's origin with
+   * its peers, which may be impossible later, during an outage.
+   */
   #learn({ nodes }: ClusterSeen, own: string): void {
     for (const seen of nodes) {
       const address = addressOf(seen, new URL(this.#home));

@@ -1,6 +1,6 @@
-/* What a node tells the page: packages/bellwether/src/dashboard makes it. */
+/* The JSON that a node sends to the page. It is produced by the server's dashboard routes. */
 
-/** How a node sees itself and the cluster. */
+/** A node's view of itself and the cluster. */
 export interface NodeView {
   readonly node: number;
   readonly mode: 'leader' | 'follower' | 'observer' | 'standalone' | 'read-only' | null;
@@ -17,11 +17,11 @@ export interface NodeView {
 export interface PeerSeen {
   readonly node: number;
   readonly connected: boolean;
-  /** null: it has never said anything. */
+  /** Null if nothing has ever been received from the peer. */
   readonly silentMs: number | null;
 }
 
-/** The event `node`, each second and at every change. */
+/** The `node` event, sent every second and on every change. */
 export interface LiveNode {
   readonly atMs: number;
   readonly view: NodeView;
@@ -66,7 +66,7 @@ export interface NodeSeen {
   readonly pages: { readonly host: string; readonly port: number } | null;
 }
 
-/** The event `cluster`: what all nodes say. */
+/** The `cluster` event, which combines the reports of all nodes. */
 export interface ClusterSeen {
   readonly health: ClusterHealth;
   readonly nodes: readonly NodeSeen[];
@@ -140,7 +140,7 @@ export interface Acl {
 
 export interface ZnodeShown {
   readonly path: string;
-  /** In base64; null: none. */
+  /** Base64, or null if the znode has no data. */
   readonly data: string | null;
   readonly stat: {
     readonly czxid: number;
@@ -189,6 +189,6 @@ export interface SessionsPage {
 export interface Who {
   readonly identities: readonly { readonly scheme: string; readonly id: string }[];
   readonly edits: boolean;
-  /** Why nothing else may be changed; null: it may. */
+  /** The reason why administrative changes are denied, or null if they are allowed. */
   readonly changes: string | null;
 }

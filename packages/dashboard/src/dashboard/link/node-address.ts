@@ -1,10 +1,10 @@
 import type { NodeSeen } from './messages.ts';
 
-/** Where the pages of a node are, as this browser can reach them; undefined where it can't. */
+/** Returns a node's base URL, or undefined if this browser cannot reach it. */
 export function addressOf({ pages }: NodeSeen, here: URL): string | undefined {
   if (pages === null) return undefined;
   const { host, port } = pages;
-  // Loopback is another place on each machine.
+  // A loopback address is unreachable from another machine.
   if (isLoopback(host) && !isLoopback(here.hostname)) return undefined;
   const name = isLoopback(host) ? here.hostname : host;
   const bracketed = name.includes(':') && !name.startsWith('[') ? `[${name}]` : name;

@@ -1,9 +1,9 @@
-import type { Asker } from './ask.ts';
+import type { ApiClient } from './api-client.ts';
 import type { ClusterLink, LinkState } from './cluster-link.ts';
 
-/** What every part of the page works with. */
+/** The context passed to every tab. */
 export interface Parts {
   readonly link: ClusterLink;
-  readonly asker: Asker;
+  readonly api: ApiClient;
   readonly state: LinkState;
 }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
-/** A value that parts of the page are drawn from. */
+/** An observable value. */
 export class Store<Value> {
   #value: Value;
   readonly #listeners = new Set<() => void>();
@@ -18,14 +18,14 @@ export class Store<Value> {
     for (const listener of this.#listeners) listener();
   }
 
-  /** @returns ends it */
+  /** @returns a function that unsubscribes */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 }
 
-/** The value as it is now; the component is drawn again when it changes. */
+/** Returns the store's current value, and re-renders the component when it changes. */
 export function useStore<Value>(store: Store<Value>): Value {
   const [, draw] = useState(0);
   useEffect(() => store.listen(() => draw((count) => count + 1)), [store]);

@@ -6,10 +6,10 @@ import type { ChartKind } from './charts.ts';
 interface ChartProps {
   readonly kind: ChartKind;
   readonly fields: readonly string[];
-  /** Oldest first; the newest is of now. */
+  /** Oldest first; the last row is the current one. */
   readonly rows: readonly (readonly number[])[];
   readonly stepMs: number;
-  /** What the whole width stands for at least: a node that was just started has little to show. */
+  /** The minimum time span of the x axis, since a recently started node has little data. */
   readonly spanMs: number;
 }
 
@@ -34,7 +34,7 @@ export function Chart({ kind, fields, rows, stepMs, spanMs }: ChartProps) {
       plot.current?.setSize({ width: element.clientWidth, height: HEIGHT_PX });
     });
     sizes.observe(element);
-    // Colours are drawn, not styled: another scheme needs another drawing.
+    // Canvas colours do not follow CSS, so redraw when the colour scheme changes.
     const schemes = new MutationObserver(() => void draw());
     schemes.observe(document.documentElement, { attributeFilter: ['data-scheme'] });
     return () => {
@@ -64,7 +64,7 @@ function dataOf(
   return [times, ...lines];
 }
 
-/** For an axis whose steps are no halves. */
+/** Axis steps for integer values. */
 const WHOLE_STEPS = Array.from({ length: 10 }, (_, at) => [1, 2, 5].map((step) => step * 10 ** at));
 
 function optionsOf(
@@ -73,7 +73,7 @@ function optionsOf(
   element: HTMLElement,
 ): uPlot.Options {
   const style = getComputedStyle(element);
-  // A canvas does not know light-dark(): the browser resolves it on an element.
+  // A canvas does not support light-dark(), so resolve the colour on an element.
   const colorOf = (name: string): string => {
     element.style.color = `var(${name})`;
     const { color } = style;

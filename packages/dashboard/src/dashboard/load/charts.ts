@@ -11,7 +11,7 @@ interface Line {
 export interface ChartKind {
   readonly title: string;
   readonly format: (value: number) => string;
-  /** The axis has no halves of things that are counted. */
+  /** Restricts the y axis to integers. */
   readonly isWhole?: true;
   readonly lines: readonly Line[];
 }
@@ -35,7 +35,7 @@ export const CHARTS: readonly ChartKind[] = [
     ],
   },
   {
-    title: 'Flush of the log, mean',
+    title: 'Mean log flush time',
     format: duration,
     lines: [{ field: 'flushMsMean', name: 'flush', color: '--suspect' }],
   },
@@ -52,17 +52,17 @@ export const CHARTS: readonly ChartKind[] = [
     format: count,
     isWhole: true,
     lines: [
-      { field: 'sessions', name: 'sessions of the cluster', color: '--confirm' },
-      { field: 'connections', name: 'connections here', color: '--serve' },
+      { field: 'sessions', name: 'cluster sessions', color: '--confirm' },
+      { field: 'connections', name: 'node connections', color: '--serve' },
     ],
   },
   {
-    title: 'Watches and waiting requests',
+    title: 'Watches and pending requests',
     format: count,
     isWhole: true,
     lines: [
       { field: 'watches', name: 'watches', color: '--confirm' },
-      { field: 'outstanding', name: 'requests that wait', color: '--suspect' },
+      { field: 'outstanding', name: 'pending requests', color: '--suspect' },
     ],
   },
 ];

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Choice, Notice, Panel } from '../../look/index.ts';
+import { Choice, Notice, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import type { LoadReport } from '../link/messages.ts';
-import { useAnswer } from '../link/use-answer.ts';
+import { useQuery } from '../link/use-query.ts';
 import { Chart } from './chart.tsx';
 import { CHARTS, type ChartKind } from './charts.ts';
 
@@ -12,14 +12,14 @@ const RANGES = [
 ] as const;
 type Range = (typeof RANGES)[number]['value'];
 
-export function LoadTab({ asker, state }: Parts) {
+export function LoadTab({ api, state }: Parts) {
   const [range, setRange] = useState<Range>('recent');
   const { live, address } = state;
-  const report = useAnswer(() => asker.get<LoadReport>('load'), [address, range]);
+  const report = useQuery(() => api.get<LoadReport>('load'), [address, range]);
   const [rows, setRows] = useState<readonly (readonly number[])[]>([]);
   const part = report.answer?.[range];
   useEffect(() => setRows(part?.rows ?? []), [part]);
-  // What comes by itself goes on where the report ended.
+  // Append live samples to the loaded history.
   useEffect(() => {
     if (range === 'recent' && live !== undefined && rows.length > 0) {
       setRows([...rows.slice(-LIVE_ROWS_MAX + 1), live.load]);
@@ -33,8 +33,8 @@ export function LoadTab({ asker, state }: Parts) {
   return (
     <>
       <div class="row spread">
-        <h1>Load of node {live?.view.node}</h1>
-        <Choice label="Time" options={RANGES} value={range} onChoose={setRange} />
+        <h1>Load on node {live?.view.node}</h1>
+        <Choice label="Time range" options={RANGES} value={range} onChoose={setRange} />
       </div>
       <div class="charts">
         {CHARTS.map((kind) => (
@@ -59,7 +59,7 @@ interface NewestProps {
   readonly newest: readonly number[];
 }
 
-/** The legend, with what each line is at now: a chart says nothing to a screen reader. */
+/** The legend with each line's current value, which screen readers cannot get from the chart. */
 function Newest({ kind, fields, newest }: NewestProps) {
   return (
     <ul class="legend">

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, Panel } from '../../look/index.ts';
+import { Button, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import type { ClusterSeen } from '../link/messages.ts';
 import { CommandLine, quoted } from './command-line.tsx';
@@ -9,8 +9,8 @@ import { useChange } from './use-change.ts';
 
 const EMPTY = { id: '', address: '', client: '', learner: false };
 
-/** The same as `bellwether members add`. */
-export function AddNode({ asker, cluster }: Parts & { readonly cluster: ClusterSeen }) {
+/** The equivalent of `bellwether members add`. */
+export function AddNode({ api, cluster }: Parts & { readonly cluster: ClusterSeen }) {
   const [node, setNode] = useState(EMPTY);
   const change = useChange();
   const { id, address, client, learner } = node;
@@ -18,7 +18,7 @@ export function AddNode({ asker, cluster }: Parts & { readonly cluster: ClusterS
     event.preventDefault();
     change.run(async () => {
       const body = { change: 'add', id: Number(id), address, client, learner };
-      return (await asker.change<{ notes: string[] }>('members', body)).notes.join('\n');
+      return (await api.change<{ notes: string[] }>('members', body)).notes.join('\n');
     });
   };
   const field = (name: 'id' | 'address' | 'client', label: string, placeholder: string) => (
@@ -45,18 +45,19 @@ export function AddNode({ asker, cluster }: Parts & { readonly cluster: ClusterS
     <Panel title="Add a node">
       <form class="form" onSubmit={submit}>
         <p class="muted">
-          Start it with <code>join: true</code>, before or after this. It votes once it keeps up.
+          Start the new node with <code>join: true</code>, before or after adding it. It becomes a
+          voter once it has caught up.
         </p>
-        {field('id', 'Its nodeId', '4')}
-        {field('address', 'Where the other nodes reach it', 'db4.example:2888')}
-        {field('client', 'Where clients reach it', '2181')}
+        {field('id', 'Node ID', '4')}
+        {field('address', 'Peer address', 'db4.example:2888')}
+        {field('client', 'Client address or port', '2181')}
         <label class="check">
           <input
             type="checkbox"
             checked={learner}
             onChange={({ currentTarget }) => setNode({ ...node, learner: currentTarget.checked })}
           />
-          It only learns, and never votes
+          Add as a learner (non-voting)
         </label>
         <div class="row">
           <Button kind="main" type="submit" disabled={change.phase === 'running'}>

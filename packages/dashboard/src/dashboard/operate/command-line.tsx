@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { Button } from '../../look/index.ts';
+import { Button } from '../../ui/index.ts';
 
-/** The same for a terminal. */
+/** Shows the equivalent shell command. */
 export function CommandLine({ command }: { readonly command: string }) {
   const [isCopied, setIsCopied] = useState(false);
   const copy = (): void => {
@@ -17,6 +17,6 @@ export function CommandLine({ command }: { readonly command: string }) {
   );
 }
 
-/** Quoted where a shell would take it apart. */
+/** Quotes a shell argument if necessary. */
 export const quoted = (text: string): string =>
   /^[\w.:,/@[\]-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

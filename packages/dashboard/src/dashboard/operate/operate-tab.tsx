@@ -1,12 +1,12 @@
-import { Notice } from '../../look/index.ts';
+import { Notice } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import { useStore } from '../link/store.ts';
 import { AddNode } from './add-node.tsx';
-import { HandOver } from './hand-over.tsx';
+import { TransferLeadership } from './transfer-leadership.tsx';
 import { RemoveNode } from './remove-node.tsx';
 
 export function OperateTab(parts: Parts) {
-  const who = useStore(parts.asker.who);
+  const who = useStore(parts.api.who);
   const { cluster } = parts.state;
   const refused = who?.changes ?? undefined;
   if (cluster === undefined) return <p class="muted">Loading …</p>;
@@ -14,13 +14,13 @@ export function OperateTab(parts: Parts) {
     <>
       {refused !== undefined && (
         <Notice tone="warn">
-          <strong>This node does not hand over for you: {refused}.</strong>
-          <span>The commands below work where the node takes them from.</span>
+          <strong>You cannot transfer leadership from this page: {refused}.</strong>
+          <span>Run the command below from a machine that is allowed to make changes.</span>
         </Notice>
       )}
       <div class="charts">
         <div class="stack">
-          <HandOver {...parts} cluster={cluster} />
+          <TransferLeadership {...parts} cluster={cluster} />
           <RemoveNode {...parts} cluster={cluster} />
         </div>
         <AddNode {...parts} cluster={cluster} />

@@ -1,4 +1,4 @@
-import { Notice } from '../../look/index.ts';
+import { Notice } from '../../ui/index.ts';
 import type { Change } from './use-change.ts';
 
 export function Outcome({ change: { phase, text } }: { readonly change: Change }) {

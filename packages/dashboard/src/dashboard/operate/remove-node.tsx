@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, Panel } from '../../look/index.ts';
+import { Button, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import type { ClusterSeen } from '../link/messages.ts';
 import { CommandLine } from './command-line.tsx';
@@ -7,32 +7,32 @@ import { Outcome } from './outcome.tsx';
 import { serversOf } from './servers.ts';
 import { useChange } from './use-change.ts';
 
-/** The same as `bellwether members remove`. */
-export function RemoveNode({ asker, cluster }: Parts & { readonly cluster: ClusterSeen }) {
+/** The equivalent of `bellwether members remove`. */
+export function RemoveNode({ api, cluster }: Parts & { readonly cluster: ClusterSeen }) {
   const [wanted, setWanted] = useState('');
-  const [isSure, setIsSure] = useState(false);
+  const [isConfirmed, setIsConfirmed] = useState(false);
   const change = useChange();
   const members = cluster.health.nodes.filter(({ node, role }) => node !== null && role !== null);
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (!isSure) return setIsSure(true);
-    setIsSure(false);
+    if (!isConfirmed) return setIsConfirmed(true);
+    setIsConfirmed(false);
     change.run(async () => {
       const body = { change: 'remove', ids: [Number(wanted)] };
-      return (await asker.change<{ notes: string[] }>('members', body)).notes.join('\n');
+      return (await api.change<{ notes: string[] }>('members', body)).notes.join('\n');
     });
   };
   const choose = (id: string): void => {
     setWanted(id);
-    setIsSure(false);
+    setIsConfirmed(false);
   };
   return (
     <Panel title="Remove a node">
       <form class="stack" onSubmit={submit}>
-        <p class="muted">Running or not. One that runs hands over first if it leads.</p>
+        <p class="muted">The node may be running or down. A leader transfers leadership first.</p>
         <div class="row">
           <select
-            aria-label="Which node"
+            aria-label="Node to remove"
             value={wanted}
             required
             onChange={({ currentTarget }) => choose(currentTarget.value)}
@@ -45,7 +45,7 @@ export function RemoveNode({ asker, cluster }: Parts & { readonly cluster: Clust
             ))}
           </select>
           <Button kind="danger" type="submit" disabled={change.phase === 'running'}>
-            {isSure ? `Yes, remove node ${wanted}` : 'Remove'}
+            {isConfirmed ? `Yes, remove node ${wanted}` : 'Remove'}
           </Button>
         </div>
         <Outcome change={change} />

@@ -1,7 +1,7 @@
 import type { ClusterSeen } from '../link/messages.ts';
 import { quoted } from './command-line.tsx';
 
-/** For `--server`. */
+/** Returns the value for `--server`. */
 export function serversOf({ health }: ClusterSeen): string {
   return quoted(health.nodes.flatMap(({ clients }) => clients ?? []).join(','));
 }

@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 
 export interface Change {
-  /** running: it was asked for and is not answered yet. */
+  /** `running` means that the request is in flight. */
   readonly phase: 'idle' | 'running' | 'done' | 'failed';
-  /** What came of it. */
+  /** The result or error message. */
   readonly text: string;
   readonly run: (work: () => Promise<string>) => void;
 }

@@ -1,4 +1,4 @@
-/** A few values with their names, side by side. */
+/** A row of labelled values. */
 export function Facts({ facts }: { readonly facts: readonly (readonly [string, string])[] }) {
   return (
     <dl class="facts">

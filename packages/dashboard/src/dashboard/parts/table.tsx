@@ -3,19 +3,19 @@ import type { ComponentChildren } from 'preact';
 export interface Column<Row> {
   readonly title: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** Numbers stand under each other. */
+  /** Numbers are right-aligned. */
   readonly kind?: 'number' | 'action';
 }
 
 interface TableProps<Row> {
-  /** What the rows are, for a screen reader. */
+  /** The accessible name. */
   readonly label: string;
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string | number;
 }
 
-/** A table; on a narrow screen each row is a small list with the titles of the columns. */
+/** A table. On a narrow screen, each row becomes a list labelled with the column titles. */
 export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
   return (
     <table class="table" aria-label={label}>
@@ -23,7 +23,7 @@ export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
         <tr>
           {columns.map(({ title, kind }) => (
             <th key={title} scope="col" data-kind={kind}>
-              {kind === 'action' ? <span class="unseen">{title}</span> : title}
+              {kind === 'action' ? <span class="visually-hidden">{title}</span> : title}
             </th>
           ))}
         </tr>

@@ -1,28 +1,28 @@
 import { useState } from 'preact/hooks';
-import { Button, Notice, Panel } from '../../look/index.ts';
+import { Button, Notice, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import { count, duration, figure } from '../format.ts';
 import type { SessionRow, SessionsPage } from '../link/messages.ts';
 import { useStore } from '../link/store.ts';
-import { useAnswer } from '../link/use-answer.ts';
+import { useQuery } from '../link/use-query.ts';
 import { type Column, Table } from '../parts/table.tsx';
 
-const RENEWED_MS = 2_000;
+const REFRESH_MS = 2_000;
 
-export function SessionsTab({ link, asker, state }: Parts) {
-  const who = useStore(asker.who);
+export function SessionsTab({ link, api, state }: Parts) {
+  const who = useStore(api.who);
   const [after, setAfter] = useState(0);
   const [closed, setClosed] = useState<string>();
-  const { answer, error, again } = useAnswer(
-    () => sessionsFrom({ link, asker }, after),
+  const { answer, error, reload } = useQuery(
+    () => sessionsFrom({ link, api }, after),
     [state.address, after],
-    RENEWED_MS,
+    REFRESH_MS,
   );
   const close = async ({ id }: SessionRow): Promise<void> => {
     try {
-      await asker.change('session', { id });
+      await api.change('session', { id });
       setClosed(`Session ${nameOf(id)} is closed.`);
-      again();
+      reload();
     } catch (refused) {
       setClosed((refused as Error).message);
     }
@@ -37,15 +37,15 @@ export function SessionsTab({ link, asker, state }: Parts) {
       <div class="stack">
         {closed !== undefined && <Notice live>{closed}</Notice>}
         {sessions.length === 0 ? (
-          <p class="muted">No client is connected.</p>
+          <p class="muted">No clients are connected.</p>
         ) : (
           <Table label="Sessions" columns={columns} rows={sessions} keyOf={({ id }) => id} />
         )}
         <div class="row">
-          {after > 0 && <Button onClick={() => setAfter(0)}>First</Button>}
+          {after > 0 && <Button onClick={() => setAfter(0)}>First page</Button>}
           {more > 0 && (
             <Button onClick={() => setAfter(sessions.at(-1)?.id ?? 0)}>
-              Next of {count(more)} more
+              Next page ({count(more)} more)
             </Button>
           )}
         </div>
@@ -56,28 +56,28 @@ export function SessionsTab({ link, asker, state }: Parts) {
 
 const nameOf = (id: number): string => `0x${id.toString(16)}`;
 
-/** All nodes know the sessions; of a client, only the one that has it knows more. */
+/** Every node lists all sessions, but only a client's own node has its connection details. */
 async function sessionsFrom(
-  { link, asker }: Pick<Parts, 'link' | 'asker'>,
+  { link, api }: Pick<Parts, 'link' | 'api'>,
   after: number,
 ): Promise<SessionsPage> {
-  const page = await asker.get<SessionsPage>('sessions', { after });
+  const page = await api.get<SessionsPage>('sessions', { after });
   const missing = page.sessions.filter(({ client }) => client === null);
   const nodes = [...new Set(missing.map(({ node }) => node))];
-  const told = await Promise.all(
+  const reported = await Promise.all(
     nodes.map(async (node) => {
       const address = link.addresses.get(node);
       if (address === undefined || address === link.state.value.address) return [];
       const ids = missing.filter((one) => one.node === node).map(({ id }) => id);
       const values = { ids: ids.join(',') };
-      const answer = asker.get<Pick<SessionsPage, 'sessions'>>('sessions', values, address);
+      const answer = api.get<Pick<SessionsPage, 'sessions'>>('sessions', values, address);
       return await answer.then(
         ({ sessions }) => sessions,
         () => [],
       );
     }),
   );
-  const byId = new Map(told.flat().map((one) => [one.id, one]));
+  const byId = new Map(reported.flat().map((one) => [one.id, one]));
   return { ...page, sessions: page.sessions.map((one) => byId.get(one.id) ?? one) };
 }
 
@@ -120,12 +120,12 @@ interface CloseButtonProps {
   readonly onClose: (session: SessionRow) => void;
 }
 
-/** Asks back: the session's ephemerals go with it. */
+/** Asks for confirmation, because closing a session deletes its ephemeral znodes. */
 function CloseButton({ session, onClose }: CloseButtonProps) {
-  const [isSure, setIsSure] = useState(false);
+  const [isConfirmed, setIsConfirmed] = useState(false);
   return (
-    <Button kind="danger" onClick={() => (isSure ? onClose(session) : setIsSure(true))}>
-      {isSure ? 'Really close' : 'Close'}
+    <Button kind="danger" onClick={() => (isConfirmed ? onClose(session) : setIsConfirmed(true))}>
+      {isConfirmed ? 'Confirm close' : 'Close'}
     </Button>
   );
 }

@@ -4,15 +4,15 @@ const RIGHTS = ['read', 'write', 'create', 'delete', 'admin'];
 
 function rightsOf(perms: number): string {
   const rights = RIGHTS.filter((_, bit) => (perms & (1 << bit)) !== 0);
-  if (rights.length === RIGHTS.length) return 'everything';
-  return rights.length === 0 ? 'nothing' : rights.join(', ');
+  if (rights.length === RIGHTS.length) return 'all permissions';
+  return rights.length === 0 ? 'no permissions' : rights.join(', ');
 }
 
 export function AclList({ acls }: { readonly acls: readonly Acl[] | null }) {
-  if (acls === null) return <p class="muted">You may not see who has rights here.</p>;
+  if (acls === null) return <p class="muted">You do not have permission to read this ACL.</p>;
   return (
     <div>
-      <h3>Who may do what</h3>
+      <h3>Permissions (ACL)</h3>
       <ul class="plain-list">
         {acls.map(({ scheme, id, perms }) => (
           <li key={`${scheme}:${id}:${perms}`}>

@@ -1,4 +1,4 @@
-/* A znode's data as people can read it. It is never anything but text on the page. */
+/* The display format of a znode's data. The data is always rendered as text, never as HTML. */
 
 export type DataForm = 'text' | 'json' | 'hex';
 
@@ -13,7 +13,7 @@ export function base64Of(text: string): string {
   return btoa(binary);
 }
 
-/** Undefined for bytes that are no UTF-8, or no text. */
+/** Returns undefined for invalid UTF-8 or binary data. */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -26,17 +26,17 @@ export function textOf(bytes: Uint8Array): string | undefined {
 // oxlint-disable-next-line no-control-regex
 const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f]/;
 
-/** The form that says most. */
+/** Chooses the most readable format. */
 export function bestForm(bytes: Uint8Array): DataForm {
   const text = textOf(bytes);
   if (text === undefined) return 'hex';
   return /^\s*[[{]/.test(text) && indented(text) !== undefined ? 'json' : 'text';
 }
 
-/** Deeper JSON would be nothing but spaces, and far too many of them. */
+/** Deeper JSON is not indented, because the indentation would be enormous. */
 const DEPTH_MAX = 100;
 
-/** JSON with a line for each part; undefined for what is none. Numbers stay as they were written. */
+/** Pretty-prints JSON without changing its numbers. Returns undefined for invalid JSON. */
 export function indented(text: string): string | undefined {
   try {
     JSON.parse(text);
@@ -77,7 +77,7 @@ function depthOf(tokens: readonly string[]): number {
 
 const ROW_BYTES = 16;
 
-/** As `hexdump -C` has it. */
+/** Formats bytes like `hexdump -C`. */
 export function hexOf(bytes: Uint8Array): string {
   const rows: string[] = [];
   for (let at = 0; at < bytes.length; at += ROW_BYTES) {

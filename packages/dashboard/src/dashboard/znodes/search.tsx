@@ -1,19 +1,19 @@
 import { useEffect, useState } from 'preact/hooks';
 import { count } from '../format.ts';
-import type { Asker } from '../link/ask.ts';
+import type { ApiClient } from '../link/api-client.ts';
 import type { SearchResult } from '../link/messages.ts';
-import { hrefOf } from '../place.ts';
+import { hrefOf } from '../route.ts';
 
-/** Whoever is still typing is not answered yet. */
+/** Debounce delay for typing. */
 const PAUSE_MS = 250;
 
 interface SearchProps {
-  readonly asker: Asker;
-  /** Only what is below this path is found. */
+  readonly api: ApiClient;
+  /** The search covers only descendants of this path. */
   readonly under: string;
 }
 
-export function Search({ asker, under }: SearchProps) {
+export function Search({ api, under }: SearchProps) {
   const [text, setText] = useState('');
   const [found, setFound] = useState<SearchResult | string>();
   useEffect(() => {
@@ -24,20 +24,20 @@ export function Search({ asker, under }: SearchProps) {
       if (isWanted) setFound(result);
     };
     const timer = setTimeout(() => {
-      const answer = asker.get<SearchResult>('search', { path: under, text });
+      const answer = api.get<SearchResult>('search', { path: under, text });
       answer.then(show, (error: Error) => show(error.message));
     }, PAUSE_MS);
     return () => {
       isWanted = false;
       clearTimeout(timer);
     };
-  }, [asker, text]);
+  }, [api, text]);
   return (
     <div class="search" role="search">
       <input
         type="search"
-        aria-label={`Find a name below ${under}`}
-        placeholder={under === '/' ? 'Find a name' : `Find a name below ${under}`}
+        aria-label={`Search names below ${under}`}
+        placeholder={under === '/' ? 'Search names' : `Search names below ${under}`}
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
@@ -54,7 +54,7 @@ interface FoundProps {
 function Found({ found, onChosen }: FoundProps) {
   if (typeof found === 'string') return <p role="status">{found}</p>;
   const { paths, looked, complete } = found;
-  const scope = `${count(looked)} znodes looked at`;
+  const scope = `${count(looked)} znodes searched`;
   return (
     <>
       <p class="muted" role="status">

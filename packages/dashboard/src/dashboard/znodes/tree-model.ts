@@ -1,17 +1,17 @@
-import type { Asker } from '../link/ask.ts';
+import type { ApiClient } from '../link/api-client.ts';
 import type { ChildRow, ChildrenPage } from '../link/messages.ts';
 import { Store } from '../link/store.ts';
 import { childOf, parentOf } from './paths.ts';
 
-/** What is known of the children of an open znode. */
+/** The loaded children of an expanded znode. */
 interface Branch {
   readonly children: readonly ChildRow[];
-  /** How many more there are behind those. */
+  /** Number of children not yet loaded. */
   readonly more: number;
   readonly error: string | undefined;
 }
 
-/** A line of the tree: a znode, or the end of a list that goes on. */
+/** A row of the tree: a znode, or the "more" button of a partly loaded list. */
 export type TreeRow =
   | {
       readonly kind: 'znode';
@@ -31,13 +31,13 @@ export type TreeRow =
 const EMPTY: Branch = { children: [], more: 0, error: undefined };
 const ROOT: ChildRow = { name: '/', children: 1, dataLength: 0, ephemeral: false };
 
-/** The open part of the tree. Children come by pages, so that it does not matter how many there are. */
+/** The expanded part of the tree. Children are loaded in pages, so any number can be browsed. */
 export class TreeModel {
   readonly branches = new Store<ReadonlyMap<string, Branch>>(new Map());
-  readonly #asker: Asker;
+  readonly #api: ApiClient;
 
-  constructor(asker: Asker) {
-    this.#asker = asker;
+  constructor(api: ApiClient) {
+    this.#api = api;
   }
 
   async open(path: string): Promise<void> {
@@ -54,15 +54,15 @@ export class TreeModel {
     await this.#load(path, this.branches.value.get(path) ?? EMPTY);
   }
 
-  /** The children of this path have changed, and so has what its parent tells of it. */
-  async renew(path: string): Promise<void> {
+  /** Reloads a path's children, and its parent's, whose row shows the child count. */
+  async refresh(path: string): Promise<void> {
     for (const each of new Set([parentOf(path), path])) {
       if (this.branches.value.has(each)) await this.#load(each, EMPTY);
     }
   }
 
-  /** Somebody else sees other things. */
-  renewAll(): void {
+  /** Reloads everything, for example because another user has logged in. */
+  refreshAll(): void {
     for (const path of this.branches.value.keys()) void this.#load(path, EMPTY);
   }
 
@@ -73,7 +73,7 @@ export class TreeModel {
   async #load(path: string, known: Branch): Promise<void> {
     const after = known.children.at(-1)?.name ?? '';
     try {
-      const page = await this.#asker.get<ChildrenPage>('children', { path, after });
+      const page = await this.#api.get<ChildrenPage>('children', { path, after });
       const children = [...known.children, ...page.children];
       this.#set(path, { children, more: page.more, error: undefined });
     } catch (error) {

@@ -1,7 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { count, size } from '../format.ts';
 import { useStore } from '../link/store.ts';
-import { hrefOf } from '../place.ts';
+import { hrefOf } from '../route.ts';
 import { ancestorsOf, parentOf } from './paths.ts';
 import type { TreeModel, TreeRow } from './tree-model.ts';
 
@@ -10,7 +10,7 @@ interface TreeProps {
   readonly selected: string;
 }
 
-/** The arrow keys go through it, to the right opens and to the left closes, as in any tree. */
+/** A tree view with the usual keyboard navigation: right expands and left collapses. */
 export function Tree({ model, selected }: TreeProps) {
   useStore(model.branches);
   const element = useRef<HTMLDivElement>(null);
@@ -50,7 +50,7 @@ export function Tree({ model, selected }: TreeProps) {
   );
 }
 
-/** Where a key leads to; undefined for one that means nothing here. */
+/** Returns the row that a key moves the focus to, or undefined for an unhandled key. */
 function stepOf(
   key: string,
   at: number,
@@ -88,7 +88,7 @@ interface ZnodeItemProps {
   readonly row: TreeRow & { readonly kind: 'znode' };
   readonly model: TreeModel;
   readonly isSelected: boolean;
-  /** The one that the tab key comes to. */
+  /** True for the row that the Tab key focuses. */
   readonly isEntry: boolean;
 }
 
@@ -142,7 +142,7 @@ function MoreItem({ row: { path, level, more, error }, model }: MoreItemProps) {
       style={{ '--level': level - 1 }}
       onClick={() => void model.more(path)}
     >
-      {error === undefined ? `Show more of ${count(more)}` : `${error}. Try again`}
+      {error === undefined ? `Show more (${count(more)} remaining)` : `${error}. Try again`}
     </button>
   );
 }

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { Button, Choice, Notice } from '../../look/index.ts';
+import { Button, Choice, Notice } from '../../ui/index.ts';
 import { size } from '../format.ts';
-import type { Asker } from '../link/ask.ts';
+import type { ApiClient } from '../link/api-client.ts';
 import type { ZnodeShown } from '../link/messages.ts';
 import {
   base64Of,
@@ -20,15 +20,15 @@ const FORMS = [
 ] as const;
 
 interface ZnodeDataProps {
-  readonly asker: Asker;
+  readonly api: ApiClient;
   readonly znode: ZnodeShown;
   readonly mayEdit: boolean;
   readonly onSaved: () => void;
 }
 
-export function ZnodeData({ asker, znode, mayEdit, onSaved }: ZnodeDataProps) {
+export function ZnodeData({ api, znode, mayEdit, onSaved }: ZnodeDataProps) {
   const [chosen, setChosen] = useState<DataForm>();
-  /** The znode as it was when somebody began to change its data. */
+  /** The znode as it was when editing began. */
   const [edited, setEdited] = useState<ZnodeShown>();
   const bytes = bytesOf(znode.data ?? '');
   const isWhole = bytes.length === znode.stat.dataLength;
@@ -38,7 +38,7 @@ export function ZnodeData({ asker, znode, mayEdit, onSaved }: ZnodeDataProps) {
       setEdited(undefined);
       onSaved();
     };
-    return <DataEditor asker={asker} znode={edited} onEnd={end} />;
+    return <DataEditor api={api} znode={edited} onEnd={end} />;
   }
   const form = chosen ?? bestForm(bytes);
   return (
@@ -50,7 +50,7 @@ export function ZnodeData({ asker, znode, mayEdit, onSaved }: ZnodeDataProps) {
             <Button onClick={() => setEdited(znode)}>Edit</Button>
           )}
           {bytes.length > 0 && (
-            <Button onClick={() => void save(asker, znode.path)}>Save as file</Button>
+            <Button onClick={() => void save(api, znode.path)}>Save as file</Button>
           )}
         </div>
       </div>
@@ -63,8 +63,8 @@ export function ZnodeData({ asker, znode, mayEdit, onSaved }: ZnodeDataProps) {
       )}
       {!isWhole && (
         <p class="muted">
-          These are the first {size(bytes.length)} of {size(znode.stat.dataLength)}. The file has
-          all.
+          Showing the first {size(bytes.length)} of {size(znode.stat.dataLength)}. Save as a file to
+          get all of it.
         </p>
       )}
     </div>
@@ -73,12 +73,12 @@ export function ZnodeData({ asker, znode, mayEdit, onSaved }: ZnodeDataProps) {
 
 function shown(bytes: Uint8Array, text: string | undefined, form: DataForm): string {
   if (form === 'hex') return hexOf(bytes);
-  if (form === 'json') return indented(text ?? '') ?? 'This is no JSON.';
+  if (form === 'json') return indented(text ?? '') ?? 'The data is not valid JSON.';
   return text ?? new TextDecoder().decode(bytes);
 }
 
-async function save(asker: Asker, path: string): Promise<void> {
-  const url = URL.createObjectURL(new Blob([await asker.bytes('data', { path })]));
+async function save(api: ApiClient, path: string): Promise<void> {
+  const url = URL.createObjectURL(new Blob([await api.bytes('data', { path })]));
   const link = document.createElement('a');
   link.href = url;
   link.download = path.slice(path.lastIndexOf('/') + 1) || 'root';
@@ -87,19 +87,19 @@ async function save(asker: Asker, path: string): Promise<void> {
 }
 
 interface EditorProps {
-  readonly asker: Asker;
+  readonly api: ApiClient;
   readonly znode: ZnodeShown;
   readonly onEnd: () => void;
 }
 
-function DataEditor({ asker, znode, onEnd }: EditorProps) {
+function DataEditor({ api, znode, onEnd }: EditorProps) {
   const [text, setText] = useState(() => textOf(bytesOf(znode.data ?? '')) ?? '');
   const [error, setError] = useState<string>();
   const { path, stat } = znode;
   const submit = (event: Event): void => {
     event.preventDefault();
     const edit = { edit: 'setData', path, data: base64Of(text), version: stat.version };
-    asker.change('edit', edit).then(onEnd, (refused: Error) => setError(refused.message));
+    api.change('edit', edit).then(onEnd, (refused: Error) => setError(refused.message));
   };
   return (
     <form class="stack" onSubmit={submit}>

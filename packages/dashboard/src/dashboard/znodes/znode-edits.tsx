@@ -1,27 +1,27 @@
 import { useState } from 'preact/hooks';
-import { Button, Notice } from '../../look/index.ts';
-import type { Asker } from '../link/ask.ts';
+import { Button, Notice } from '../../ui/index.ts';
+import type { ApiClient } from '../link/api-client.ts';
 import type { ZnodeShown } from '../link/messages.ts';
 import { textIn } from '../parts/form.ts';
-import { hrefOf } from '../place.ts';
+import { hrefOf } from '../route.ts';
 import { base64Of } from './data-text.ts';
 import { childOf, parentOf } from './paths.ts';
 
 interface ZnodeEditsProps {
-  readonly asker: Asker;
+  readonly api: ApiClient;
   readonly znode: ZnodeShown;
-  /** The children of this path are others. */
+  /** Called when the children of this path have changed. */
   readonly onChanged: (path: string) => void;
 }
 
-/** Makes a child, or deletes the znode. */
-export function ZnodeEdits({ asker, znode, onChanged }: ZnodeEditsProps) {
+/** Controls for creating a child and deleting the znode. */
+export function ZnodeEdits({ api, znode, onChanged }: ZnodeEditsProps) {
   const { path, stat } = znode;
   const [error, setError] = useState<string>();
-  const [isSure, setIsSure] = useState(false);
+  const [isConfirmed, setIsConfirmed] = useState(false);
   const edit = async (body: object, changed: string): Promise<void> => {
     try {
-      const made = await asker.change<{ path: string }>('edit', body);
+      const made = await api.change<{ path: string }>('edit', body);
       setError(undefined);
       onChanged(changed);
       location.hash = hrefOf('znodes', changed === path ? made.path : changed);
@@ -37,7 +37,7 @@ export function ZnodeEdits({ asker, znode, onChanged }: ZnodeEditsProps) {
     void edit({ edit: 'create', path: child, data: base64Of(data) }, path);
   };
   const remove = (): void => {
-    if (!isSure) return setIsSure(true);
+    if (!isConfirmed) return setIsConfirmed(true);
     void edit({ edit: 'delete', path, version: stat.version }, parentOf(path));
   };
   return (
@@ -49,15 +49,15 @@ export function ZnodeEdits({ asker, znode, onChanged }: ZnodeEditsProps) {
       )}
       {znode.owner === null && (
         <form class="row" onSubmit={create}>
-          <input name="name" aria-label="Name of a new child" placeholder="New child" required />
-          <input name="data" aria-label="Its data" placeholder="Its data" />
+          <input name="name" aria-label="Name of the new child" placeholder="New child" required />
+          <input name="data" aria-label="Data of the new child" placeholder="Data" />
           <Button type="submit">Create</Button>
         </form>
       )}
       {path !== '/' && stat.numChildren === 0 && (
         <div>
           <Button kind="danger" onClick={remove}>
-            {isSure ? `Yes, delete ${path}` : 'Delete'}
+            {isConfirmed ? `Yes, delete ${path}` : 'Delete'}
           </Button>
         </div>
       )}

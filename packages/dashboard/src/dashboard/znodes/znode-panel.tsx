@@ -1,54 +1,54 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Notice, Panel } from '../../look/index.ts';
+import { Button, Notice, Panel } from '../../ui/index.ts';
 import { count, size, time } from '../format.ts';
-import type { Asker } from '../link/ask.ts';
+import type { ApiClient } from '../link/api-client.ts';
 import type { ZnodeShown } from '../link/messages.ts';
 import { useStore } from '../link/store.ts';
-import { useAnswer } from '../link/use-answer.ts';
+import { useQuery } from '../link/use-query.ts';
 import { Facts } from '../parts/facts.tsx';
-import { hrefOf } from '../place.ts';
+import { hrefOf } from '../route.ts';
 import { AclList } from './acl-list.tsx';
 import { ancestorsOf } from './paths.ts';
 import type { TreeModel } from './tree-model.ts';
 import { ZnodeData } from './znode-data.tsx';
 import { ZnodeEdits } from './znode-edits.tsx';
 
-const RENEWED_MS = 2_000;
+const REFRESH_MS = 2_000;
 
 interface ZnodePanelProps {
-  readonly asker: Asker;
+  readonly api: ApiClient;
   readonly path: string;
   readonly model: TreeModel;
-  /** The address of the node that is asked. */
+  /** The base URL of the connected node. */
   readonly address: string;
 }
 
-/** All about one znode, as it is now. */
-export function ZnodePanel({ asker, path, model, address }: ZnodePanelProps) {
-  const who = useStore(asker.who);
-  const { answer, error, again } = useAnswer(
-    () => asker.get<ZnodeShown>('znode', { path }),
+/** The details of one znode, refreshed periodically. */
+export function ZnodePanel({ api, path, model, address }: ZnodePanelProps) {
+  const who = useStore(api.who);
+  const { answer, error, reload } = useQuery(
+    () => api.get<ZnodeShown>('znode', { path }),
     [path, who, address],
-    RENEWED_MS,
+    REFRESH_MS,
   );
   const children = answer?.stat.pzxid;
   const [known, setKnown] = useState(children);
   useEffect(() => {
-    if (known !== undefined && children !== known) void model.renew(path);
+    if (known !== undefined && children !== known) void model.refresh(path);
     setKnown(children);
   }, [children]);
   return (
-    <Panel title={path === '/' ? 'The root' : path.slice(path.lastIndexOf('/') + 1)}>
+    <Panel title={path === '/' ? 'Root' : path.slice(path.lastIndexOf('/') + 1)}>
       <div class="stack">
         <Breadcrumbs path={path} />
         {error !== undefined && <Notice tone="warn">{error}</Notice>}
         {answer !== undefined && (
           <>
-            <ZnodeData asker={asker} znode={answer} mayEdit={who?.edits === true} onSaved={again} />
+            <ZnodeData api={api} znode={answer} mayEdit={who?.edits === true} onSaved={reload} />
             <StatFacts znode={answer} />
             <AclList acls={answer.acls} />
             {who?.edits === true && (
-              <ZnodeEdits asker={asker} znode={answer} onChanged={(at) => void model.renew(at)} />
+              <ZnodeEdits api={api} znode={answer} onChanged={(at) => void model.refresh(at)} />
             )}
           </>
         )}
@@ -74,7 +74,7 @@ function Breadcrumbs({ path }: { readonly path: string }) {
   );
 }
 
-/** What was there from the beginning has no time. */
+/** Built-in znodes have no timestamp. */
 const timeOf = (ms: number): string => (ms === 0 ? '–' : time(ms));
 
 function StatFacts({ znode: { stat, owner } }: { readonly znode: ZnodeShown }) {
@@ -83,14 +83,14 @@ function StatFacts({ znode: { stat, owner } }: { readonly znode: ZnodeShown }) {
   return (
     <Facts
       facts={[
-        ...(ownerName === null ? [] : ([['Ephemeral of', ownerName]] as const)),
-        ['Changed', timeOf(stat.mtime)],
+        ...(ownerName === null ? [] : ([['Ephemeral owner', ownerName]] as const)),
+        ['Modified', timeOf(stat.mtime)],
         ['Created', timeOf(stat.ctime)],
         ['Size', size(stat.dataLength)],
         ['Children', count(stat.numChildren)],
         ['Version', `${stat.version}`],
-        ['Version of children', `${stat.cversion}`],
-        ['Version of ACLs', `${stat.aversion}`],
+        ['Child version', `${stat.cversion}`],
+        ['ACL version', `${stat.aversion}`],
         ['czxid', hex(stat.czxid)],
         ['mzxid', hex(stat.mzxid)],
         ['pzxid', hex(stat.pzxid)],

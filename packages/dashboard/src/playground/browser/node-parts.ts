@@ -1,4 +1,4 @@
-/* The few functions of Node.js' modules that the runtime of a node calls in a page: see node-in-browser.ts. */
+/* Browser stand-ins for the Node.js functions that a node calls. See node-in-browser.ts. */
 
 const POLYNOMIAL = 0xedb88320;
 

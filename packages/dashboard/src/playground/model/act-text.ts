@@ -3,21 +3,21 @@ import type { Tone } from './chronicle.ts';
 
 const NODE_TEXTS: Readonly<Record<NodeActKind, string>> = {
   kill: 'is killed',
-  start: 'is started again, with what is on its disk',
-  freeze: 'is frozen: it does nothing, and closes nothing',
-  thaw: 'goes on where it was frozen',
-  isolate: 'is cut off from all others',
+  start: 'restarts from the data on its disk',
+  freeze: 'is frozen, but its connections stay open',
+  thaw: 'resumes',
+  isolate: 'is isolated from the other nodes',
   rejoin: 'can reach the others again',
-  slowDisk: 'has a disk that takes a second for each write',
-  goodDisk: 'has a good disk again',
+  slowDisk: 'has a slow disk: each write takes a second',
+  goodDisk: 'has a healthy disk again',
 };
 const LINK_TEXTS: Readonly<Record<LinkActKind, string>> = {
-  cut: 'Nothing gets through',
-  slow: 'Messages are slow',
-  mend: 'All is well again',
+  cut: 'Messages are blocked',
+  slow: 'Messages are delayed',
+  mend: 'Messages flow normally again',
 };
 
-/** What was done, in a sentence. */
+/** Describes an action in a sentence. */
 export function describeAct(act: Act): { readonly tone: Tone; readonly text: string } {
   const tone = isFault(act) ? 'fault' : 'note';
   if ('node' in act) return { tone, text: `Node ${act.node} ${NODE_TEXTS[act.kind]}.` };

@@ -1,37 +1,37 @@
 import type { NodeId } from '@bellwether/raft';
 
-/** What can be done to a node, and how each of these is undone. */
+/** Node faults, and the repair for each. */
 const NODE_FAULTS = ['kill', 'freeze', 'isolate', 'slowDisk'] as const;
 const NODE_REPAIRS = ['start', 'thaw', 'rejoin', 'goodDisk'] as const;
 const NODE_ACTS = [...NODE_FAULTS, ...NODE_REPAIRS];
 export type NodeActKind = (typeof NODE_ACTS)[number];
 
-/** What can be done to what goes from one node to another; the way back is another link. */
+/** Actions on a link. Each direction is a separate link. */
 const LINK_ACTS = ['cut', 'slow', 'mend'] as const;
 export type LinkActKind = (typeof LINK_ACTS)[number];
 
 const FAULTS: ReadonlySet<string> = new Set([...NODE_FAULTS, 'cut', 'slow']);
 
-/** Something that is done to the cluster. */
+/** An action on the cluster. */
 export type Act =
   | { readonly kind: NodeActKind; readonly node: NodeId }
   | { readonly kind: LinkActKind; readonly from: NodeId; readonly to: NodeId };
 
-/** An act and when it was done, in ms of virtual time. */
+/** An action and its virtual time. */
 export interface TimedAct {
   readonly atMs: number;
   readonly act: Act;
 }
 
-/** Whether it does harm; what undoes harm does none. */
+/** Returns true for a fault, and false for a repair. */
 export const isFault = ({ kind }: Act): boolean => FAULTS.has(kind);
 
-/** As it stands in an address: `400-kill-3_950.5-cut-1-2`. */
+/** Formats actions for a URL: `400-kill-3_950.5-cut-1-2`. */
 export function writeActs(acts: readonly TimedAct[]): string {
   return acts.map(({ atMs, act }) => [atMs, act.kind, ...nodesOf(act)].join('-')).join('_');
 }
 
-/** Reads what `writeActs` wrote; what is none of it is left out. `nodes` is how many there are. */
+/** Parses the output of `writeActs`, skipping invalid parts. `nodes` is the cluster size. */
 export function readActs(text: string, nodes: number): readonly TimedAct[] {
   return text.split('_').flatMap((part) => {
     const [time, kind, ...ids] = part.split('-');

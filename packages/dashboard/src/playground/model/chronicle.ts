@@ -1,27 +1,27 @@
 import type { NodeId } from '@bellwether/raft';
 
 /**
- * - fault: somebody did it to the cluster
- * - alarm: a node misses the leader, or stops leading
- * - ask: questions, votes and their answers
- * - good: somebody leads, writes go on
- * - note: all else
+ * - fault: an injected fault
+ * - alarm: a node loses its leader, or steps down
+ * - ask: pre-votes, votes and their responses
+ * - good: a leader is elected, or writes resume
+ * - note: everything else
  */
 export type Tone = 'fault' | 'alarm' | 'ask' | 'good' | 'note';
 
-/** Something that happened, in a sentence. */
+/** An event, described in a sentence. */
 export interface Event {
   readonly id: number;
   readonly atMs: number;
   readonly tone: Tone;
   readonly text: string;
-  /** Whom it is about. */
+  /** The node that the event concerns. */
   readonly node: NodeId | undefined;
 }
 
 const EVENTS_KEPT = 200;
 
-/** What has happened, in words, oldest first. */
+/** The list of events shown to the user, oldest first. */
 export class Chronicle {
   readonly #nowMs: () => number;
   #events: readonly Event[] = [];
@@ -35,18 +35,18 @@ export class Chronicle {
     return this.#events;
   }
 
-  /** How many there have been. */
+  /** Total number of events so far. */
   get count(): number {
     return this.#count;
   }
 
-  tell(tone: Tone, text: string, node?: NodeId): void {
+  report(tone: Tone, text: string, node?: NodeId): void {
     this.#count += 1;
     const event = { id: this.#count, atMs: this.#nowMs(), tone, text, node };
     this.#events = [...this.#events.slice(1 - EVENTS_KEPT), event];
   }
 
-  /** Begins anew: what was before is no part of the story. */
+  /** Discards the events from before the story began. */
   clear(): void {
     this.#events = [];
   }

@@ -2,18 +2,18 @@ import type { NodeId } from '@bellwether/raft';
 import type { RandomSource, SimulatedNode, World } from '@bellwether/simulator/parts';
 import type { Ledger } from './ledger.ts';
 
-/** Between the answer to a write and the next write. */
+/** Delay between a write's confirmation and the next write. */
 const PAUSE_MS = { min: 30, max: 90 };
-/** How often a client looks whether its node still runs. */
-const LOOK_MS = 10;
-/** After which it asks another node that serves, */
-const PATIENCE_MS = 400;
-/** and earlier when its node says that it has no leader. */
+/** Interval at which a client checks its node. */
+const POLL_MS = 10;
+/** Time after which a pending write is retried on another node. */
+const RETRY_AFTER_MS = 400;
+/** The shorter timeout that applies while the node has no leader. */
 const LEADERLESS_MS = 100;
 
 const encoder = new TextEncoder();
 
-/** A write that was confirmed, and how long its client had waited for that. */
+/** A confirmed write and its latency. */
 export interface Confirmed {
   readonly write: string;
   readonly client: string;
@@ -21,11 +21,11 @@ export interface Confirmed {
   readonly waitedMs: number;
 }
 
-/** Whether a node takes writes, as far as it knows. */
+/** Returns true if the node believes that it can accept writes. */
 const serves = ({ process }: SimulatedNode): boolean =>
   process?.host.leadership?.isServing === true && !process.service.isPaused;
 
-/** A program that writes without an end, one write at a time, through any node that serves. */
+/** A client that writes continuously, one write at a time, through any serving node. */
 export class Client {
   readonly name: string;
   readonly #world: World;
@@ -35,14 +35,14 @@ export class Client {
   #node: SimulatedNode;
   #process: SimulatedNode['process'];
   #count = 0;
-  /** When its node last had a leader. */
+  /** The last time at which its node had a leader. */
   #ledMs = 0;
   #waiting: { readonly write: string; readonly sinceMs: number; askedMs: number } | undefined;
 
   constructor(
     name: string,
     node: SimulatedNode,
-    surroundings: {
+    environment: {
       readonly world: World;
       readonly nodes: readonly SimulatedNode[];
       readonly onConfirmed: (confirmed: Confirmed) => void;
@@ -50,34 +50,34 @@ export class Client {
   ) {
     this.name = name;
     this.#node = node;
-    this.#world = surroundings.world;
-    this.#nodes = surroundings.nodes;
-    this.#onConfirmed = surroundings.onConfirmed;
-    this.#random = surroundings.world.random.fork(`client ${name}`);
+    this.#world = environment.world;
+    this.#nodes = environment.nodes;
+    this.#onConfirmed = environment.onConfirmed;
+    this.#random = environment.world.random.fork(`client ${name}`);
   }
 
   get nodeId(): NodeId {
     return this.#node.id;
   }
 
-  /** The write that is not confirmed yet. */
+  /** The pending write. */
   get waitingFor(): string | undefined {
     return this.#waiting?.write;
   }
 
-  /** For how long, in ms. */
+  /** Time since the pending write was issued. */
   get waitingMs(): number {
     return this.#waiting === undefined ? 0 : this.#world.nowMs - this.#waiting.sinceMs;
   }
 
-  /** It begins when the whole cluster serves. */
+  /** Starts writing once all nodes are serving. */
   start(): void {
-    if (!this.#nodes.every(serves)) return this.#world.after(LOOK_MS, () => this.start());
+    if (!this.#nodes.every(serves)) return this.#world.after(POLL_MS, () => this.start());
     this.#writeLater();
-    return this.#look();
+    return this.#check();
   }
 
-  /** A node has applied something: the answer may be in it. */
+  /** Confirms the pending write if the client's node has applied it. */
   onApplied(nodeId: NodeId, ledger: Ledger): void {
     const waiting = this.#waiting;
     if (waiting === undefined || nodeId !== this.nodeId || !ledger.has(waiting.write)) return;
@@ -106,19 +106,19 @@ export class Client {
     process?.service.run(() => process.host.propose(encoder.encode(waiting.write)));
   }
 
-  #look(): void {
+  #check(): void {
     const { nowMs } = this.#world;
     const { process } = this.#node;
     const isGone = process === undefined || process !== this.#process;
-    // A node that is frozen says nothing.
+    // A frozen node cannot report that it has no leader.
     if (serves(this.#node) || process?.service.isPaused === true) this.#ledMs = nowMs;
     const isLeaderless = nowMs - this.#ledMs > LEADERLESS_MS;
-    const isLate = this.#waiting !== undefined && nowMs - this.#waiting.askedMs > PATIENCE_MS;
+    const isLate = this.#waiting !== undefined && nowMs - this.#waiting.askedMs > RETRY_AFTER_MS;
     if (this.#waiting !== undefined && (isGone || isLeaderless || isLate)) this.#moveOn();
-    this.#world.after(LOOK_MS, () => this.#look());
+    this.#world.after(POLL_MS, () => this.#check());
   }
 
-  /** To the next node that serves; without one it waits where it is. */
+  /** Switches to the next serving node, or stays if there is none. */
   #moveOn(): void {
     const at = this.#nodes.indexOf(this.#node);
     const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, at)];

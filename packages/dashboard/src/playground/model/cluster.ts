@@ -11,7 +11,7 @@ import {
   RandomSource,
   SimulatedNode,
   THIS_EDITION,
-  wellnessOf,
+  disturbancesOf,
   World,
 } from '@bellwether/simulator/parts';
 import { type Act, isFault } from './acts.ts';
@@ -25,17 +25,17 @@ import { Ledger } from './ledger.ts';
 import { LogTail } from './log-tail.ts';
 import { Narrator } from './narrator.ts';
 
-/** One way between two nodes: as between towns, so that there is something to see. */
+/** One-way latency, as between cities, so that messages are visible. */
 const LATENCY_MS = { min: 9, max: 12 };
 const KIB = 1024;
-/** Small files: all of it is in the memory of a page. */
+/** Small segments, because everything is held in the page's memory. */
 const STORAGE_LIMITS = { segmentBytes: 64 * KIB, writeBufferBytes: 4 * KIB };
 const RETENTION = { snapshotAfterBytes: 256 * KIB, entriesKept: 1000, segmentBytes: 64 * KIB };
 
 export const NODES = { min: 3, max: 7 } as const;
 const CONFIRMED_KEPT = 400;
 
-/** Shows what the nodes do to the invariants of the simulator, and to whoever draws and tells it. */
+/** Checks the simulator's invariants, and forwards node events to the visualization. */
 class Watch extends Invariants {
   onNodeEvent: (id: NodeId, driver: ConsensusDriver) => void = () => undefined;
   onMessage: (driver: ConsensusDriver, message: PeerMessage) => void = () => undefined;
@@ -52,9 +52,9 @@ class Watch extends Invariants {
 }
 
 /**
- * A cluster of the production consensus, log and runtime in virtual time, with clients that write and
- * somebody who breaks it. The seed and what is done to it, and when, decide everything. Every step is
- * checked: one that breaks a promise throws a `Violation`.
+ * A cluster that runs the production consensus, log and runtime in virtual time, with writing
+ * clients and injected faults. The seed and the timed actions determine the whole run. Every step
+ * is checked against the invariants, and a failure throws a `Violation`.
  */
 export class Cluster {
   readonly nodes: readonly SimulatedNode[];
@@ -75,7 +75,7 @@ export class Cluster {
   #confirmed: readonly Confirmed[] = [];
   #confirmedCount = 0;
 
-  /** @param options seed: a whole number; nodes: NODES.min to NODES.max */
+  /** @param options `seed` is an integer; `nodes` is between NODES.min and NODES.max */
   constructor({ seed, nodes }: { readonly seed: number; readonly nodes: number }) {
     const random = new RandomSource(seed);
     const log = new EventLog((line) => this.flights.onLine(line));
@@ -83,7 +83,7 @@ export class Cluster {
     const ids = Array.from({ length: nodes }, (_, at) => at + 1);
     this.#world = world;
     this.#network = new Network(world, ids);
-    const watch = new Watch(wellnessOf(world, this.#network, () => this.nodes));
+    const watch = new Watch(disturbancesOf(world, this.#network, () => this.nodes));
     watch.onNodeEvent = (id, driver) => this.#onNodeEvent(id, driver);
     watch.onMessage = (driver, message) => {
       this.flights.onSend(message);
@@ -94,13 +94,13 @@ export class Cluster {
     this.conditions = new Conditions(this.#network, this.nodes, () =>
       Math.round(latencies.range(LATENCY_MS.min, LATENCY_MS.max)),
     );
-    const surroundings = {
+    const environment = {
       world,
       nodes: this.nodes,
       onConfirmed: (confirmed: Confirmed) => this.#onConfirmed(confirmed),
     };
     const names = nodes > 3 ? ['a', 'b', 'c'] : ['a', 'b'];
-    this.clients = names.map((name, at) => new Client(name, this.nodes.at(-at)!, surroundings));
+    this.clients = names.map((name, at) => new Client(name, this.nodes.at(-at)!, environment));
     for (const node of this.nodes) node.start();
     for (const client of this.clients) client.start();
   }
@@ -109,36 +109,36 @@ export class Cluster {
     return this.#world.nowMs;
   }
 
-  /** The node that leads in the newest term, whoever knows of it; undefined when there is none. */
+  /** The leader with the highest term, even if no other node knows it yet. */
   get leader(): SimulatedNode | undefined {
     const leading = this.nodes.filter(({ process }) => process?.driver.core.role === 'leader');
     const termOf = (node: SimulatedNode): number => node.process?.driver.core.term ?? 0;
     return leading.sort((one, other) => termOf(other) - termOf(one))[0];
   }
 
-  /** The newest writes that were confirmed, oldest first. */
+  /** The most recently confirmed writes, oldest first. */
   get confirmed(): readonly Confirmed[] {
     return this.#confirmed;
   }
 
-  /** How many there have been. */
+  /** Total number of confirmed writes. */
   get confirmedCount(): number {
     return this.#confirmedCount;
   }
 
-  /** The newest entries of a node's log; those that it had when it was killed, if it was. */
+  /** Returns the end of a node's log; for a killed node, as it was at its death. */
   tail(node: NodeId): LogTail {
     let tail = this.#tails.get(node);
     if (tail === undefined) this.#tails.set(node, (tail = new LogTail()));
     return tail;
   }
 
-  /** Whether a node has executed a write. */
+  /** Returns true if the node has applied the write. */
   has(node: NodeId, write: string): boolean {
     return this.#ledgers.get(node)?.has(write) ?? false;
   }
 
-  /** Writes that were confirmed and that the leader does not have: there should never be one. */
+  /** Confirmed writes that the leader lacks. Should always be empty. */
   get lost(): readonly string[] {
     const { leader } = this;
     if (leader?.process?.host.leadership?.isServing !== true) return [];
@@ -147,35 +147,35 @@ export class Cluster {
       .map(({ write }) => write);
   }
 
-  /** Lets time pass, until `isDone` says so. */
+  /** Advances time until `untilMs`, or until `isDone` returns true. */
   run(untilMs: number, isDone: () => boolean = () => false): void {
     this.#world.run(untilMs, isDone);
   }
 
-  /** Does something to the cluster, now. What makes no difference is not told. */
+  /** Applies an action now, and reports it unless it has no effect. */
   act(act: Act): void {
     const { tone, text } = describeAct(act);
-    if (this.#apply(act)) this.chronicle.tell(tone, text, 'node' in act ? act.node : undefined);
+    if (this.#apply(act)) this.chronicle.report(tone, text, 'node' in act ? act.node : undefined);
   }
 
-  /** Does several things at once, which `text` tells together. */
+  /** Applies several actions at once, and reports them together as `text`. */
   actTogether(acts: readonly Act[], text: string): void {
     const done = acts.filter((act) => this.#apply(act));
-    if (done.length > 0) this.chronicle.tell(describeAct(done[0]!).tone, text);
+    if (done.length > 0) this.chronicle.report(describeAct(done[0]!).tone, text);
   }
 
-  /** Forgets what was told so far: it is no part of the story. */
+  /** Discards the events of the warm-up. */
   beginStory(): void {
     this.chronicle.clear();
     this.failover.reset();
   }
 
-  /** Returns whether it makes a difference. */
+  /** Returns false if the action has no effect. */
   #apply(act: Act): boolean {
     if (!this.conditions.apply(act)) return false;
     if (act.kind === 'kill') this.#narrator.onEnded(act.node);
-    if (isFault(act)) this.failover.onStruck(act, this.nowMs);
-    else this.failover.onRelieved();
+    if (isFault(act)) this.failover.onFault(act, this.nowMs);
+    else this.failover.onRepair();
     return true;
   }
 
@@ -222,7 +222,7 @@ export class Cluster {
     this.#narrator.onEvent(id, driver);
     const { role, term } = driver.core;
     this.failover.onNode(id, { role, term, isServing: driver.leadership.isServing }, this.nowMs);
-    // Between an input and the work that follows from it the log may lag behind the core.
+    // Until the pending Ready is processed, the log may lag behind the core.
     if (driver.core.hasReady()) return;
     const tail = this.tail(id);
     tail.commitIndex = driver.core.commitIndex;
@@ -241,7 +241,7 @@ export class Cluster {
     this.#confirmedCount += 1;
     this.#confirmed = [...this.#confirmed.slice(1 - CONFIRMED_KEPT), confirmed];
     if (!this.failover.onConfirmed(this.nowMs)) return;
-    const text = `Writes are confirmed again, after a pause of ${Math.round(pauseMs)} ms.`;
-    this.chronicle.tell('good', text);
+    const text = `Writes resume after a pause of ${Math.round(pauseMs)} ms.`;
+    this.chronicle.report('good', text);
   }
 }

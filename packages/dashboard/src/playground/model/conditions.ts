@@ -3,14 +3,14 @@ import type { Network, SimulatedNode } from '@bellwether/simulator/parts';
 import { GOOD_DISK } from '@bellwether/simulator/parts';
 import type { Act, LinkActKind, NodeActKind } from './acts.ts';
 
-/** How long a write to a slow disk takes, in ms: longer than a leader may keep the others waiting. */
+/** Flush time of a slow disk, long enough for the leader to count as stalled. */
 const SLOW_DISK = { flushMsMin: 900, flushMsMax: 1_100 };
-/** How many times as long messages take over a slow link. */
+/** Latency multiplier of a slow link. */
 const SLOWNESS = 6;
 
 export type LinkState = 'good' | 'slow' | 'cut';
 
-/** What was done to the nodes and links, and is not undone yet. */
+/** The faults currently in effect on nodes and links. */
 export class Conditions {
   readonly #network: Network;
   readonly #nodes: readonly SimulatedNode[];
@@ -19,7 +19,7 @@ export class Conditions {
   readonly #isolated = new Set<NodeId>();
   readonly #slowDisks = new Set<NodeId>();
 
-  /** @param latencyMs how long a message takes over each link, which differs a little */
+  /** @param latencyMs draws the latency of each link */
   constructor(network: Network, nodes: readonly SimulatedNode[], latencyMs: () => number) {
     this.#network = network;
     this.#nodes = nodes;
@@ -40,7 +40,7 @@ export class Conditions {
     return this.#links.get(`${from}>${to}`) ?? 'good';
   }
 
-  /** Does what makes a difference; returns whether it did. */
+  /** Applies an action. Returns false if it has no effect. */
   apply(act: Act): boolean {
     if ('node' in act) return this.#onNode(act.kind, act.node);
     const states: Readonly<Record<LinkActKind, LinkState>> = {

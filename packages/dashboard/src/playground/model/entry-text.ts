@@ -3,7 +3,7 @@ import type { Entry } from '@bellwether/raft';
 
 const decoder = new TextDecoder();
 
-/** What an entry of the log holds: the name of a write, or a sign for what the cluster wrote itself. */
+/** Returns an entry's label: the name of a write, or a star for an internal entry. */
 export function contentOf({ kind, data }: Entry): string {
   return kind === 'command' ? decoder.decode(data.subarray(COMMAND_HEADER_BYTES)) : '★';
 }

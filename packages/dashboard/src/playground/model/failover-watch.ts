@@ -3,7 +3,7 @@ import { FAILOVER_PHASES } from '@bellwether/cluster/internal';
 import type { NodeId, Role, Term } from '@bellwether/raft';
 import type { Act } from './acts.ts';
 
-/** A change of leadership: when it began, and when each of its phases ended, so far. */
+/** A failover's start time and the end times of its completed phases. */
 export interface FailoverView {
   readonly beganMs: number;
   readonly endedMs: Readonly<Partial<Record<FailoverPhase, number>>>;
@@ -11,7 +11,7 @@ export interface FailoverView {
 
 const PAST_KEPT = 10;
 
-/** The phases that have taken time, each from when to when; the last one may go on. */
+/** Returns the time span of each non-empty phase. The last one may still be in progress. */
 export function phasesOf({ beganMs, endedMs }: FailoverView, nowMs: number) {
   let fromMs = beganMs;
   return FAILOVER_PHASES.flatMap((phase, at) => {
@@ -23,41 +23,42 @@ export function phasesOf({ beganMs, endedMs }: FailoverView, nowMs: number) {
   });
 }
 
-/** Follows a change of leadership through the whole cluster, from the fault to the first write after it. */
+/** Tracks a failover across the cluster, from the fault to the first write after it. */
 export class FailoverWatch {
   #leaderId: NodeId = 0;
   #term: Term = 0;
-  /** The one that is under way, or may be: it is none until the leader itself is struck, or the term moves. */
+  /** The current failover. It is tentative until the leader itself fails or the term changes. */
   #change: FailoverView | undefined;
-  #isSure = false;
+  #isConfirmed = false;
   #past: readonly FailoverView[] = [];
 
-  /** The newest ones, oldest first; the last may be under way. */
+  /** Recent failovers, oldest first; the last may be in progress. */
   get all(): readonly FailoverView[] {
-    return this.#change === undefined || !this.#isSure ? this.#past : [...this.#past, this.#change];
+    return this.#change === undefined || !this.#isConfirmed
+      ? this.#past
+      : [...this.#past, this.#change];
   }
 
-  /** Something was done that may cost the leader its place. */
-  onStruck(act: Act, nowMs: number): void {
+  /** Records a fault, which starts a failover if it affects the leader. */
+  onFault(act: Act, nowMs: number): void {
     const isOfNode = 'node' in act;
-    const struck = isOfNode ? [act.node] : [act.from, act.to];
-    if (!struck.includes(this.#leaderId)) return;
+    const affected = isOfNode ? [act.node] : [act.from, act.to];
+    if (!affected.includes(this.#leaderId)) return;
     this.#change ??= { beganMs: nowMs, endedMs: {} };
-    this.#isSure ||= isOfNode;
+    this.#isConfirmed ||= isOfNode;
   }
 
-  /** Something is repaired: if nobody has noticed what it was, it was nothing. */
-  onRelieved(): void {
+  /** Records a repair. A fault that no node has noticed was not a failover. */
+  onRepair(): void {
     if (this.#change?.endedMs.suspect === undefined) this.clear();
   }
 
-  /** Every node that runs has a leader. Whoever asked for another one was told that this one is there. */
+  /** Every running node has a leader again, so a failed pre-vote was not a failover. */
   onCalm(): void {
     const ended = this.#change?.endedMs;
     if (ended?.suspect !== undefined && ended.confirm === undefined) this.clear();
   }
 
-  /** Begins anew. */
   reset(): void {
     this.clear();
     this.#past = [];
@@ -65,7 +66,7 @@ export class FailoverWatch {
 
   clear(): void {
     this.#change = undefined;
-    this.#isSure = false;
+    this.#isConfirmed = false;
   }
 
   onNode(id: NodeId, node: { role: Role; term: Term; isServing: boolean }, nowMs: number): void {
@@ -81,7 +82,7 @@ export class FailoverWatch {
     if (isServing && this.#change?.endedMs.elect !== undefined) this.#end('catchUp', nowMs);
   }
 
-  /** A write was confirmed. Returns whether that brings a change to its end. */
+  /** Records a confirmed write. Returns true if it completes a failover. */
   onConfirmed(nowMs: number): boolean {
     if (this.#change?.endedMs.catchUp === undefined) return false;
     this.#end('serve', nowMs);
@@ -90,13 +91,13 @@ export class FailoverWatch {
     return true;
   }
 
-  /** Phases before it that nobody saw end took no time. */
+  /** Ends a phase. Earlier phases that were not observed get zero duration. */
   #end(phase: FailoverPhase, nowMs: number): void {
     const { beganMs, endedMs } = this.#change ?? { beganMs: nowMs, endedMs: {} };
     if (endedMs[phase] !== undefined) return;
     const passed = FAILOVER_PHASES.slice(0, FAILOVER_PHASES.indexOf(phase) + 1);
     const ended = passed.map((each) => [each, endedMs[each] ?? nowMs] as const);
     this.#change = { beganMs, endedMs: Object.fromEntries(ended) };
-    this.#isSure ||= phase !== 'suspect';
+    this.#isConfirmed ||= phase !== 'suspect';
   }
 }

@@ -4,13 +4,13 @@ import type { Network } from '@bellwether/simulator/parts';
 import { contentOf } from './entry-text.ts';
 
 /**
- * - beat: the leader lives, or a follower hears it
- * - write: a write on its way to the leader or into a log
- * - stored: it is on a disk
- * - confirmed: a majority has it
- * - question, vote: a node asks whether the leader is missed, or for votes
- * - yes, no: the answers
- * - handOver: a leader names its successor
+ * - beat: a heartbeat or its response
+ * - write: a write on its way to the leader or to a follower's log
+ * - stored: a follower's acknowledgement
+ * - confirmed: a commit notice
+ * - question, vote: a pre-vote or vote request
+ * - yes, no: their responses
+ * - handOver: a leadership transfer
  */
 export type FlightKind =
   'beat' | 'write' | 'stored' | 'confirmed' | 'question' | 'vote' | 'yes' | 'no' | 'handOver';
@@ -21,86 +21,86 @@ export interface Flight {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly kind: FlightKind;
-  /** What is in it, in a word or two; empty when its kind says it all. */
+  /** A short label; empty if the kind is enough. */
   readonly text: string;
   readonly sentMs: number;
-  /** When it arrives; undefined while its link is cut. */
+  /** Arrival time; undefined if the link is cut. */
   readonly arrivesMs: number | undefined;
 }
 
-/** What messages travel through. */
-interface Surroundings {
+/** The parts of the simulation that message tracking needs. */
+interface Environment {
   readonly network: () => Network;
   readonly nowMs: () => number;
-  /** Whether a node is frozen: what arrives there waits. */
+  /** Messages to a frozen node wait there. */
   readonly isFrozen: (node: NodeId) => boolean;
 }
 
-/** The log of events names a message that is read, and a connection that is lost. */
+/** Event log lines for a received message and for a lost connection. */
 const READ = /^[\d.]+ (\d+)>(\d+) (\w+)/;
 const LOST = /^[\d.]+ (\d+) lost (\d+)$/;
-/** What has arrived and was not read by then went to a node that is gone. */
+/** A message still unread this long after arrival went to a dead node. */
 const READ_MS_MAX = 1;
-/** What waits at a cut link for longer is not followed any more. */
+/** Messages held at a cut link are forgotten after this time. */
 const HELD_MS_MAX = 3_000;
 
-/** Messages between nodes that are under way, or wait for a node that is frozen. */
+/** Tracks messages that are in flight or waiting at a frozen node. */
 export class Flights {
-  readonly #surroundings: Surroundings;
-  #underWay: readonly (Flight & { readonly type: string })[] = [];
+  readonly #environment: Environment;
+  #inFlight: readonly (Flight & { readonly type: string })[] = [];
   #count = 0;
 
-  constructor(surroundings: Surroundings) {
-    this.#surroundings = surroundings;
+  constructor(environment: Environment) {
+    this.#environment = environment;
   }
 
   get all(): readonly Flight[] {
     this.#clear();
-    return this.#underWay;
+    return this.#inFlight;
   }
 
   onSend(message: PeerMessage): void {
     const { from, to, type } = message;
     const drawn = describe(message);
     if (drawn === undefined) return;
-    const sentMs = this.#surroundings.nowMs();
-    const link = this.#surroundings.network().link(from, to);
+    const sentMs = this.#environment.nowMs();
+    const link = this.#environment.network().link(from, to);
     const arrivesMs = link.isCut ? undefined : sentMs + link.quality.latencyMsMax;
     this.#clear();
     this.#count += 1;
     const flight = { id: this.#count, from, to, type, sentMs, arrivesMs, ...drawn };
-    this.#underWay = [...this.#underWay, flight];
+    this.#inFlight = [...this.#inFlight, flight];
   }
 
-  /** A line of the world's log of events. */
+  /** Handles a line of the simulator's event log. */
   onLine(line: string): void {
     const read = READ.exec(line);
     if (read !== null) {
       const [, from, to, type] = read;
       this.#clear();
-      const at = this.#underWay.findIndex(
+      const at = this.#inFlight.findIndex(
         (each) => each.from === Number(from) && each.to === Number(to) && each.type === type,
       );
-      if (at >= 0) this.#underWay = this.#underWay.toSpliced(at, 1);
+      if (at >= 0) this.#inFlight = this.#inFlight.toSpliced(at, 1);
     }
     const lost = LOST.exec(line);
     if (lost === null) return;
     const [to, from] = [Number(lost[1]), Number(lost[2])];
-    this.#underWay = this.#underWay.filter((each) => each.to !== to || each.from !== from);
+    this.#inFlight = this.#inFlight.filter((each) => each.to !== to || each.from !== from);
   }
 
   #clear(): void {
-    const { nowMs, isFrozen } = this.#surroundings;
+    const { nowMs, isFrozen } = this.#environment;
     const now = nowMs();
     const isThere = ({ to, sentMs, arrivesMs }: Flight): boolean => {
       if (arrivesMs === undefined) return now < sentMs + HELD_MS_MAX;
       return now <= arrivesMs + READ_MS_MAX || isFrozen(to);
     };
-    if (!this.#underWay.every(isThere)) this.#underWay = this.#underWay.filter(isThere);
+    if (!this.#inFlight.every(isThere)) this.#inFlight = this.#inFlight.filter(isThere);
   }
 }
 
-/** Undefined for what only the runtime is interested in. */
+/** Returns undefined for messages that are not drawn. */
 function describe(message: PeerMessage): Pick<Flight, 'kind' | 'text'> | undefined {
   switch (message.type) {
     case 'Heartbeat':
@@ -109,9 +109,9 @@ function describe(message: PeerMessage): Pick<Flight, 'kind' | 'text'> | undefin
     case 'ForwardCommands':
       return { kind: 'write', text: '' };
     case 'AppendEntries':
-      return { kind: 'write', text: message.entries.map(contentOf).join(' ') || 'same log?' };
+      return { kind: 'write', text: message.entries.map(contentOf).join(' ') || 'logs match?' };
     case 'AppendEntriesResponse':
-      return message.accepted ? { kind: 'stored', text: '' } : { kind: 'no', text: 'other log' };
+      return message.accepted ? { kind: 'stored', text: '' } : { kind: 'no', text: 'mismatch' };
     case 'CommitNotice':
       return { kind: 'confirmed', text: '' };
     case 'RequestPreVote':
@@ -122,7 +122,7 @@ function describe(message: PeerMessage): Pick<Flight, 'kind' | 'text'> | undefin
     case 'RequestVoteResponse':
       return message.granted ? { kind: 'yes', text: 'yes' } : { kind: 'no', text: 'no' };
     case 'HandOver':
-      return { kind: 'handOver', text: `${message.successor} leads` };
+      return { kind: 'handOver', text: `transfer to ${message.successor}` };
     default:
       return undefined;
   }

@@ -6,8 +6,8 @@ const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
 /**
- * What the cluster of the playground keeps: the writes of its clients, each once. A client that does not
- * know what became of its write repeats it, so a write may come twice.
+ * The playground's state machine: a set of writes. Clients retry writes with an unknown outcome, so
+ * the same write may be applied twice.
  */
 export class Ledger implements SimulatedService {
   readonly #onApplied: (ledger: Ledger) => void;

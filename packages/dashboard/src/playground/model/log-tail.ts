@@ -14,9 +14,9 @@ export interface Cell {
 const CELLS_KEPT = 40;
 const BYTES_MAX = 100_000;
 
-/** The newest entries of a node's log, and which of them were replaced. */
+/** The last entries of a node's log. */
 export class LogTail {
-  /** Entries up to here are confirmed by a majority, as far as the node knows. */
+  /** The commit index known to this node. */
   commitIndex: LogIndex = 0;
   #cells: readonly Cell[] = [];
 
@@ -24,7 +24,7 @@ export class LogTail {
     return this.#cells;
   }
 
-  /** Reads what is new. Returns what the log held and holds no longer. */
+  /** Reads new entries, and returns those that were overwritten. */
   update(log: Log): readonly Cell[] {
     const lastIndex = log.lastIndex();
     const isSame = ({ index, term }: Cell): boolean =>

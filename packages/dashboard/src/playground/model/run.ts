@@ -2,28 +2,28 @@ import type { Act, TimedAct } from './acts.ts';
 import { Cluster, NODES } from './cluster.ts';
 import type { Story } from './stories.ts';
 
-/** For how long a cluster without a story has run when it is shown, in ms. */
+/** Warm-up time of a cluster without a story. */
 const BEGINS_MS = 1_000;
-/** Times in an address have one decimal. */
+/** Times in a URL have one decimal place. */
 const TIMES_PER_MS = 10;
 
-/** Everything that decides a run: the same plan gives the same run, message for message. */
+/** The inputs of a run. The same plan yields the same run, message for message. */
 export interface Plan {
   readonly seed: number;
   readonly nodes: number;
   readonly story: Story | undefined;
-  /** What was done by hand, in its order. Times count from the beginning of the run. */
+  /** The user's actions in order, timed from the start of the run. */
   readonly acts: readonly TimedAct[];
 }
 
-/** A cluster that is led through a plan. Its time begins at 0, when the cluster has been at work for a while. */
+/** Executes a plan on a cluster. Its clock starts at 0 after the cluster has warmed up. */
 export class Run {
   readonly cluster: Cluster;
   readonly #beginsMs: number;
   readonly #plan: Plan;
   readonly #scenes: Story['scenes'];
   #scenesDone = 0;
-  /** For how long the next scene has waited for its moment. */
+  /** Time that the next scene has waited for its condition. */
   #waitedMs = 0;
   #acts: readonly TimedAct[];
   #actsDone = 0;
@@ -41,12 +41,12 @@ export class Run {
     this.cluster.beginStory();
   }
 
-  /** What it takes to repeat this run, with all that was done by now. */
+  /** The plan that reproduces this run, including the actions so far. */
   get plan(): Plan {
     return { ...this.#plan, acts: this.#acts };
   }
 
-  /** Time since the beginning, in ms. */
+  /** Time since the start of the run. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -56,14 +56,16 @@ export class Run {
     return clusterMs - this.#beginsMs;
   }
 
-  /** Does something now, and remembers it. What was planned for later is forgotten: it is another run from here on. */
+  /**
+   * Applies and records an action. Later planned actions are dropped, since the run diverges here.
+   */
   act(act: Act): void {
     this.#acts = [...this.#acts.slice(0, this.#actsDone), { atMs: this.#nowMs, act }];
     this.#actsDone += 1;
     this.cluster.act(act);
   }
 
-  /** Lets time pass, with everything that is planned; stops early, at a whole tenth, when `isDone` says so. */
+  /** Advances time and executes the plan. If `isDone` returns true, stops at the next 0.1 ms. */
   run(untilMs: number, isDone: () => boolean = () => false): void {
     const endMs = Math.round(untilMs * TIMES_PER_MS) / TIMES_PER_MS;
     while (this.#nowMs < endMs && !isDone()) {

@@ -2,23 +2,23 @@ import type { NodeId } from '@bellwether/raft';
 import type { Act } from './acts.ts';
 import type { Cluster } from './cluster.ts';
 
-/** Something that is done in a story, `atMs` after its beginning or as soon as `when` says so after that. */
+/** A step of a story. It runs at `atMs`, or as soon afterwards as `when` returns true. */
 interface Scene {
   readonly atMs: number;
   readonly when?: (cluster: Cluster) => boolean;
   readonly acts: (cluster: Cluster) => readonly Act[];
-  /** Tells all of it in one sentence. Without it each act is told. */
+  /** One sentence for all actions. If omitted, each action is reported separately. */
   readonly text?: (cluster: Cluster) => string;
 }
 
-/** A cluster to which something happens. */
+/** A prepared failure scenario. */
 export interface Story {
   readonly id: string;
   readonly title: string;
-  /** Two sentences: what is seen, and why nothing is lost. */
+  /** Two sentences: what happens, and why no data is lost. */
   readonly text: string;
   readonly nodes: number;
-  /** For how long the cluster has run when the story begins, in ms. */
+  /** Warm-up time before the story begins. */
   readonly beginsMs: number;
   readonly scenes: readonly Scene[];
 }
@@ -27,7 +27,7 @@ const BEGINS_MS = 1_000;
 
 /** The id of the current leader; 1 when there is none. */
 const leaderOf = (cluster: Cluster): NodeId => cluster.leader?.id ?? 1;
-/** The others, lowest id first. */
+/** The other nodes, lowest id first. */
 const followersOf = (cluster: Cluster): readonly NodeId[] =>
   cluster.nodes.map(({ id }) => id).filter((id) => id !== leaderOf(cluster));
 const followerOf = (cluster: Cluster, at: number): NodeId => followersOf(cluster).at(at) ?? 1;
@@ -40,7 +40,7 @@ const everyLink = (kind: 'cut' | 'mend', one: readonly NodeId[], other: readonly
     ]),
   );
 
-/** The leader and one other node, and all the rest. */
+/** Splits the nodes into the leader plus one follower, and the rest. */
 function sidesOf(cluster: Cluster) {
   const [first = 1, ...larger] = followersOf(cluster);
   return { smaller: [leaderOf(cluster), first], larger };
@@ -52,7 +52,7 @@ export const STORIES: readonly Story[] = [
   {
     id: 'leader-dies',
     title: 'A leader dies',
-    text: 'The leader is killed; the others notice, agree that it is gone, elect one of them, and the writes go on. Nothing is lost, because every confirmed write was on the disks of a majority, and only a node that has them all can win the vote.',
+    text: 'The leader is killed. The others notice, agree that it is gone and elect a new one, and writes resume. No data is lost, because every confirmed write was stored by a majority, and only a node that has all of them can win the election.',
     nodes: 3,
     beginsMs: BEGINS_MS,
     scenes: [
@@ -66,8 +66,8 @@ export const STORIES: readonly Story[] = [
   },
   {
     id: 'one-way',
-    title: 'A link is bad one way',
-    text: 'One node no longer hears the leader and asks the others, but they still hear it, so the leader stays and the writes go on. Nothing is lost, because nobody can be elected against a majority that is content.',
+    title: 'A link fails one way',
+    text: 'One node stops hearing from the leader and asks the others. They still hear from it, so the leader stays and writes continue. No data is lost, because no election can start while a majority still has a leader.',
     nodes: 5,
     beginsMs: BEGINS_MS,
     scenes: [
@@ -83,8 +83,8 @@ export const STORIES: readonly Story[] = [
   },
   {
     id: 'split',
-    title: 'A split in the middle',
-    text: 'The leader is left with one other node, while the three on the other side elect a leader of their own. Nothing is lost, because two of five can confirm no write: only one side ever goes on, and the other catches up once the split is healed.',
+    title: 'A network partition',
+    text: 'The leader is left with one other node, while the other three elect a new leader. No data is lost, because two of five nodes cannot commit a write: only the majority makes progress, and the minority catches up when the partition heals.',
     nodes: 5,
     beginsMs: BEGINS_MS,
     scenes: [
@@ -96,22 +96,22 @@ export const STORIES: readonly Story[] = [
         },
         text: (cluster) => {
           const { smaller, larger } = sidesOf(cluster);
-          return `The network splits: nodes ${list(smaller)} no longer reach nodes ${list(larger)}.`;
+          return `The network splits: nodes ${list(smaller)} cannot reach nodes ${list(larger)}.`;
         },
       },
-      { atMs: 1_400, acts: mendAll, text: () => 'The network is whole again.' },
+      { atMs: 1_400, acts: mendAll, text: () => 'The partition heals.' },
     ],
   },
   {
     id: 'old-leader',
     title: 'An old leader returns',
-    text: 'The leader is cut off and keeps taking writes that it can’t confirm; when it returns, it learns that another one leads, drops them and follows. Nothing is lost, because no client was told that those were done: the clients repeated them at the new leader.',
+    text: 'The leader is isolated and keeps accepting writes that it cannot commit. When it returns, it finds a new leader, discards those writes and becomes a follower. No data is lost, because they were never confirmed: the clients retried them on the new leader.',
     nodes: 3,
     beginsMs: BEGINS_MS,
     scenes: [
       {
         atMs: 150,
-        // What is under way would reach the others, and be kept.
+        // Wait until no write is in flight: it would reach the others and be kept.
         when: ({ clients }) => clients.every(({ waitingFor }) => waitingFor === undefined),
         acts: (cluster) => [{ kind: 'isolate', node: leaderOf(cluster) }],
       },
@@ -124,9 +124,9 @@ export const STORIES: readonly Story[] = [
   {
     id: 'slow-disk',
     title: 'A slow disk',
-    text: 'The leader’s disk suddenly takes a second for each write; the leader notices that it is stuck, and hands over to a node that is well. Nothing is lost, because the successor has the whole log before it leads.',
+    text: 'The leader’s disk suddenly takes a second for each write. The leader notices that it is stalled and transfers leadership to a healthy node. No data is lost, because the successor has the whole log before it takes over.',
     nodes: 3,
-    // A leader that is new is given three seconds before it may count as stuck.
+    // A new leader has three seconds before it can count as stalled.
     beginsMs: 4_000,
     scenes: [
       { atMs: 150, acts: (cluster) => [{ kind: 'slowDisk', node: leaderOf(cluster) }] },
@@ -138,8 +138,8 @@ export const STORIES: readonly Story[] = [
   },
   {
     id: 'no-majority',
-    title: 'The last majority is lost',
-    text: 'Two of three nodes die, and the last one confirms no more writes until another one is back. Nothing is lost, because it waits rather than confirm what only it has, and its log holds all that was confirmed before.',
+    title: 'The quorum is lost',
+    text: 'Two of three nodes die, and the survivor confirms no writes until one of them returns. No data is lost, because it waits instead of confirming writes that only it has stored, and its log contains every earlier confirmed write.',
     nodes: 3,
     beginsMs: BEGINS_MS,
     scenes: [

@@ -1,5 +1,5 @@
 import type { NodeId } from '@bellwether/raft';
-import { Button, Choice } from '../../look/index.ts';
+import { Button, Choice } from '../../ui/index.ts';
 import type { Act, LinkActKind } from '../model/acts.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { LinkState } from '../model/conditions.ts';
@@ -10,7 +10,7 @@ interface FaultsProps {
   readonly onAct: (act: Act) => void;
 }
 
-/** What can be done to the chosen node. */
+/** Fault controls for the selected node. */
 export function Faults({ cluster, chosen, onAct }: FaultsProps) {
   const node = cluster.nodes[chosen - 1]!;
   const { conditions } = cluster;
@@ -28,7 +28,8 @@ export function Faults({ cluster, chosen, onAct }: FaultsProps) {
         Freeze
       </Button>
       <Button pressed={isIsolated} onClick={act(isIsolated ? 'rejoin' : 'isolate')}>
-        Cut off
+        {' '}
+        Isolate{' '}
       </Button>
       <Button pressed={hasSlowDisk} onClick={act(hasSlowDisk ? 'goodDisk' : 'slowDisk')}>
         Slow disk
@@ -49,7 +50,7 @@ export function Faults({ cluster, chosen, onAct }: FaultsProps) {
 }
 
 const STATES: readonly { readonly value: LinkState; readonly text: string }[] = [
-  { value: 'good', text: 'good' },
+  { value: 'good', text: 'normal' },
   { value: 'slow', text: 'slow' },
   { value: 'cut', text: 'cut' },
 ];
@@ -60,7 +61,7 @@ interface LinkChoiceProps extends Omit<FaultsProps, 'chosen'> {
   readonly to: NodeId;
 }
 
-/** One direction: a link can be bad one way. */
+/** Controls one direction of a link. */
 function LinkChoice({ cluster, from, to, onAct }: LinkChoiceProps) {
   return (
     <li>

@@ -3,14 +3,14 @@ import type { FlightKind } from '../model/flights.ts';
 const TEXTS: readonly (readonly [FlightKind, string])[] = [
   ['beat', 'heartbeat'],
   ['write', 'write'],
-  ['stored', 'stored on a disk'],
-  ['confirmed', 'confirmed by a majority'],
+  ['stored', 'stored on disk'],
+  ['confirmed', 'committed by a majority'],
 ];
 
-/** What the dots and signs without a word mean. */
+/** Explains the unlabelled symbols. */
 export function Legend() {
   return (
-    <ul class="message-legend" aria-label="Signs">
+    <ul class="message-legend" aria-label="Legend">
       {TEXTS.map(([kind, text]) => (
         <li key={kind}>
           <svg width="10" height="10" viewBox="-5 -5 10 10" class="messages" aria-hidden="true">
@@ -21,7 +21,7 @@ export function Legend() {
           {text}
         </li>
       ))}
-      <li>★ a leader begins</li>
+      <li>★ start of a leader’s term</li>
     </ul>
   );
 }

@@ -11,13 +11,13 @@ const TEXTS: readonly (readonly [FailoverPhase, string])[] = [
   ['serve', 'serve'],
 ];
 
-/** The phases of a change of leadership, and how long each of them took the last time. */
+/** The phases of the last failover, with their durations. */
 export function Phases({ run }: { readonly run: Run }) {
   const { failover, nowMs } = run.cluster;
   const newest = failover.all.at(-1);
   const phases = newest === undefined ? [] : phasesOf(newest, nowMs);
   return (
-    <ol class="phases" aria-label="Phases of the last change of leadership">
+    <ol class="phases" aria-label="Phases of the last failover">
       {TEXTS.map(([phase, text]) => {
         const took = phases.find((each) => each.phase === phase);
         return (

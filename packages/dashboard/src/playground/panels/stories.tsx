@@ -1,4 +1,4 @@
-import { Button } from '../../look/index.ts';
+import { Button } from '../../ui/index.ts';
 import { NODES } from '../model/cluster.ts';
 import type { Plan } from '../model/run.ts';
 import { STORIES } from '../model/stories.ts';
@@ -9,25 +9,25 @@ interface StoriesProps {
 }
 
 const OWN_TEXT =
-  'A healthy cluster, and you break it: choose a node, and do something to it. Each step is checked while you watch, so what you see is what the real software would do.';
+  'Break a healthy cluster yourself: select a node and inject a fault. The playground runs the production code and checks its invariants after every step.';
 
-/** The prepared stories, and the one that people make themselves. */
+/** Selects a prepared story or free play. */
 export function Stories({ plan, onOpen }: StoriesProps) {
   const { story, seed, nodes } = plan;
-  const tell = (id: string) => () => {
+  const report = (id: string) => () => {
     const next = STORIES.find((each) => each.id === id);
     onOpen({ story: next, nodes: next?.nodes ?? nodes, seed, acts: [] });
   };
   return (
-    <section class="stories" aria-label="Stories">
+    <section class="stories" aria-label="Scenarios">
       <div class="story-names">
         {STORIES.map(({ id, title }) => (
-          <Button key={id} kind="quiet" pressed={story?.id === id} onClick={tell(id)}>
+          <Button key={id} kind="quiet" pressed={story?.id === id} onClick={report(id)}>
             {title}
           </Button>
         ))}
-        <Button kind="quiet" pressed={story === undefined} onClick={tell('')}>
-          Your own
+        <Button kind="quiet" pressed={story === undefined} onClick={report('')}>
+          Free play
         </Button>
       </div>
       <p class="story-text">{story?.text ?? OWN_TEXT}</p>
@@ -48,10 +48,10 @@ export function Stories({ plan, onOpen }: StoriesProps) {
           </label>
         )}
         <Button kind="quiet" onClick={() => onOpen({ ...plan, acts: [] })}>
-          From the beginning
+          Restart
         </Button>
         <Button kind="quiet" onClick={() => onOpen({ ...plan, acts: [], seed: seed + 1 })}>
-          With other luck
+          New random seed
         </Button>
       </p>
     </section>

@@ -2,9 +2,9 @@ import { phasesOf } from '../model/failover-watch.ts';
 import type { Run } from '../model/run.ts';
 import { duration } from '../words.ts';
 
-/** What the whole width stands for, in ms. */
+/** The duration that the full width represents. */
 const SPAN_MS = 600;
-/** Where now is once the time has run for this long. */
+/** Horizontal position of the current time once the timeline scrolls. */
 const NOW_SHARE = 0.85;
 
 interface Bar {
@@ -12,7 +12,7 @@ interface Bar {
   readonly toMs: number;
 }
 
-/** Each write from when it was sent until it was confirmed, beside what befell the leadership. */
+/** Shows each write from request to confirmation, alongside the failover phases. */
 export function Timeline({ run }: { readonly run: Run }) {
   const { cluster, nowMs } = run;
   const beginMs = Math.max(0, nowMs - SPAN_MS * NOW_SHARE);
@@ -70,7 +70,7 @@ export function Timeline({ run }: { readonly run: Run }) {
   );
 }
 
-/** What became of the writes, in figures. */
+/** Write statistics. */
 export function WriteFacts({ run }: { readonly run: Run }) {
   const { confirmed, confirmedCount, lost } = run.cluster;
   const inStory = confirmed.filter(({ atMs }) => run.since(atMs) > 0);

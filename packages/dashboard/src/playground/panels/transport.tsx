@@ -1,4 +1,4 @@
-import { Button, Choice } from '../../look/index.ts';
+import { Button, Choice } from '../../ui/index.ts';
 import type { Pace, Player } from '../player.ts';
 import { duration } from '../words.ts';
 
@@ -10,11 +10,11 @@ const PACES: readonly { readonly value: Pace; readonly text: string }[] = [
 
 interface TransportProps {
   readonly player: Player;
-  /** Something was changed about the player: the page has to be drawn again. */
+  /** Called when the player has changed and the page must be re-rendered. */
   readonly onChange: () => void;
 }
 
-/** Time: whether and how fast it passes, and steps in both directions. */
+/** Playback controls: play, pause, step and speed. */
 export function Transport({ player, onChange }: TransportProps) {
   const { isPlaying, pace, run, slowness } = player;
   const step = (go: () => void) => () => {
@@ -35,16 +35,16 @@ export function Transport({ player, onChange }: TransportProps) {
       <Button kind="main" onClick={toggle}>
         {isPlaying ? 'Pause' : 'Play'}
       </Button>
-      <Button label="Back to the event before" onClick={step(() => player.stepBack())}>
+      <Button label="Previous event" onClick={step(() => player.stepBack())}>
         ←
       </Button>
-      <Button label="On to the next event" onClick={step(() => player.stepForward())}>
+      <Button label="Next event" onClick={step(() => player.stepForward())}>
         →
       </Button>
-      <Choice label="Pace" options={PACES} value={pace} onChoose={choosePace} />
+      <Choice label="Speed" options={PACES} value={pace} onChoose={choosePace} />
       <span class="clock">
         <strong>{duration(run.nowMs)}</strong>
-        <span class="muted"> {Math.round(slowness)} times slower than real</span>
+        <span class="muted"> {Math.round(slowness)} times slower than real time</span>
       </span>
     </div>
   );

@@ -7,7 +7,7 @@ interface LinksProps {
   readonly card: Size;
 }
 
-/** The ways between the nodes, and what is wrong with them. */
+/** Draws the links between nodes and their faults. */
 export function Links({ cluster, places, card }: LinksProps) {
   const { nodes, conditions } = cluster;
   return (

@@ -2,7 +2,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Flight } from '../model/flights.ts';
 import { between, laneBetween, type Point, type Size } from './places.ts';
 
-/** A message that waits at a cut link fades away in this time: it would only be in the way. */
+/** A message held at a cut link fades out over this time, to reduce clutter. */
 const FADES_MS = 60;
 const CHARACTER_WIDTH = 6.4;
 
@@ -10,14 +10,14 @@ interface MessagesProps {
   readonly cluster: Cluster;
   readonly places: readonly Point[];
   readonly card: Size;
-  /** Whether things may move; if not, a message stands in the middle of its way. */
+  /** False for reduced motion, in which case messages are drawn at the midpoint. */
   readonly moves: boolean;
 }
 
-/** The messages that are under way, each where it is now. */
+/** Draws the messages in flight at their current positions. */
 export function Messages({ cluster, places, card, moves }: MessagesProps) {
   const { nowMs, flights } = cluster;
-  // Words over dots, so that they can be read.
+  // Draw labels on top of dots, so that they stay readable.
   const drawn = flights.all.toSorted(
     (one, other) => Math.sign(one.text.length) - Math.sign(other.text.length),
   );
@@ -40,7 +40,7 @@ export function Messages({ cluster, places, card, moves }: MessagesProps) {
   );
 }
 
-/** How much of its way a message has gone. What can't get through stops half way. */
+/** Returns a message's progress along its link. A blocked message stops halfway. */
 function shareOf({ sentMs, arrivesMs }: Flight, nowMs: number): number {
   if (arrivesMs === undefined) return Math.min(0.45, (nowMs - sentMs) / 20);
   return Math.min(1, (nowMs - sentMs) / (arrivesMs - sentMs));

@@ -12,13 +12,13 @@ interface NodeCardProps {
   readonly onChoose: () => void;
 }
 
-/** A node: what it does, how long it has not heard its leader, and the end of its log. */
+/** Shows a node's role, the time since it heard from its leader, and the end of its log. */
 export function NodeCard(props: NodeCardProps) {
   const { cluster, node, place, size, isChosen, onChoose } = props;
   const { id } = node;
   const { state, text } = roleOf(cluster, node);
   const silence = node.process?.driver.health.leaderSilence;
-  const patience = silence === undefined ? 0 : Math.min(1, silence.silenceMs / silence.boundMs);
+  const silenceShare = silence === undefined ? 0 : Math.min(1, silence.silenceMs / silence.boundMs);
   const clients = cluster.clients.filter(({ nodeId }) => nodeId === id);
   return (
     <div
@@ -33,14 +33,14 @@ export function NodeCard(props: NodeCardProps) {
       <button type="button" aria-pressed={isChosen} onClick={onChoose}>
         <span class="node-head">
           <span class="node-id">
-            <span class="unseen">Node </span>
+            <span class="visually-hidden">Node </span>
             {id}
           </span>
           <span class="node-role">{text}</span>
         </span>
         <Cells cluster={cluster} node={node} count={size.width > 120 ? 5 : 3} />
-        <span class="patience" data-level={patience > 0.6 ? 'doubt' : 'calm'} aria-hidden="true">
-          <span style={{ width: `${patience * 100}%` }} />
+        <span class="silence" data-level={silenceShare > 0.6 ? 'high' : 'low'} aria-hidden="true">
+          <span style={{ width: `${silenceShare * 100}%` }} />
         </span>
       </button>
       <span class="node-clients">
@@ -60,7 +60,7 @@ interface CellsProps {
   readonly count: number;
 }
 
-/** The newest entries; those are filled that the node knows to be confirmed by a majority. */
+/** The last log entries. Those that the node knows to be committed are filled. */
 function Cells({ cluster, node, count }: CellsProps) {
   const { cells, commitIndex } = cluster.tail(node.id);
   return (

@@ -1,4 +1,4 @@
-/** A point of the stage, in px. */
+/** A point on the stage, in px. */
 export interface Point {
   readonly x: number;
   readonly y: number;
@@ -9,12 +9,12 @@ export interface Size {
   readonly height: number;
 }
 
-/** Between a node and the end of a link. */
+/** Gap between a node and the end of a link. */
 const GAP = 4;
-/** Between the two ways of a link. */
+/** Distance between the two directions of a link. */
 const LANE = 7;
 
-/** The size of a node and of the stage, by how wide the stage can be. */
+/** Returns the card and stage sizes for the available width. */
 export function sizesFor(
   width: number,
   nodes: number,
@@ -25,7 +25,7 @@ export function sizesFor(
   return { card, stage: { width, height } };
 }
 
-/** The centres of the nodes, in a ring that begins at the top. */
+/** Returns the centres of the nodes, on a ring that starts at the top. */
 export function placesFor(stage: Size, card: Size, nodes: number): readonly Point[] {
   const radiusX = Math.min(stage.width - card.width - 8, 640) / 2;
   const radiusY = (stage.height - card.height - 44) / 2;
@@ -36,7 +36,7 @@ export function placesFor(stage: Size, card: Size, nodes: number): readonly Poin
   });
 }
 
-/** The way of messages from one node to another: from edge to edge, beside the way back. */
+/** Returns the line from one card's edge to another's, offset from the opposite direction. */
 export function laneBetween(from: Point, to: Point, card: Size): readonly [Point, Point] {
   const [x, y] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(x, y) || 1;

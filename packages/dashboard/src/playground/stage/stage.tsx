@@ -13,7 +13,7 @@ interface StageProps {
   readonly onChoose: (node: NodeId) => void;
 }
 
-/** The nodes in a ring, the links between them, and the messages that are under way. */
+/** Draws the nodes in a ring, with their links and the messages in flight. */
 export function Stage({ cluster, chosen, moves, onChoose }: StageProps) {
   const element = useRef<HTMLDivElement>(null);
   const width = useWidth(element);

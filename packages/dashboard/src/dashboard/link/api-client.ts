@@ -2,24 +2,24 @@ import type { ClusterLink } from './cluster-link.ts';
 import type { Who } from './messages.ts';
 import { Store } from './store.ts';
 
-/** What a node says when it does not do what it was asked for. */
-class AskError extends Error {}
+/** An error response from a node. */
+class ApiError extends Error {}
 
 type Values = Readonly<Record<string, string | number>>;
 
-/** Asks the node that is connected, in the name of whoever logged in. */
-export class Asker {
+/** Calls the connected node's HTTP API as the logged-in user. */
+export class ApiClient {
   readonly #link: ClusterLink;
-  /** The password is kept until the page is closed, and nowhere else. */
+  /** The password is kept only here, in memory. */
   #authorization: string | undefined;
-  /** undefined until it is known. */
+  /** The user's identity; undefined until it has been loaded. */
   readonly who = new Store<Who | undefined>(undefined);
 
   constructor(link: ClusterLink) {
     this.#link = link;
   }
 
-  /** @param address another node than the one that is connected */
+  /** @param address the node to call, if not the connected one */
   async get<Answer>(name: string, values: Values = {}, address?: string): Promise<Answer> {
     const response = await this.#fetch(this.#url(name, values, address), {});
     return (await response.json()) as Answer;
@@ -44,7 +44,7 @@ export class Asker {
     const bytes = new TextEncoder().encode(`${user}:${password}`);
     this.#authorization = `Basic ${btoa(String.fromCharCode(...bytes))}`;
     try {
-      await this.findOut();
+      await this.loadIdentity();
     } catch (error) {
       this.#authorization = before;
       throw error;
@@ -53,7 +53,7 @@ export class Asker {
 
   async logOut(): Promise<void> {
     this.#authorization = undefined;
-    await this.findOut();
+    await this.loadIdentity();
   }
 
   get isLoggedIn(): boolean {
@@ -61,7 +61,7 @@ export class Asker {
   }
 
   /** Asks the node for the user's identity. */
-  async findOut(): Promise<void> {
+  async loadIdentity(): Promise<void> {
     this.who.set(await this.get<Who>('who'));
   }
 
@@ -75,10 +75,10 @@ export class Asker {
     const headers = new Headers(init.headers);
     if (this.#authorization !== undefined) headers.set('Authorization', this.#authorization);
     const response = await fetch(url, { ...init, headers }).catch(() => {
-      throw new AskError(`${url.host} does not answer`);
+      throw new ApiError(`${url.host} is not responding`);
     });
     if (response.ok) return response;
     const { error } = (await response.json().catch(() => ({}))) as { error?: string };
-    throw new AskError(error ?? `${url.host} answers ${response.status}`);
+    throw new ApiError(error ?? `${url.host} returned HTTP ${response.status}`);
   }
 }

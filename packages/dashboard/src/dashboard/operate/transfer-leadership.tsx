@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, Panel } from '../../look/index.ts';
+import { Button, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import type { ClusterSeen } from '../link/messages.ts';
 import { CommandLine } from './command-line.tsx';
@@ -7,9 +7,9 @@ import { Outcome } from './outcome.tsx';
 import { serversOf } from './servers.ts';
 import { useChange } from './use-change.ts';
 
-/** The same as `bellwether transfer`: the leader is asked. */
-export function HandOver(props: Parts & { readonly cluster: ClusterSeen }) {
-  const { link, asker, state, cluster } = props;
+/** The equivalent of `bellwether transfer`. The request goes to the leader. */
+export function TransferLeadership(props: Parts & { readonly cluster: ClusterSeen }) {
+  const { link, api, state, cluster } = props;
   const [wanted, setWanted] = useState('');
   const change = useChange();
   const leader = state.live?.view.leader ?? null;
@@ -21,27 +21,27 @@ export function HandOver(props: Parts & { readonly cluster: ClusterSeen }) {
     change.run(async () => {
       const address = leader === null ? undefined : link.addresses.get(leader);
       const body = wanted === '' ? {} : { to: Number(wanted) };
-      const answer = await asker.change<{ leader: number }>('transfer', body, address);
-      // It leads now, and is no choice any more.
+      const answer = await api.change<{ leader: number }>('transfer', body, address);
+      // The target is the leader and no longer appears in the list.
       setWanted('');
-      return `Node ${answer.leader} leads.`;
+      return `Node ${answer.leader} is now the leader.`;
     });
   };
   const to = wanted === '' ? '' : ` --to ${wanted}`;
   return (
-    <Panel title="Hand leadership over">
+    <Panel title="Transfer leadership">
       <form class="stack" onSubmit={submit}>
         <p class="muted">
-          {leader === null ? 'Nobody leads.' : `Node ${leader} leads.`} Clients notice a pause of a
+          {leader === null ? 'There is no leader.' : `Node ${leader} is the leader.`} Clients notice a pause of a
           few milliseconds.
         </p>
         <div class="row">
           <select
-            aria-label="Who is to lead"
+            aria-label="New leader"
             value={wanted}
             onChange={({ currentTarget }) => setWanted(currentTarget.value)}
           >
-            <option value="">the best of the others</option>
+            <option value="">best available node</option>
             {others.map(({ node }) => (
               <option key={node} value={String(node)}>
                 node {node}
@@ -52,9 +52,7 @@ export function HandOver(props: Parts & { readonly cluster: ClusterSeen }) {
             kind="main"
             type="submit"
             disabled={leader === null || change.phase === 'running'}
-          >
-            Hand over
-          </Button>
+          > Transfer </Button>
         </div>
         <Outcome change={change} />
         <CommandLine command={`bellwether transfer${to} --server ${serversOf(cluster)}`} />

@@ -1,14 +1,14 @@
 import { useId } from 'preact/hooks';
 
 interface ChoiceProps<Value extends string> {
-  /** What is chosen, for a screen reader. */
+  /** The accessible name. */
   readonly label: string;
   readonly options: readonly { readonly value: Value; readonly text: string }[];
   readonly value: Value;
   readonly onChoose: (value: Value) => void;
 }
 
-/** One of a few, side by side. The arrow keys go through them. */
+/** A segmented radio group, operable with the arrow keys. */
 export function Choice<Value extends string>(props: ChoiceProps<Value>) {
   const { label, options, value, onChoose } = props;
   const name = useId();
@@ -17,7 +17,7 @@ export function Choice<Value extends string>(props: ChoiceProps<Value>) {
       {options.map((option) => (
         <label key={option.value}>
           <input
-            class="unseen"
+            class="visually-hidden"
             type="radio"
             name={name}
             checked={option.value === value}

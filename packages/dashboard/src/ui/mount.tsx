@@ -1,7 +1,7 @@
 import { render, type ComponentChild } from 'preact';
 import { applyScheme } from './scheme.ts';
 
-/** Draws a page. */
+/** Renders a page. */
 export function mount(page: ComponentChild): void {
   applyScheme();
   render(page, document.querySelector('#app')!);

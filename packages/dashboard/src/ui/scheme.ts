@@ -1,4 +1,4 @@
-/* Light or dark: as the system has it, until somebody chooses here. */
+/* Storage key of the user's colour scheme, which overrides the system's. */
 const KEY = 'bellwether-scheme';
 
 export type Scheme = 'light' | 'dark';
@@ -8,7 +8,7 @@ function chosen(): Scheme | undefined {
     const kept = localStorage.getItem(KEY);
     return kept === 'light' || kept === 'dark' ? kept : undefined;
   } catch {
-    // Storage is switched off, or the page is a file.
+    // Storage is disabled, or the page was opened from a file.
     return undefined;
   }
 }
@@ -17,7 +17,7 @@ export function currentScheme(): Scheme {
   return chosen() ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light');
 }
 
-/** To be called before the first thing is drawn. */
+/** Call before the first render. */
 export function applyScheme(): void {
   const scheme = chosen();
   if (scheme !== undefined) document.documentElement.dataset['scheme'] = scheme;
@@ -28,6 +28,6 @@ export function chooseScheme(scheme: Scheme): void {
   try {
     localStorage.setItem(KEY, scheme);
   } catch {
-    // It holds until the page is closed.
+    // Without storage, the choice lasts until the page is closed.
   }
 }

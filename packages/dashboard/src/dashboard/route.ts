@@ -10,10 +10,10 @@ export const TABS = [
 ] as const;
 export type Tab = (typeof TABS)[number][0];
 
-/** Where the person is: it stands in the address, so that it can be sent to somebody. */
-export interface Place {
+/** The current view. It is kept in the URL, so that links can be shared. */
+export interface Route {
   readonly tab: Tab;
-  /** Behind the name of the tab: the path of a znode. */
+  /** The part of the URL after the tab name: a znode path. */
   readonly rest: string;
 }
 
@@ -21,7 +21,7 @@ export function hrefOf(tab: Tab, rest = ''): string {
   return `#/${tab}${rest.split('/').map(encodeURIComponent).join('/')}`;
 }
 
-export function placeIn(hash: string): Place {
+export function parseRoute(hash: string): Route {
   const [, name = '', rest = ''] = /^#\/(\w+)(.*)$/.exec(hash) ?? [];
   const tab = TABS.find(([each]) => each === name)?.[0] ?? 'cluster';
   try {
@@ -31,12 +31,12 @@ export function placeIn(hash: string): Place {
   }
 }
 
-export function usePlace(): Place {
-  const [place, setPlace] = useState(() => placeIn(location.hash));
+export function useRoute(): Route {
+  const [route, setRoute] = useState(() => parseRoute(location.hash));
   useEffect(() => {
-    const onChange = (): void => setPlace(placeIn(location.hash));
+    const onChange = (): void => setRoute(parseRoute(location.hash));
     addEventListener('hashchange', onChange);
     return () => removeEventListener('hashchange', onChange);
   }, []);
-  return place;
+  return route;
 }

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
 
 interface ButtonProps {
-  /** main: what most people want here; danger: what can't be undone; quiet: beside other things. */
+  /** `main` is the primary action, `danger` is irreversible, and `quiet` is secondary. */
   readonly kind?: 'plain' | 'main' | 'danger' | 'quiet';
-  /** For a screen reader, where the children are a sign and no words; also shown when the mouse rests on it. */
+  /** The accessible name and tooltip, for buttons that show only an icon. */
   readonly label?: string | undefined;
-  /** Whether a button that stays pressed is pressed. */
+  /** The state of a toggle button. */
   readonly pressed?: boolean | undefined;
   readonly disabled?: boolean | undefined;
   readonly type?: 'button' | 'submit';

@@ -1,2 +1,2 @@
-/** What a colour says; the words say it too. */
+/** The meaning of a colour. The text must convey it too. */
 export type Tone = 'plain' | 'accent' | 'good' | 'warn' | 'bad';

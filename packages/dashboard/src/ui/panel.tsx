@@ -3,7 +3,7 @@ import { useId } from 'preact/hooks';
 
 interface PanelProps {
   readonly title: string;
-  /** Beside the title: what changes what is shown. */
+  /** Controls shown next to the title. */
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;
 }

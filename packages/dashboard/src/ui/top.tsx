@@ -3,16 +3,16 @@ import { useState } from 'preact/hooks';
 import { Button } from './button.tsx';
 import { chooseScheme, currentScheme } from './scheme.ts';
 
-/** By vite.config.ts: whether the playground has the dashboard beside it. */
+/** Defined by vite.config.ts: false if the playground is built without the dashboard. */
 declare const HAS_DASHBOARD: boolean;
 
 interface TopProps {
   readonly page: 'dashboard' | 'playground';
-  /** At the right, before the switch between light and dark. */
+  /** Shown on the right, before the colour scheme switch. */
   readonly children?: ComponentChildren;
 }
 
-/** The bar over both pages. */
+/** The header of both pages. */
 export function Top({ page, children }: TopProps) {
   const current = (name: TopProps['page']) => (name === page ? 'page' : undefined);
   return (
@@ -47,7 +47,7 @@ function SchemeSwitch() {
     setScheme(other);
   };
   return (
-    <Button kind="quiet" label={`Switch to ${other}`} onClick={change}>
+    <Button kind="quiet" label={`Switch to ${other} mode`} onClick={change}>
       <svg width="16" height="16" viewBox="0 0 16 16" aria-hidden="true">
         <circle cx="8" cy="8" r="6.5" fill="none" stroke="currentColor" stroke-width="1.5" />
         <path d="M8 1.5a6.5 6.5 0 0 1 0 13z" fill="currentColor" />

@@ -6,7 +6,7 @@ interface TagProps {
   readonly children: ComponentChildren;
 }
 
-/** A word or two about the thing beside it. */
+/** A short status label. */
 export function Tag({ tone = 'plain', children }: TagProps) {
   return (
     <span class="tag" data-tone={tone}>

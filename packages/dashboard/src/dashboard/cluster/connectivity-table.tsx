@@ -1,23 +1,23 @@
 import { duration } from '../format.ts';
 import type { ClusterSeen, NodeSeen } from '../link/messages.ts';
 
-/** Nodes say something many times a second. */
+/** Healthy nodes exchange messages many times a second. */
 const HEARD_MS_MAX = 1_000;
 
-/** Each row is a node, and says of every other one when it was heard last. */
-export function HearingTable({ cluster }: { readonly cluster: ClusterSeen }) {
+/** Shows, for each pair of nodes, how long ago the row's node last heard from the column's. */
+export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }) {
   const ids = cluster.health.nodes.flatMap(({ node }) => (node === null ? [] : [node]));
   return (
     <>
-      <p class="muted">How long ago each node heard the others.</p>
-      <div class="scrolls" tabIndex={0} role="group" aria-label="Who hears whom">
-        <table class="hearing">
+      <p class="muted">Time since each node last received a message from each peer.</p>
+      <div class="scrolls" tabIndex={0} role="group" aria-label="Connectivity">
+        <table class="connectivity">
           <thead>
             <tr>
               <td />
               {ids.map((id) => (
                 <th key={id} scope="col">
-                  hears {id}
+                  from {id}
                 </th>
               ))}
             </tr>
@@ -29,7 +29,7 @@ export function HearingTable({ cluster }: { readonly cluster: ClusterSeen }) {
                 <tr key={id}>
                   <th scope="row">node {id}</th>
                   {ids.map((other) => (
-                    <HearingCell key={other} seen={seen} other={other} isSelf={other === id} />
+                    <ConnectivityCell key={other} seen={seen} other={other} isSelf={other === id} />
                   ))}
                 </tr>
               );
@@ -47,12 +47,12 @@ interface CellProps {
   readonly isSelf: boolean;
 }
 
-function HearingCell({ seen, other, isSelf }: CellProps) {
+function ConnectivityCell({ seen, other, isSelf }: CellProps) {
   if (isSelf) return <td class="muted">·</td>;
   if (seen === undefined) return <td class="muted">?</td>;
   const peer = seen.view.peers.find(({ node }) => node === other);
   if (peer?.connected !== true) return <td data-tone="bad">no connection</td>;
   const { silentMs } = peer;
-  if (silentMs === null) return <td data-tone="warn">nothing yet</td>;
+  if (silentMs === null) return <td data-tone="warn">no messages yet</td>;
   return <td data-tone={silentMs > HEARD_MS_MAX ? 'warn' : 'good'}>{duration(silentMs)}</td>;
 }

@@ -3,17 +3,17 @@ import type { Event } from '../model/chronicle.ts';
 import type { Run } from '../model/run.ts';
 
 const SHOWN_MAX = 60;
-/** People who listen are told what has happened at most this often. */
-const SAID_EVERY_MS = 1_500;
+/** Minimum interval between screen reader announcements. */
+const ANNOUNCE_INTERVAL_MS = 1_500;
 
-/** What has happened, in words, newest first. */
-export function Happenings({ run }: { readonly run: Run }) {
+/** The list of events, newest first. */
+export function EventList({ run }: { readonly run: Run }) {
   const events = run.cluster.chronicle.events.slice(-SHOWN_MAX).reverse();
   if (events.length === 0) {
-    return <p class="muted">All is well: the leader takes writes, and the others store them.</p>;
+    return <p class="muted">The cluster is healthy: the leader accepts writes, and the followers store them.</p>;
   }
   return (
-    <ol class="happenings">
+    <ol class="events">
       {events.map(({ id, atMs, tone, text }) => (
         <li key={id} data-tone={tone}>
           <time>{Math.round(run.since(atMs))} ms</time>
@@ -24,8 +24,8 @@ export function Happenings({ run }: { readonly run: Run }) {
   );
 }
 
-/** Says what is new to a screen reader, a few sentences at a time. */
-export function Voice({ events }: { readonly events: readonly Event[] }) {
+/** Announces new events to screen readers, in batches. */
+export function Announcer({ events }: { readonly events: readonly Event[] }) {
   const newest = useRef(events);
   newest.current = events;
   const [said, setSaid] = useState({ id: 0, text: '' });
@@ -34,15 +34,15 @@ export function Voice({ events }: { readonly events: readonly Event[] }) {
       setSaid((before) => {
         const news = newest.current.filter(({ id }) => id > before.id);
         const id = newest.current.at(-1)?.id ?? 0;
-        // An id that is lower: it is another run.
+        // A lower id means that a new run has started.
         if (news.length === 0) return id < before.id ? { ...before, id } : before;
         return { id, text: news.map(({ text }) => text).join(' ') };
       });
-    }, SAID_EVERY_MS);
+    }, ANNOUNCE_INTERVAL_MS);
     return () => clearInterval(timer);
   }, []);
   return (
-    <p class="unseen" role="status">
+    <p class="visually-hidden" role="status">
       {said.text}
     </p>
   );
