@@ -3,22 +3,20 @@ import { ErrorCode, Permission, type Acl, type Identity } from '@bellwether/prot
 import type { AclList } from './acl-table.ts';
 import { isInAddressRange, isValidAddressRange } from './ip-address.ts';
 
-/**
- * What is asked of whoever carries identities: an array, or something that reads them only now.
- */
+/** A source of identities, which may be parsed lazily. */
 export interface IdentitySource {
   readonly list: readonly Identity[];
 }
 
 /**
- * Schemes whose identities prove who somebody is, so that `auth` in an ACL can mean them. The super
- * user needs to stand in none: as in ZooKeeper, `auth` means its digest.
+ * The schemes that `auth` in an ACL expands to. `super` is not among them: as in ZooKeeper, `auth`
+ * expands to the super user's digest.
  */
 const AUTHENTICATED_SCHEMES: ReadonlySet<string> = new Set(['digest', 'sasl', 'x509']);
 
 /**
- * The one place where permission is decided: whether any of the permission bits in `permission` is
- * given to somebody with these identities (ZooKeeperServer.checkACL).
+ * Returns true if the ACL grants these identities any of the bits in `permission`. Every permission
+ * check goes through this function (ZooKeeperServer.checkACL).
  */
 export function permits(list: AclList, permission: number, who: IdentitySource): boolean {
   if ((list.worldPerms & permission) !== 0 || list.acls.length === 0) return true;
@@ -37,9 +35,8 @@ function matches(identity: Identity, acl: Acl): boolean {
 }
 
 /**
- * The ACLs as they are stored: without duplicates, with `auth` replaced by the identities of who
- * asks. invalidACL when there are none, or one that is not well formed
- * (PrepRequestProcessor.fixupACL).
+ * Normalizes ACLs for storage: removes duplicates and expands `auth` to the caller's identities.
+ * Returns invalidACL if the list is empty or an entry is malformed (PrepRequestProcessor.fixupACL).
  */
 export function resolveAcls(
   acls: readonly Acl[],
@@ -67,8 +64,9 @@ function isWorld(acl: Acl): boolean {
 }
 
 /**
- * A subject of a certificate may stand there where the asker has shown one. So the entry itself says whether
- * it is taken, and nodes of a release without TLS never see one that they would judge otherwise.
+ * An x509 entry is valid only if the caller has presented a certificate. Validity thus depends only
+ * on the log entry, and nodes of a release without TLS never see an entry that they would judge
+ * differently.
  */
 function isWellFormed(acl: Acl, who: IdentitySource): boolean {
   if (acl.scheme === 'digest') return isDigestId(acl.id);
@@ -78,7 +76,7 @@ function isWellFormed(acl: Acl, who: IdentitySource): boolean {
   return isWorld(acl);
 }
 
-/** user:hash. The user may be empty, the hash not, as ZooKeeper has it. */
+/** Checks for `user:hash`. As in ZooKeeper, the user may be empty but the hash may not. */
 function isDigestId(id: string): boolean {
   const parts = id.split(':');
   while (parts.length > 0 && parts[parts.length - 1] === '') parts.pop();
@@ -95,7 +93,7 @@ function withoutDuplicates(acls: readonly Acl[]): readonly Acl[] {
   });
 }
 
-/** The ACLs for the eyes of somebody who may not administer: the hashes of digests are hidden. */
+/** Returns the ACLs as a caller may see them: digest hashes are masked without admin permission. */
 export function aclsFor(list: AclList, who: IdentitySource): readonly Acl[] {
   if (permits(list, Permission.admin, who)) return list.acls;
   return list.acls.map((acl) =>
@@ -103,7 +101,7 @@ export function aclsFor(list: AclList, who: IdentitySource): readonly Acl[] {
   );
 }
 
-/** The answer to getACL: hashes are hidden from those who may not administer. */
+/** The result of getACL. */
 export interface AclView {
   readonly acls: readonly Acl[];
   readonly znode: ZnodeView;

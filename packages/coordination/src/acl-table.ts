@@ -4,10 +4,10 @@ import { hashOfAcl } from './digest.ts';
 
 /** A list of ACLs that any number of znodes share. */
 export interface AclList {
-  /** Names the list within one node's memory and its snapshots for as long as it is in use. */
+  /** Identifies the list in this node's memory and snapshots while it is in use. */
   readonly id: number;
   readonly acls: readonly Acl[];
-  /** What everybody may do: the permission bits of world:anyone. */
+  /** The permission bits of world:anyone. */
   readonly worldPerms: number;
   /** A hash of the contents, for the digest. */
   readonly hash: number;
@@ -16,21 +16,21 @@ export interface AclList {
 interface Shared {
   readonly key: string;
   readonly list: AclList;
-  /** Znodes that have it; the list goes when it reaches 0. */
+  /** Reference count; the list is freed at 0. */
   uses: number;
 }
 
-/** Interns lists of ACLs: a million znodes have a handful of them. */
+/** Interns ACL lists, since a million znodes typically share a handful. */
 export class AclTable {
   private readonly byKey = new Map<string, Shared>();
   private readonly byId: (Shared | undefined)[] = [];
   private readonly freeIds: number[] = [];
-  /** Everybody may do everything; always there. */
+  /** Grants everything to everyone. Never freed. */
   readonly open: AclList = this.acquire(OPEN_ACL);
-  /** Everybody may read; always there. */
+  /** Grants read access to everyone. Never freed. */
   readonly readOnly: AclList = this.acquire(READ_ACL);
 
-  /** The one list with these contents, used once more than before. */
+  /** Returns the interned list with these contents, and increments its reference count. */
   acquire(acls: readonly Acl[]): AclList {
     if (acls === OPEN_ACL && this.open !== undefined) return this.reuse(this.open);
     const key = JSON.stringify(acls.map(({ perms, scheme, id }) => [perms, scheme, id]));
@@ -39,13 +39,13 @@ export class AclTable {
     return shared.list;
   }
 
-  /** The same list, used once more. */
+  /** Increments a list's reference count. */
   reuse(list: AclList): AclList {
     this.shared(list).uses++;
     return list;
   }
 
-  /** Used once less. */
+  /** Decrements a list's reference count. */
   release(list: AclList): void {
     const shared = this.shared(list);
     assert(shared.uses > 0, 'a released ACL is in use');
@@ -56,7 +56,7 @@ export class AclTable {
     this.byKey.delete(shared.key);
   }
 
-  /** The list with this id, which is in use. */
+  /** Returns the list with this id, which must be in use. */
   at(id: number): AclList {
     return this.byId[id]!.list;
   }
@@ -65,7 +65,7 @@ export class AclTable {
     return [...this.byKey.values()].map((shared) => shared.list);
   }
 
-  /** How many znodes have this list. */
+  /** Counts the znodes that use this list. */
   znodeCount(list: AclList): number {
     const isPinned = list === this.open || list === this.readOnly;
     return this.shared(list).uses - (isPinned ? 1 : 0);
@@ -73,7 +73,7 @@ export class AclTable {
 
   private shared(list: AclList): Shared {
     const shared = this.byId[list.id];
-    assert(shared !== undefined && shared.list === list, 'an ACL of this table');
+    assert(shared !== undefined && shared.list === list, 'the ACL list belongs to this table');
     return shared;
   }
 

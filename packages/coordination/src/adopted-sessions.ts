@@ -2,8 +2,8 @@ import type { OwnerWords } from '@bellwether/protocol';
 import type { Session } from './session.ts';
 
 /**
- * Sessions that Apache ZooKeeper made and that go on here. Their ids have 64 bits, more than a number holds, so
- * within the cluster they go by small ones; clients are told their own. Most clusters have none.
+ * Sessions imported from Apache ZooKeeper. Their 64-bit ids do not fit a number, so the cluster
+ * uses small internal ids while clients keep the original ones. Most clusters have none.
  */
 export class AdoptedSessions {
   private readonly ids = new Map<bigint, number>();
@@ -25,12 +25,12 @@ export class AdoptedSessions {
     this.owners.delete(id);
   }
 
-  /** By what the session that its client calls so goes here; undefined for any other. */
+  /** Maps a client's 64-bit id to the internal id; undefined if the session was not imported. */
   idOf(clientId: bigint): number | undefined {
     return this.ids.get(clientId);
   }
 
-  /** What clients see as the owner of its ephemerals; undefined for a session that began here. */
+  /** Returns the ephemeralOwner that clients see; undefined if the session was not imported. */
   ownerOf(id: number): OwnerWords | undefined {
     return this.owners.get(id);
   }

@@ -4,16 +4,16 @@ import { RequestIdentities } from './request-identities.ts';
 import type { Tree } from './tree.ts';
 import type { Znode } from './znode.ts';
 
-/** What an operation works with; one object, filled anew for every command. */
+/** The context of the command being applied. One object is reused for all commands. */
 export class ApplyContext {
   readonly tree: Tree;
   readonly events: EventQueue;
   readonly identities = new RequestIdentities();
-  /** The command's log index, and the tree's `zxidLead`. */
+  /** The command's log index plus the tree's `zxidLead`. */
   zxid = 0;
   timeMs = 0;
   sessionId = 0;
-  /** Whether a hard limit of a quota stops the operation. */
+  /** True if exceeding a hard quota fails the operation. */
   isQuotaEnforced = false;
   /** The znode that the operation created or changed. */
   result: Znode | undefined = undefined;
@@ -27,7 +27,7 @@ export class ApplyContext {
   }
 }
 
-/** The version behind `version`, in 32 bits. -1 is left out, since it means "any" in requests. */
+/** Returns the next 32-bit version, skipping -1, which means "any" in requests. */
 export function nextVersion(version: number): number {
   const next = (version + 1) | 0;
   return next === -1 ? 0 : next;

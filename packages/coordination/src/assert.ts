@@ -1,4 +1,4 @@
-/** Ends in an error when the program itself is wrong; never for what came from outside. */
+/** Throws for a programming error. Never use it to validate external input. */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${what}`);
 }

@@ -3,7 +3,7 @@ import { assert } from './assert.ts';
 import { IDENTITIES_MAX } from './limits.ts';
 
 /**
- * The payload of a log entry: one byte that says what it is, then jute.
+ * The payload of a log entry: a type byte, followed by jute fields.
  *
  *   createSession  1, passwd (16 bytes), int timeoutMs, int owner
  *   attachSession  2, long sessionId, int owner, int timeoutMs, passwd (the rest)
@@ -16,7 +16,7 @@ import { IDENTITIES_MAX } from './limits.ts';
  *   identities     byte count; when it is not 0: int length of what follows, then for each
  *                  ustring scheme, ustring id
  *
- * The body of a request is the client's own bytes, behind the request header.
+ * The body of a request is the client's original bytes, after the request header.
  */
 export const CommandType = {
   createSession: 1,
@@ -29,16 +29,16 @@ export const CommandType = {
 } as const;
 
 const closeCauses = ['client', 'expired'] as const;
-/** Who ended a session: its client, or time. */
+/** The reason why a session ended. */
 export type CloseCause = (typeof closeCauses)[number];
 
-/** Identities as a request carries them: encode them once per connection. */
+/** Identities in command form, encoded once per connection. */
 export type EncodedIdentities = Uint8Array;
 
-/** Nobody in particular. */
+/** The encoding of an empty identity list. */
 export const NO_IDENTITIES: EncodedIdentities = new Uint8Array(1);
 
-/** At most IDENTITIES_MAX of them, a programmer's error otherwise. */
+/** The caller must pass at most IDENTITIES_MAX identities. */
 export function encodeIdentities(identities: readonly Identity[]): EncodedIdentities {
   assert(identities.length <= IDENTITIES_MAX, 'identities within their limit');
   if (identities.length === 0) return NO_IDENTITIES;
@@ -53,7 +53,9 @@ export function encodeIdentities(identities: readonly Identity[]): EncodedIdenti
   return writer.copy();
 }
 
-/** Appends the command to `writer`; `passwd` has 16 bytes; its index names the session. */
+/**
+ * Appends the command to `writer`. `passwd` has 16 bytes. The entry's zxid becomes the session id.
+ */
 export function encodeCreateSession(
   writer: JuteWriter,
   passwd: Uint8Array,
@@ -67,7 +69,7 @@ export function encodeCreateSession(
   writer.writeInt(owner);
 }
 
-/** Appends the command to `writer`; `passwd` is whatever the client sent. */
+/** Appends the command to `writer`. `passwd` is unvalidated client input. */
 export function encodeAttachSession(
   writer: JuteWriter,
   sessionId: number,
@@ -90,8 +92,8 @@ export function encodeCloseSession(writer: JuteWriter, sessionId: number, cause:
 }
 
 /**
- * Whether a hard limit of a quota stops a request, or is only reported. It is said with each
- * request, since all nodes must decide alike.
+ * Says whether a hard quota rejects a request or is only reported. Each command carries the rule,
+ * because all nodes must decide alike.
  */
 export type QuotaRule = 'enforced' | 'reported';
 
@@ -114,14 +116,14 @@ export function encodeRequestCommand(
   writer.writeRaw(body);
 }
 
-/** Whose request a command is; 0 for any other command. */
+/** Returns the session id of a request command, or 0 for any other command. */
 export function sessionOfRequest(command: Uint8Array): number {
   const type = command[0];
   const isRequest = type === CommandType.request || type === CommandType.boundRequest;
   return isRequest ? sessionIn(command) : 0;
 }
 
-/** Which session a command ends, and why; undefined for any other command. */
+/** Decodes a closeSession command; returns undefined for any other command. */
 export function closeIn(
   command: Uint8Array,
 ): { readonly sessionId: number; readonly cause: CloseCause | undefined } | undefined {
@@ -131,23 +133,23 @@ export function closeIn(
 
 function sessionIn(command: Uint8Array): number {
   let sessionId = 0;
-  // The first of the eight bytes is empty: session ids are safe integers.
+  // Skip the first of the eight bytes: it is zero, because session ids are safe integers.
   for (let i = 2; i <= 8; i++) sessionId = sessionId * 256 + (command[i] ?? 0);
   return sessionId;
 }
 
-/** The body of a client's request within its command, as the client sent it. */
+/** Returns a reader for the client's original request body within a command. */
 export function bodyOfRequest(command: Uint8Array): JuteReader {
-  // Behind type, sessionId, owner and opCode. One that is too short fails at the next read.
+  // Skip type, sessionId, owner and opCode. A truncated command fails at the next read.
   const reader = new JuteReader(command, Math.min(1 + 8 + 4 + 4, command.length));
   const identityBytes = reader.readByte() > 0 ? Math.max(0, reader.readVectorLength(1)) : 0;
   return reader.reset(command, reader.offset + identityBytes);
 }
 
 /**
- * Appends the command to `writer`: a container or a TTL node that may go. Whether it is still so is
- * looked at again when the command is applied, by the time of the entry. A container that never had
- * children goes after `neverUsedMsMax`; 0: never.
+ * Appends a command that deletes an expired container or TTL znode. Expiry is checked again when
+ * the command is applied, using the entry's time. A container that never had children expires after
+ * `neverUsedMsMax`, or never if that is 0.
  */
 export function encodeDeleteMortal(writer: JuteWriter, path: string, neverUsedMsMax: number): void {
   writer.writeByte(CommandType.deleteMortal);
@@ -155,7 +157,7 @@ export function encodeDeleteMortal(writer: JuteWriter, path: string, neverUsedMs
   writer.writeString(path);
 }
 
-/** undefined for a byte that names no cause. */
+/** Returns undefined for an invalid byte. */
 export function readCloseCause(reader: JuteReader): CloseCause | undefined {
   return closeCauses[reader.readByte()];
 }

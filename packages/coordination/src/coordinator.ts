@@ -16,11 +16,15 @@ import { digestOf, digestText, type DigestValue } from './digest.ts';
 import { DigestHistory } from './digest-history.ts';
 import { EventQueue } from './event-queue.ts';
 import { SNAPSHOT_CHUNK_BYTES_MAX } from './limits.ts';
-import { MortalScan } from './mortality.ts';
-import { isEverywhere } from './path.ts';
-import { applyConfiguration, configZnode, keepConfiguration } from './operations/configure.ts';
-import type { Configuration } from './operations/configure.ts';
-import { deleteMortal } from './operations/delete-mortal.ts';
+import { MortalScan } from './expiry.ts';
+import { matchesAllPaths } from './path.ts';
+import {
+  applyConfiguration,
+  type Configuration,
+  configZnode,
+  keepConfiguration,
+} from './operations/configure.ts';
+import { deleteMortal } from './operations/delete-expired.ts';
 import { applyRequest } from './operations/request.ts';
 import { attachSession, closeSession, createSession } from './operations/sessions.ts';
 import { failed, type FailureCode, type Outcome, type OutcomeWanted } from './outcome.ts';
@@ -35,8 +39,8 @@ import { WatchTable, type Watcher } from './watch-table.ts';
 import type { Znode, ZnodeView } from './znode.ts';
 
 /**
- * ZooKeeper's data model as a deterministic state machine: the same commands at the same indices
- * make the same state and the same outcomes on every node. Watches are this node's own.
+ * ZooKeeper's data model as a deterministic state machine: the same commands at the same indexes
+ * produce the same state and outcomes on every node. Watches are local to the node.
  */
 export class Coordinator {
   /** The watches of this node's clients. */
@@ -51,12 +55,12 @@ export class Coordinator {
   private restore: { reader: SnapshotReader; catchUp: WatchCatchUp } | undefined = undefined;
   private readonly replacement = new Replacement((tree, zxidMin) => this.replace(tree, zxidMin));
   private appliedIndex = 0;
-  /** What the digest was at some of the indexes that were passed. */
+  /** Digests of the state at selected earlier indexes. */
   readonly digests = new DigestHistory();
 
   private readonly onQuotaExceeded: (exceeded: QuotaExceeded) => void;
 
-  /** `onQuotaExceeded` is called for each change that exceeds a quota, refused or not. */
+  /** `onQuotaExceeded` is called for each change that exceeds a quota, whether rejected or not. */
   constructor(
     listener?: SessionListener,
     onQuotaExceeded: (exceeded: QuotaExceeded) => void = () => undefined,
@@ -67,7 +71,7 @@ export class Coordinator {
     this.tree.addSystemZnodes();
   }
 
-  /** Index of the newest entry whose effect is in the state. It never decreases. */
+  /** Index of the last entry applied to the state. It never decreases. */
   get lastAppliedIndex(): number {
     return this.appliedIndex;
   }
@@ -76,7 +80,7 @@ export class Coordinator {
     return this.sessionsById;
   }
 
-  /** How many znodes there are, those of the system included. */
+  /** Number of znodes, including the system znodes. */
   get znodeCount(): number {
     return this.tree.znodes.size;
   }
@@ -86,7 +90,7 @@ export class Coordinator {
     return this.tree.dataSize;
   }
 
-  /** How many different lists of ACLs the znodes have, the two that are always there included. */
+  /** Number of distinct ACL lists, including the two built-in ones. */
   get aclListCount(): number {
     return this.tree.acls.lists().length;
   }
@@ -96,53 +100,53 @@ export class Coordinator {
     return this.tree.ephemeralsOf(sessionId).map((znode) => znode.path);
   }
 
-  /** The same, of those whose paths begin with `prefix`; null, blank or `/`: all. */
+  /** Like `ephemeralsOf`, filtered by prefix. A null, blank or `/` prefix matches all. */
   ephemeralsUnder(sessionId: number, prefix: string | null): string[] {
     const all = this.ephemeralsOf(sessionId);
-    if (prefix === null || isEverywhere(prefix)) return all;
+    if (prefix === null || matchesAllPaths(prefix)) return all;
     return all.filter((path) => path.startsWith(prefix));
   }
 
-  /** For the leader, from time to time: which containers and TTL nodes are to go. */
+  /** Starts a scan for expired containers and TTL znodes, which the leader runs periodically. */
   scanMortals(): MortalScan {
-    return new MortalScan(this.tree.znodes.each(this.tree.mortals));
+    return new MortalScan(this.tree.znodes.each(this.tree.expirable));
   }
 
-  /** Passes over an entry that is no command (noop, membership). */
+  /** Skips an entry that is not a command (no-op, membership). */
   skip(index: number): void {
     this.advance(index);
   }
 
-  /** Passes over an entry that names the members: they become /zookeeper/config. */
+  /** Applies a membership entry by updating /zookeeper/config. */
   configure(index: number, configuration: Configuration): void {
     assert(this.restore === undefined, 'nothing is applied during a restore');
     this.advance(index);
     applyConfiguration(this.tree, this.events, configuration);
-    // Nobody has asked the new members whether they understand it.
+    // The new members may not support a replacement in progress.
     this.replacement.drop();
     this.events.fire(index + this.tree.zxidLead);
   }
 
-  /** /zookeeper/config as it is, whoever asks. */
+  /** Returns /zookeeper/config without an ACL check. */
   configuration(): ZnodeView {
     return configZnode(this.tree);
   }
 
-  /** Whether somebody may change the members: who may write /zookeeper/config. */
+  /** Changing the membership requires write permission on /zookeeper/config. */
   mayReconfigure(identities: readonly Identity[]): boolean {
     return permits(configZnode(this.tree).acl, Permission.write, { list: identities });
   }
 
   private advance(index: number): void {
     assert(index > this.appliedIndex, 'entries come in order');
-    this.digests.onLeft(this.appliedIndex, this.tree.digest);
+    this.digests.record(this.appliedIndex, this.tree.digest);
     this.appliedIndex = index;
   }
 
   /**
-   * Applies one command. Whatever the payload holds, this does not throw: what can't be understood
-   * has the outcome marshallingError, on every node. `timeMs` is what time it was when the leader ordered
-   * the entry. Watchers and the session listener are called before it returns.
+   * Applies one command. Never throws for a bad payload: a malformed one has the outcome
+   * marshallingError on every node. `timeMs` is the leader's time when it appended the entry.
+   * Watchers and the session listener are called before this returns.
    */
   apply(
     index: number,
@@ -187,7 +191,10 @@ export class Coordinator {
     }
   }
 
-  /** No watch fires, since all sessions end. A snapshot that is under way goes on with the tree that it has. */
+  /**
+   * Swaps in a new tree. No watch fires, because all sessions end. A snapshot in progress continues
+   * with the old tree.
+   */
   private replace(tree: Tree, zxidMin: number): StepResult {
     const ended = this.sessionsById;
     const zxid = Math.max(zxidMin, this.context.zxid);
@@ -198,7 +205,7 @@ export class Coordinator {
     return { kind: 'replaced', zxid, sessionsEnded: ended.size };
   }
 
-  /** The znode, or an error code. `watcher` is left on it: undefined leaves none. */
+  /** Returns the znode or an error code. Sets a data watch if `watcher` is given. */
   getData(
     path: string,
     identities: readonly Identity[],
@@ -210,7 +217,7 @@ export class Coordinator {
     return znode;
   }
 
-  /** The znode, or an error code. noNode leaves the watch too. */
+  /** Returns the znode or an error code. The watch is set even if the result is noNode. */
   exists(
     path: string,
     identities: readonly Identity[],
@@ -223,7 +230,7 @@ export class Coordinator {
     return znode;
   }
 
-  /** For getChildren and getChildren2: the znode, or an error code. */
+  /** Serves getChildren and getChildren2. Returns the znode or an error code. */
   getChildren(
     path: string,
     identities: readonly Identity[],
@@ -235,27 +242,27 @@ export class Coordinator {
     return znode;
   }
 
-  /** The ACLs and the znode, or an error code. */
+  /** Returns the ACLs and the znode, or an error code. */
   getAcl(path: string, identities: readonly Identity[]): AclView | FailureCode {
     const znode = this.tree.get(path);
     if (znode === undefined) return ErrorCode.noNode;
     const who = { list: identities };
-    const mayLook = permits(znode.acl, Permission.read | Permission.admin, who);
-    return mayLook ? { acls: aclsFor(znode.acl, who), znode } : ErrorCode.noAuth;
+    const mayRead = permits(znode.acl, Permission.read | Permission.admin, who);
+    return mayRead ? { acls: aclsFor(znode.acl, who), znode } : ErrorCode.noAuth;
   }
 
-  /** For getAllChildrenNumber: how many znodes are below, or an error code. */
+  /** Serves getAllChildrenNumber. Returns the number of descendants or an error code. */
   countBelow(path: string, identities: readonly Identity[]): { total: number } | FailureCode {
     const znode = this.readable(path, identities);
     return typeof znode === 'number' ? znode : { total: this.tree.countBelow(znode) };
   }
 
-  /** Leaves a watch that stays. Nothing needs to be at the path. */
+  /** Adds a persistent watch. The znode need not exist. */
   addWatch(mode: AddWatchMode, path: string, watcher: Watcher): void {
-    this.watches.addLasting(mode, path, watcher);
+    this.watches.addPersistent(mode, path, watcher);
   }
 
-  /** After a reconnect: the watcher hears at once what it has missed; the rest is registered. */
+  /** Restores watches after a reconnect: fires those that missed a change, registers the rest. */
   setWatches(request: SetWatchesRequest | SetWatches2Request, watcher: Watcher): void {
     this.watches.setWatches(request, this.tree, watcher);
   }
@@ -268,28 +275,28 @@ export class Coordinator {
     return ErrorCode.noAuth;
   }
 
-  /** In hexadecimal; equal on nodes with equal state. Kept as the state changes: costs nothing. */
+  /** Returns the state digest in hexadecimal. It is maintained incrementally, so this is O(1). */
   digest(): string {
     return digestText(this.tree.digest);
   }
 
-  /** The same from scratch: looks at everything. Differs only when this node's memory is damaged. */
+  /** Recomputes the digest from all znodes. It differs from `digest` only if memory is corrupt. */
   digestFromScratch(): string {
     return digestText(digestOf(this.tree.znodes.values(), this.sessionsById.values()));
   }
 
-  /** The digest after the entry at `index`, if that is the newest, or one whose digest was kept. */
+  /** Returns the digest after the entry at `index`, if that is the latest or was kept. */
   digestAt(index: number): DigestValue | undefined {
     if (this.restore !== undefined) return undefined;
     return index === this.appliedIndex ? this.tree.digest : this.digests.at(index);
   }
 
   /**
-   * Begins a snapshot of the state exactly as it is now; commands may be applied between the calls
-   * of `next()`. It supersedes one that is still under way.
+   * Starts a snapshot of the current state, superseding any in progress. Commands may be applied
+   * between calls of `next()`.
    *
-   * @param chunkBytesMax what is longer is cut; no more than SNAPSHOT_CHUNK_BYTES_MAX
-   * @param chunks a lent one may be overwritten once the next is asked for
+   * @param chunkBytesMax maximum chunk size; at most SNAPSHOT_CHUNK_BYTES_MAX
+   * @param chunks with `lent`, a chunk's buffer is reused once the next chunk is requested
    */
   snapshot(
     chunkBytesMax = SNAPSHOT_CHUNK_BYTES_MAX,
@@ -304,8 +311,8 @@ export class Coordinator {
   }
 
   /**
-   * The state is thrown away; until the restore has ended, reads see what has come of the new one,
-   * so nobody should be let read. Watches stay.
+   * Discards the state but keeps the watches. Do not serve reads until the restore has ended,
+   * because they would see partial state.
    */
   restoreBegin(): void {
     const before = this.restore?.catchUp ?? new WatchCatchUp(this.watches, this.tree);
@@ -317,16 +324,16 @@ export class Coordinator {
     this.install(reader);
   }
 
-  /** Takes a chunk as `snapshot()` yielded it. Throws SnapshotError malformed. */
+  /** Adds a chunk produced by `snapshot()`. Throws SnapshotError `malformed`. */
   restoreChunk(chunk: Uint8Array): void {
     assert(this.restore !== undefined, 'a restore has begun');
     this.restore.reader.add(chunk);
   }
 
   /**
-   * The state is that of `index`. Watches fire for what has changed since this node's former state.
-   * The session listener is not called: look at `sessions`. Index 0 is the empty state, which
-   * needs no chunk. Throws SnapshotError.
+   * Completes the restore at `index`, and fires watches for changes since the previous state. The
+   * session listener is not called; read `sessions` instead. Index 0 is the empty state and needs
+   * no chunks. Throws SnapshotError.
    */
   restoreEnd(index: number): void {
     assert(this.restore !== undefined, 'a restore has begun');

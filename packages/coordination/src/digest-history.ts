@@ -6,14 +6,14 @@ export interface Checkpoint extends DigestValue {
   readonly index: number;
 }
 
-/** The digests at every index that DIGEST_EVERY divides, the newest DIGESTS_KEPT of them. */
+/** Keeps the last DIGESTS_KEPT digests, one for each index that is a multiple of DIGEST_EVERY. */
 export class DigestHistory {
   private readonly indexes = new Float64Array(DIGESTS_KEPT).fill(-1);
   private readonly a = new Int32Array(DIGESTS_KEPT);
   private readonly b = new Int32Array(DIGESTS_KEPT);
 
-  /** The next command is about to be applied to what is the state of `index`. */
-  onLeft(index: number, digest: DigestValue): void {
+  /** Records the digest of `index`, just before the next command is applied. */
+  record(index: number, digest: DigestValue): void {
     if (index % DIGEST_EVERY !== 0) return;
     const slot = slotOf(index);
     this.indexes[slot] = index;
@@ -21,15 +21,15 @@ export class DigestHistory {
     this.b[slot] = digest.b;
   }
 
-  /** undefined when it was not kept, or not for this long. */
+  /** Returns undefined if the digest was never kept or has been evicted. */
   at(index: number): DigestValue | undefined {
     const slot = slotOf(index);
     if (index % DIGEST_EVERY !== 0 || this.indexes[slot] !== index) return undefined;
     return { a: this.a[slot]!, b: this.b[slot]! };
   }
 
-  /** Those behind `index` and not behind `last`, oldest first; the newest `count` when there are more. */
-  behind(index: number, last: number, count: number): Checkpoint[] {
+  /** Returns the newest `count` checkpoints in (index, last], oldest first. */
+  between(index: number, last: number, count: number): Checkpoint[] {
     const newest = last - (last % DIGEST_EVERY);
     const oldest = Math.max(index + 1, newest - (count - 1) * DIGEST_EVERY);
     const found: Checkpoint[] = [];
@@ -40,7 +40,7 @@ export class DigestHistory {
     return found;
   }
 
-  /** The state is replaced: what it was before says nothing about it. */
+  /** Forgets the history when the state is replaced. */
   clear(): void {
     this.indexes.fill(-1);
   }

@@ -4,13 +4,13 @@ import type { Checkpoint } from './digest-history.ts';
 import { DIGESTS_REPORTED_MAX } from './limits.ts';
 
 /**
- * What a node tells the others of its digests. On the wire: int -1 (the count of touched sessions, which
- * is what else goes from service to service, is never negative), int version, int count, then for each
- * long index, int a, int b; the oldest first.
+ * Marks a digest report between nodes. Format: int -1, int version, int count, then for each
+ * checkpoint, oldest first: long index, int a, int b. The mark distinguishes it from a message of
+ * touched sessions, which starts with a non-negative count.
  */
 const MARK = -1;
 
-/** `checkpoints`: the oldest first, DIGESTS_REPORTED_MAX at most. */
+/** `checkpoints` are ordered oldest first; there are at most DIGESTS_REPORTED_MAX. */
 export function encodeDigestReport(checkpoints: readonly Checkpoint[]): Uint8Array {
   const writer = new JuteWriter();
   writer.writeInt(MARK);
@@ -24,12 +24,12 @@ export function encodeDigestReport(checkpoints: readonly Checkpoint[]): Uint8Arr
   return writer.copy();
 }
 
-/** Whether the message is one of these, and not one of touched sessions. */
+/** Distinguishes a digest report from a message of touched sessions. */
 export function isDigestReport(bytes: Uint8Array): boolean {
   return bytes.length >= 4 && new JuteReader(bytes).readInt() === MARK;
 }
 
-/** What is malformed, or of another version, reports nothing. */
+/** Returns no checkpoints for a malformed report or one of another version. */
 export function decodeDigestReport(bytes: Uint8Array): readonly Checkpoint[] {
   try {
     const reader = new JuteReader(bytes);

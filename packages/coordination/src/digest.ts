@@ -4,7 +4,7 @@ import { ROW_BYTES, RowWord } from './store/layout.ts';
 import { offsetOf, type Page, type Slab } from './store/slab.ts';
 import { Stamp, stampsOf } from './store/stamps.ts';
 
-/** What is hashed of a znode, and where its row is. */
+/** The parts of a znode that hashing needs. */
 interface Znode extends DataPlace {
   readonly store: {
     readonly annexes: Slab;
@@ -25,37 +25,34 @@ const SEED_A = 0x243f6a88;
 const SEED_B = 0x13198a2e;
 const NO_WORDS = new Int32Array(0);
 
-/** Rises when equal states get other digests than before: those of two versions are not compared. */
+/** Increment when the formula changes. Digests of different versions are not compared. */
 export const DIGEST_VERSION = 1;
 
-/** A digest at one moment, as two numbers of 32 bits. */
+/** A digest as two 32-bit numbers. */
 export interface DigestValue {
   readonly a: number;
   readonly b: number;
 }
 
 /**
- * A digest of everything that is replicated, kept up to date as it changes: each znode and each session
- * is hashed by itself, and the hashes are summed, so that a change costs what it touches, whatever the
- * size of the tree. What a znode's Stat is made of (but for the number of children, which follows from
- * which znodes there are) and its data are hashed apart: a parent whose children change is not hashed
- * with its data. What goes is hashed again as it is then, not as it was
- * remembered, so that data which was overwritten by mistake shows.
+ * An incremental digest of all replicated state. It is the sum of the hashes of all znodes and
+ * sessions, so the cost of a change does not depend on the size of the tree. A znode's Stat (except
+ * the child count, which is implied) and its data are hashed separately, so a change of children
+ * does not rehash the parent's data. Removed values are hashed again rather than remembered, so
+ * that accidentally overwritten data is detected.
  *
- * It finds nodes that differ; it is no protection against somebody who wants it not to.
+ * The digest detects diverged nodes. It is not cryptographic.
  */
 export class StateDigest implements DigestValue {
   a = 0;
   b = 0;
   readonly #hash = new Hash();
 
-  /** Everything about a znode that comes. */
   add(znode: Znode): void {
     this.addStat(znode);
     this.addData(znode);
   }
 
-  /** Everything about a znode that goes. */
   subtract(znode: Znode): void {
     this.subtractStat(znode);
     this.subtractData(znode);
@@ -85,7 +82,7 @@ export class StateDigest implements DigestValue {
     this.#subtract(this.#hash.ofSession(session));
   }
 
-  /** Back to what it was at another time. */
+  /** Restores an earlier value. */
   set({ a, b }: DigestValue): void {
     this.a = a;
     this.b = b;
@@ -107,7 +104,7 @@ export function digestText({ a, b }: DigestValue): string {
   return [a, b].map((half) => (half >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
-/** The same from scratch: looks at everything, which takes most of a second for a million znodes. */
+/** Computes the digest from scratch, which takes almost a second for a million znodes. */
 export function digestOf(znodes: Iterable<Znode>, sessions: Iterable<Session>): DigestValue {
   const digest = new StateDigest();
   for (const znode of znodes) digest.add(znode);
@@ -115,20 +112,20 @@ export function digestOf(znodes: Iterable<Znode>, sessions: Iterable<Session>): 
   return digest;
 }
 
-/** Hashes the contents of an ACL; which list it is on a node is that node's own affair. */
+/** Hashes an ACL list by content, because its id is local to each node. */
 export function hashOfAcl(key: string): number {
   return new Hash().ofText(key).a;
 }
 
-/** Takes words of 32 bits into two lanes; one object, so that hashing makes none. */
+/** A hash over 32-bit words in two lanes. One instance is reused, to avoid allocation. */
 class Hash {
   a = 0;
   b = 0;
-  /** Whose path was taken last, and what that came to. */
+  /** The znode whose path was hashed last, and the result. */
   #znode: Znode | undefined;
   #pathA = 0;
   #pathB = 0;
-  /** The data outside the pages that was hashed last. */
+  /** The large data that was hashed last, and its word view. */
   #bytes: Uint8Array | undefined;
   #words: Int32Array = NO_WORDS;
 
@@ -177,14 +174,14 @@ class Hash {
     return this.#end();
   }
 
-  /** Data that is overwritten in its place is hashed twice in a row. */
+  /** Caches the view, because data overwritten in place is hashed twice in a row. */
   #wordsOf(bytes: Uint8Array): Int32Array {
     if (bytes !== this.#bytes) this.#words = new Int32Array(bytes.buffer, 0, bytes.length >> 2);
     this.#bytes = bytes;
     return this.#words;
   }
 
-  /** A change hashes the same path several times in a row. */
+  /** Caches the path hash, because one change needs it several times. */
   #beginWithPath(znode: Znode): void {
     if (znode !== this.#znode) this.#takePath(znode);
     this.a = this.#pathA;
@@ -222,7 +219,7 @@ class Hash {
     this.b = stepB(this.b, word);
   }
 
-  /** Whole numbers of up to 53 bits. */
+  /** Hashes integers of up to 53 bits. */
   #numbers(numbers: Float64Array, count: number): void {
     let { a, b } = this;
     for (let at = 0; at < count; at++) {
@@ -235,10 +232,7 @@ class Hash {
     this.b = b;
   }
 
-  /**
-   * Data is where the slab has put it, at a multiple of four bytes, and is read by words, four lanes
-   * at once: a byte at a time takes three times as long.
-   */
+  /** Hashes 4-byte-aligned data by words in four lanes, three times faster than by bytes. */
   #data(bytes: Uint8Array, words: Int32Array, start: number, length: number): void {
     const end = (start + length) >> 2;
     this.#word(length);
@@ -280,7 +274,7 @@ function stepB(lane: number, word: number): number {
   return (product << 15) | (product >>> 17);
 }
 
-/** Spreads every bit over all others (the finisher of MurmurHash3). */
+/** The finalizer of MurmurHash3. */
 function mix(hash: number): number {
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);

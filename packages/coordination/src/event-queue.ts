@@ -3,8 +3,8 @@ import type { AclList } from './acl-table.ts';
 import type { WatchTable } from './watch-table.ts';
 
 /**
- * The events of one command, kept until it is known to have succeeded: a multi that fails fires
- * nothing. Nothing is kept while nobody watches.
+ * Buffers the watch events of one command until it has succeeded, because a failed multi fires
+ * none. Buffers nothing if there are no watches.
  */
 export class EventQueue {
   private readonly watches: WatchTable;
@@ -23,7 +23,7 @@ export class EventQueue {
     this.acls.push(acl);
   }
 
-  /** Fires them in the order in which they happened. */
+  /** Fires the events in order. */
   fire(zxid: number): void {
     if (this.types.length === 0) return;
     for (let i = 0; i < this.types.length; i++) {

@@ -13,16 +13,16 @@ interface Original {
 }
 
 /**
- * The state at one zxid, to be read at any pace and any number of times while later commands are applied.
- * A znode is copied before its first change, so this costs what changes meanwhile: the size of the tree at most.
- * Unlike a snapshot it yields parents before their children, and it leaves no mark on znodes, so a snapshot may
- * be taken beside it. A tree has one at a time.
+ * A copy-on-write view of the state at one zxid. It can be read repeatedly while later commands are
+ * applied, and costs memory in proportion to those changes, at most the size of the tree. Unlike a
+ * snapshot, it yields parents before children and does not mark znodes, so a snapshot can run at
+ * the same time. A tree has at most one.
  */
 export class FrozenState implements ChangeObserver {
   readonly zxid: number;
-  /** Time-outs in ms, by the ids that clients know. */
+  /** Session timeouts in ms, by the ids that clients know. */
   readonly sessions = new Map<bigint, number>();
-  /** The `acls` of every znode is one of these very arrays. */
+  /** Every znode's `acls` is identical to one of these arrays. */
   readonly aclLists: readonly (readonly Acl[])[];
   readonly #tree: Tree;
   readonly #originals = new Map<ZnodeId, Original>();
@@ -46,7 +46,7 @@ export class FrozenState implements ChangeObserver {
     this.#originals.set(znode.id, { stored, children: childrenOf(znode) });
   }
 
-  /** Fills `into` with one znode after the other. Its data is good until the next command. */
+  /** Fills `into` with each znode in turn. Its data is valid until the next command. */
   *znodes<T extends StoredZnode>(into: T): Generator<T, void> {
     const levels = [[this.#tree.get('/')!.id].values()];
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
@@ -62,7 +62,9 @@ export class FrozenState implements ChangeObserver {
     }
   }
 
-  /** Returns the children. The original goes first: the row of a deleted znode may hold another. */
+  /**
+   * Returns the children. Checks the originals first, since a deleted znode's row may be reused.
+   */
   #read(id: ZnodeId, into: StoredZnode): Original['children'] {
     const original = this.#originals.get(id);
     if (original !== undefined) {
@@ -74,7 +76,7 @@ export class FrozenState implements ChangeObserver {
     return childrenOf(znode);
   }
 
-  /** Nothing more is read. */
+  /** Ends the view and frees its copies. */
   release(): void {
     if (this.#tree.frozen === this) this.#tree.frozen = undefined;
     this.#originals.clear();

@@ -10,39 +10,42 @@ import { Tree } from './tree.ts';
 import { kindOfOwner } from './znode-kind.ts';
 import type { Znode, ZnodeView } from './znode.ts';
 
-/** A session that goes on here, with the id and the password that its client has. */
+/** An imported session, with the id and password that its client has. */
 export interface ImportedSession {
   readonly clientId: bigint;
   readonly timeoutMs: number;
   readonly passwd: Uint8Array;
 }
 
-/** In place of the ids that the sessions get in the end. */
-const SOME_SESSION = 1;
+/** Placeholder owner until `finish` assigns the session ids. */
+const PLACEHOLDER_SESSION = 1;
 
 /**
- * A state that is put together from somewhere else, znode by znode, in any order and over and over. Until `finish`
- * nobody is anybody's child, so it may pass through what no tree can be.
+ * Builds a state from an external source. Znodes may be written repeatedly and in any order: they
+ * are not linked until `finish`, so intermediate states need not be valid trees.
  */
 export class ImportedState {
   readonly sessions = new Map<number, Session>();
   private readonly znodes = new ZnodeStore();
-  /** The list that was used last, since neighbours mostly have the same; one use is its own. */
+  /** Caches the last ACL list, which neighbouring znodes usually share. Holds one reference. */
   private acls: readonly Acl[] | undefined;
   private list: AclList = this.znodes.acls.reuse(this.znodes.acls.open);
   private settled: Tree | undefined;
 
-  /** What was made of it by `finish`. */
+  /** The tree that `finish` completes. */
   get tree(): Tree {
     return (this.settled ??= new Tree(this.znodes));
   }
 
-  /** All of them, parents and children in no order. */
+  /** Returns all znodes in no particular order. */
   allZnodes(): Iterable<ZnodeView> {
     return { [Symbol.iterator]: () => this.znodes.values() };
   }
 
-  /** Fills `into` with the znode at the path; false when there is none. Its data is good until the next `write`. */
+  /**
+   * Fills `into` with the znode at `path`, or returns false if there is none. Its data is valid
+   * until the next `write`.
+   */
   read(path: string, into: StoredZnode): boolean {
     const znode = this.znodes.get(path);
     if (znode === undefined) return false;
@@ -50,7 +53,7 @@ export class ImportedState {
     return true;
   }
 
-  /** Puts the znode in place of the one that is there, or adds it. Throws SnapshotError when there are too many. */
+  /** Adds or replaces a znode. Throws SnapshotError if there are too many. */
   write(stored: StoredZnode): void {
     const there = this.znodes.get(stored.path);
     const isSame = there !== undefined && isSameZnode(there, stored);
@@ -65,7 +68,7 @@ export class ImportedState {
     znode.childrenCreated = stored.cversion;
     znode.aversion = stored.aversion;
     if (!isSameMemory(znode.data, stored.data)) this.znodes.data.replace(znode, stored.data);
-    // Last, since the data that was given may be its own.
+    // Release last, because `stored.data` may be a view of the old znode's data.
     if (there !== undefined && !isSame) this.znodes.release(there);
   }
 
@@ -77,14 +80,14 @@ export class ImportedState {
   }
 
   /**
-   * All is there: makes a tree of it. Sessions get ids in the order of those that their clients know, so that equal
-   * states become equal.
+   * Links the znodes into a tree. Internal session ids follow the order of the clients' ids, so
+   * that equal inputs give equal states.
    *
-   * @returns paths of the znodes that have no parent: it is no tree then
+   * @returns the paths of znodes without a parent; if there are any, the tree is invalid
    */
   finish(sessions: readonly ImportedSession[]): readonly string[] {
     this.znodes.acls.release(this.list);
-    // Who the members are is this cluster's own affair.
+    // This cluster has its own membership.
     this.remove(CONFIG_PATH);
     const { tree } = this;
     const ordered = [...sessions].sort((a, b) => (a.clientId < b.clientId ? -1 : 1));
@@ -95,9 +98,9 @@ export class ImportedState {
       tree.digest.addSession(session);
     }
     for (const znode of this.znodes.values()) this.complete(znode);
-    const orphans = tree.settle();
+    const orphans = tree.linkAll();
     if (orphans.length === 0) tree.addSystemZnodes();
-    tree.quotas.takeStockOfAll();
+    tree.quotas.recountAll();
     return orphans.map(({ path }) => path);
   }
 
@@ -108,7 +111,7 @@ export class ImportedState {
     }
     const { path, czxid, ctime } = stored;
     const znode = znodes.make(znodes.key.of(path), this.aclOf(stored.acls), czxid, ctime);
-    znode.kind = isEphemeral(stored) ? SOME_SESSION : kindOfOwner(stored);
+    znode.kind = isEphemeral(stored) ? PLACEHOLDER_SESSION : kindOfOwner(stored);
     if (isEphemeral(stored)) znodes.adoptedOwners.set(znode.id, ownerOf(stored));
     znodes.list(znode);
     return znode;
@@ -125,7 +128,7 @@ export class ImportedState {
     return table.reuse(this.list);
   }
 
-  /** Gives an ephemeral the id that its session has by now. */
+  /** Assigns an ephemeral znode its session's internal id. */
   private complete(znode: Znode): void {
     znode.childrenCreated = childrenCreatedOf(znode.childrenCreated);
     const owner = znode.adoptedOwner;
@@ -150,7 +153,7 @@ function clientIdOf({ ephemeralOwnerHigh, ephemeralOwnerLow }: OwnerWords): bigi
   return (BigInt(ephemeralOwnerHigh >>> 0) << 32n) | BigInt(ephemeralOwnerLow);
 }
 
-/** Whether the znode that is there has only changed, and was not made anew. */
+/** Returns true if the existing znode was modified rather than recreated. */
 function isSameZnode(znode: Znode, stored: StoredZnode): boolean {
   const { czxid, ctime } = stored;
   if (znode.czxid !== czxid || znode.ctime !== ctime) return false;
@@ -161,7 +164,7 @@ function isSameZnode(znode: Znode, stored: StoredZnode): boolean {
   );
 }
 
-/** What was read is written back as it is, unless it was replaced. */
+/** Detects data that was read and is being written back unchanged. */
 function isSameMemory(one: Uint8Array | null, other: Uint8Array | null): boolean {
   if (one === null || other === null) return one === other;
   return (

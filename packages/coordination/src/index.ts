@@ -29,7 +29,7 @@ export type { StepResult } from './replacement.ts';
 export { abandonReplacement, ReplacementSteps } from './replacement-steps.ts';
 export { CONFIG_PATH, isValidPath } from './path.ts';
 export { isDigestReport } from './digest-report.ts';
-export type { MortalScan } from './mortality.ts';
+export type { MortalScan } from './expiry.ts';
 export type { QuotaExceeded } from './quotas.ts';
 export { ReplicaWatch, type Divergence } from './replica-watch.ts';
 export {

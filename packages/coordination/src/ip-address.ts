@@ -1,7 +1,7 @@
 /**
- * Addresses of the ACL scheme `ip`: `10.0.0.0/8`, `::1`, `fe80::/10`. IPv4 is in four decimal parts,
- * as ZooKeeper understands them: with a sign, or zeros before them. IPv6, which ZooKeeper 3.9 does not
- * know, is in hexadecimal groups with at most one `::`.
+ * An address range of the ACL scheme `ip`: `10.0.0.0/8`, `::1`, `fe80::/10`. IPv4 has four decimal
+ * parts, which may have a sign or leading zeros, as in ZooKeeper. IPv6, which ZooKeeper 3.9 does
+ * not support, has hexadecimal groups with at most one `::`.
  */
 
 interface AddressRange {
@@ -9,12 +9,12 @@ interface AddressRange {
   readonly bits: number;
 }
 
-/** Whether `expression` is an address or an address with a length of prefix. */
+/** Returns true for an address, with or without a prefix length. */
 export function isValidAddressRange(expression: string): boolean {
   return parseRange(expression) !== undefined;
 }
 
-/** Whether the address lies in the range; false when either can't be understood. */
+/** Returns true if the address is in the range, and false if either is malformed. */
 export function isInAddressRange(address: string, expression: string): boolean {
   const range = parseRange(expression);
   const bytes = parseAddress(address);
@@ -33,11 +33,11 @@ function parseRange(expression: string): AddressRange | undefined {
   if (bytes === undefined) return undefined;
   if (slash === -1) return { bytes, bits: bytes.length * 8 };
   const bits = parseJavaInt(expression.slice(slash + 1));
-  const isRight = bits !== undefined && bits >= 0 && bits <= bytes.length * 8;
-  return isRight ? { bytes, bits } : undefined;
+  const isValid = bits !== undefined && bits >= 0 && bits <= bytes.length * 8;
+  return isValid ? { bytes, bits } : undefined;
 }
 
-/** As Integer.parseInt, of numbers that are not too large to be of use here. */
+/** Parses like Java's Integer.parseInt, for numbers of up to three digits. */
 function parseJavaInt(text: string): number | undefined {
   const match = /^([+-]?)0*(\d{1,3})$/.exec(text);
   if (match === null) return undefined;

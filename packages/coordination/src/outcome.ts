@@ -17,9 +17,7 @@ type Ok = typeof ErrorCode.ok;
 /** Any code but ok. */
 export type FailureCode = Exclude<ErrorCode, Ok>;
 
-/**
- * What came of a command. The zxid of the reply is the command's own, also when it failed.
- */
+/** The result of a command. The reply carries the command's zxid, even on failure. */
 export type Outcome =
   | { readonly kind: 'failed'; readonly code: FailureCode }
   | { readonly kind: 'created'; readonly code: Ok; readonly path: string; readonly stat: Stat }
@@ -44,7 +42,7 @@ export type Outcome =
       readonly cause: CloseCause;
     };
 
-/** Why somebody hears nothing: 'none' spares the making of an outcome. */
+/** `none` avoids building an outcome when no client is waiting for it. */
 export type OutcomeWanted = 'outcome' | 'none';
 
 const failures = new Map<FailureCode, Outcome>();
@@ -58,8 +56,8 @@ export function failed(code: FailureCode): Outcome {
 }
 
 /**
- * Appends the reply to a request command, header and body, without the frame's length. `opCode` is
- * that of the request: create and create2 answer the same outcome differently.
+ * Appends the reply to a request command: header and body, without the length prefix. `opCode` is
+ * the request's, because create and create2 encode the same outcome differently.
  */
 export function writeOutcomeReply(
   writer: JuteWriter,

@@ -1,7 +1,7 @@
-/** Where clients read who the members are. */
+/** The znode that lists the cluster's members. */
 export const CONFIG_PATH = '/zookeeper/config';
 
-/** What every tree has, parents first. */
+/** The znodes that every tree has, parents first. */
 export const SYSTEM_PATHS: ReadonlySet<string> = new Set([
   '/',
   '/zookeeper',
@@ -9,7 +9,7 @@ export const SYSTEM_PATHS: ReadonlySet<string> = new Set([
   CONFIG_PATH,
 ]);
 
-/** Whether `path` may name a znode; the same rules as ZooKeeper's PathUtils.validatePath. */
+/** Validates a znode path by the rules of ZooKeeper's PathUtils.validatePath. */
 export function isValidPath(path: string): boolean {
   if (path.charCodeAt(0) !== SLASH) return false;
   if (path.length === 1) return true;
@@ -44,19 +44,19 @@ function isForbidden(code: number): boolean {
   return code <= 0x9f || (code >= 0xd800 && code <= 0xf8ff) || code >= 0xfff0;
 }
 
-/** What comes before the last slash: '' for a child of the root, undefined without a slash. */
+/** Returns the part before the last slash: '' for a child of the root, undefined if no slash. */
 export function parentPath(path: string): string | undefined {
-  // lastIndexOf is a call into V8's runtime.
+  // A loop is faster than lastIndexOf, which calls into V8's runtime.
   let slash = path.length - 1;
   while (slash >= 0 && path.charCodeAt(slash) !== SLASH) slash--;
   return slash === -1 ? undefined : path.slice(0, slash);
 }
 
 /**
- * Whether a prefix stands for all paths: nothing but perhaps a slash is left of it when both ends have
- * lost all that Java calls blank, which is what is not above a space (String.trim).
+ * Returns true if a prefix matches all paths: it is empty or `/` after trimming as Java's
+ * String.trim does, which removes all characters up to and including the space.
  */
-export function isEverywhere(prefix: string): boolean {
+export function matchesAllPaths(prefix: string): boolean {
   let start = 0;
   let end = prefix.length;
   while (start < end && prefix.charCodeAt(start) <= SPACE) start++;

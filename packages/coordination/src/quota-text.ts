@@ -1,9 +1,9 @@
 import { JuteWriter } from '@bellwether/protocol';
 
 /**
- * What stands in the znodes of a quota, as text: `count=2,bytes=10`, and where there is more,
- * `count=2,bytes=10=;byteHardLimit=20;countHardLimit=3` (StatsTrack). Either separator counts, and
- * -1 is no limit. What can't be read is no limit either.
+ * The contents of a quota znode, such as `count=2,bytes=10` or
+ * `count=2,bytes=10=;byteHardLimit=20;countHardLimit=3` (StatsTrack). Both separators are accepted.
+ * A value that is -1 or cannot be parsed means no limit.
  */
 export type QuotaValues = ReadonlyMap<string, number>;
 
@@ -18,7 +18,7 @@ export const NO_LIMIT = -1;
 
 const TEXT_CHARS_MAX = 1024;
 
-/** The values in the data of a znode. */
+/** Parses the data of a quota znode. */
 export function readQuotaValues(data: Uint8Array | null): QuotaValues {
   const values = new Map<string, number>();
   for (const pair of asciiOf(data).split(/[,;]+/)) {
@@ -30,12 +30,12 @@ export function readQuotaValues(data: Uint8Array | null): QuotaValues {
   return values;
 }
 
-/** One of the values; NO_LIMIT where it is not there. */
+/** Returns one value, or NO_LIMIT if it is absent. */
 export function quotaValue(values: QuotaValues, key: string): number {
   return values.get(key) ?? NO_LIMIT;
 }
 
-/** As ZooKeeper writes it: count and bytes first, then the rest in the order of their names. */
+/** Formats values as ZooKeeper does: count and bytes first, then the rest sorted by name. */
 export function writeQuotaValues(values: QuotaValues): Uint8Array {
   const { count, bytes } = QuotaKey;
   let text = `count=${quotaValue(values, count)},bytes=${quotaValue(values, bytes)}`;
@@ -46,7 +46,7 @@ export function writeQuotaValues(values: QuotaValues): Uint8Array {
   return utf8Of(text);
 }
 
-/** The stats of a subtree. */
+/** Formats the usage of a subtree. */
 export function writeQuotaStats(count: number, bytes: number): Uint8Array {
   return utf8Of(`count=${count},bytes=${bytes}`);
 }

@@ -15,58 +15,57 @@ const QUOTA_PREFIX = `${QUOTA_ROOT}/`;
 const LIMITS_SUFFIX = '/zookeeper_limits';
 const STATS_SUFFIX = '/zookeeper_stats';
 
-/** A change would bring a subtree above its quota. */
+/** A change that would take a subtree over its quota. */
 export interface QuotaExceeded {
   /** The root of the subtree. */
   readonly path: string;
   readonly what: 'count' | 'bytes';
-  /** hard: it was refused, if quotas are enforced. */
+  /** A hard limit rejects the change if quotas are enforced. */
   readonly limitKind: 'soft' | 'hard';
   readonly limit: number;
-  /** What it would be after the change. */
+  /** The usage after the change. */
   readonly value: number;
 }
 
 /**
- * Quotas are znodes: `/zookeeper/quota<path>/zookeeper_limits` says how many znodes and bytes there
- * may be at and below <path>, its sibling zookeeper_stats how many there are. The stats are kept
- * here, without a change of version and without an event, as in DataTree.updateQuotaStat. Of
- * several quotas above a znode the nearest counts; the root has none.
+ * Tracks quotas, which are stored as znodes. `/zookeeper/quota<path>/zookeeper_limits` limits the
+ * znodes and bytes at and below <path>, and its sibling zookeeper_stats holds the usage. Usage is
+ * updated without a version change or watch event, as in DataTree.updateQuotaStat. Only the nearest
+ * quota above a znode applies, and the root cannot have one.
  */
 export class Quotas {
   private readonly tree: Tree;
-  /** By the path that has a quota: where its limits are. */
+  /** Maps each path with a quota to its limits znode. */
   private readonly limits = new Map<string, Znode>();
 
   constructor(tree: Tree) {
     this.tree = tree;
   }
 
-  /** Whether nothing has a quota. */
+  /** True if there are no quotas. */
   get isEmpty(): boolean {
     return this.limits.size === 0;
   }
 
-  /** A znode came into the tree, in whatever way. */
+  /** Called for every znode added to the tree, whether created or restored. */
   onInserted(znode: Znode): void {
     const path = subjectOf(znode, LIMITS_SUFFIX);
     if (path !== undefined) this.limits.set(path, znode);
   }
 
-  /** A znode went. */
   onRemoved(znode: Znode): void {
     const path = subjectOf(znode, LIMITS_SUFFIX);
     if (path !== undefined) this.limits.delete(path);
   }
 
-  /** A znode was created: it counts, and if it is to hold stats, they are made, with limits or without. */
+  /** Counts a new znode. A new stats znode is initialized, even if it has no limits sibling. */
   onCreated(znode: Znode): void {
     const path = subjectOf(znode, STATS_SUFFIX);
-    if (path !== undefined) this.takeStock(znode, path);
+    if (path !== undefined) this.recount(znode, path);
     if (!this.isEmpty) this.onChanged(znode.path, znode.dataLength, 1);
   }
 
-  /** So much came or went at `path`. */
+  /** Adds a change in bytes and znode count at `path` to the usage. */
   onChanged(path: string, bytes: number, count: number): void {
     const subject = this.subjectAbove(path);
     if (subject === undefined || (bytes === 0 && count === 0)) return;
@@ -78,7 +77,7 @@ export class Quotas {
     this.tree.replaceData(znode, writeQuotaValues(stats));
   }
 
-  /** What would exceed a limit if so much came to `path`; a hard limit stands for both. */
+  /** Returns the limit that this change would exceed, if any. A hard limit overrides a soft one. */
   exceededBy(path: string, bytes: number, count: number): QuotaExceeded | undefined {
     const subject = this.subjectAbove(path);
     if (subject === undefined) return undefined;
@@ -91,7 +90,7 @@ export class Quotas {
     return judge(subject, 'bytes', limits, now, bytes) ?? ofCount;
   }
 
-  /** The nearest path with a quota, from `path` upwards. */
+  /** Finds the nearest path with a quota, from `path` upwards. */
   private subjectAbove(path: string): string | undefined {
     for (let at = path; at.length > 0; at = at.slice(0, at.lastIndexOf('/'))) {
       if (this.limits.has(at)) return at;
@@ -99,15 +98,15 @@ export class Quotas {
     return undefined;
   }
 
-  /** Counts anew: nobody has kept the numbers up to date. */
-  takeStockOfAll(): void {
+  /** Recomputes the usage of all quotas from the tree. */
+  recountAll(): void {
     for (const path of this.limits.keys()) {
       const stats = this.tree.get(QUOTA_ROOT + path + STATS_SUFFIX);
-      if (stats !== undefined) this.takeStock(stats, path);
+      if (stats !== undefined) this.recount(stats, path);
     }
   }
 
-  private takeStock(statsZnode: Znode, path: string): void {
+  private recount(statsZnode: Znode, path: string): void {
     let count = 0;
     let bytes = 0;
     for (const znode of this.tree.znodes.subtree(this.tree.get(path))) {
@@ -136,7 +135,7 @@ function judge(
   return { path, what, limitKind: isHard ? 'hard' : 'soft', limit, value };
 }
 
-/** The path that has the quota which this znode belongs to. */
+/** Returns the path that a limits or stats znode applies to. */
 function subjectOf(znode: Znode, suffix: string): string | undefined {
   if (!znode.store.paths.startsWith(znode.id, QUOTA_PREFIX)) return undefined;
   const { path } = znode;

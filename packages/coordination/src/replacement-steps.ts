@@ -17,19 +17,19 @@ import { kindOfOwner } from './znode-kind.ts';
  */
 export const Step = { begin: 1, piece: 2, commit: 3, abandon: 4 } as const;
 
-/** The command that drops what has come of a replacement. */
+/** Returns the command that discards a partial replacement. */
 export function abandonReplacement(id: number): Uint8Array {
   return stepOf(Step.abandon, id).copy();
 }
 
-/** Makes the commands of one replacement, from znodes in any order. */
+/** Builds the commands of one replacement from znodes in any order. */
 export class ReplacementSteps {
   readonly #id: number;
   readonly #chunks: SnapshotChunks;
   readonly #aclIds = new Map<readonly Acl[], number>();
   #znodes = 0;
 
-  /** @param id tells it from any other replacement */
+  /** @param id distinguishes this replacement from all others */
   constructor(id: number, pieceBytes = REPLACEMENT_PIECE_BYTES) {
     this.#id = id;
     this.#chunks = new SnapshotChunks(pieceBytes);
@@ -42,7 +42,7 @@ export class ReplacementSteps {
     return stepOf(Step.begin, this.#id).copy();
   }
 
-  /** The next znode, which is no ephemeral. The list of members is passed over: the cluster keeps its own. */
+  /** Adds a non-ephemeral znode. Skips /zookeeper/config, because the cluster keeps its own. */
   add(stored: StoredZnode): void {
     const { path, data, czxid, mzxid, pzxid, ctime, mtime, version, aversion } = stored;
     if (path === CONFIG_PATH) return;
@@ -58,14 +58,14 @@ export class ReplacementSteps {
     this.#znodes++;
   }
 
-  /** All znodes are there. */
+  /** Call after the last znode. */
   end(): void {
     records.writeEndRecord(this.#chunks.record, this.#znodes, 0);
     this.#chunks.commit();
     this.#chunks.flush();
   }
 
-  /** Takes out the commands that are full, and after `end` the rest. */
+  /** Yields the commands that are full; after `end`, also the last one. */
   *pieces(): Generator<Uint8Array, void> {
     for (let chunk = this.#chunks.next(); chunk !== undefined; chunk = this.#chunks.next()) {
       const writer = stepOf(Step.piece, this.#id);
@@ -74,7 +74,9 @@ export class ReplacementSteps {
     }
   }
 
-  /** The last command. Its own zxid will be `zxidMin` at least, which lies above those of all znodes. */
+  /**
+   * The last command. Its zxid will be at least `zxidMin`, which must exceed those of all znodes.
+   */
   commit(zxidMin: number): Uint8Array {
     const writer = stepOf(Step.commit, this.#id);
     writer.writeLong(zxidMin);

@@ -5,15 +5,15 @@ import { SnapshotError } from './snapshot-error.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import type { Tree } from './tree.ts';
 
-/** What came of one step of a replacement. */
+/** The result of one step of a replacement. */
 export type StepResult =
   | { readonly kind: 'taken' }
   | { readonly kind: 'replaced'; readonly zxid: number; readonly sessionsEnded: number }
-  /** It is not under way: abandoned, or ended by another one or by a change of the members. */
+  /** The replacement was abandoned, superseded, or cancelled by a membership change. */
   | { readonly kind: 'void' }
   | { readonly kind: 'malformed'; readonly why: string };
 
-/** Puts a tree in the place of the one that clients see. */
+/** Swaps the live tree for a new one. */
 type Replace = (tree: Tree, zxidMin: number) => StepResult;
 
 interface Staged {
@@ -25,12 +25,12 @@ interface Staged {
 const TAKEN: StepResult = { kind: 'taken' };
 
 /**
- * A tree that comes through the log piece by piece, and grows beside the one that clients see until one entry
- * exchanges them. What has come is replicated state like any other: snapshots carry its steps, so a node that
- * restarts or catches up in between arrives at the same tree.
+ * Stages a tree that arrives through the log in pieces, until one entry swaps it with the live
+ * tree. The staged part is replicated state: snapshots include its steps, so a node that restarts
+ * or catches up in the meantime arrives at the same tree.
  */
 export class Replacement {
-  /** Is told of each step that an entry brings. */
+  /** Called for each step applied from the log. */
   onStep: (id: number, result: StepResult) => void = () => undefined;
   readonly #replace: Replace;
   #staged: Staged | undefined;
@@ -39,7 +39,7 @@ export class Replacement {
     this.#replace = replace;
   }
 
-  /** The id of the one that is under way. */
+  /** The id of the replacement in progress. */
   get id(): number | undefined {
     return this.#staged?.id;
   }
@@ -49,14 +49,14 @@ export class Replacement {
     return this.#staged?.steps ?? [];
   }
 
-  /** The command of an entry. Throws ProtocolError when it is cut off, and changes nothing then. */
+  /** Applies a log entry's command. Throws ProtocolError, changing nothing, if it is truncated. */
   apply(command: Uint8Array): undefined {
     const reader = new JuteReader(command, 1);
     reader.readByte();
     this.onStep(reader.readLong(), this.take(command));
   }
 
-  /** The same without telling anybody, for the steps in a snapshot. */
+  /** Applies a step without calling `onStep`, as for steps in a snapshot. */
   take(command: Uint8Array): StepResult {
     try {
       return this.#step(new Uint8Array(command));
@@ -76,7 +76,7 @@ export class Replacement {
     const step = reader.readByte();
     const id = reader.readLong();
     if (step === Step.begin) {
-      // The newer one wins: whoever began the other may be dead.
+      // The newer replacement wins, because the sender of the older one may be dead.
       this.#staged = { id, reader: new SnapshotReader(), steps: [command] };
       return TAKEN;
     }
@@ -105,8 +105,8 @@ export class Replacement {
       throw new SnapshotError('malformed', 'its zxids are too high');
     }
     tree.addSystemZnodes();
-    // Ephemerals had counted.
-    tree.quotas.takeStockOfAll();
+    // The stored usage included ephemerals, which are gone.
+    tree.quotas.recountAll();
     this.drop();
     return this.#replace(tree, zxidMin);
   }

@@ -3,32 +3,33 @@ import type { Checkpoint } from './digest-history.ts';
 import { decodeDigestReport, encodeDigestReport } from './digest-report.ts';
 import { DIGESTS_REPORTED_MAX } from './limits.ts';
 
-/** This node's state is not that of the others. */
+/** Describes how this node's state differs from that of other nodes. */
 export interface Divergence {
-  /** The newest index at which it was known to be the same; 0 when none is. */
+  /** The last index at which the states are known to match; 0 if there is none. */
   readonly sameAt: number;
-  /** The oldest index at which it is known to differ. */
+  /** The first index at which they are known to differ. */
   readonly differsAt: number;
-  /** Nodes that have another state there. */
+  /** The nodes whose state differs. */
   readonly differing: readonly number[];
-  /** outvoted: a majority of the voters agrees on another state. undecided: nobody knows who is right. */
+  /**
+   * `outvoted`: a majority of voters agrees on another state. `undecided`: there is no majority.
+   */
   readonly verdict: 'outvoted' | 'undecided';
 }
 
-/** What one other node has reported lately. */
+/** The recent reports of one peer. */
 interface Peer {
-  /** Not compared yet: this node is not so far. */
+  /** Checkpoints that this node has not reached yet. */
   waiting: readonly Checkpoint[];
-  /** The newest index at which it agreed. */
+  /** The last index at which the digests matched. */
   sameAt: number;
-  /** Its digests that are not this node's, oldest first: none once it agrees again. */
+  /** The peer's mismatching digests, oldest first. Cleared when they match again. */
   differing: readonly Checkpoint[];
 }
 
 /**
- * Compares this node's digests with those of the others, at equal indexes. All nodes do that with all,
- * so nobody decides for anybody else: a node whose state a majority of the voters contradicts, with one
- * voice, knows that it is the one that is wrong.
+ * Compares this node's digests with its peers' at equal indexes. Every node does this for itself,
+ * and concludes that it is wrong if a majority of the voters agrees on a different state.
  */
 export class ReplicaWatch {
   private readonly coordinator: Coordinator;
@@ -37,27 +38,31 @@ export class ReplicaWatch {
   /** Digests up to here have been reported. */
   private reportedIndex = 0;
 
-  /** @param voters ids of the nodes that vote at the moment, this one among them if it does */
+  /** @param voters returns the ids of the current voters, including this node if it is one */
   constructor(coordinator: Coordinator, voters: () => readonly number[]) {
     this.coordinator = coordinator;
     this.voters = voters;
   }
 
   /**
-   * What to tell the others since the last time; undefined when there is nothing new. The last of them
-   * is the digest as it is now: without it, what is changed last before a silence would not be compared.
+   * Returns the checkpoints since the last report, or undefined if there are none. It ends with the
+   * current digest, so that the last changes before an idle period are compared too.
    */
   report(): Uint8Array | undefined {
     const { lastAppliedIndex, digests } = this.coordinator;
     const now = this.coordinator.digestAt(lastAppliedIndex);
     if (now === undefined || lastAppliedIndex <= this.reportedIndex) return undefined;
     const { a, b } = now;
-    const past = digests.behind(this.reportedIndex, lastAppliedIndex - 1, DIGESTS_REPORTED_MAX - 1);
+    const past = digests.between(
+      this.reportedIndex,
+      lastAppliedIndex - 1,
+      DIGESTS_REPORTED_MAX - 1,
+    );
     this.reportedIndex = lastAppliedIndex;
     return encodeDigestReport([...past, { index: lastAppliedIndex, a, b }]);
   }
 
-  /** Another node's report has come. */
+  /** Stores a peer's report. */
   onReport(from: number, bytes: Uint8Array): void {
     const checkpoints = decodeDigestReport(bytes);
     const peer = this.peers.get(from) ?? { waiting: [], sameAt: 0, differing: [] };
@@ -65,7 +70,7 @@ export class ReplicaWatch {
     peer.waiting = newest([...peer.waiting, ...checkpoints]);
   }
 
-  /** The state was replaced by another node's: what was found before is not about it. */
+  /** Forgets all findings after the state was restored from another node. */
   onRestore(): void {
     for (const peer of this.peers.values()) {
       peer.differing = [];
@@ -74,7 +79,7 @@ export class ReplicaWatch {
     this.reportedIndex = 0;
   }
 
-  /** Compares what can be compared by now; a divergence that is known, at every call. */
+  /** Compares the pending checkpoints. Returns a divergence on every call while it lasts. */
   judge(): Divergence | undefined {
     for (const peer of this.peers.values()) this.compare(peer);
     const differing = [...this.peers].filter(([, peer]) => peer.differing.length > 0);
@@ -106,7 +111,7 @@ export class ReplicaWatch {
     peer.waiting = peer.waiting.filter(({ index }) => index > lastAppliedIndex);
   }
 
-  /** More than half of the voters, if they agree on another state than this node's; else empty. */
+  /** Returns the majority of voters that agrees on another state, or an empty list. */
   majorityAgainst(): readonly number[] {
     const voters = this.voters();
     const votes = new Map<string, number[]>();
@@ -121,7 +126,7 @@ export class ReplicaWatch {
   }
 }
 
-/** What is told again and again is not kept for ever. */
+/** Bounds a list of checkpoints. */
 function newest(checkpoints: readonly Checkpoint[]): readonly Checkpoint[] {
   return checkpoints.slice(-DIGESTS_REPORTED_MAX);
 }

@@ -1,18 +1,18 @@
 import { JuteReader, type Identity } from '@bellwether/protocol';
 import { NO_IDENTITIES, type EncodedIdentities } from './command.ts';
 
-const NOBODY: readonly Identity[] = [];
+const NONE: readonly Identity[] = [];
 
-/** The identities that a request carries, read only when an ACL asks for them. */
+/** A request's identities, parsed only when an ACL check needs them. */
 export class RequestIdentities {
   private readonly reader = new JuteReader(NO_IDENTITIES);
   private count = 0;
-  private parsed: readonly Identity[] | undefined = NOBODY;
+  private parsed: readonly Identity[] | undefined = NONE;
 
-  /** Passes over the identities in `reader`, a reader of `bytes`, and remembers where they are. */
+  /** Skips the identities in `reader`, which reads `bytes`, and records their position. */
   take(reader: JuteReader, bytes: EncodedIdentities): void {
     this.count = reader.readByte();
-    this.parsed = NOBODY;
+    this.parsed = NONE;
     if (this.count === 0) return;
     const length = reader.readVectorLength(1);
     const offset = reader.offset;

@@ -4,39 +4,39 @@ import { SESSION_ADVANCE_MS_MAX, SESSION_BUCKET_MS } from './limits.ts';
 interface Tracked {
   readonly id: number;
   readonly timeoutMs: number;
-  /** When it expires, if nothing is heard of it until then. Only ever moved later. */
+  /** Expiry time unless the session is touched first. It only increases. */
   deadlineMs: number;
-  /** expiring: handed out by `advance`, its end is being proposed. */
+  /** `expiring` means that `advance` has returned it, and its closure is being proposed. */
   state: 'live' | 'expiring' | 'gone';
 }
 
-/** What the tracker needs to know of a session. */
+/** The parts of a session that the tracker needs. */
 export interface TrackedSession {
   readonly id: number;
   readonly timeoutMs: number;
 }
 
 /**
- * The leader's view of which sessions are alive. Its time is what it is told has passed. A touch is
- * one field written: a session is looked at again only when the bucket of its former deadline comes
- * up, so `advance` looks only at the buckets that are due, at each session once per timeout.
+ * Tracks session expiry on the leader. Time advances only through `advance`. A touch just updates a
+ * field, and a session is re-examined only when the bucket of its previous deadline is due, so each
+ * session costs one check per timeout.
  */
 export class SessionTracker {
   private readonly sessions = new Map<number, Tracked>();
   private buckets = new Map<number, Tracked[]>();
   private nowMs = 0;
-  /** Buckets up to this one are done. */
+  /** The last bucket that has been processed. */
   private bucketDone = 0;
 
-  /** Sessions that are tracked. */
+  /** Number of tracked sessions. */
   get size(): number {
     return this.sessions.size;
   }
 
   /**
-   * Begins to track the session, with its full timeout; also one whose timeout has changed.
+   * Tracks a session with a full timeout. Also call it when the timeout changes.
    *
-   * @param sinceAdvanceMs what has passed since the last `advance`, which will count it
+   * @param sinceAdvanceMs time elapsed since the last `advance`, which the next one will count
    */
   add(session: TrackedSession, sinceAdvanceMs: number): void {
     this.remove(session.id);
@@ -47,7 +47,7 @@ export class SessionTracker {
     this.file(tracked);
   }
 
-  /** How long each session has until it expires if nothing more is heard of it, for reports. */
+  /** Returns the time until each session expires, for reports. */
   remainingMs(): ReadonlyMap<number, number> {
     const remaining = new Map<number, number>();
     for (const { id, deadlineMs } of this.sessions.values()) {
@@ -56,7 +56,7 @@ export class SessionTracker {
     return remaining;
   }
 
-  /** The session is closed. */
+  /** Stops tracking a closed session. */
   remove(sessionId: number): void {
     const tracked = this.sessions.get(sessionId);
     if (tracked === undefined) return;
@@ -65,9 +65,9 @@ export class SessionTracker {
   }
 
   /**
-   * Something was heard of the session. Too late once it is expiring.
+   * Renews a session's timeout, unless it is already expiring.
    *
-   * @param sinceAdvanceMs what has passed since the last `advance`, which will count it
+   * @param sinceAdvanceMs time elapsed since the last `advance`, which the next one will count
    */
   touch(sessionId: number, sinceAdvanceMs: number): void {
     const tracked = this.sessions.get(sessionId);
@@ -76,8 +76,8 @@ export class SessionTracker {
   }
 
   /**
-   * `elapsedMs` have passed since the last call; at most SESSION_ADVANCE_MS_MAX of them count.
-   * Returns the sessions that have expired, each once: their ends are to be proposed.
+   * Advances time by `elapsedMs`, capped at SESSION_ADVANCE_MS_MAX. Returns newly expired sessions,
+   * whose closure the caller must propose.
    */
   advance(elapsedMs: number): readonly number[] {
     assert(elapsedMs >= 0, 'time goes forwards');
@@ -94,14 +94,14 @@ export class SessionTracker {
     return expired;
   }
 
-  /** This node leads now: these are the sessions, each with its full timeout. */
+  /** Restarts tracking with full timeouts, when this node becomes the leader. */
   reset(sessions: Iterable<TrackedSession>): void {
     this.sessions.clear();
     this.buckets = new Map();
     for (const session of sessions) this.add(session, 0);
   }
 
-  /** What its time will be when so much has passed since the last `advance`. */
+  /** Returns the tracker's time at `elapsedMs` after the last `advance`. */
   private after(elapsedMs: number): number {
     return this.nowMs + Math.min(elapsedMs, SESSION_ADVANCE_MS_MAX);
   }

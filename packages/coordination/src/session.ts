@@ -1,14 +1,14 @@
 import type { CloseCause } from './command.ts';
 
-/** A session, the same on all nodes. */
+/** A session, replicated to all nodes. */
 export class Session {
-  /** Zxid of the command that created it; a lower one when it was adopted. */
+  /** The zxid of the command that created it, or a lower number if it was imported. */
   readonly id: number;
   readonly passwd: Uint8Array;
   timeoutMs: number;
-  /** The node to which its client is connected: requests through any other are refused. */
+  /** The node that its client is connected to. Requests through other nodes are rejected. */
   owner: number;
-  /** Under which its client knows it, where that is not `id`: Apache ZooKeeper made it. 64 bits, unsigned. */
+  /** For a session imported from Apache ZooKeeper, the unsigned 64-bit id that its client knows. */
   readonly clientId: bigint | undefined;
 
   constructor(id: number, passwd: Uint8Array, timeoutMs: number, owner: number, clientId?: bigint) {
@@ -20,15 +20,14 @@ export class Session {
   }
 }
 
-/** Told of every session that comes, moves or goes while commands are applied. */
+/** Notified when applying a command creates, moves or closes a session. */
 export interface SessionListener {
-  /** It was created. */
   onSessionCreated(session: Session): void;
   /**
-   * Its client came back: `owner` and `timeoutMs` are new. `previousOwner` may be the same node,
-   * with an older connection to be closed.
+   * The client has reconnected, and `owner` and `timeoutMs` are updated. `previousOwner` may be the
+   * same node, which must then close the older connection.
    */
   onSessionAttached(session: Session, previousOwner: number): void;
-  /** It is gone, and its ephemerals with it. Watch events of those come before this call. */
+  /** Called after the session's ephemerals have been deleted and their watches have fired. */
   onSessionClosed(session: Session, cause: CloseCause): void;
 }

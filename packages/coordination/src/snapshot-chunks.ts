@@ -7,13 +7,13 @@ const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(NO_BYTES.buffer);
 
 /**
- * Cuts a sequence of records into chunks that are not too long. They are lent, and their memory is
- * used again: new memory for each would leave holes between the pages of a tree that grows meanwhile.
+ * Packs records into chunks of limited size. Chunk buffers are reused, because fresh ones would
+ * fragment memory between the pages of a growing tree.
  */
 export class SnapshotChunks {
-  /** The next record is written here, then `commit` is called. */
+  /** Write the next record here, then call `commit`. */
   readonly record = new JuteWriter(4096);
-  /** Of the chunk that is being filled, for `reserve`. */
+  /** A view of the current chunk, for use with `reserve`. */
   view = NO_VIEW;
   private bytes = NO_BYTES;
   /** 0 while no chunk is being filled. */
@@ -23,13 +23,13 @@ export class SnapshotChunks {
   private lent: ArrayBuffer | undefined;
   private spare: ArrayBuffer | undefined;
 
-  /** @param bytesMax of a chunk: SNAPSHOT_CHUNK_BYTES_MAX, or less to be given more of them */
+  /** @param bytesMax maximum chunk size, at most SNAPSHOT_CHUNK_BYTES_MAX */
   constructor(bytesMax: number) {
     assert(bytesMax > 1 && bytesMax <= SNAPSHOT_CHUNK_BYTES_MAX, 'chunks are within their limit');
     this.bytesMax = bytesMax;
   }
 
-  /** Where in `view` the caller writes a record of this length; undefined when no chunk can hold it. */
+  /** Reserves space for a record and returns its offset in `view`; undefined if it is too large. */
   reserve(bytes: number): number | undefined {
     if (this.length + bytes > this.bytesMax) this.flush();
     if (bytes >= this.bytesMax) return undefined;
@@ -38,7 +38,7 @@ export class SnapshotChunks {
     return this.length - bytes;
   }
 
-  /** Takes over the record that was written. */
+  /** Appends the contents of `record`. */
   commit(): void {
     const record = this.record.view();
     const at = this.reserve(record.length);
@@ -47,7 +47,7 @@ export class SnapshotChunks {
     this.record.reset();
   }
 
-  /** Makes a chunk of what has come since the last one. */
+  /** Completes the current chunk. */
   flush(): void {
     if (this.length === 0) return;
     this.ready.push(this.bytes.subarray(0, this.length));
@@ -56,10 +56,10 @@ export class SnapshotChunks {
     this.length = 0;
   }
 
-  /** The oldest chunk that is full, or was flushed. The one before it may be overwritten from now on. */
+  /** Returns the oldest complete chunk. The previous chunk's buffer may now be reused. */
   next(): Uint8Array | undefined {
     const chunk = this.ready.shift();
-    // A snapshot that is over keeps no memory.
+    // A finished snapshot retains no memory.
     this.spare = chunk === undefined ? undefined : (this.lent ?? this.spare);
     this.lent = chunk?.buffer;
     return chunk;

@@ -1,10 +1,10 @@
-/** Why a snapshot can't be restored, or no more of it be had. A retry needs another snapshot. */
+/** The reason why restoring or taking a snapshot failed. A retry needs a new snapshot. */
 export const SnapshotErrorCode = {
-  /** The chunks don't make sense: damaged, or of an unknown version. */
+  /** The chunks are corrupt or have an unknown version. */
   malformed: 'malformed',
-  /** The end record is missing, or counts something else. */
+  /** The end record is missing, or its counts do not match. */
   incomplete: 'incomplete',
-  /** The state was replaced, or another snapshot was begun, while this one was being taken. */
+  /** The state was replaced, or another snapshot was started, while this one was being taken. */
   superseded: 'superseded',
 } as const;
 export type SnapshotErrorCode = (typeof SnapshotErrorCode)[keyof typeof SnapshotErrorCode];

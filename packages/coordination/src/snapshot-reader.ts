@@ -21,21 +21,23 @@ export class SnapshotReader {
   private readonly reader = new JuteReader();
   private readonly acls = new Map<number, { readonly acls: readonly Acl[]; list?: AclList }>();
   private readonly orphans: ZnodeId[] = [];
-  /** The znode before, last, and its ancestors as far as they are known: mostly one of them is the next parent. */
-  private readonly line: Znode[] = [];
-  /** Hash and id of each znode that isn't in the index yet. Empty between chunks. */
+  /** The previous znode and its known ancestors. One of them is usually the next znode's parent. */
+  private readonly ancestors: Znode[] = [];
+  /** Hash and id of each znode that is not yet in the index. Empty between chunks. */
   private unlisted: number[] = [];
   private pieces: Uint8Array[] = [];
   private hasHeader = false;
   private hasEnded = false;
   private readonly onStep: ((command: Uint8Array) => void) | undefined;
 
-  /** @param onStep takes the commands of a replacement that was under way; without it there may be none */
+  /**
+   * @param onStep receives the steps of a replacement in progress; if omitted, they are an error
+   */
   constructor(onStep?: (command: Uint8Array) => void) {
     this.onStep = onStep;
   }
 
-  /** Throws SnapshotError malformed. The chunk may be used again afterwards. */
+  /** Throws SnapshotError `malformed`. The caller may reuse the chunk afterwards. */
   add(chunk: Uint8Array): void {
     try {
       this.read(chunk);
@@ -45,7 +47,7 @@ export class SnapshotReader {
     }
   }
 
-  /** All chunks have come. Throws SnapshotError incomplete or malformed. */
+  /** Call after the last chunk. Throws SnapshotError `incomplete` or `malformed`. */
   finish(): void {
     if (!this.hasEnded) throw new SnapshotError('incomplete', 'the end record is missing');
     for (const orphan of this.tree.znodes.each(this.orphans)) {
@@ -55,9 +57,10 @@ export class SnapshotReader {
   }
 
   private read(chunk: Uint8Array): void {
-    if (chunk.length === 0 || this.hasEnded) throw malformed('a chunk that can not be');
+    if (chunk.length === 0 || this.hasEnded)
+      throw malformed('an empty chunk, or a chunk after the end');
     if (chunk[0] === ChunkKind.records) {
-      if (this.pieces.length > 0) throw malformed('a record in pieces has no last one');
+      if (this.pieces.length > 0) throw malformed('a split record is missing its last piece');
       this.readRecords(chunk, 1);
     } else if (chunk[0] === ChunkKind.piece) {
       this.pieces.push(new Uint8Array(chunk.subarray(1)));
@@ -66,7 +69,7 @@ export class SnapshotReader {
       this.pieces = [];
       this.readRecords(record, 0);
     } else {
-      throw malformed(`chunk of kind ${chunk[0]}`);
+      throw malformed(`unknown chunk kind ${chunk[0]}`);
     }
   }
 
@@ -75,7 +78,7 @@ export class SnapshotReader {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const source = { bytes, view, reader };
     while (reader.remaining > 0) {
-      if (this.hasEnded) throw malformed('records behind the end');
+      if (this.hasEnded) throw malformed('records after the end record');
       this.readRecord(source);
     }
     this.list();
@@ -84,7 +87,8 @@ export class SnapshotReader {
   private readRecord(source: RecordSource): void {
     const { reader } = source;
     const type = reader.readByte();
-    if (this.hasHeader === (type === RecordType.header)) throw malformed('the header is first');
+    if (this.hasHeader === (type === RecordType.header))
+      throw malformed('the header must be the first record');
     switch (type) {
       case RecordType.header:
         return this.readHeader(reader);
@@ -104,14 +108,14 @@ export class SnapshotReader {
       case RecordType.end:
         return this.readEnd(reader);
       default:
-        throw malformed(`record of type ${type}`);
+        throw malformed(`unknown record type ${type}`);
     }
   }
 
   private readHeader(reader: JuteReader): void {
     const version = reader.readInt();
     if (version < SNAPSHOT_VERSION_MIN || version > SNAPSHOT_VERSION) {
-      throw malformed(`snapshot of version ${version}`);
+      throw malformed(`unsupported snapshot version ${version}`);
     }
     reader.readLong();
     this.hasHeader = true;
@@ -122,7 +126,7 @@ export class SnapshotReader {
     const timeoutMs = reader.readInt();
     const owner = reader.readInt() >>> 0;
     const passwd = reader.readBuffer();
-    if (passwd === null) throw malformed('a session without password');
+    if (passwd === null) throw malformed('a session has no password');
     const copy = new Uint8Array(passwd);
     const clientId = type === RecordType.adopted ? readClientId(reader) : undefined;
     const session = new Session(id, copy, timeoutMs, owner, clientId);
@@ -134,29 +138,30 @@ export class SnapshotReader {
   private link(znode: Znode): void {
     const { key, paths, links } = this.tree.znodes;
     this.unlisted.push(key.hash, znode.id);
-    const { line } = this;
+    const { ancestors } = this;
     const parentBytes = key.parentLength;
-    while (line.length > 0 && line[line.length - 1]!.bytesOfPath > parentBytes) line.pop();
-    const parent = line.at(-1);
+    while (ancestors.length > 0 && ancestors[ancestors.length - 1]!.bytesOfPath > parentBytes)
+      ancestors.pop();
+    const parent = ancestors.at(-1);
     if (parent !== undefined && paths.isStartOf(parent.id, key, parentBytes))
       links.add(parent, znode.id);
     else this.linkByPath(znode);
-    line.push(znode);
+    ancestors.push(znode);
   }
 
   private linkByPath(znode: Znode): void {
-    this.line.length = 0;
+    this.ancestors.length = 0;
     this.list();
     if (znode.path === '/') return;
     const parent = this.tree.adopt(znode);
     if (parent === undefined) this.orphans.push(znode.id);
-    else this.line.push(parent);
+    else this.ancestors.push(parent);
   }
 
   private list(): void {
     const { index, paths } = this.tree.znodes;
-    const twice = index.addAll(this.unlisted);
-    if (twice !== NO_SLOT) throw malformed(`${paths.of(twice, 0)} comes twice`);
+    const duplicate = index.addAll(this.unlisted);
+    if (duplicate !== NO_SLOT) throw malformed(`${paths.of(duplicate, 0)} occurs twice`);
     this.unlisted = [];
   }
 
@@ -170,7 +175,8 @@ export class SnapshotReader {
 
   private readStep(reader: JuteReader): void {
     const command = reader.readBuffer();
-    if (command === null || this.onStep === undefined) throw malformed('a step that can not be');
+    if (command === null || this.onStep === undefined)
+      throw malformed('unexpected replacement step');
     if (command.length === 0) throw malformed('an empty step');
     this.onStep(command);
   }
@@ -180,7 +186,7 @@ export class SnapshotReader {
     const znodes = reader.readLong();
     const sessions = reader.readLong();
     if (znodes !== this.tree.znodes.size || sessions !== this.sessions.size) {
-      throw new SnapshotError('incomplete', `${this.tree.znodes.size} znodes of ${znodes}`);
+      throw new SnapshotError('incomplete', `found ${this.tree.znodes.size} of ${znodes} znodes`);
     }
     this.hasEnded = true;
   }

@@ -5,7 +5,7 @@ import { ownerWordsOf } from './znode-kind.ts';
 import type { Znode } from './znode.ts';
 
 /**
- * A snapshot is a sequence of chunks. Each begins with a byte that says what the rest is:
+ * A snapshot is a sequence of chunks. Each begins with a byte that gives its kind:
  *
  *   0  whole records
  *   1  a piece of a record that is longer than a chunk; more follows in the next chunk
@@ -19,16 +19,16 @@ import type { Znode } from './znode.ts';
  *   4 znode    ustring path, long czxid, mzxid, pzxid, ctime, mtime, int version, int aversion,
  *              long childrenCreated, long ephemeralOwner, int aclId, buffer data
  *   5 end      long znodes, long sessions
- *   6 adopted  as session, then long clientId: a session that Apache ZooKeeper made
- *   7 lead     long by how much zxids are ahead of log indexes
- *   8 step     buffer a command of the replacement that is under way; in their order, behind the znodes
+ *   6 adopted  as session, then long clientId: a session imported from Apache ZooKeeper
+ * 7 lead     long offset of zxids from log indexes
+ *   8 step     buffer a command of the replacement in progress; in order, after the znodes
  *
  * The header is first, all ACLs and sessions follow, then the znodes in no order (a child may come
- * before its parent), then the end. Children are not written: the paths say who they are.
+ * before its parent), then the end. Child lists are not written, because the paths imply them.
  *
- * ephemeralOwner is the one that ZooKeeper keeps, 64 bits. In version 1 there were neither containers nor TTL nodes;
- * otherwise it is the same, and is read too. Version 3 is version 2 with records of type 6, version 4 adds types 7
- * and 8. The lowest version that can hold the state is written.
+ * ephemeralOwner has ZooKeeper's 64-bit encoding. Version 1 is version 2 without containers and TTL
+ * znodes, and can still be read. Version 3 adds records of type 6, and version 4 types 7 and 8. The
+ * lowest version that can hold the state is written.
  */
 export const RecordType = {
   header: 1,

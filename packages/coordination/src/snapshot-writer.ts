@@ -11,24 +11,24 @@ import type { Znode } from './znode.ts';
 const NO_TREE = new Tree();
 
 /**
- * A snapshot of the state at one index, while later commands go on being applied.
+ * Writes a snapshot of the state at one index while later commands are being applied.
  *
- * Znodes are serialised slice by slice in a walk through the tree. Before a znode that has not
- * had its turn is changed or deleted, it is serialised at once, as it is; each znode carries the
- * number of the newest snapshot that is done with it, so it comes only once. Znodes that are
- * created meanwhile carry that number from the beginning. What waits to be fetched grows by what is
- * changed between two slices, at most to the size of the tree.
+ * Znodes are serialized in slices during a walk of the tree. A znode that is about to be changed or
+ * deleted before its turn is serialized immediately. Each znode carries the number of the last
+ * snapshot that included it, so it is written only once; znodes created in the meantime start with
+ * that number. The buffered output grows with the changes between two slices, at most to the size
+ * of the tree.
  */
 export class SnapshotWriter implements ChangeObserver, Iterator<Uint8Array, undefined> {
-  /** Let go of at the end: it may have been replaced, and whoever holds this would keep it in memory. */
+  /** Cleared at the end, so that a finished writer does not keep a replaced tree in memory. */
   private tree: Tree;
   private readonly chunks: SnapshotChunks;
-  /** Where the walk goes on. It moves on before that znode can go. */
+  /** The next znode of the walk. It advances before that znode can be deleted. */
   private cursor: ZnodeId;
   private readonly number: number;
   private readonly znodesTotal: number;
   private readonly sessionsTotal: number;
-  /** Steps of the replacement that is under way, those that are still to be written, the next one last. */
+  /** The unwritten steps of the replacement in progress, in reverse order. */
   private readonly steps: Uint8Array[];
   private znodesWritten = 0;
   private state: 'running' | 'ended' | 'superseded' = 'running';
@@ -56,24 +56,29 @@ export class SnapshotWriter implements ChangeObserver, Iterator<Uint8Array, unde
     if (znode.id === this.cursor) this.pass(znode);
   }
 
-  /** The next chunk, which may overwrite those before it. Throws SnapshotError superseded. */
+  /**
+   * Returns the next chunk, which may overwrite earlier ones. Throws SnapshotError `superseded`.
+   */
   next(): IteratorResult<Uint8Array, undefined> {
     if (this.state === 'superseded') {
-      throw new SnapshotError('superseded', 'the state was replaced, or another snapshot begun');
+      throw new SnapshotError(
+        'superseded',
+        'the state was replaced, or another snapshot was started',
+      );
     }
     while (!this.chunks.hasReady && this.state === 'running') this.writeNext();
     const chunk = this.chunks.next();
     return chunk === undefined ? { done: true, value: undefined } : { done: false, value: chunk };
   }
 
-  /** Nobody wants the rest. */
+  /** Abandons the snapshot. */
   return(): IteratorResult<Uint8Array, undefined> {
     if (this.state === 'running') this.stop('ended');
     while (this.chunks.next() !== undefined);
     return { done: true, value: undefined };
   }
 
-  /** There will be no rest: whoever asks for it hears so. */
+  /** Cancels the snapshot, so that `next` throws. */
   supersede(): void {
     if (this.state === 'running' || this.chunks.hasReady) this.stop('superseded');
   }
@@ -131,7 +136,7 @@ export class SnapshotWriter implements ChangeObserver, Iterator<Uint8Array, unde
 
   private writeEnd(): void {
     if (this.znodesWritten !== this.znodesTotal) {
-      throw new Error(`snapshot of ${this.znodesTotal} znodes has ${this.znodesWritten}`);
+      throw new Error(`the snapshot has ${this.znodesWritten} of ${this.znodesTotal} znodes`);
     }
     records.writeEndRecord(this.chunks.record, this.znodesTotal, this.sessionsTotal);
     this.chunks.commit();
@@ -140,7 +145,7 @@ export class SnapshotWriter implements ChangeObserver, Iterator<Uint8Array, unde
   }
 }
 
-/** The same chunks, each in memory of its own. */
+/** Yields a copy of each chunk. */
 export function copiesOf(lent: Iterator<Uint8Array>): Iterator<Uint8Array> {
   return {
     next() {

@@ -2,7 +2,7 @@ import type { Acl, OwnerWords } from '@bellwether/protocol';
 import { ownerWordsOf } from './znode-kind.ts';
 import type { Znode } from './znode.ts';
 
-/** Everything that ZooKeeper keeps of a znode, in an object that is filled again and again. */
+/** All fields that ZooKeeper stores for a znode. Callers reuse one object for many znodes. */
 export interface StoredZnode {
   path: string;
   data: Uint8Array | null;
@@ -20,10 +20,10 @@ export interface StoredZnode {
   ephemeralOwnerLow: number;
 }
 
-/** A counter of children this far below zero has passed the last number of 32 bits. */
-const OVERFLOWN_MAX = -(2 ** 30);
+/** A child counter below this value has overflowed 32 bits. */
+const OVERFLOWED_MAX = -(2 ** 30);
 
-/** Fills `into`; its data is a view, good until the znode changes. */
+/** Fills `into`. Its data is a view that is valid until the znode changes. */
 export function storeZnode(znode: Znode, into: StoredZnode): void {
   const owner = storedOwner(znode);
   into.path = znode.path;
@@ -45,8 +45,8 @@ export function storedOwner(znode: Znode): OwnerWords {
   return znode.adoptedOwner ?? ownerWordsOf(znode.kind);
 }
 
-/** How many children a znode with this stored cversion has had. */
+/** Converts a stored cversion to the number of children ever created. */
 export function childrenCreatedOf(cversion: number): number {
   if (cversion >= 0) return cversion;
-  return cversion < OVERFLOWN_MAX ? cversion >>> 0 : 0;
+  return cversion < OVERFLOWED_MAX ? cversion >>> 0 : 0;
 }

@@ -2,8 +2,8 @@ import { JuteReader, JuteWriter, ProtocolError } from '@bellwether/protocol';
 import { TOUCHED_SESSIONS_MAX } from './limits.ts';
 
 /**
- * The sessions of which a follower has heard something since it last told the leader. On the wire:
- * int count, then a long for each.
+ * The sessions that were active on a follower since its last report to the leader. On the wire: int
+ * count, then a long for each.
  */
 export class TouchedSessions {
   private readonly ids = new Set<number>();
@@ -18,8 +18,8 @@ export class TouchedSessions {
   }
 
   /**
-   * Takes out up to TOUCHED_SESSIONS_MAX of them as a message, valid until the next call; undefined
-   * when there are none. Call it until then.
+   * Removes up to TOUCHED_SESSIONS_MAX sessions and returns them as a message, valid until the next
+   * call. Call it until it returns undefined.
    */
   drain(): Uint8Array | undefined {
     const count = Math.min(this.ids.size, TOUCHED_SESSIONS_MAX);
@@ -36,7 +36,7 @@ export class TouchedSessions {
   }
 }
 
-/** Reads a message that `drain` made; what is malformed names no sessions. */
+/** Decodes a message from `drain`. Returns no sessions if it is malformed. */
 export function decodeTouchedSessions(bytes: Uint8Array): readonly number[] {
   try {
     const reader = new JuteReader(bytes);

@@ -6,63 +6,64 @@ import { CONFIG_PATH, SYSTEM_PATHS } from './path.ts';
 import { Quotas } from './quotas.ts';
 import type { ZnodeId } from './store/layout.ts';
 import { ZnodeStore } from './store/znode-store.ts';
-import { putBack, saveZnode, type Undo } from './undo-log.ts';
+import { restoreZnode, saveZnode, type Undo } from './undo-log.ts';
 import type { Znode } from './znode.ts';
 import { PERSISTENT, type ZnodeKind } from './znode-kind.ts';
 
-/** Told of every znode that is about to change or to go, before it does. */
+/** Notified before a znode is changed or deleted. */
 export interface ChangeObserver {
   beforeChange(znode: Znode): void;
 }
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Whether the path is one that may never be deleted. */
+/** Returns true for a path that can never be deleted. */
 export function isSystemPath(path: string): boolean {
   return SYSTEM_PATHS.has(path);
 }
 
 /**
- * The znodes: an index by path, and links from parents to children. It only does what it is told;
- * whether that is allowed is decided by the operations. While a transaction is open, everything
- * can be undone.
+ * The znode tree: an index by path, and links from parents to children. It does no validation; the
+ * operations do that. Changes within a transaction can be rolled back.
  */
 export class Tree {
   readonly znodes: ZnodeStore;
   readonly acls: AclTable;
-  /** Sessions whose ephemerals have an owner of 64 bits. */
+  /** Imported sessions, whose ephemerals have a 64-bit owner. */
   readonly adopted = new AdoptedSessions();
-  /** Stamped on new znodes, so that a snapshot that is under way passes over them. */
+  /** Stamped on new znodes, so that a snapshot in progress skips them. */
   snapshotNumber = 0;
-  /** The snapshot that is under way. */
+  /** The snapshot in progress. */
   observer: ChangeObserver | undefined = undefined;
-  /** The backup that is under way. */
+  /** The backup in progress. */
   frozen: ChangeObserver | undefined = undefined;
-  /** By how much zxids are ahead of log indexes: a tree that came from a backup has zxids of another log. */
+  /**
+   * Offset of zxids from log indexes. A tree restored from a backup has the zxids of another log.
+   */
   zxidLead = 0;
   readonly quotas = new Quotas(this);
-  /** Covers all znodes that are linked, and what the owner of the tree adds. */
+  /** Covers all linked znodes, and the sessions that the tree's owner adds. */
   readonly digest = new StateDigest();
-  /** Containers and TTL nodes: what goes by itself, in the order of creation. */
-  readonly mortals = new Set<ZnodeId>();
+  /** Containers and TTL znodes, in order of creation. */
+  readonly expirable = new Set<ZnodeId>();
   private readonly ephemerals = new Map<number, Set<ZnodeId>>();
   private dataSizeNow = 0;
   private undos: Undo[] | undefined = undefined;
-  /** What a transaction that is undone goes back to. */
+  /** The digest to restore on rollback. */
   private digestBefore: DigestValue = this.digest;
 
-  /** @param znodes what it begins with, not linked yet: `settle` makes a tree of them */
+  /** @param znodes the initial, unlinked znodes; call `linkAll` to make a tree of them */
   constructor(znodes = new ZnodeStore()) {
     this.znodes = znodes;
     this.acls = znodes.acls;
   }
 
-  /** The znode; the root also answers to '', as in ZooKeeper. */
+  /** As in ZooKeeper, '' also refers to the root. */
   get(path: string): Znode | undefined {
     return this.znodes.get(path === '' ? '/' : path);
   }
 
-  /** What ZooKeeper calls its approximate data size: characters of paths and bytes of data. */
+  /** ZooKeeper's approximate data size: characters of paths plus bytes of data. */
   get dataSize(): number {
     return this.dataSizeNow;
   }
@@ -77,7 +78,7 @@ export class Tree {
     return [...(this.ephemerals.get(sessionId) ?? [])].map((id) => this.znodes.at(id));
   }
 
-  /** How many znodes are below this one; takes as long as there are, but for the root. */
+  /** Counts a znode's descendants, in linear time except for the root. */
   countBelow(znode: Znode): number {
     if (znode.path === '/') return this.znodes.size - 1;
     let count = 0;
@@ -85,7 +86,7 @@ export class Tree {
     return count;
   }
 
-  /** Adds what every ZooKeeper has from the beginning and this has not, without counting it as a change. */
+  /** Adds any missing system znodes, without counting that as a change. */
   addSystemZnodes(): void {
     for (const path of SYSTEM_PATHS) {
       if (this.get(path) !== undefined) continue;
@@ -122,7 +123,7 @@ export class Tree {
     return znode;
   }
 
-  /** A znode that stands nowhere yet. */
+  /** Allocates a znode that is not yet indexed or linked. */
   private newZnode(
     path: string,
     acl: AclList,
@@ -145,7 +146,7 @@ export class Tree {
 
   /** `znode` may not be used afterwards. */
   delete(znode: Znode, parent: Znode, zxid: number): void {
-    assert(znode.numChildren === 0, 'a znode that goes has no children');
+    assert(znode.numChildren === 0, 'a deleted znode has no children');
     this.beforeChange(parent);
     this.digest.subtractStat(parent);
     this.remove(znode, parent);
@@ -173,8 +174,8 @@ export class Tree {
   }
 
   /**
-   * Copies `data`, and leaves everything else as it is. Without a transaction, it is overwritten
-   * where it is if it fits.
+   * Replaces the data with a copy of `data`, leaving the Stat unchanged. Outside a transaction it
+   * is overwritten in place if it fits.
    */
   replaceData(znode: Znode, data: Uint8Array | null): void {
     this.beforeChange(znode);
@@ -202,14 +203,13 @@ export class Tree {
     this.digest.addStat(znode);
   }
 
-  /** From here on everything can be undone. */
+  /** Begins a transaction. */
   begin(): void {
     assert(this.undos === undefined, 'one transaction at a time');
     this.undos = [];
     this.digestBefore = { a: this.digest.a, b: this.digest.b };
   }
 
-  /** Keeps what the transaction did. */
   commit(): void {
     assert(this.undos !== undefined, 'a transaction is open');
     for (const undo of this.undos) {
@@ -219,7 +219,7 @@ export class Tree {
     this.undos = undefined;
   }
 
-  /** Undoes what the transaction did, newest first. */
+  /** Undoes the transaction's changes in reverse order. */
   rollback(): void {
     assert(this.undos !== undefined, 'a transaction is open');
     const undos = this.undos;
@@ -245,28 +245,28 @@ export class Tree {
         undo.znode.dataCode = undo.from.dataCode;
         return;
       case 'changed':
-        putBack(undo.znode, undo.saved);
+        restoreZnode(undo.znode, undo.saved);
         return;
       default:
         undo satisfies never;
     }
   }
 
-  /** Counts a znode of a snapshot; whoever reads that links it and puts it into the index. */
+  /** Registers a znode from a snapshot. The caller must link and index it. */
   restore(znode: Znode, kind: ZnodeKind): void {
     this.setKind(znode, kind);
     this.register(znode);
   }
 
-  /** Links a znode to its parent, and returns that; undefined when it isn't there. */
+  /** Links a znode to its parent. Returns the parent, or undefined if it is missing. */
   adopt(orphan: Znode): Znode | undefined {
     const parent = this.get(parentPathOf(orphan.path));
     if (parent !== undefined) this.link(parent, orphan);
     return parent;
   }
 
-  /** Links and counts all that the tree began with; returns those that have no parent. */
-  settle(): readonly Znode[] {
+  /** Links and registers the initial znodes. Returns those without a parent. */
+  linkAll(): readonly Znode[] {
     const orphans: Znode[] = [];
     for (const znode of this.znodes.values()) {
       this.register(znode);
@@ -275,7 +275,7 @@ export class Tree {
     return orphans;
   }
 
-  /** Any znode but the root has a parent. */
+  /** Must not be called for the root. */
   parentOf(znode: Znode): Znode {
     const parent = this.get(parentPathOf(znode.path));
     assert(parent !== undefined, 'every znode but the root has a parent');
@@ -293,13 +293,13 @@ export class Tree {
     this.register(znode);
   }
 
-  /** Counts a znode that has come. */
+  /** Adds a znode to the size, digest, quota and ownership records. */
   private register(znode: Znode): void {
     this.dataSizeNow += (znode.bytesOfPath || znode.path.length) + znode.dataLength;
     this.digest.add(znode);
     this.quotas.onInserted(znode);
     if (znode.kind === PERSISTENT) return;
-    if (znode.kind < 0) return void this.mortals.add(znode.id);
+    if (znode.kind < 0) return void this.expirable.add(znode.id);
     const owned = this.ephemerals.get(znode.kind);
     if (owned !== undefined) owned.add(znode.id);
     else this.ephemerals.set(znode.kind, new Set([znode.id]));
@@ -315,7 +315,7 @@ export class Tree {
     this.digest.subtract(znode);
     this.quotas.onRemoved(znode);
     if (znode.kind === PERSISTENT) return;
-    if (znode.kind < 0) return void this.mortals.delete(znode.id);
+    if (znode.kind < 0) return void this.expirable.delete(znode.id);
     const owned = this.ephemerals.get(znode.kind);
     owned?.delete(znode.id);
     if (owned?.size === 0) this.ephemerals.delete(znode.kind);

@@ -10,15 +10,15 @@ interface Saved {
   readonly childrenCreated: number;
 }
 
-/** What a multi has done to one znode, and how it was before. */
+/** One change made by a multi, with the information needed to undo it. */
 export type Undo =
   | { readonly kind: 'created'; readonly znode: Znode }
   | { readonly kind: 'deleted'; readonly znode: Znode }
-  /** Its data is elsewhere now; the former place is kept until the multi has ended. */
+  /** The data has moved; its previous location is kept until the multi ends. */
   | { readonly kind: 'moved'; readonly znode: Znode; readonly from: DataPlace }
   | { readonly kind: 'changed'; readonly znode: Znode; readonly saved: Saved };
 
-/** The field values of a znode, to put back later. */
+/** Saves a znode's fields for `restoreZnode`. */
 export function saveZnode(znode: Znode): Saved {
   return {
     mzxid: znode.mzxid,
@@ -30,8 +30,8 @@ export function saveZnode(znode: Znode): Saved {
   };
 }
 
-/** Puts back everything but data, which has an entry of its own, and ACL, whose uses are counted. */
-export function putBack(znode: Znode, saved: Saved): void {
+/** Restores all fields except the data, which has its own undo entry, and the ref-counted ACL. */
+export function restoreZnode(znode: Znode, saved: Saved): void {
   znode.setModified(saved.version, saved.mzxid, saved.mtime);
   znode.pzxid = saved.pzxid;
   znode.aversion = saved.aversion;

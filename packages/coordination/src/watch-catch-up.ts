@@ -8,29 +8,29 @@ interface Seen {
   readonly czxid: number;
   readonly mzxid: number;
   readonly pzxid: number;
-  /** Who may hear that it is gone. */
+  /** Decides which watchers may see the deletion. */
   readonly acl: AclList;
 }
 
 /**
- * What the watched znodes were like before the state was replaced by a newer snapshot. Afterwards
- * the watches of those that have changed fire, as if the commands between had been applied here.
+ * Records the watched znodes before a snapshot replaces the state. Afterwards it fires the watches
+ * of those that changed, as if the skipped commands had been applied.
  */
 export class WatchCatchUp {
   private readonly watches: WatchTable;
-  /** Watched for themselves, or below a recursive watch. */
+  /** Znodes watched directly or by a recursive watch. */
   private readonly seen: ReadonlyMap<string, Seen | undefined>;
   private readonly seenChildren: ReadonlyMap<string, Seen | undefined>;
 
   constructor(watches: WatchTable, before: Tree) {
     this.watches = watches;
-    // Recursive watches may be about anything, so where there is one, everything is looked at.
+    // A recursive watch may cover any znode, so record them all.
     const below = watches.hasRecursive ? pathsOf(before) : [];
     this.seen = capture(before, watches.paths('data'), below);
     this.seenChildren = capture(before, watches.paths('child'));
   }
 
-  /** `zxid` is the index that the new state stands for. */
+  /** `zxid` is that of the new state. */
   fire(after: Tree, zxid: number): void {
     for (const [path, seen] of this.seen) this.fireOne(path, seen, after.get(path), zxid);
     for (const [path, seen] of this.seenChildren) {

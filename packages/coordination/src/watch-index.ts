@@ -3,8 +3,8 @@ import { permits } from './acl-rules.ts';
 import type { AclList } from './acl-table.ts';
 import type { Watcher } from './watch-table.ts';
 
-/** The watchers of one path, who share its string. */
-class Crowd extends Set<Watcher> {
+/** The watchers of one path. They share one copy of the path string. */
+class WatcherSet extends Set<Watcher> {
   readonly path: string;
 
   constructor(path: string) {
@@ -13,51 +13,51 @@ class Crowd extends Set<Watcher> {
   }
 }
 
-/** One watcher, the usual case, costs no set of its own. */
-export type Watchers = Watcher | Crowd;
+/** A single watcher, the usual case, is stored without a set. */
+export type Watchers = Watcher | WatcherSet;
 
-/** How somebody watches a path, as bits: one pair of watcher and path may have several. */
+/** Watch modes as bits. A watcher can watch one path in several modes. */
 export const WatchMode = {
-  /** Once. */
+  /** One-shot. */
   standard: 1,
-  /** Until it is removed. */
+  /** Stays until it is removed. */
   persistent: 2,
-  /** The same, and everything below. */
+  /** Persistent, and covers all descendants. */
   recursive: 4,
 } as const;
 export type WatchMode = (typeof WatchMode)[keyof typeof WatchMode];
 
 const { standard, recursive } = WatchMode;
 
-/** Whether the watcher may know what happens to a znode with this ACL: whoever may read it. */
-export function mayHear({ identities }: Watcher, acl: AclList): boolean {
+/** A watcher is notified only about znodes that it may read. */
+export function maySee({ identities }: Watcher, acl: AclList): boolean {
   if ((acl.worldPerms & Permission.read) !== 0) return true;
   return permits(acl, Permission.read, { list: identities });
 }
 
 /**
- * One of ZooKeeper's two tables of watches (WatchManager): which watchers watch which paths, found
- * from either side. A pair is either in `once` or, if it has another mode than `standard`, with all
- * its modes in `lasting`.
+ * One of ZooKeeper's two watch tables (WatchManager), indexed by both path and watcher. A pair of
+ * watcher and path is in `once` if its only mode is `standard`, and otherwise in `persistent` with
+ * all its modes.
  */
 export class WatchIndex {
   private readonly byPath = new Map<string, Watchers>();
   private readonly once = new Map<Watcher, Set<string>>();
-  private readonly lasting = new Map<Watcher, Map<string, number>>();
+  private readonly persistent = new Map<Watcher, Map<string, number>>();
   private pairs = 0;
   private recursivePairs = 0;
 
-  /** Paths that are watched. */
+  /** Number of watched paths. */
   get pathCount(): number {
     return this.byPath.size;
   }
 
-  /** Pairs of watcher and path. */
+  /** Number of pairs of watcher and path. */
   get pairCount(): number {
     return this.pairs;
   }
 
-  /** Whether anybody watches a path with everything below it. */
+  /** True if there is any recursive watch. */
   get hasRecursive(): boolean {
     return this.recursivePairs > 0;
   }
@@ -66,27 +66,27 @@ export class WatchIndex {
     return this.byPath.keys();
   }
 
-  /** How many paths the watcher watches. */
+  /** Counts the paths that the watcher watches. */
   countOf(watcher: Watcher): number {
-    return (this.once.get(watcher)?.size ?? 0) + (this.lasting.get(watcher)?.size ?? 0);
+    return (this.once.get(watcher)?.size ?? 0) + (this.persistent.get(watcher)?.size ?? 0);
   }
 
   /** Paths that the watcher watches, for reports. */
   pathsOf(watcher: Watcher): readonly string[] {
-    const { once, lasting } = this;
-    return [...(once.get(watcher) ?? []), ...(lasting.get(watcher)?.keys() ?? [])];
+    const { once, persistent } = this;
+    return [...(once.get(watcher) ?? []), ...(persistent.get(watcher)?.keys() ?? [])];
   }
 
-  /** Watchers that watch anything, some of them twice. */
+  /** Returns all watchers, possibly with duplicates. */
   watchers(): readonly Watcher[] {
-    return [...this.once.keys(), ...this.lasting.keys()];
+    return [...this.once.keys(), ...this.persistent.keys()];
   }
 
-  /** How the watcher watches the path: WatchMode bits, 0 when it does not. */
+  /** Returns the watcher's WatchMode bits for the path, or 0. */
   modesOf(path: string, watcher: Watcher): number {
     if (this.once.get(watcher)?.has(path) === true) return standard;
-    if (this.lasting.size === 0) return 0;
-    return this.lasting.get(watcher)?.get(path) ?? 0;
+    if (this.persistent.size === 0) return 0;
+    return this.persistent.get(watcher)?.get(path) ?? 0;
   }
 
   add(path: string, watcher: Watcher, mode: WatchMode): void {
@@ -96,7 +96,7 @@ export class WatchIndex {
     this.setModes(kept, watcher, before, before | mode);
   }
 
-  /** Takes away some modes of one pair; false when it had none of them. */
+  /** Removes modes from a pair. Returns false if it had none of them. */
   remove(path: string, watcher: Watcher, modes: number): boolean {
     const before = this.modesOf(path, watcher);
     if ((before & modes) === 0) return false;
@@ -106,54 +106,54 @@ export class WatchIndex {
   }
 
   /**
-   * Adds to `heard` who watches the path and may hear of it; those who did so once watch it no more.
-   * The others keep their watches: one that was gone would tell that something has happened.
+   * Adds the path's permitted watchers to `recipients`, and removes their one-shot watches. Other
+   * watchers keep theirs, because a missing watch would reveal that something happened.
    */
-  take(path: string, acl: AclList, heard: Set<Watcher>): void {
+  take(path: string, acl: AclList, recipients: Set<Watcher>): void {
     const watchers = this.byPath.get(path);
     if (watchers === undefined) return;
-    if (!(watchers instanceof Crowd)) return this.hear(path, watchers, acl, heard);
-    for (const watcher of watchers) this.hear(path, watcher, acl, heard);
+    if (!(watchers instanceof WatcherSet)) return this.collect(path, watchers, acl, recipients);
+    for (const watcher of watchers) this.collect(path, watcher, acl, recipients);
   }
 
-  /** Adds to `heard` who watches a path above `path` with everything below it, and may hear of it. */
-  addRecursive(path: string, acl: AclList, heard: Set<Watcher>): void {
+  /** Adds to `recipients` the permitted watchers that have a recursive watch above `path`. */
+  addRecursive(path: string, acl: AclList, recipients: Set<Watcher>): void {
     if (this.recursivePairs === 0) return;
     for (let at = parentOf(path); at !== undefined; at = parentOf(at)) {
       const watchers = this.byPath.get(at);
       if (watchers === undefined) continue;
-      for (const watcher of watchers instanceof Crowd ? watchers : [watchers]) {
+      for (const watcher of watchers instanceof WatcherSet ? watchers : [watchers]) {
         if ((this.modesOf(at, watcher) & recursive) === 0) continue;
-        if (mayHear(watcher, acl)) heard.add(watcher);
+        if (maySee(watcher, acl)) recipients.add(watcher);
       }
     }
   }
 
-  /** Takes as long as the watcher has watches. */
+  /** Takes time linear in the watcher's number of watches. */
   removeWatcher(watcher: Watcher): void {
     for (const path of this.once.get(watcher) ?? []) this.removeFromPath(path, watcher);
-    for (const [path, modes] of this.lasting.get(watcher) ?? []) {
+    for (const [path, modes] of this.persistent.get(watcher) ?? []) {
       if ((modes & recursive) !== 0) this.recursivePairs--;
       this.removeFromPath(path, watcher);
     }
     this.once.delete(watcher);
-    this.lasting.delete(watcher);
+    this.persistent.delete(watcher);
   }
 
-  private hear(path: string, watcher: Watcher, acl: AclList, heard: Set<Watcher>): void {
-    if (!mayHear(watcher, acl)) return;
-    heard.add(watcher);
+  private collect(path: string, watcher: Watcher, acl: AclList, recipients: Set<Watcher>): void {
+    if (!maySee(watcher, acl)) return;
+    recipients.add(watcher);
     this.remove(path, watcher, standard);
   }
 
-  /** Returns the string to keep. */
+  /** Returns the path string to store, which may be a shared copy. */
   private addToPath(path: string, watcher: Watcher): string {
     this.pairs++;
     const watchers = this.byPath.get(path);
-    if (watchers instanceof Crowd) return watchers.add(watcher).path;
+    if (watchers instanceof WatcherSet) return watchers.add(watcher).path;
     this.byPath.set(
       path,
-      watchers === undefined ? watcher : new Crowd(path).add(watchers).add(watcher),
+      watchers === undefined ? watcher : new WatcherSet(path).add(watchers).add(watcher),
     );
     return path;
   }
@@ -161,7 +161,7 @@ export class WatchIndex {
   private removeFromPath(path: string, watcher: Watcher): void {
     this.pairs--;
     const watchers = this.byPath.get(path);
-    if (!(watchers instanceof Crowd)) {
+    if (!(watchers instanceof WatcherSet)) {
       this.byPath.delete(path);
       return;
     }
@@ -173,8 +173,8 @@ export class WatchIndex {
     this.recursivePairs += Number((after & recursive) !== 0) - Number((before & recursive) !== 0);
     if (before === standard) this.removeOnce(path, watcher);
     if (after === standard) this.addOnce(path, watcher);
-    if (after > standard) this.setLasting(path, watcher, after);
-    else if (before > standard) this.removeLasting(path, watcher);
+    if (after > standard) this.setPersistent(path, watcher, after);
+    else if (before > standard) this.removePersistent(path, watcher);
   }
 
   private addOnce(path: string, watcher: Watcher): void {
@@ -189,20 +189,20 @@ export class WatchIndex {
     if (paths.size === 0) this.once.delete(watcher);
   }
 
-  private setLasting(path: string, watcher: Watcher, modes: number): void {
-    const paths = this.lasting.get(watcher);
-    if (paths === undefined) this.lasting.set(watcher, new Map([[path, modes]]));
+  private setPersistent(path: string, watcher: Watcher, modes: number): void {
+    const paths = this.persistent.get(watcher);
+    if (paths === undefined) this.persistent.set(watcher, new Map([[path, modes]]));
     else paths.set(path, modes);
   }
 
-  private removeLasting(path: string, watcher: Watcher): void {
-    const paths = this.lasting.get(watcher)!;
+  private removePersistent(path: string, watcher: Watcher): void {
+    const paths = this.persistent.get(watcher)!;
     paths.delete(path);
-    if (paths.size === 0) this.lasting.delete(watcher);
+    if (paths.size === 0) this.persistent.delete(watcher);
   }
 }
 
-/** undefined for the root. */
+/** Returns undefined for the root. */
 function parentOf(path: string): string | undefined {
   if (path.length <= 1) return undefined;
   const slash = path.lastIndexOf('/');

@@ -1,39 +1,38 @@
 import {
   AddWatchMode,
-  WatchEventType,
-  WatcherType,
   type Identity,
-  type SetWatchesRequest,
   type SetWatches2Request,
+  type SetWatchesRequest,
+  WatcherType,
+  WatchEventType,
 } from '@bellwether/protocol';
 import type { AclList } from './acl-table.ts';
-import { FiredWatchCounts } from './fired-watches.ts';
 import type { Tree } from './tree.ts';
-import { mayHear, WatchIndex, WatchMode } from './watch-index.ts';
+import { maySee, WatchIndex, WatchMode } from './watch-index.ts';
 import type { Znode } from './znode.ts';
 
 /** The zxid of an event that no single command caused. */
 export const NO_ZXID = -1;
 
-/** Somebody who watches: one connection. */
+/** The owner of watches: one connection. */
 export interface Watcher {
-  /** Who it is: events of znodes that it may not read are kept from it. */
+  /** The watcher receives no events for znodes that these identities may not read. */
   readonly identities: readonly Identity[];
   /**
    * Called while a command is applied, so it must not call back into the coordinator. `zxid` is the
-   * command's, or NO_ZXID in the answer to setWatches.
+   * command's, or NO_ZXID for events fired by setWatches.
    */
   onWatchEvent(type: WatchEventType, path: string, zxid: number): void;
 }
 
-/** data: the watches of getData and exists, which ZooKeeper keeps as one; child: the others. */
+/** `data` covers getData and exists, which ZooKeeper treats alike; `child` covers getChildren. */
 export type WatchKind = 'data' | 'child';
 
 const { standard, persistent, recursive } = WatchMode;
 const ANY_MODE = standard | persistent | recursive;
 
 /**
- * Where a watch of a WatcherType is, and in which mode; a persistent one is in both tables
+ * Maps each WatcherType to its modes in the two tables. A persistent watch is in both
  * (DataTree.containsWatcher and removeWatch).
  */
 const PLACES: ReadonlyMap<number, Readonly<Record<WatchKind, number>>> = new Map([
@@ -45,44 +44,44 @@ const PLACES: ReadonlyMap<number, Readonly<Record<WatchKind, number>>> = new Map
 ]);
 
 /**
- * The watches of this node's clients, never replicated. Those of reads are gone with their first
- * event; those of addWatch stay until they are removed. Recursive ones hear of everything below
- * but changes of children, which they hear of as creations and deletions.
+ * The watches of this node's clients, which are never replicated. Watches set by reads end with
+ * their first event, and those set by addWatch stay until removed. Recursive watches get all events
+ * of descendants except changes of children, which they see as creations and deletions.
  */
 export class WatchTable {
   private readonly data = new WatchIndex();
   private readonly child = new WatchIndex();
-  /** Changes that were watched. */
+  /** Statistics of fired watches. */
   readonly fired = new FiredWatchCounts();
-  /** Who hears of the event that is being fired; each once. */
-  private readonly heard = new Set<Watcher>();
+  /** The recipients of the event being fired. */
+  private readonly recipients = new Set<Watcher>();
 
-  /** Whether nobody watches anything. */
+  /** True if there are no watches. */
   get isEmpty(): boolean {
     return this.data.pathCount === 0 && this.child.pathCount === 0;
   }
 
-  /** Watched paths, those watched in both ways twice. */
+  /** Number of watched paths. A path in both tables counts twice. */
   get pathCount(): number {
     return this.data.pathCount + this.child.pathCount;
   }
 
-  /** All watches, a path that is watched in both ways by the same watcher twice. */
+  /** Number of watches. A watch in both tables counts twice. */
   get watchCount(): number {
     return this.data.pairCount + this.child.pairCount;
   }
 
-  /** Everybody who watches anything, for reports. */
+  /** Returns all watchers, for reports. */
   watchers(): ReadonlySet<Watcher> {
     return new Set([...this.data.watchers(), ...this.child.watchers()]);
   }
 
-  /** What the watcher watches, in whichever way, for reports. */
+  /** Returns all paths that the watcher watches, for reports. */
   pathsOf(watcher: Watcher): ReadonlySet<string> {
     return new Set([...this.data.pathsOf(watcher), ...this.child.pathsOf(watcher)]);
   }
 
-  /** Watches that the watcher has. */
+  /** Counts the watcher's watches. */
   countOf(watcher: Watcher): number {
     return this.data.countOf(watcher) + this.child.countOf(watcher);
   }
@@ -91,14 +90,14 @@ export class WatchTable {
     this[kind].add(path, watcher, standard);
   }
 
-  /** A watch that stays. Nothing needs to be at the path. */
-  addLasting(mode: AddWatchMode, path: string, watcher: Watcher): void {
+  /** Adds a persistent watch. The znode need not exist. */
+  addPersistent(mode: AddWatchMode, path: string, watcher: Watcher): void {
     if (mode === AddWatchMode.persistentRecursive) return this.data.add(path, watcher, recursive);
     this.data.add(path, watcher, persistent);
     this.child.add(path, watcher, persistent);
   }
 
-  /** Whether the watcher has a watch of this type there; undefined for what is no type. */
+  /** Returns true if the watcher has such a watch, or undefined for an invalid type. */
   has(type: number, path: string, watcher: Watcher): boolean | undefined {
     const place = PLACES.get(type);
     if (place === undefined) return undefined;
@@ -106,7 +105,7 @@ export class WatchTable {
     return isInData || (this.child.modesOf(path, watcher) & place.child) !== 0;
   }
 
-  /** Removes such watches; false when there was none, undefined for what is no type. */
+  /** Removes such watches. Returns false if there were none, or undefined for an invalid type. */
   remove(type: number, path: string, watcher: Watcher): boolean | undefined {
     const place = PLACES.get(type);
     if (place === undefined) return undefined;
@@ -114,79 +113,103 @@ export class WatchTable {
     return this.child.remove(path, watcher, place.child) || wasInData;
   }
 
-  /** The paths that are watched in one way. */
+  /** Returns the paths in one table. */
   paths(kind: WatchKind): IterableIterator<string> {
     return this[kind].paths();
   }
 
-  /** Whether anybody watches a path with everything below it. */
+  /** True if there is any recursive watch. */
   get hasRecursive(): boolean {
     return this.data.hasRecursive;
   }
 
-  /** The connection is gone. */
+  /** Removes all watches of a closed connection. */
   removeWatcher(watcher: Watcher): void {
     this.data.removeWatcher(watcher);
     this.child.removeWatcher(watcher);
   }
 
   /**
-   * Fires the watches that the event is for. A deletion goes to both kinds. Each watcher hears of
-   * it once. `acl` is that of the znode at `path`: a watcher that may not read it hears nothing.
+   * Fires the watches that match an event, notifying each watcher once. A deletion fires both
+   * kinds. Watchers that `acl`, the znode's ACL, does not allow to read are skipped.
    */
   fire(type: WatchEventType, path: string, acl: AclList, zxid: number): void {
-    const heard = this.heard;
+    const recipients = this.recipients;
     if (type === WatchEventType.nodeChildrenChanged) {
-      this.child.take(path, acl, heard);
+      this.child.take(path, acl, recipients);
     } else {
-      this.data.take(path, acl, heard);
-      this.data.addRecursive(path, acl, heard);
-      if (type === WatchEventType.nodeDeleted) this.child.take(path, acl, heard);
+      this.data.take(path, acl, recipients);
+      this.data.addRecursive(path, acl, recipients);
+      if (type === WatchEventType.nodeDeleted) this.child.take(path, acl, recipients);
     }
-    if (heard.size === 0) return;
-    this.fired.add(type, heard.size);
-    for (const watcher of heard) watcher.onWatchEvent(type, path, zxid);
-    heard.clear();
+    if (recipients.size === 0) return;
+    this.fired.add(type, recipients.size);
+    for (const watcher of recipients) watcher.onWatchEvent(type, path, zxid);
+    recipients.clear();
   }
 
   /**
-   * After a reconnect: tells the watcher at once what it has missed since `relativeZxid`, and
-   * registers the rest (DataTree.setWatches). What has happened to a znode that it may not read is
-   * none of what it has missed.
+   * Restores watches after a reconnect (DataTree.setWatches): immediately fires those that missed a
+   * change since `relativeZxid`, and registers the rest. Changes to znodes that the watcher may not
+   * read do not count as missed.
    */
   setWatches(request: SetWatchesRequest | SetWatches2Request, tree: Tree, watcher: Watcher): void {
     const { relativeZxid } = request;
-    const isNews = (znode: Znode, zxid: number): boolean =>
-      zxid > relativeZxid && mayHear(watcher, znode.acl);
+    const isChanged = (znode: Znode, zxid: number): boolean =>
+      zxid > relativeZxid && maySee(watcher, znode.acl);
     for (const path of request.dataWatches) {
       const znode = tree.get(path);
       if (znode === undefined) this.missed(WatchEventType.nodeDeleted, path, watcher);
-      else if (isNews(znode, znode.mzxid)) {
+      else if (isChanged(znode, znode.mzxid)) {
         this.missed(WatchEventType.nodeDataChanged, path, watcher);
       } else this.add('data', path, watcher);
     }
     for (const path of request.existWatches) {
       const znode = tree.get(path);
-      if (znode !== undefined && mayHear(watcher, znode.acl)) {
+      if (znode !== undefined && maySee(watcher, znode.acl)) {
         this.missed(WatchEventType.nodeCreated, path, watcher);
       } else this.add('data', path, watcher);
     }
     for (const path of request.childWatches) {
       const znode = tree.get(path);
       if (znode === undefined) this.missed(WatchEventType.nodeDeleted, path, watcher);
-      else if (isNews(znode, znode.pzxid)) {
+      else if (isChanged(znode, znode.pzxid)) {
         this.missed(WatchEventType.nodeChildrenChanged, path, watcher);
       } else this.add('child', path, watcher);
     }
     if (!('persistentWatches' in request)) return;
     const { persistentWatches, persistentRecursiveWatches } = request;
-    for (const path of persistentWatches) this.addLasting(AddWatchMode.persistent, path, watcher);
+    for (const path of persistentWatches)
+      this.addPersistent(AddWatchMode.persistent, path, watcher);
     for (const path of persistentRecursiveWatches) {
-      this.addLasting(AddWatchMode.persistentRecursive, path, watcher);
+      this.addPersistent(AddWatchMode.persistentRecursive, path, watcher);
     }
   }
 
   private missed(type: WatchEventType, path: string, watcher: Watcher): void {
     watcher.onWatchEvent(type, path, NO_ZXID);
+  }
+}
+
+/** The number of watched changes of one type, and the total number of watches that they fired. */
+export interface FiredWatches {
+  readonly changes: number;
+  readonly watches: number;
+}
+
+const TYPES = Math.max(...Object.values(WatchEventType)) + 1;
+
+/** Counts fired watches by event type. */
+export class FiredWatchCounts {
+  private readonly changes = new Float64Array(TYPES);
+  private readonly watches = new Float64Array(TYPES);
+
+  add(type: WatchEventType, watches: number): void {
+    this.changes[type]! += 1;
+    this.watches[type]! += watches;
+  }
+
+  of(type: WatchEventType): FiredWatches {
+    return { changes: this.changes[type]!, watches: this.watches[type]! };
   }
 }

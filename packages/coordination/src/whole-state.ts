@@ -9,11 +9,11 @@ import type { Replacement } from './replacement.ts';
 import type { ZnodeView } from './znode.ts';
 
 /*
- * What servers and tools ask of a coordinator's state as a whole. They are no members of it: a program that has put
- * an object of its own in a coordinator's place would lack them.
+ * Queries over a coordinator's whole state, for servers and tools. They are functions rather than
+ * methods, because a program that substitutes its own object for a coordinator would lack them.
  */
 
-/** By what the session that its client calls so goes here; undefined unless ZooKeeper made it. */
+/** Maps a client's 64-bit session id to the internal id; undefined unless it was imported. */
 export function adoptedSession(coordinator: Coordinator, clientId: bigint): number | undefined {
   return coordinator['tree'].adopted.idOf(clientId);
 }
@@ -23,45 +23,45 @@ export function ephemeralCount(coordinator: Coordinator): number {
   return coordinator['tree'].ephemeralCount;
 }
 
-/** Parents and children in no order. */
+/** Returns all znodes in no particular order. */
 export function allZnodes(coordinator: Coordinator): Iterable<ZnodeView> {
   const { znodes } = coordinator['tree'];
   return { [Symbol.iterator]: () => znodes.values() };
 }
 
-/** Begins with a state that came from elsewhere, as if `index` had made it. */
+/** Installs an imported state as the state at `index`. */
 export function beginWith(coordinator: Coordinator, state: ImportedState, index: number): void {
   coordinator['install'](state);
   coordinator['appliedIndex'] = index;
 }
 
-/** What clients know the newest entry by: its index, until a backup is restored into the running cluster. */
+/** Returns the zxid of the last entry. It equals the index until a backup is restored online. */
 export function lastZxid(coordinator: Coordinator): number {
   return coordinator['appliedIndex'] + coordinator['tree'].zxidLead;
 }
 
-/** Whether the state can be looked at: it can't while it comes from a snapshot. */
+/** Returns false while the state is being restored from a snapshot. */
 export function isWhole(coordinator: Coordinator): boolean {
   return coordinator['restore'] === undefined;
 }
 
-/** Keeps the state, which is whole, readable as it is now. Release it. */
+/** Returns a frozen view of the complete state. The caller must release it. */
 export function freeze(coordinator: Coordinator): FrozenState {
   return new FrozenState(coordinator['tree'], coordinator.sessions.values(), lastZxid(coordinator));
 }
 
-/** The tree that is to take the place of this one, as far as it has come. */
+/** Returns the coordinator's staged replacement tree. */
 export function replacementOf(coordinator: Coordinator): Pick<Replacement, 'id' | 'onStep'> {
   return coordinator['replacement'];
 }
 
-/** Whether a caller has each of the five permissions on the root. */
+/** Returns true if the caller has all five permissions on the root. */
 export function ownsRoot(coordinator: Coordinator, list: readonly Identity[]): boolean {
   const acl = coordinator['tree'].get('/')?.acl;
   return acl !== undefined && grantsAll(acl, list);
 }
 
-/** Whether a caller may delete the znode at `path`, which the ACL of its parent decides. */
+/** Returns true if the parent's ACL allows the caller to delete the znode at `path`. */
 export function mayDelete(
   coordinator: Coordinator,
   path: string,
@@ -80,7 +80,7 @@ export function countUnreadable(coordinator: Coordinator, list: readonly Identit
   });
 }
 
-/** Counts the znodes on which a caller lacks a permission, except the list of members. */
+/** Counts the znodes, other than /zookeeper/config, on which a caller lacks a permission. */
 export function countUnowned(coordinator: Coordinator, list: readonly Identity[]): number {
   const isUnowned = (acl: AclList): boolean => !grantsAll(acl, list);
   const members = coordinator['tree'].get(CONFIG_PATH)?.acl;

@@ -14,24 +14,24 @@ import {
  *
  *   0            persistent
  *   above 0      ephemeral: the id of its session
- *   below 0      -ttlMs: goes when it has had neither change nor children for this long
- *   CONTAINER    goes with its last child
+ *   below 0      -ttlMs: deleted after it has been unmodified and childless for this long
+ *   CONTAINER    deleted after its last child
  */
 export type ZnodeKind = number;
 
 export const PERSISTENT: ZnodeKind = 0;
 export const CONTAINER: ZnodeKind = -TTL_MS_MAX - 1;
 
-const NOBODY: OwnerWords = { ephemeralOwnerHigh: 0, ephemeralOwnerLow: 0 };
+const NONE: OwnerWords = { ephemeralOwnerHigh: 0, ephemeralOwnerLow: 0 };
 
-/** What ZooKeeper has as its ephemeralOwner. */
+/** Converts a kind to ZooKeeper's ephemeralOwner. */
 export function ownerWordsOf(kind: ZnodeKind): OwnerWords {
-  if (kind === PERSISTENT) return NOBODY;
+  if (kind === PERSISTENT) return NONE;
   if (kind > 0) return ownerOfSession(kind);
   return kind === CONTAINER ? CONTAINER_OWNER : ownerOfTtl(-kind);
 }
 
-/** The kind that has this ephemeralOwner. */
+/** Converts an ephemeralOwner to a kind. */
 export function kindOfOwner(words: OwnerWords): ZnodeKind {
   if (isContainer(words)) return CONTAINER;
   const ttlMs = ttlOf(words);

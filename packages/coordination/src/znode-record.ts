@@ -1,6 +1,6 @@
 /*
- * The record of a znode (snapshot-records.ts) straight out of its row and into it. Nearly all of the time of a
- * snapshot and of a restart is spent here.
+ * Copies znode records (snapshot-records.ts) directly from and to rows. Nearly all the time of a
+ * snapshot or a restart is spent here.
  */
 import type { JuteReader } from '@bellwether/protocol';
 import type { AclList } from './acl-table.ts';
@@ -17,10 +17,10 @@ import type { Znode } from './znode.ts';
 
 const TWO_TO_32 = 0x1_0000_0000;
 const LENGTH_BYTES = 4;
-/** Up to this length a loop copies faster than a subarray is made. */
+/** Up to this length, copying in a loop is faster than creating a subarray. */
 const COPIED_BYTES_MAX = 256;
 
-/** Where the fields are, in bytes behind the path. */
+/** Byte offsets of the fields after the path. */
 const At = {
   czxid: 0,
   mzxid: 8,
@@ -79,7 +79,7 @@ function writeStamps(view: DataView, at: number, stamps: Float64Array): void {
   view.setInt32(at + At.ownerLow, owner.ephemeralOwnerLow);
 }
 
-/** One chunk, seen in three ways. */
+/** Three views of one chunk. */
 export interface RecordSource {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -87,10 +87,10 @@ export interface RecordSource {
 }
 
 /**
- * Reads what follows the record's type and adds that znode to the tree, but neither to its parent nor to the index.
- * The store's `key` is that of its path afterwards.
+ * Reads a znode record, after its type byte, and adds the znode to the tree without linking or
+ * indexing it. Leaves the store's `key` set to its path.
  *
- * @param acquireAcl by the id that a list has in the snapshot
+ * @param acquireAcl acquires an ACL list by its id in the snapshot
  * @throws SnapshotError malformed, ProtocolError
  */
 export function readZnode(
@@ -147,7 +147,7 @@ function readChanges(view: DataView, at: number, znode: Znode): void {
   }
 }
 
-/** Of two longs. */
+/** Compares two longs. */
 function differ(view: DataView, one: number, other: number): boolean {
   return (
     view.getInt32(one + 4) !== view.getInt32(other + 4) ||

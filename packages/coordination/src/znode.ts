@@ -11,22 +11,22 @@ const TWO_TO_32 = 0x1_0000_0000;
 const NAMES = new Uint8Array(NAMES_BYTES_MAX);
 const NAMES_VIEW = new DataView(NAMES.buffer);
 
-/** A znode as readers see it, until the next command is applied: that may overwrite all of it. */
+/** A read-only view of a znode, valid only until the next command is applied. */
 export interface ZnodeView extends Stat {
   readonly path: string;
   readonly data: Uint8Array | null;
   /** Names of the children, in no particular order. */
   childNames(): string[];
   /**
-   * The same as a jute vector, without making strings; good until the next call. undefined when that is longer than
-   * NAMES_BYTES_MAX, or a path is very long or not ASCII.
+   * Encodes the child names as a jute vector without creating strings; valid until the next call.
+   * Returns undefined if that exceeds NAMES_BYTES_MAX, or a path is very long or not ASCII.
    */
   encodedChildNames(): Uint8Array | undefined;
-  /** Who the children are now, in that order, for a fraction of the work. Release it. */
+  /** Returns a cheap, stable list of the current children. The caller must release it. */
   listChildren(): ChildList;
 }
 
-/** What a znode needs of its ZnodeStore. */
+/** The parts of the ZnodeStore that a znode uses. */
 interface Store extends RowStore {
   readonly data: DataStore;
   readonly links: Links;
@@ -35,20 +35,20 @@ interface Store extends RowStore {
 }
 
 /**
- * Changes of the children. ZooKeeper counts creations alone and derives the deletions: all that
- * were created and are not there any more (DataNode.copyStat), in 32 bits.
+ * The client-visible cversion, in 32 bits. ZooKeeper stores only the number of creations, and
+ * derives the deletions from the current number of children (DataNode.copyStat).
  */
 const cversionOf = (created: number, left: number): number => (created * 2 - left) | 0;
 
-/** One znode. It is its own Stat, with what ZooKeeper derives derived here. */
+/** A znode. It implements Stat, deriving the same fields that ZooKeeper derives. */
 export class Znode extends Row<Store> implements ZnodeView {
   get cversion(): number {
     return cversionOf(this.childrenCreated, this.numChildren);
   }
 
   /**
-   * As clients see it: only an ephemeral's. What ZooKeeper keeps there for containers and TTL nodes
-   * is shown to nobody (DataNode.getClientEphemeralOwner).
+   * The owner as clients see it: 0 unless the znode is ephemeral. The values stored for containers
+   * and TTL znodes are hidden (DataNode.getClientEphemeralOwner).
    */
   get ephemeralOwner(): number {
     const { adoptedOwner } = this;
@@ -65,13 +65,13 @@ export class Znode extends Row<Store> implements ZnodeView {
     return this.adoptedOwner?.ephemeralOwnerLow ?? this.kind >>> 0;
   }
 
-  /** undefined unless it is an ephemeral of an adopted session. */
+  /** Undefined unless the znode is an ephemeral of an imported session. */
   get adoptedOwner(): OwnerWords | undefined {
     const { adoptedOwners } = this.store;
     return adoptedOwners.size === 0 ? undefined : adoptedOwners.get(this.id);
   }
 
-  /** A new view each time, good until the next command. */
+  /** Returns a new view, valid until the next command. */
   get data(): Uint8Array | null {
     return this.store.data.at(this);
   }
@@ -101,7 +101,7 @@ export class Znode extends Row<Store> implements ZnodeView {
     return this.store.childLists.of(this);
   }
 
-  /** The Stat as it is now, in an object of its own. */
+  /** Returns a copy of the current Stat. */
   copyStat(): Stat {
     const stamps = stampsOf(this);
     const isEphemeral = stamps[Stamp.kind]! > 0;

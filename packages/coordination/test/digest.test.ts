@@ -76,14 +76,16 @@ describe('the history of digests', () => {
   it('has those of every so-manieth index, the newest of them', () => {
     const history = new DigestHistory();
     const last = DIGEST_EVERY * (DIGESTS_KEPT + 10);
-    for (let index = 0; index <= last; index++) history.onLeft(index, { a: index, b: -index });
+    for (let index = 0; index <= last; index++) history.record(index, { a: index, b: -index });
     expect(history.at(last)).toEqual({ a: last, b: -last });
     expect(history.at(last - 1)).toBeUndefined();
     expect(history.at(DIGEST_EVERY * 11)).toMatchObject({ a: DIGEST_EVERY * 11 });
     expect(history.at(DIGEST_EVERY * 10)).toBeUndefined();
-    const behind = history.behind(last - 3 * DIGEST_EVERY, last + 5, 10).map(({ index }) => index);
-    expect(behind).toEqual([last - 2 * DIGEST_EVERY, last - DIGEST_EVERY, last]);
-    expect(history.behind(0, last, 2).length).toBe(2);
+    const between = history
+      .between(last - 3 * DIGEST_EVERY, last + 5, 10)
+      .map(({ index }) => index);
+    expect(between).toEqual([last - 2 * DIGEST_EVERY, last - DIGEST_EVERY, last]);
+    expect(history.between(0, last, 2).length).toBe(2);
     history.clear();
     expect(history.at(last)).toBeUndefined();
   });

@@ -114,8 +114,8 @@ describe('removing watches', () => {
     const watcher = new RecordingWatcher();
     world.coordinator.getData('/a', [], watcher);
     world.coordinator.getChildren('/a', [], watcher);
-    watches.addLasting(persistent, '/a', watcher);
-    watches.addLasting(persistentRecursive, '/a', watcher);
+    watches.addPersistent(persistent, '/a', watcher);
+    watches.addPersistent(persistentRecursive, '/a', watcher);
     for (const type of [1, 2, 4, 5]) {
       expect(watches.has(type, '/a', watcher)).toBe(true);
       expect(watches.remove(type, '/a', watcher)).toBe(true);
@@ -131,8 +131,8 @@ describe('removing watches', () => {
     const { watches } = world.coordinator;
     const watcher = new RecordingWatcher();
     expect(watches.remove(WatcherType.any, '/a', watcher)).toBe(false);
-    watches.addLasting(persistent, '/a', watcher);
-    watches.addLasting(persistentRecursive, '/a', watcher);
+    watches.addPersistent(persistent, '/a', watcher);
+    watches.addPersistent(persistentRecursive, '/a', watcher);
     expect(watches.has(WatcherType.any, '/a', watcher)).toBe(true);
     expect(watches.remove(WatcherType.any, '/a', watcher)).toBe(true);
     world.create('/a');
@@ -144,8 +144,8 @@ describe('removing watches', () => {
     const { watches } = world.coordinator;
     const [one, other] = [new RecordingWatcher(), new RecordingWatcher()];
     for (const watcher of [one, other]) {
-      watches.addLasting(persistentRecursive, '/a', watcher);
-      watches.addLasting(persistent, '/b', watcher);
+      watches.addPersistent(persistentRecursive, '/a', watcher);
+      watches.addPersistent(persistent, '/b', watcher);
     }
     watches.remove(WatcherType.any, '/a', one);
     watches.removeWatcher(other);
@@ -242,10 +242,10 @@ class NaiveWatches {
     this.all = this.all.filter((w) => w.who !== who);
   }
 
-  fire(type: number, path: string, mayHear: (who: number) => boolean): Set<number> {
+  fire(type: number, path: string, maySee: (who: number) => boolean): Set<number> {
     const tables = type === 4 ? ['child'] : type === 2 ? ['data', 'child'] : ['data'];
     const isHit = (w: (typeof this.all)[number]): boolean => {
-      if (!tables.includes(w.table) || !mayHear(w.who)) return false;
+      if (!tables.includes(w.table) || !maySee(w.who)) return false;
       const isBelow = w.path === '/' || path.startsWith(`${w.path}/`);
       return w.path === path || (w.mode === 'recursive' && isBelow);
     };
@@ -300,11 +300,11 @@ describe('the watch table', () => {
             table.add(each.kind, each.path, watcher);
             naive.add(each.who, each.path, each.kind, 'once');
           } else if (each.kind === 'persistent') {
-            table.addLasting(persistent, each.path, watcher);
+            table.addPersistent(persistent, each.path, watcher);
             naive.add(each.who, each.path, 'data', 'persistent');
             naive.add(each.who, each.path, 'child', 'persistent');
           } else if (each.kind === 'recursive') {
-            table.addLasting(persistentRecursive, each.path, watcher);
+            table.addPersistent(persistentRecursive, each.path, watcher);
             naive.add(each.who, each.path, 'data', 'recursive');
           } else if (each.kind === 'remove') {
             const expected = naive.remove(each.who, each.path, MATCHES[type]!);
@@ -317,8 +317,8 @@ describe('the watch table', () => {
             told.length = 0;
             const isSecret = 'isSecret' in each && each.isSecret;
             table.fire(type as WatchEventType, each.path, isSecret ? FOR_THE_FIRST : OPEN, 1);
-            const heard = naive.fire(type, each.path, (id) => !isSecret || id === 1);
-            expect(new Set(told)).toEqual(heard);
+            const recipients = naive.fire(type, each.path, (id) => !isSecret || id === 1);
+            expect(new Set(told)).toEqual(recipients);
             expect(told.length).toBe(new Set(told).size);
           }
           expect(table.watchCount).toBe(naive.pairs);

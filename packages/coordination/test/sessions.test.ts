@@ -237,7 +237,8 @@ describe('the session tracker', () => {
             expect(nowMs - heardMs.get(id)!).toBeGreaterThanOrEqual(id * 300);
             heardMs.delete(id);
           }
-          for (const [id, heard] of heardMs) expect(nowMs - heard).toBeLessThan(id * 300 + 51);
+          for (const [id, recipients] of heardMs)
+            expect(nowMs - recipients).toBeLessThan(id * 300 + 51);
         }
       }),
     );

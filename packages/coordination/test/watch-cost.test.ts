@@ -21,7 +21,7 @@ function watcher(): Watcher {
 function crowd(table: WatchTable, count: number): void {
   const other = watcher();
   for (let i = 0; i < count; i++) table.add('data', `/a/b/c/e${i}`, other);
-  table.addLasting(AddWatchMode.persistentRecursive, '/elsewhere', other);
+  table.addPersistent(AddWatchMode.persistentRecursive, '/elsewhere', other);
 }
 
 interface Sized {
@@ -65,7 +65,7 @@ describe('what an event touches', () => {
     const table = new WatchTable();
     crowd(table, elsewhere);
     for (let i = 0; i < watchersOfIt; i++) table.add('data', DEEP, watcher());
-    table.addLasting(AddWatchMode.persistentRecursive, '/a', watcher());
+    table.addPersistent(AddWatchMode.persistentRecursive, '/a', watcher());
     return touches(() => table.fire(WatchEventType.nodeDataChanged, DEEP, OPEN, 1));
   }
 
@@ -112,13 +112,13 @@ describe('what a watch costs', () => {
       'that stays, which is in both tables',
       200,
       (table: WatchTable, path: string, who: Watcher) =>
-        table.addLasting(AddWatchMode.persistent, path, who),
+        table.addPersistent(AddWatchMode.persistent, path, who),
     ],
     [
       'that stays, for everything below',
       100,
       (table: WatchTable, path: string, who: Watcher) =>
-        table.addLasting(AddWatchMode.persistentRecursive, path, who),
+        table.addPersistent(AddWatchMode.persistentRecursive, path, who),
     ],
   ] as const)('%s: less than %d bytes', (_, bytesMax, add) => {
     const table = new WatchTable();

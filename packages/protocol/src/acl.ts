@@ -29,12 +29,12 @@ export interface Acl {
   readonly id: string;
 }
 
-/** Everybody may do everything. Requests that say just this read as this very array. */
+/** Grants all permissions to everyone. An equal list in a request is decoded as this same array. */
 export const OPEN_ACL: readonly Acl[] = [{ perms: Permission.all, scheme: 'world', id: 'anyone' }];
-/** Everybody may read. */
+/** Grants read access to everyone. */
 export const READ_ACL: readonly Acl[] = [{ perms: Permission.read, scheme: 'world', id: 'anyone' }];
 
-/** What a list of length -1 reads as: empty, and this very array. */
+/** The empty array that a null list (length -1) is decoded as. */
 export const NULL_ACL: readonly Acl[] = [];
 
 const ACL_BYTES_MIN = 12;
@@ -42,8 +42,8 @@ const ACL_BYTES_MIN = 12;
 const OPEN_ACL_BYTES: Uint8Array = encode(OPEN_ACL);
 
 /**
- * vector<ACL>; null, which a client may send, reads as NULL_ACL. A scheme or id that is null is
- * empty: kazoo sends an empty id so, as in its `auth:`.
+ * Reads a vector<ACL>. A null list is returned as NULL_ACL. A null scheme or id is read as empty,
+ * because kazoo sends an empty id that way, as in its `auth:`.
  */
 export function readAcls(reader: JuteReader): readonly Acl[] {
   if (reader.skipIfNext(OPEN_ACL_BYTES)) return OPEN_ACL;

@@ -1,9 +1,9 @@
-/** Ends in an error when the program itself is wrong; never for what came from outside. */
+/** Throws for a programming error. Never use it to validate external input. */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) violated(what);
 }
 
-/** For relations of constants: bundlers drop an `if` that is never true, but no call of `assert`. */
+/** For checks on constants: bundlers drop a constant-false `if`, but not a call of `assert`. */
 export function violated(what: string): never {
   throw new Error(`assertion failed: ${what}`);
 }

@@ -26,7 +26,7 @@ export function isSequential(mode: CreateMode): boolean {
   );
 }
 
-/** Whether a TTL belongs to it. */
+/** Returns true for the modes that require a TTL. */
 export function isWithTtl(mode: CreateMode): boolean {
   return mode === CreateMode.persistentWithTtl || mode === CreateMode.persistentSequentialWithTtl;
 }

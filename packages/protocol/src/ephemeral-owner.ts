@@ -1,20 +1,20 @@
 import { assert } from './assert.ts';
 
 /*
- * ZooKeeper tells the kind of a znode by the 64 bits of its ephemeralOwner (EphemeralType):
+ * ZooKeeper encodes the kind of a znode in the 64 bits of its ephemeralOwner (EphemeralType):
  *
  *   0                          persistent
  *   0x8000000000000000         container
  *   0xff 00 00 and 40 bits     TTL, in milliseconds
  *   anything else              ephemeral: the id of its session
  *
- * That can need more bits than a number has, so it is told in two words of 32 bits. Clients see 0
+ * That does not fit a number, so it is represented as two 32-bit words. Clients see 0
  * for containers and TTL nodes (DataNode.getClientEphemeralOwner); the 64 bits are kept on disk.
  */
 const TWO_TO_32 = 0x1_0000_0000;
 const TTL_HIGH_PREFIX = 0xff0000;
 
-/** The longest TTL in milliseconds: 40 bits, about 34 years. */
+/** The maximum TTL in milliseconds: 40 bits, about 34 years. */
 export const TTL_MS_MAX = 2 ** 40 - 1;
 
 /** A 64-bit ephemeralOwner: the signed high and the unsigned low word. */
@@ -29,7 +29,7 @@ export const CONTAINER_OWNER: OwnerWords = {
   ephemeralOwnerLow: 0,
 };
 
-/** The owner that belongs to a session's id, a safe integer. */
+/** Converts a session id, which must be a safe integer, to an owner. */
 export function ownerOfSession(sessionId: number): OwnerWords {
   const high = Math.floor(sessionId / TWO_TO_32);
   return { ephemeralOwnerHigh: high | 0, ephemeralOwnerLow: sessionId - high * TWO_TO_32 };
@@ -42,7 +42,7 @@ export function ownerOfTtl(ttlMs: number): OwnerWords {
   return { ephemeralOwnerHigh: high, ephemeralOwnerLow: ttlMs % TWO_TO_32 };
 }
 
-/** The TTL in milliseconds, or 0 for what is no TTL node. */
+/** Returns the TTL in milliseconds, or 0 if the znode has none. */
 export function ttlOf({ ephemeralOwnerHigh, ephemeralOwnerLow }: OwnerWords): number {
   if (ephemeralOwnerHigh >>> 8 !== TTL_HIGH_PREFIX) return 0;
   return (ephemeralOwnerHigh & 0xff) * TWO_TO_32 + ephemeralOwnerLow;
@@ -52,7 +52,7 @@ export function isContainer({ ephemeralOwnerHigh, ephemeralOwnerLow }: OwnerWord
   return ephemeralOwnerHigh === CONTAINER_OWNER.ephemeralOwnerHigh && ephemeralOwnerLow === 0;
 }
 
-/** As one number: exact within 2^53 and for containers, otherwise the nearest one. */
+/** Converts to a number: exact within 2^53 and for containers, otherwise rounded. */
 export function ownerAsNumber({ ephemeralOwnerHigh, ephemeralOwnerLow }: OwnerWords): number {
   return ephemeralOwnerHigh * TWO_TO_32 + ephemeralOwnerLow;
 }

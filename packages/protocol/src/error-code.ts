@@ -1,13 +1,13 @@
 import { namesOf } from './code-names.ts';
 
 /**
- * The error of a reply (KeeperException.Code). Above apiError the server or the connection is at
- * fault and a retry may help; below it the request itself is answered.
+ * The error code of a reply (KeeperException.Code). Codes above apiError are server or connection
+ * faults, where a retry may help; codes below it are about the request itself.
  */
 export const ErrorCode = {
   ok: 0,
   systemError: -1,
-  /** In a failed multi: the operations behind the one that failed. */
+  /** In a failed multi, the result of the operations after the one that failed. */
   runtimeInconsistency: -2,
   dataInconsistency: -3,
   connectionLoss: -4,
@@ -43,7 +43,7 @@ export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
 const names: ReadonlyMap<number, string> = /* @__PURE__ */ namesOf(ErrorCode);
 
-/** The name of an error code for reports; `unknown(-7777)` for what is none. */
+/** Returns the name of an error code, or a string such as `unknown(-7777)`. */
 export function errorCodeName(code: number): string {
   return names.get(code) ?? `unknown(${code})`;
 }

@@ -5,10 +5,9 @@ const TWO_TO_32 = 0x1_0000_0000;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Reads jute, ZooKeeper's serialisation, from a part of a byte array: big-endian, strings and
- * buffers with a length before them, -1 for null. Every read is checked against the limit and
- * throws ProtocolError rather than read beyond it; nothing is allocated by a length that has not
- * been checked. A reader can be pointed at other bytes and used again.
+ * Reads jute, ZooKeeper's serialization format, from a range of a byte array. Jute is big-endian,
+ * and prefixes strings and buffers with their length, or -1 for null. Every read is bounds-checked
+ * and throws ProtocolError, and no unchecked length causes an allocation. Readers are reusable.
  */
 export class JuteReader {
   private bytes: Uint8Array;
@@ -34,10 +33,11 @@ export class JuteReader {
 
   #checkRange(): void {
     const isInside = this.position >= 0 && this.position <= this.#end;
-    if (!isInside || this.#end > this.bytes.length) throw new RangeError('reader out of its bytes');
+    if (!isInside || this.#end > this.bytes.length)
+      throw new RangeError('the range is outside the buffer');
   }
 
-  /** Where the next read begins, in the underlying bytes. */
+  /** Offset of the next read in the underlying bytes. */
   get offset(): number {
     return this.position;
   }
@@ -51,7 +51,7 @@ export class JuteReader {
     return this.bytes[this.#take(1)]!;
   }
 
-  /** As Java reads it: everything but 0 is true. */
+  /** As in Java, any non-zero byte is true. */
   readBool(): boolean {
     return this.bytes[this.#take(1)] !== 0;
   }
@@ -64,8 +64,8 @@ export class JuteReader {
   }
 
   /**
-   * Signed, 8 bytes. Exact within +-2^53; a larger one (a session id that Apache ZooKeeper made)
-   * becomes the nearest number, so read it with `readRaw(8)` where every bit counts.
+   * Signed, 8 bytes. Values beyond +-2^53, such as Apache ZooKeeper's session ids, are rounded; use
+   * `readRaw(8)` if every bit matters.
    */
   readLong(): number {
     const high = this.readInt();
@@ -89,42 +89,42 @@ export class JuteReader {
     return decodeUtf8(this.bytes, at, at + length);
   }
 
-  /** A string that may not be null. */
+  /** Reads a string that must not be null. */
   readPresentString(): string {
     const text = this.readString();
     if (text === null) throw new ProtocolError('missingString', 'a string is null');
     return text;
   }
 
-  /** `length` bytes as they are, without a length before them; a view, not a copy. */
+  /** Returns a view of the next `length` bytes, which have no length prefix. */
   readRaw(length: number): Uint8Array {
     const at = this.#takeCounted(length);
     return this.bytes.subarray(at, at + length);
   }
 
   /**
-   * The count of a vector, -1 for null. Each element takes at least `elementBytesMin` bytes, so
-   * that a count which the rest cannot hold is refused here. Any other negative count is that of
-   * an empty vector, as for ZooKeeper's own reader (BinaryInputArchive.BinaryIndex.done).
+   * Reads a vector's count, or -1 for null. Throws if the remaining bytes cannot hold that many
+   * elements of at least `elementBytesMin` bytes. Other negative counts mean an empty vector, as in
+   * ZooKeeper's reader (BinaryInputArchive.BinaryIndex.done).
    */
   readVectorLength(elementBytesMin: number): number {
     const count = this.readInt();
     if (count * elementBytesMin > this.remaining) {
-      throw new ProtocolError('badLength', `a vector of ${count} in ${this.remaining} bytes`);
+      throw new ProtocolError('badLength', `${count} elements exceed ${this.remaining} bytes`);
     }
     return count < -1 ? 0 : count;
   }
 
-  /** A vector of strings. ZooKeeper cannot do anything with null where one is expected. */
+  /** Reads a vector of strings. Like ZooKeeper, it does not accept null. */
   readStrings(): string[] {
     const count = this.readVectorLength(4);
-    if (count === -1) throw new ProtocolError('badLength', 'null in place of a vector');
+    if (count === -1) throw new ProtocolError('badLength', 'a vector is null');
     const strings: string[] = [];
     for (let i = 0; i < count; i++) strings.push(this.readPresentString());
     return strings;
   }
 
-  /** Passes over `expected` when exactly these bytes come next. */
+  /** Skips `expected` if exactly these bytes come next. */
   skipIfNext(expected: Uint8Array): boolean {
     if (!isNext(this, expected)) return false;
     this.position += expected.length;
@@ -135,13 +135,13 @@ export class JuteReader {
   #take(length: number): number {
     const at = this.position;
     if (at + length > this.#end) {
-      throw new ProtocolError('truncated', `${length} bytes wanted, ${this.#end - at} left`);
+      throw new ProtocolError('truncated', `${length} bytes needed, ${this.#end - at} left`);
     }
     this.position = at + length;
     return at;
   }
 
-  /** The same for a length that came over the wire. */
+  /** Like `#take`, for an untrusted length. */
   #takeCounted(length: number): number {
     if (length < 0 || length > this.#end - this.position) {
       throw new ProtocolError('badLength', `length ${length} with ${this.remaining} bytes left`);
@@ -150,7 +150,7 @@ export class JuteReader {
   }
 }
 
-/** Whether exactly these bytes come next. */
+/** Returns true if exactly these bytes come next. */
 export function isNext(reader: JuteReader, expected: Uint8Array): boolean {
   if (reader.remaining < expected.length) return false;
   const bytes = reader['bytes'];

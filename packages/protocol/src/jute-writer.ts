@@ -6,8 +6,8 @@ import { encodeUtf8 } from './utf8.ts';
 const TWO_TO_32 = 0x1_0000_0000;
 
 /**
- * Writes jute, ZooKeeper's serialisation, into one growing buffer that is used again after
- * `reset()`. Many frames may follow each other in it, each between `beginFrame` and `endFrame`.
+ * Writes jute, ZooKeeper's serialization format, into a growing buffer that `reset()` makes
+ * reusable. The buffer can hold many frames, each between `beginFrame` and `endFrame`.
  */
 export class JuteWriter {
   #bytes: Uint8Array;
@@ -16,7 +16,9 @@ export class JuteWriter {
 
   readonly #bytesMax: number;
 
-  /** @param bytesMax beyond which writing throws ProtocolError tooLong; what was written stays */
+  /**
+   * @param bytesMax size beyond which a write throws ProtocolError `tooLong`; earlier output stays
+   */
   constructor(bytesInitial: number = WRITER_BYTES_INITIAL, bytesMax: number = WRITER_BYTES_MAX) {
     assert(bytesInitial <= bytesMax && bytesMax <= WRITER_BYTES_MAX, 'a writer has a limit');
     this.#bytesMax = bytesMax;
@@ -34,23 +36,23 @@ export class JuteWriter {
     return this.#bytes.length;
   }
 
-  /** Forgets what was written, keeps the buffer. */
+  /** Discards the output but keeps the buffer. */
   reset(): void {
     this.#position = 0;
   }
 
-  /** Forgets what was written from `length` on: an answer that turned out too large. */
+  /** Discards the output from `length` on, such as a reply that turned out too large. */
   truncate(length: number): void {
     assert(length >= 0 && length <= this.#position, 'truncate goes backwards');
     this.#position = length;
   }
 
-  /** What was written, not copied: valid until the next write or reset. */
+  /** Returns a view of the output, valid until the next write or reset. */
   view(): Uint8Array {
     return this.#bytes.subarray(0, this.#position);
   }
 
-  /** What was written, in memory of its own. */
+  /** Returns a copy of the output. */
   copy(): Uint8Array {
     return this.#bytes.slice(0, this.#position);
   }
@@ -108,14 +110,14 @@ export class JuteWriter {
     for (const value of values) this.writeString(value);
   }
 
-  /** Bytes as they are, without a length. */
+  /** Writes bytes without a length prefix. */
   writeRaw(value: Uint8Array): void {
     this.#reserve(value.length);
     this.#bytes.set(value, this.#position);
     this.#position += value.length;
   }
 
-  /** Leaves room for a frame's length; returns what `endFrame` needs. */
+  /** Reserves the frame's length prefix, and returns the position to pass to `endFrame`. */
   beginFrame(): number {
     const start = this.#position;
     this.writeInt(0);
@@ -125,14 +127,14 @@ export class JuteWriter {
   /** Fills in the length of the frame that was begun at `start`, and returns it. */
   endFrame(start: number): number {
     const length = this.#position - start - 4;
-    assert(length >= 0, 'a frame ends behind its beginning');
+    assert(length >= 0, 'a frame ends after its start');
     this.#putInt(start, length);
     return length;
   }
 
-  /** Overwrites 4 bytes that were written before: a count that is known only afterwards. */
+  /** Overwrites 4 bytes written earlier, such as a count that was not yet known. */
   setInt(position: number, value: number): void {
-    assert(position >= 0 && position + 4 <= this.#position, 'setInt stays in what was written');
+    assert(position >= 0 && position + 4 <= this.#position, 'setInt stays within the output');
     this.#putInt(position, value);
   }
 
@@ -147,7 +149,7 @@ export class JuteWriter {
   #grow(length: number): void {
     const needed = this.#position + length;
     if (needed > this.#bytesMax) {
-      const message = `${needed} bytes are more than ${this.#bytesMax}`;
+      const message = `${needed} bytes exceed the limit of ${this.#bytesMax}`;
       throw new ProtocolError('tooLong', message);
     }
     const grown = new Uint8Array(

@@ -1,12 +1,12 @@
 import { violated } from './assert.ts';
 
-/** ZooKeeper's default jute.maxbuffer, the largest frame that either side takes: 1 MiB - 1. */
+/** ZooKeeper's default jute.maxbuffer, the largest frame that either side accepts: 1 MiB - 1. */
 export const FRAME_BYTES_MAX_DEFAULT = 0xf_ffff;
-/** The first allocation of a JuteWriter that is told nothing else. */
+/** Default initial capacity of a JuteWriter. */
 export const WRITER_BYTES_INITIAL = 1024;
-/** A JuteWriter that is told nothing else never grows beyond this. */
+/** Default maximum capacity of a JuteWriter. */
 export const WRITER_BYTES_MAX = 1024 * 1024 * 1024;
-/** Length of a session's password, as ZooKeeper makes them. */
+/** Length of a ZooKeeper session password. */
 export const PASSWORD_BYTES = 16;
 
 if (WRITER_BYTES_INITIAL >= FRAME_BYTES_MAX_DEFAULT) {

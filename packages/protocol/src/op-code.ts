@@ -1,6 +1,6 @@
 import { namesOf } from './code-names.ts';
 
-/** What a request asks for (ZooDefs.OpCode). */
+/** The type of a request (ZooDefs.OpCode). */
 export const OpCode = {
   notification: 0,
   create: 1,
@@ -34,14 +34,14 @@ export const OpCode = {
   whoAmI: 107,
   createSession: -10,
   closeSession: -11,
-  /** Only inside the answer to a multi. */
+  /** Only in the reply to a multi. */
   error: -1,
 } as const;
 export type OpCode = (typeof OpCode)[keyof typeof OpCode];
 
 const names: ReadonlyMap<number, string> = /* @__PURE__ */ namesOf(OpCode);
 
-/** The name of an op code for reports; `unknown(77)` for what is none. */
+/** Returns the name of an op code, or a string such as `unknown(77)`. */
 export function opCodeName(code: number): string {
   return names.get(code) ?? `unknown(${code})`;
 }

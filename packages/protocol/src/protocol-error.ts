@@ -1,22 +1,21 @@
-/** Why bytes from the other side could not be understood. */
+/** The reason why bytes could not be decoded or encoded. */
 export const ProtocolErrorCode = {
-  /** A field reaches beyond the end of its frame. */
+  /** A field extends past the end of its frame. */
   truncated: 'truncated',
   /** A length or count is negative, or more than the rest of the frame can hold. */
   badLength: 'badLength',
-  /** A string that must be there is null. */
+  /** A required string is null. */
   missingString: 'missingString',
-  /** A multi holds an operation that it may not hold. */
+  /** A multi contains an operation that is not allowed there. */
   badOperation: 'badOperation',
-  /** What was asked for is more than a writer may hold. */
+  /** The output exceeds the writer's limit. */
   tooLong: 'tooLong',
 } as const;
 export type ProtocolErrorCode = (typeof ProtocolErrorCode)[keyof typeof ProtocolErrorCode];
 
 /**
- * The one error that reading malformed bytes ends in, and writing more than a writer may hold. A
- * retry of the same bytes cannot help: the server answers MARSHALLINGERROR or closes the
- * connection.
+ * Thrown for malformed input and for oversized output. Retrying the same bytes cannot help: the
+ * server replies MARSHALLINGERROR or closes the connection.
  */
 export class ProtocolError extends Error {
   readonly code: ProtocolErrorCode;

@@ -3,25 +3,25 @@ import type { JuteReader } from './jute-reader.ts';
 import type { JuteWriter } from './jute-writer.ts';
 
 /**
- * What a client learns about a znode besides its data.
+ * A znode's metadata.
  *
- *   class Stat { long czxid; long mzxid; long ctime; long mtime; int version; int cversion;
+ * class Stat { long czxid; long mzxid; long ctime; long mtime; int version; int cversion;
  *     int aversion; long ephemeralOwner; int dataLength; int numChildren; long pzxid; }
  */
 export interface Stat extends OwnerWords {
-  /** zxid of its creation, of its last change of data, of the last change of its children. */
+  /** The zxids of the creation (czxid), last data change (mzxid) and last child change (pzxid). */
   readonly czxid: number;
   readonly mzxid: number;
-  /** Creation and last change of data, ms since 1970. */
+  /** Times of the creation and the last data change, in ms since the Unix epoch. */
   readonly ctime: number;
   readonly mtime: number;
-  /** Changes of the data, of the children, of the ACL. */
+  /** Number of changes to the data, the children and the ACL. */
   readonly version: number;
   readonly cversion: number;
   readonly aversion: number;
   /**
-   * Session id of the owner of an ephemeral; 0 for every other kind. The nearest number where 53
-   * bits are not enough: the two words of OwnerWords are exact, and are what is written.
+   * The owning session's id for an ephemeral znode, otherwise 0. Rounded beyond 53 bits; the two
+   * words of OwnerWords are exact, and are the ones serialized.
    */
   readonly ephemeralOwner: number;
   readonly dataLength: number;

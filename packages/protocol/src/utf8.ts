@@ -1,7 +1,7 @@
 /**
- * UTF-8 by hand, since pure code has no TextEncoder. ASCII, nearly all there is on this wire, has a
- * path of its own. What is not valid (a lone surrogate, a broken sequence) becomes U+FFFD, which no
- * znode path may contain.
+ * A hand-written UTF-8 codec, because pure packages have no TextEncoder. ASCII, the usual case, has
+ * a fast path. Invalid input (a lone surrogate, a broken sequence) becomes U+FFFD, which is not
+ * allowed in znode paths.
  */
 
 const REPLACEMENT = 0xfffd;
@@ -63,7 +63,7 @@ function decodeMultibyte(bytes: Uint8Array, start: number, end: number): string 
   return parts.join('');
 }
 
-/** Bytes of the well-formed sequence at `at`, or 0 when there is none (Unicode 15, table 3-7). */
+/** Returns the length of the well-formed sequence at `at`, or 0 (Unicode 15, table 3-7). */
 function sequenceLength(bytes: Uint8Array, at: number, end: number): number {
   const first = bytes[at]!;
   if (first < 0x80) return 1;
@@ -89,8 +89,8 @@ function codePoint(bytes: Uint8Array, at: number, size: number): number {
 }
 
 /**
- * Encodes `text` into `target` from `at`, where at least 3 bytes per UTF-16 unit are free. Returns
- * the position behind the last byte.
+ * Encodes `text` into `target` at `at`, which must have room for 3 bytes per UTF-16 unit. Returns
+ * the position after the last byte.
  */
 export function encodeUtf8(text: string, target: Uint8Array, at: number): number {
   const length = text.length;

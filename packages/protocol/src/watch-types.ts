@@ -1,4 +1,4 @@
-/** What happened to a watched znode (Watcher.Event.EventType). */
+/** The type of a watch event (Watcher.Event.EventType). */
 export const WatchEventType = {
   none: -1,
   nodeCreated: 1,
@@ -11,7 +11,7 @@ export const WatchEventType = {
 } as const;
 export type WatchEventType = (typeof WatchEventType)[keyof typeof WatchEventType];
 
-/** State of the connection, as an event tells it (Watcher.Event.KeeperState). */
+/** The connection state in a watch event (Watcher.Event.KeeperState). */
 export const KeeperState = {
   disconnected: 0,
   syncConnected: 3,
@@ -23,7 +23,7 @@ export const KeeperState = {
 } as const;
 export type KeeperState = (typeof KeeperState)[keyof typeof KeeperState];
 
-/** Which watches checkWatches and removeWatches are about (Watcher.WatcherType). */
+/** Selects the watches for checkWatches and removeWatches (Watcher.WatcherType). */
 export const WatcherType = {
   children: 1,
   data: 2,

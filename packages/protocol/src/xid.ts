@@ -1,6 +1,6 @@
-/** Transaction ids that are not a client's count of its requests. */
+/** Reserved xids, outside the client's request counter. */
 export const SpecialXid = {
-  /** A watch event; it answers nothing. */
+  /** A watch event, which is not a reply to any request. */
   event: -1,
   ping: -2,
   auth: -4,
@@ -8,14 +8,15 @@ export const SpecialXid = {
 } as const;
 
 /**
- * Bellwether's own. By a ping with this xid, which to other servers is a ping like any, a client offers to go to
- * another server. Only such a client is ever sent a reply header with this xid, whose error is a `MoveWish`.
+ * A Bellwether extension. A client offers to move to another server by sending a ping with this
+ * xid, which other servers treat as an ordinary ping. Only such clients are ever sent a reply
+ * header with this xid; its error field is a `MoveWish`.
  */
 export const MOVE_XID = -77;
 
-/** How much a server wants its client to go elsewhere. */
+/** The urgency of a server's request that a client move to another server. */
 export const MoveWish = {
-  /** If the client's program would not notice. */
+  /** Move only if the application would not notice. */
   ifUnnoticed: 1,
   /** The connection is about to be closed. */
   now: 2,

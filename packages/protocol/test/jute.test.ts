@@ -147,7 +147,7 @@ describe('a reader', () => {
     }
   });
 
-  it('refuses null in place of a vector of strings', () => {
+  it('refuses a vector is null of strings', () => {
     const bytes = written((writer) => writer.writeInt(-1));
     expect(() => new JuteReader(bytes).readStrings()).toThrow(ProtocolError);
   });

@@ -2,7 +2,7 @@ const BASE = 65_521;
 /** The sums stay within 31 bits for this many bytes; then they have to be reduced. */
 const RUN_BYTES = 3_800;
 
-/** Adler-32 (RFC 1950), the checksum of ZooKeeper's files, of bytes as they come. */
+/** An incremental Adler-32 (RFC 1950), the checksum of ZooKeeper's files. */
 export class Adler32 {
   #a = 1;
   #b = 0;
@@ -30,7 +30,7 @@ export class Adler32 {
   }
 }
 
-/** The checksum of bytes[from..to) alone. */
+/** Returns the checksum of bytes[from..to). */
 export function adler32(bytes: Uint8Array, from: number, to: number): number {
   const sum = new Adler32();
   sum.add(bytes, from, to);

@@ -1,21 +1,21 @@
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * The part of a file that is being looked at, while it comes in chunks: whole records are taken out of
- * it, and what is left of a chunk waits for the next one. The work is linear in the size of the file,
+ * A sliding window over a file that arrives in chunks. Readers consume whole records, and the
+ * remainder of a chunk is kept for the next one. The work is linear in the size of the file,
  * however long a record is.
  */
 export class ByteWindow {
-  /** What is there is bytes[at..end). */
+  /** The available bytes are bytes[at..end). */
   bytes: Uint8Array = NO_BYTES;
   at = 0;
   end = 0;
-  /** Where bytes[0] is in the file. */
+  /** File offset of bytes[0]. */
   #base = 0;
-  /** Keeps what is left when a chunk goes back to its owner. */
+  /** Holds the remainder after a chunk is released. */
   #store: Uint8Array = NO_BYTES;
 
-  /** Where in the file the next byte is. */
+  /** File offset of the next byte. */
   get offset(): number {
     return this.#base + this.at;
   }
@@ -24,7 +24,7 @@ export class ByteWindow {
     return this.end - this.at;
   }
 
-  /** Adds the next bytes of the file. They may change after `release`. */
+  /** Appends a chunk. The caller may reuse it after `release`. */
   add(chunk: Uint8Array): void {
     if (this.length === 0) return this.#show(chunk, chunk.length);
     const length = this.length + chunk.length;
@@ -40,7 +40,7 @@ export class ByteWindow {
     this.#show(this.#store, length);
   }
 
-  /** The last chunk is its owner's again. */
+  /** Copies the unread part of the last chunk, so that the caller can reuse the chunk. */
   release(): void {
     if (this.length === 0 || this.bytes === this.#store) return;
     const { length } = this;

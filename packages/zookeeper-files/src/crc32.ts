@@ -1,5 +1,5 @@
 const POLYNOMIAL = 0xedb88320;
-/** Eight bytes are taken at once: a table for each of them. */
+/** Slicing-by-8: one table for each of eight bytes. */
 const SLICES = 8;
 
 const tables: readonly Int32Array[] = makeTables();

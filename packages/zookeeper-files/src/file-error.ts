@@ -1,28 +1,28 @@
 import { zxidText } from './zxid.ts';
 
-/** Why a file could not be read to its end. */
+/** The reason why a file could not be read completely. */
 export type FileDamage =
-  /** It is no file of ZooKeeper's, or one of before 3.0. */
+  /** Not a ZooKeeper file, or one from before version 3.0. */
   | 'otherFormat'
-  /** It ends too early. */
+  /** The file is truncated. */
   | 'cutOff'
-  /** What it says does not match its checksum, or can't be. */
+  /** A checksum does not match, or the contents are invalid. */
   | 'damaged'
-  /** Transactions are missing between two that are there. */
+  /** Transactions are missing from the sequence. */
   | 'gap'
-  /** It is whole, and holds more than can be represented. */
+  /** The file is intact, but holds a value that cannot be represented. */
   | 'tooLarge';
 
-/** Where something was found. */
+/** A position in a file. */
 export interface FilePlace {
   readonly file: string;
-  /** In bytes; of a compressed file, within what was compressed. */
+  /** In bytes. For a compressed file, within the uncompressed data. */
   readonly offset: number;
-  /** The last transaction that is known to lie before it. */
+  /** The last transaction known to precede this position. */
   readonly zxid?: number | undefined;
 }
 
-/** A file of ZooKeeper's that can't be used, or not to its end. */
+/** Thrown for a ZooKeeper file that cannot be read completely. */
 export class ZookeeperFileError extends Error {
   override readonly name = 'ZookeeperFileError';
   readonly damage: FileDamage;

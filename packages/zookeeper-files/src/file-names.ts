@@ -1,15 +1,15 @@
-/** A file in a directory `version-2`, by its name. */
+/** A file in a `version-2` directory, as identified by its name. */
 export interface DataFile {
   readonly name: string;
   readonly kind: 'snapshot' | 'log';
-  /** A snapshot has everything up to here; a log begins with this transaction. */
+  /** A snapshot includes everything up to this zxid; a log starts with it. */
   readonly zxid: number;
   readonly packing: 'plain' | 'gzip' | 'snappy';
 }
 
 const NAME = /^(snapshot|log)\.([\da-f]{1,16})(?:\.(gz|snappy))?$/i;
 
-/** undefined for any other name, and for `snapshot.<zxid>.tmp`, which is unfinished. */
+/** Returns undefined for any other name, including an unfinished `snapshot.<zxid>.tmp`. */
 export function dataFileOf(name: string): DataFile | undefined {
   const [, kind, zxid, packed] = NAME.exec(name) ?? [];
   if (kind === undefined || zxid === undefined) return undefined;

@@ -1,11 +1,11 @@
 /**
- * The longest path, data or transaction that is taken for one, and not for damage. ZooKeeper's own limit
- * (jute.maxbuffer) is 1 MiB unless it was raised; files with more than a server takes can be rescued here.
+ * A longer path, data or transaction is treated as corruption. This is far above ZooKeeper's
+ * default jute.maxbuffer of 1 MiB, so that files which a server rejects can still be recovered.
  */
 export const RECORD_BYTES_MAX = 256 * 1024 * 1024;
-/** What may be behind the znodes of a snapshot: two sections and three checksums. */
+/** Maximum size of a snapshot's trailer: two sections and three checksums. */
 export const SNAPSHOT_END_BYTES_MAX = 256;
-/** The highest zxid that is an exact number: epochs are below 2^21. */
+/** The highest zxid that a number holds exactly, which limits epochs to below 2^21. */
 export const ZXID_MAX = Number.MAX_SAFE_INTEGER;
-/** One raw block of a snappy stream; its writers make them of 32 KiB. */
+/** Maximum size of a raw Snappy block. Writers use 32 KiB. */
 export const SNAPPY_BLOCK_BYTES_MAX = 64 * 1024 * 1024;

@@ -6,7 +6,7 @@ import { intAt } from './byte-window.ts';
  *
  *   "ZKLG", int 2, long 0
  *   for each transaction: long Adler-32 of the record, int length, the record, byte 0x42
- *   zeros, up to where the file was made longer in advance
+ *   zeros, up to the preallocated size
  */
 
 /** "ZKLG". */
@@ -15,11 +15,11 @@ export const LOG_HEADER_BYTES = 16;
 
 export const RECORD_HEADER_BYTES = 12;
 export const RECORD_END = 0x42;
-/** Its own header, and nothing more. */
+/** The size of a transaction header. */
 const RECORD_BYTES_MIN = 32;
 
-/** Whether a record with the right checksum begins at bytes[at] and ends before `end`. */
-export function wholeRecordAt(bytes: Uint8Array, at: number, end: number): boolean {
+/** Returns true if a record with a valid checksum starts at bytes[at] and ends before `end`. */
+export function isIntactRecordAt(bytes: Uint8Array, at: number, end: number): boolean {
   const from = at + RECORD_HEADER_BYTES;
   const size = intAt(bytes, at + 8);
   if (size < RECORD_BYTES_MIN || from + size >= end) return false;
@@ -27,12 +27,12 @@ export function wholeRecordAt(bytes: Uint8Array, at: number, end: number): boole
   return adler32(bytes, from, from + size) === intAt(bytes, at + 4) >>> 0;
 }
 
-/** Where the first whole record behind bytes[at] begins; undefined when there is none. */
-export function wholeRecordBehind(bytes: Uint8Array, at: number, end: number): number | undefined {
+/** Finds the first intact record after bytes[at]; returns undefined if there is none. */
+export function findNextRecord(bytes: Uint8Array, at: number, end: number): number | undefined {
   const last = end - RECORD_HEADER_BYTES - RECORD_BYTES_MIN;
   for (let from = at + 1; from < last; from++) {
-    // The checksum has 32 bits, so each record begins with four zeros, and its length is none.
-    if (bytes[from] === 0 && wholeRecordAt(bytes, from, end)) return from;
+    // The 32-bit checksum is stored as a long, so every record starts with four zero bytes.
+    if (bytes[from] === 0 && isIntactRecordAt(bytes, from, end)) return from;
   }
   return undefined;
 }

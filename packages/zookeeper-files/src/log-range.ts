@@ -1,23 +1,23 @@
 import { JuteReader } from '@bellwether/protocol';
 import { LOG_HEADER_BYTES, RECORD_HEADER_BYTES } from './log-format.ts';
 
-/** Where in a log the transactions behind some zxid are. */
+/** The byte range of a log that holds the transactions after a zxid. */
 export interface LogRange {
-  /** What a `LogReader` has to be fed before them: so many bytes from the beginning. */
+  /** Number of bytes from the start of the file that a `LogReader` must be fed first. */
   readonly headerBytes: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** Up to the zxid of a record: checksum, length, session, cxid. */
+/** Offset of a record's zxid, after the checksum, length, session and cxid. */
 const ZXID_AT = RECORD_HEADER_BYTES + 12;
 const HEAD_BYTES = ZXID_AT + 8;
 
 /**
- * Hops from record to record, so that neither those up to `zxid` nor the zeros at the end have to be read. Nothing is
- * checked: that is for the reader of the range.
+ * Skips from record to record, to avoid reading those up to `zxid` and the trailing zeros. It does
+ * no validation, which is left to the reader of the range.
  *
- * @param bytesAt some kibibytes of the file from an offset on, fewer only at its end
+ * @param bytesAt returns a few KiB of the file from an offset, or fewer at its end
  */
 export function logRangeBehind(zxid: number, bytesAt: (offset: number) => Uint8Array): LogRange {
   const reader = new JuteReader();

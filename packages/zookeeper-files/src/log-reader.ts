@@ -7,40 +7,40 @@ import {
   LOG_MAGIC,
   RECORD_END,
   RECORD_HEADER_BYTES,
-  wholeRecordAt,
-  wholeRecordBehind,
+  isIntactRecordAt,
+  findNextRecord,
 } from './log-format.ts';
 import type { Transaction } from './transaction.ts';
 import { readTransaction } from './transaction-codec.ts';
 
-/** Bytes that hold no transaction, and should. */
+/** A range of bytes that should hold a transaction but does not. */
 export interface DamagedRange {
   readonly offset: number;
   readonly bytes: number;
 }
 
-/** What became of a log. */
+/** The result of reading a log. */
 export interface LogEnd {
-  /** A last transaction that was written in part: its client never had an answer. */
+  /** A partly written last transaction, which was never acknowledged to its client. */
   readonly torn: DamagedRange | undefined;
-  /** What was passed over, if that was wanted. */
+  /** The ranges that were skipped because `damage` is `skip`. */
   readonly skipped: readonly DamagedRange[];
 }
 
 export interface LogOptions {
-  /** For messages. */
+  /** For error messages. */
   readonly file: string;
-  /** skip: goes on with the next whole transaction, wherever that begins. */
+  /** `skip` resumes at the next intact transaction. */
   readonly damage: 'refuse' | 'skip';
-  /** Its data is good until it returns. */
+  /** The transaction's data is valid only during the call. */
   readonly onTransaction: (transaction: Transaction, offset: number) => void;
 }
 
 type Stage = 'header' | 'records' | 'padding' | 'broken';
 
 /**
- * Reads a transaction log of ZooKeeper 3.0 to 3.9 as it comes. A last transaction that is not whole ends
- * it, since a crash leaves such; one with more behind it is damage.
+ * A streaming reader for transaction logs of ZooKeeper 3.0 to 3.9. An incomplete last transaction
+ * is a normal result of a crash and ends the log; one followed by more data is corruption.
  */
 export class LogReader {
   readonly #options: LogOptions;
@@ -48,7 +48,7 @@ export class LogReader {
   readonly #reader = new JuteReader();
   readonly #skipped: DamagedRange[] = [];
   #stage: Stage = 'header';
-  /** Why the record at hand can't be read. */
+  /** The reason why the current record cannot be read. */
   #broken = '';
   #lastZxid: number | undefined;
 
@@ -57,7 +57,7 @@ export class LogReader {
   }
 
   /**
-   * Takes the next bytes of the file, which may be used again afterwards.
+   * Consumes the next chunk, which the caller may reuse afterwards.
    *
    * @throws ZookeeperFileError
    */
@@ -68,15 +68,15 @@ export class LogReader {
   }
 
   /**
-   * All bytes have come.
+   * Call after the last chunk.
    *
-   * @throws ZookeeperFileError; `cutOff` for one that was begun and never written to, as a crash leaves
+   * @throws ZookeeperFileError; `cutOff` for a log that a crash left without a header
    */
   end(): LogEnd {
     if (this.#stage === 'header') throw this.#error('cutOff', 'the log ends within its header');
     while (!this.#isRead()) {
       const { bytes, at, end, offset } = this.#window;
-      const next = wholeRecordBehind(bytes, at, end);
+      const next = findNextRecord(bytes, at, end);
       if (next === undefined) {
         return { torn: { offset, bytes: end - at }, skipped: this.#skipped };
       }
@@ -86,12 +86,12 @@ export class LogReader {
     return { torn: undefined, skipped: this.#skipped };
   }
 
-  /** Whether nothing is left that should be a transaction. */
+  /** Returns true if no unread transaction remains. */
   #isRead(): boolean {
     const { bytes, at, end } = this.#window;
-    // Fewer zeros than a record has before its length are no record.
+    // A few trailing zeros are padding, not a record.
     const hasMore = bytes.subarray(at, end).some((byte) => byte !== 0);
-    if (this.#stage === 'records' && hasMore) this.#break('it is cut off');
+    if (this.#stage === 'records' && hasMore) this.#break('it is truncated');
     return this.#stage !== 'broken';
   }
 
@@ -105,7 +105,7 @@ export class LogReader {
         return this.#readPadding();
       case 'broken':
         if (this.#window.length <= RECORD_BYTES_MAX) return false;
-        throw this.#error('damaged', `${this.#broken}, and more follows`);
+        throw this.#error('damaged', `${this.#broken}, and more data follows`);
       default:
         return this.#stage satisfies never;
     }
@@ -115,14 +115,15 @@ export class LogReader {
     const { bytes, at, length } = this.#window;
     if (length < LOG_HEADER_BYTES) return false;
     const magic = intAt(bytes, at);
-    // Made for a new log, and never written to.
+    // The file was preallocated but never written.
     if (magic === 0) throw this.#error('cutOff', 'the log has no header');
     if (magic !== LOG_MAGIC) {
-      const what = 'this is no transaction log of ZooKeeper 3.0 or later, which begins with "ZKLG"';
+      const what = 'not a transaction log of ZooKeeper 3.0 or later: it does not begin with "ZKLG"';
       throw this.#error('otherFormat', what);
     }
     const version = intAt(bytes, at + 4);
-    if (version !== 2) throw this.#error('otherFormat', `a log of version ${version}, not 2`);
+    if (version !== 2)
+      throw this.#error('otherFormat', `unsupported log version ${version}; expected 2`);
     this.#window.at += LOG_HEADER_BYTES;
     this.#stage = 'records';
     return true;
@@ -136,11 +137,11 @@ export class LogReader {
       this.#stage = 'padding';
       return true;
     }
-    if (size <= 0 || size > RECORD_BYTES_MAX) return this.#break(`it has ${size} bytes`);
+    if (size <= 0 || size > RECORD_BYTES_MAX) return this.#break(`invalid length ${size}`);
     if (length < RECORD_HEADER_BYTES + size + 1) return false;
-    if (!wholeRecordAt(bytes, at, end)) {
+    if (!isIntactRecordAt(bytes, at, end)) {
       const isEnded = bytes[at + RECORD_HEADER_BYTES + size] === RECORD_END;
-      return this.#break(isEnded ? 'it does not match its checksum' : 'it has no end');
+      return this.#break(isEnded ? 'it does not match its checksum' : 'its end marker is missing');
     }
     this.#take(at + RECORD_HEADER_BYTES, size);
     this.#window.at += RECORD_HEADER_BYTES + size + 1;
@@ -154,34 +155,34 @@ export class LogReader {
       transaction = readTransaction(reader);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      throw this.#error('damaged', `a transaction that can't be: ${error.message}`);
+      throw this.#error('damaged', `invalid transaction: ${error.message}`);
     }
     const { zxid } = transaction;
-    if (zxid > ZXID_MAX) throw this.#error('tooLarge', `epochs from 2^21 on can't be represented`);
+    if (zxid > ZXID_MAX) throw this.#error('tooLarge', `epochs of 2^21 or more are not supported`);
     this.#lastZxid = zxid;
     this.#options.onTransaction(transaction, this.#window.offset);
   }
 
-  /** Files are made longer in advance, with zeros. */
+  /** Files are preallocated with zeros. */
   #readPadding(): boolean {
     const { bytes, end } = this.#window;
     let { at } = this.#window;
     while (at < end && bytes[at] === 0) at++;
-    // The last zeros may belong to what follows: each record begins with some.
+    // Keep the last zeros: they may be the start of a record.
     this.#window.at = Math.max(this.#window.at, at - PADDING_KEPT);
-    return at === end ? false : this.#break('there is nothing where a transaction should be');
+    return at === end ? false : this.#break('found zeros instead of a transaction');
   }
 
   #break(why: string): true {
     this.#stage = 'broken';
-    this.#broken = `a transaction can't be read: ${why}`;
+    this.#broken = `cannot read a transaction: ${why}`;
     return true;
   }
 
   #skipTo(next: number): void {
     const { at, offset } = this.#window;
     if (this.#options.damage === 'refuse') {
-      const where = `a whole one follows at offset ${offset + next - at}`;
+      const where = `an intact one follows at offset ${offset + next - at}`;
       throw this.#error('damaged', `${this.#broken}, and ${where}`);
     }
     this.#skipped.push({ offset, bytes: next - at });

@@ -9,10 +9,10 @@ import {
 import type { Change } from './transaction.ts';
 import { wideId } from './znode-record.ts';
 
-/** Release 3.5.3 alone wrote TTLs so: 0x80, then the milliseconds. */
+/** Only release 3.5.3 encoded TTLs as 0x80 followed by the milliseconds. */
 const OLD_TTL_PREFIX = 0x800000;
 
-/** The session whose ephemeral this is; undefined for every other kind. */
+/** Returns the owning session of an ephemeral znode, or undefined for any other kind. */
 export function ephemeralOwnerOf(owner: OwnerWords): bigint | undefined {
   const { ephemeralOwnerHigh: high, ephemeralOwnerLow: low } = owner;
   if (high === 0 && low === 0) return undefined;
@@ -20,8 +20,8 @@ export function ephemeralOwnerOf(owner: OwnerWords): bigint | undefined {
 }
 
 /**
- * The owner that later releases write for a TTL znode of 3.5.3; undefined when it is none. Only for one whose owner
- * is no session: server 128 had ids that look like it.
+ * Converts the owner of a 3.5.3 TTL znode to the later encoding; returns undefined for other
+ * owners. Call it only if the owner is not a session, because server 128 had similar session ids.
  */
 export function modernTtlOwner(owner: OwnerWords): OwnerWords | undefined {
   const { ephemeralOwnerHigh: high, ephemeralOwnerLow: low } = owner;
@@ -29,14 +29,14 @@ export function modernTtlOwner(owner: OwnerWords): OwnerWords | undefined {
   return ownerOfTtl((high & 0xff) * 0x1_0000_0000 + low);
 }
 
-const NOBODY: OwnerWords = { ephemeralOwnerHigh: 0, ephemeralOwnerLow: 0 };
+const NO_OWNER: OwnerWords = { ephemeralOwnerHigh: 0, ephemeralOwnerLow: 0 };
 
-/** What a new znode has as its owner. */
+/** Returns the owner of a newly created znode. */
 export function ownerOfCreated(
   { kind, ttlMs }: Extract<Change, { readonly type: 'create' }>,
   sessionId: bigint,
 ): OwnerWords {
-  if (kind === 'persistent') return NOBODY;
+  if (kind === 'persistent') return NO_OWNER;
   if (kind === 'container') return CONTAINER_OWNER;
   if (kind === 'ttl') return ownerOfTtl(Math.min(Math.max(ttlMs, 1), TTL_MS_MAX));
   return {

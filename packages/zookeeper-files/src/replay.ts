@@ -6,11 +6,11 @@ import { isSameDigest, TreeDigest } from './znode-digest.ts';
 import { UNKNOWN_ACL, ZnodeRecord } from './znode-record.ts';
 import { epochOf, firstZxidOf } from './zxid.ts';
 
-/** The tree that is filled. Znodes go in and out as records; nobody asks yet who is whose child. */
+/** The tree that a replay fills: a map from paths to records, without parent-child links. */
 export interface ReplayTree {
-  /** Fills `into` with the znode that is there; false when there is none. */
+  /** Fills `into` with the znode at `path`, or returns false if there is none. */
   read(path: string, into: ZnodeRecord): boolean;
-  /** Puts the znode in place of the one that is there, or adds it. Copies its data. */
+  /** Adds or replaces a znode, copying its data. */
   write(znode: ZnodeRecord): void;
   remove(path: string): void;
 }
@@ -23,37 +23,37 @@ export interface Gap {
 
 const NEW_PATHS = ['/', '/zookeeper', '/zookeeper/quota'];
 const NO_BYTES = new Uint8Array(0);
-/** In place of how many children a parent has had. */
-const NOT_TOLD = -1;
+/** Marks a transaction that does not include the parent's cversion. */
+const NOT_RECORDED = -1;
 
-/** Whether the tree is the one that the server had. */
+/** The result of verifying the replayed tree against the server's digests. */
 export interface Proof {
-  /** unknown: the files have no digest of their last change, as before 3.6. */
+  /** `unknown` if the last change has no digest, as before 3.6. */
   readonly digest: 'matches' | 'differs' | 'unknown';
-  /** Up to which transaction it matched; undefined when it never did. */
+  /** The last zxid at which the digest matched, if any. */
   readonly matchedAt: number | undefined;
 }
 
-/** What is left over when all is applied. */
+/** The result of a replay. */
 export interface ReplayEnd {
   readonly lastZxid: number;
   /** As in `Replay`. */
   readonly lastTimeMs: number;
   readonly proof: Proof;
   readonly gaps: readonly Gap[];
-  /** Ephemerals of sessions that are gone: they went too. */
+  /** Ephemerals that were removed because their session no longer exists. */
   readonly ownerless: readonly string[];
-  /** Znodes whose ACL is named in no table and no transaction. */
+  /** Znodes whose ACL appears in neither the snapshot's table nor a transaction. */
   readonly withoutAcl: readonly string[];
 }
 
 /**
- * Brings a tree to the state that its files tell of: first a snapshot, then the transactions. A snapshot is taken
- * while the server goes on, so it holds all up to its zxid, and any part of what came while it was written.
- * Each transaction is therefore applied to a tree that may have seen it, or its future, already.
+ * Rebuilds a tree from a snapshot and the transactions after it. ZooKeeper's snapshots are fuzzy:
+ * they hold everything up to their zxid, plus any subset of the changes made while they were
+ * written. So each transaction may meet a tree that already reflects it, or later ones.
  */
 export class Replay implements SnapshotSink {
-  /** Time-outs in ms by id. */
+  /** Session timeouts in ms, by id. */
   readonly sessions = new Map<bigint, number>();
   readonly #tree: ReplayTree;
   readonly #digest = new TreeDigest();
@@ -65,7 +65,7 @@ export class Replay implements SnapshotSink {
   /** Everything up to here is in the snapshot. */
   #snapshotZxid = 0;
   #lastZxid = 0;
-  /** When the newest transaction was ordered, ms since 1970; 0 when there was none. */
+  /** Time of the last transaction in ms since the Unix epoch, or 0. */
   lastTimeMs = 0;
   #proof: Proof['digest'] = 'unknown';
   #matchedAt: number | undefined;
@@ -83,7 +83,7 @@ export class Replay implements SnapshotSink {
     this.#add(znode);
   }
 
-  /** There is no snapshot: what every new server has. */
+  /** Starts without a snapshot, from the znodes of a new server. */
   beginEmpty(): void {
     for (const path of NEW_PATHS) {
       const znode = new ZnodeRecord();
@@ -93,28 +93,28 @@ export class Replay implements SnapshotSink {
     }
   }
 
-  /** The snapshot is whole; `zxid` is that of its name. */
+  /** Call after the snapshot has been read. `zxid` comes from its file name. */
   onSnapshotEnd(zxid: number, { digest }: SnapshotEnd): void {
     this.#snapshotZxid = zxid;
     this.#lastZxid = zxid;
     if (digest !== undefined) this.#compare(digest.digest, digest.zxid);
   }
 
-  /** The next transaction of the logs, from the beginning of the log in which the snapshot's own zxid lies. */
+  /** Applies the next transaction. Start at the beginning of the log with the snapshot's zxid. */
   apply(transaction: Transaction): void {
     const { zxid, change, timeMs, digest } = transaction;
     this.lastTimeMs = Math.max(this.lastTimeMs, timeMs);
     if (zxid < this.#snapshotZxid) return this.#applyEarlier(transaction);
-    // Refused requests that could not be read repeat a zxid, and a read-only server counted from 1.
+    // Rejected malformed requests repeat a zxid, and a read-only server counts from 1.
     if (zxid < this.#lastZxid) return;
-    this.#lookForGap(zxid);
+    this.#checkForGap(zxid);
     this.#lastZxid = zxid;
     this.#change(transaction, change);
     if (digest !== undefined) this.#compare(digest, zxid);
     else if (!changesNothing(change)) this.#proof = 'unknown';
   }
 
-  /** All has come. Sorts out what no transaction has. */
+  /** Call after the last transaction. Removes ephemerals that have no session. */
   finish(): ReplayEnd {
     const ownerless: string[] = [];
     for (const [id, paths] of this.#owned) {
@@ -131,22 +131,22 @@ export class Replay implements SnapshotSink {
   }
 
   /**
-   * Sessions are written first, before the zxid of the snapshot was taken: of one that began just before that, only
-   * the log may tell.
+   * ZooKeeper writes the sessions before it takes the snapshot's zxid, so a session that began just
+   * before that may appear only in the log.
    */
   #applyEarlier({ sessionId, change }: Transaction): void {
     if (change.type === 'createSession') this.sessions.set(sessionId, change.timeoutMs);
     else if (change.type === 'closeSession') this.sessions.delete(sessionId);
   }
 
-  /** Within an epoch every zxid is used, also by what was refused. */
-  #lookForGap(zxid: number): void {
+  /** Within an epoch, zxids are consecutive; rejected requests use one too. */
+  #checkForGap(zxid: number): void {
     const last = this.#lastZxid;
     const epoch = epochOf(zxid);
     const isFirst = last === 0 && epoch <= 1;
     const next = epoch === epochOf(last) ? last + 1 : firstZxidOf(epoch) + 1;
-    const isBehindNothing = last === 0 && !isFirst;
-    if (zxid > next || isBehindNothing) this.#gaps.push({ after: last, before: zxid });
+    const isStartMissing = last === 0 && !isFirst;
+    if (zxid > next || isStartMissing) this.#gaps.push({ after: last, before: zxid });
   }
 
   #change(transaction: Transaction, change: Change): void {
@@ -184,14 +184,14 @@ export class Replay implements SnapshotSink {
     }
   }
 
-  /** Without a parent nothing happens: it goes in a later transaction, which the snapshot has seen. */
+  /** Ignores a missing parent: the snapshot already reflects its later deletion. */
   #create(transaction: Transaction, change: Extract<Change, { readonly type: 'create' }>): void {
     const { zxid, timeMs } = transaction;
     const { path } = change;
     const parent = this.#parent;
     if (!this.#tree.read(parentOf(path), parent)) return;
-    const { parentCversion = NOT_TOLD } = change;
-    const created = parentCversion === NOT_TOLD ? parent.cversion + 1 : parentCversion;
+    const { parentCversion = NOT_RECORDED } = change;
+    const created = parentCversion === NOT_RECORDED ? parent.cversion + 1 : parentCversion;
     if (created > parent.cversion) {
       this.#digest.subtract(parent);
       parent.cversion = created;
@@ -199,7 +199,7 @@ export class Replay implements SnapshotSink {
       this.#digest.add(parent);
       this.#tree.write(parent);
     }
-    // It has its own later changes already, but its ACL may not have been in the table yet.
+    // The snapshot already has this znode, but its ACL may be missing from the table.
     if (this.#tree.read(path, this.#znode)) {
       return this.#update(path, (znode) => void (znode.acls = change.acls));
     }
@@ -216,8 +216,8 @@ export class Replay implements SnapshotSink {
   }
 
   /**
-   * Its children stay, if it has any: they belong to one of the same path that is made later. Its parent changes
-   * even if it is gone already.
+   * Keeps any children, which belong to a later znode at the same path. Updates the parent even if
+   * the znode is already gone.
    */
   #delete(path: string, zxid: number): void {
     if (this.#tree.read(path, this.#znode)) this.#remove(this.#znode);
@@ -261,7 +261,7 @@ export class Replay implements SnapshotSink {
     if (owner !== undefined) this.#owned.get(owner)?.delete(znode.path);
   }
 
-  /** An ephemeral of nobody: it goes, unless it is a TTL znode as 3.5.3 alone wrote them. */
+  /** Removes an ephemeral without a session, unless it is really a TTL znode from 3.5.3. */
   #settle(path: string, ownerless: string[]): void {
     const znode = this.#znode;
     if (!this.#tree.read(path, znode)) return;
@@ -279,7 +279,7 @@ export class Replay implements SnapshotSink {
   }
 }
 
-/** A multi is all or nothing; the parts before the one that failed look like successes. */
+/** A multi is atomic, although the operations before a failed one look successful. */
 function changesNothing(change: Change): boolean {
   if (change.type === 'multi') return change.changes.some(({ type }) => type === 'error');
   return change.type === 'error' || change.type === 'check' || change.type === 'createSession';

@@ -4,8 +4,8 @@ const MASK = (1n << 48n) - 1n;
 const PASSWORD_BYTES = 16;
 
 /**
- * The password of a session that ZooKeeper made. It follows from its id (ZooKeeperServer.generatePasswd): the first
- * bytes of java.util.Random, seeded with it.
+ * Derives a ZooKeeper session's password from its id (ZooKeeperServer.generatePasswd): the first
+ * bytes of a java.util.Random seeded with the id.
  */
 export function zookeeperPassword(sessionId: bigint): Uint8Array {
   let seed = (sessionId ^ SECRET ^ MULTIPLIER) & MASK;

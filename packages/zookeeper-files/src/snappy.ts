@@ -3,13 +3,13 @@ import { ZookeeperFileError } from './file-error.ts';
 import { SNAPPY_BLOCK_BYTES_MAX } from './limits.ts';
 
 /**
- * The stream of snappy-java, which ZooKeeper writes `.snappy` with: 82 "SNAPPY" 00, int version, int compatible
- * version, then blocks of int length and one raw Snappy block each.
+ * The snappy-java stream format of ZooKeeper's `.snappy` files: 82 "SNAPPY" 00, int version, int
+ * compatible version, then blocks that each consist of an int length and a raw Snappy block.
  */
 const MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
 const HEADER_BYTES = 16;
 
-/** Unpacks a `.snappy` file as it comes. */
+/** A streaming decompressor for `.snappy` files. */
 export class SnappyReader {
   readonly #file: string;
   readonly #window = new ByteWindow();
@@ -20,7 +20,7 @@ export class SnappyReader {
   }
 
   /**
-   * Takes the next bytes, and calls `onBlock` for what they unpack to.
+   * Consumes the next chunk, and calls `onBlock` with each decompressed block.
    *
    * @throws ZookeeperFileError
    */
@@ -31,18 +31,18 @@ export class SnappyReader {
     while (this.#hasHeader && window.length >= 4) {
       const size = intAt(window.bytes, window.at);
       if (size < 0 || size > SNAPPY_BLOCK_BYTES_MAX)
-        throw this.#damaged(`a block of ${size} bytes`);
+        throw this.#damaged(`invalid block size ${size}`);
       if (window.length < 4 + size) break;
       const from = window.at + 4;
       const block = unpackSnappy(window.bytes.subarray(from, from + size));
-      if (block === undefined) throw this.#damaged('a block that can not be unpacked');
+      if (block === undefined) throw this.#damaged('cannot decompress a block');
       window.at = from + size;
       onBlock(block);
     }
     window.release();
   }
 
-  /** @throws ZookeeperFileError when the file is cut off */
+  /** @throws ZookeeperFileError if the file is truncated */
   end(): void {
     if (this.#hasHeader && this.#window.length === 0) return;
     throw new ZookeeperFileError('cutOff', this.#place, 'it ends within a compressed block');
@@ -51,7 +51,7 @@ export class SnappyReader {
   #readHeader(): void {
     const { bytes, at } = this.#window;
     if (MAGIC.some((byte, i) => bytes[at + i] !== byte)) {
-      throw new ZookeeperFileError('otherFormat', this.#place, 'this is no file of snappy-java');
+      throw new ZookeeperFileError('otherFormat', this.#place, 'not a snappy-java file');
     }
     this.#window.at += HEADER_BYTES;
     this.#hasHeader = true;
@@ -66,7 +66,7 @@ export class SnappyReader {
   }
 }
 
-/** Unpacks one raw block (google/snappy, format_description.txt); undefined when it is damaged. */
+/** Decompresses a raw block (google/snappy, format_description.txt); undefined if it is corrupt. */
 export function unpackSnappy(packed: Uint8Array): Uint8Array | undefined {
   let at = 0;
   let size = 0;
@@ -97,7 +97,7 @@ export function unpackSnappy(packed: Uint8Array): Uint8Array | undefined {
     const back = littleEndian(packed, at, width) + (isShort ? (tag >> 5) * 256 : 0);
     at += width;
     if (back === 0 || back > to || to + length > size) return undefined;
-    // What is copied may reach into what the copy makes.
+    // Copy byte by byte, because source and destination may overlap.
     for (let i = 0; i < length; i++, to++) bytes[to] = bytes[to - back]!;
   }
   return to === size ? bytes : undefined;

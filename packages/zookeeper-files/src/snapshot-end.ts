@@ -9,9 +9,9 @@ export interface DigestAt {
   readonly digest: DigestWords;
 }
 
-/** What stands behind the znodes. */
+/** The trailer of a snapshot, after the znodes. */
 export interface SnapshotEnd {
-  /** undefined: none, or by a formula that is not known here. */
+  /** Undefined if the digest is absent or has an unknown version. */
   readonly digest: DigestAt | undefined;
   /** Only from 3.9 on. */
   readonly lastZxid: number | undefined;
@@ -23,11 +23,11 @@ const LAST_ZXID_BYTES = 8 + SEAL_BYTES;
 type Fail = (what: string, at: number) => Error;
 
 /**
- * Reads the seals and what is between them.
+ * Reads the trailer and verifies its seals.
  *
- * @param rest of the file, from the first seal on
- * @param sum of everything before it
- * @throws what `fail` makes of the sentence and of the offset within `rest`
+ * @param rest the rest of the file, from the first seal on
+ * @param sum the checksum of everything before `rest`
+ * @throws the error that `fail` creates from a message and an offset within `rest`
  */
 export function readSnapshotEnd(rest: Uint8Array, sum: Adler32, fail: Fail): SnapshotEnd {
   const reader = new JuteReader(rest);
@@ -50,11 +50,12 @@ export function readSnapshotEnd(rest: Uint8Array, sum: Adler32, fail: Fail): Sna
     if (reader.remaining === 0) return { digest, lastZxid: undefined };
     const lastZxid = reader.readLong();
     takeSeal();
-    if (reader.remaining > 0) throw fail('there is more behind its end', reader.offset);
+    if (reader.remaining > 0)
+      throw fail('unexpected data after the end of the snapshot', reader.offset);
     return { digest, lastZxid };
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    throw fail('its end is cut off', reader.offset);
+    throw fail('the trailer is truncated', reader.offset);
   }
 }
 
@@ -64,6 +65,6 @@ function readDigest(reader: JuteReader): DigestAt | undefined {
   if (version < DIGEST_VERSION) reader.readString();
   const high = version < DIGEST_VERSION ? 0 : reader.readInt() >>> 0;
   const low = version < DIGEST_VERSION ? 0 : reader.readInt() >>> 0;
-  // There is none yet where the zxid is 0.
+  // A zxid of 0 means that there is no digest yet.
   return version === DIGEST_VERSION && zxid !== 0 ? { zxid, digest: { high, low } } : undefined;
 }

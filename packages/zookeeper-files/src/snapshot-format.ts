@@ -11,12 +11,12 @@
  *   from 3.6 on:  long zxid, int version of the digest, long digest, a seal
  *   from 3.9 on:  long zxid of the last transaction, a seal
  *
- * A seal is long Adler-32 of everything before it, ustring "/". The last two sections can each be switched off.
+ * A seal is long Adler-32 of everything before it, ustring "/". The last two sections are optional.
  */
 
 /** "ZKSN". */
 export const SNAPSHOT_MAGIC = 0x5a4b534e;
-/** Everybody may do everything: stands in no table. */
+/** The id of the open ACL, which is not stored in the table. */
 export const UNSAFE_ACL_ID = -1;
 
 export const SEAL_BYTES = 13;

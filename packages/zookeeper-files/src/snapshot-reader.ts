@@ -7,10 +7,10 @@ import { readSnapshotEnd, type SnapshotEnd } from './snapshot-end.ts';
 import { SNAPSHOT_MAGIC, UNSAFE_ACL_ID, ZNODE_BYTES } from './snapshot-format.ts';
 import { UNKNOWN_ACL, wideId, ZnodeRecord } from './znode-record.ts';
 
-/** Takes what a snapshot holds, in the order in which it stands there. */
+/** Receives the contents of a snapshot in file order. */
 export interface SnapshotSink {
   onSession(id: bigint, timeoutMs: number): void;
-  /** `znode` is filled again for the next one. Its `acls` may be UNKNOWN_ACL. */
+  /** `znode` is reused for the next call. Its `acls` may be UNKNOWN_ACL. */
   onZnode(znode: ZnodeRecord): void;
 }
 
@@ -21,12 +21,12 @@ const SLASH = 0x2f;
 type Stage = 'header' | 'sessions' | 'acls' | 'znodes' | 'end';
 
 /**
- * Reads a snapshot of ZooKeeper 3.0 to 3.9 as it comes, decompressed. It holds no more than one record in
- * memory. Nothing counts before `end` has returned: the checksum is behind everything.
+ * A streaming reader for decompressed snapshots of ZooKeeper 3.0 to 3.9. It holds at most one
+ * record in memory. Its output is unverified until `end` returns, because the checksum comes last.
  */
 export class SnapshotReader {
   readonly #file: string;
-  /** From the name of the file, for what is said of it. */
+  /** From the file name, for error messages. */
   readonly #zxid: number | undefined;
   readonly #sink: SnapshotSink;
   readonly #window = new ByteWindow();
@@ -35,11 +35,11 @@ export class SnapshotReader {
   readonly #acls = new Map<number, readonly Acl[]>([[UNSAFE_ACL_ID, OPEN_ACL]]);
   readonly #znode = new ZnodeRecord();
   #stage: Stage = 'header';
-  /** Sessions or lists of ACLs that are still to come; undefined: how many there are comes next. */
+  /** Remaining sessions or ACL lists; undefined if the count comes next. */
   #left: number | undefined;
-  /** The highest zxid of any znode: it dates a snapshot that has no other date. */
+  /** The highest zxid of any znode, which dates a snapshot that has no other zxid. */
   newestZxid = 0;
-  /** An ACL list that was not whole is tried again when so many bytes are there. */
+  /** An incomplete ACL list is parsed again when this many bytes are available. */
   #wanted = 0;
 
   constructor(file: string, zxid: number | undefined, sink: SnapshotSink) {
@@ -49,7 +49,7 @@ export class SnapshotReader {
   }
 
   /**
-   * Takes the next bytes of the file, which may be used again afterwards.
+   * Consumes the next chunk, which the caller may reuse afterwards.
    *
    * @throws ZookeeperFileError
    */
@@ -60,9 +60,9 @@ export class SnapshotReader {
   }
 
   /**
-   * All bytes have come.
+   * Call after the last chunk.
    *
-   * @throws ZookeeperFileError when they are not those of a whole snapshot
+   * @throws ZookeeperFileError if the snapshot is incomplete or corrupt
    */
   end(): SnapshotEnd {
     const { bytes, at, end, offset } = this.#window;
@@ -78,7 +78,7 @@ export class SnapshotReader {
     return `the snapshot ends within its ${this.#stage === 'acls' ? 'ACLs' : this.#stage}`;
   }
 
-  /** Takes one record, or says that more bytes are needed. */
+  /** Reads one record, or returns false if more bytes are needed. */
   #step(): boolean {
     switch (this.#stage) {
       case 'header':
@@ -91,7 +91,7 @@ export class SnapshotReader {
         return this.#readZnode();
       case 'end':
         if (this.#window.length <= SNAPSHOT_END_BYTES_MAX) return false;
-        throw this.#error('damaged', 'there is more behind its end');
+        throw this.#error('damaged', 'unexpected data after the end of the snapshot');
       default:
         return this.#stage satisfies never;
     }
@@ -101,11 +101,12 @@ export class SnapshotReader {
     const { bytes, at, length } = this.#window;
     if (length < HEADER_BYTES) return false;
     if (intAt(bytes, at) !== SNAPSHOT_MAGIC) {
-      const what = 'this is no snapshot of ZooKeeper 3.0 or later, which begins with "ZKSN"';
+      const what = 'not a snapshot of ZooKeeper 3.0 or later: it does not begin with "ZKSN"';
       throw this.#error('otherFormat', what);
     }
     const version = intAt(bytes, at + 4);
-    if (version !== 2) throw this.#error('otherFormat', `snapshots of version ${version}, not 2`);
+    if (version !== 2)
+      throw this.#error('otherFormat', `unsupported snapshot version ${version}; expected 2`);
     this.#consume(HEADER_BYTES);
     this.#stage = 'sessions';
     return true;
@@ -116,7 +117,7 @@ export class SnapshotReader {
     if (this.#left === undefined) {
       if (length < 4) return false;
       const count = intAt(bytes, at);
-      if (count < 0) throw this.#error('damaged', `${count} ${this.#stage} can't be`);
+      if (count < 0) throw this.#error('damaged', `invalid number of ${this.#stage}: ${count}`);
       this.#left = count;
       this.#consume(4);
     } else if (this.#left === 0) {
@@ -146,7 +147,7 @@ export class SnapshotReader {
       this.#acls.set(id, readAcls(reader));
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      if (length > SNAPSHOT_ACL_BYTES_MAX) throw this.#error('damaged', 'an ACL without an end');
+      if (length > SNAPSHOT_ACL_BYTES_MAX) throw this.#error('damaged', 'an ACL list is too long');
       this.#wanted = length * 2;
       return false;
     }
@@ -159,7 +160,7 @@ export class SnapshotReader {
     const { bytes, at, length } = this.#window;
     if (length < 5) return false;
     const pathBytes = this.#lengthAt(0, 0, 'path');
-    // Behind the last znode stands "/", which no other has as its path: the root's is empty.
+    // The path "/" marks the end of the znodes; the root's path is empty.
     if (pathBytes === 1 && bytes[at + 4] === SLASH) {
       this.#consume(5);
       this.#stage = 'end';
@@ -179,7 +180,7 @@ export class SnapshotReader {
     const length = intAt(this.#window.bytes, this.#window.at + distance);
     if (length >= min && length <= RECORD_BYTES_MAX) return length;
     const offset = this.#window.offset + distance;
-    throw this.#error('damaged', `a ${what} of ${length} bytes can't be`, offset);
+    throw this.#error('damaged', `invalid ${what} length ${length}`, offset);
   }
 
   #fillZnode(size: number): void {
@@ -215,5 +216,5 @@ export class SnapshotReader {
   }
 }
 
-/** One list of ACLs; ZooKeeper's requests bound it to a mebibyte. */
+/** Maximum size of an ACL list. ZooKeeper's request limit normally keeps it under 1 MiB. */
 const SNAPSHOT_ACL_BYTES_MAX = 64 * 1024 * 1024;

@@ -4,23 +4,23 @@ import { SNAPSHOT_MAGIC } from './snapshot-format.ts';
 import { DIGEST_VERSION, TreeDigest } from './znode-digest.ts';
 import type { ZnodeRecord } from './znode-record.ts';
 
-/** What stands in front of the znodes. */
+/** The tables that precede the znodes. */
 export interface SnapshotBeginning {
-  /** Time-outs in ms by id. */
+  /** Session timeouts in ms, by id. */
   readonly sessions: ReadonlyMap<bigint, number>;
-  /** By ids above 0. UNSAFE_ACL_ID needs to stand in none. */
+  /** ACL lists by positive id. UNSAFE_ACL_ID needs no entry. */
   readonly acls: ReadonlyMap<number, readonly Acl[]>;
 }
 
 /**
- * Writes a snapshot that ZooKeeper 3.4 to 3.9 start from, with all that 3.9 adds. What is written piles up until it is
- * taken.
+ * Writes a snapshot that ZooKeeper 3.4 to 3.9 can load, including the sections added by 3.9. The
+ * output is buffered until `take` is called.
  */
 export class SnapshotWriter {
   readonly #writer = new JuteWriter();
   readonly #sum = new Adler32();
   readonly #digest = new TreeDigest();
-  /** What was written before counts in the sum already. */
+  /** Output before this offset is already included in the checksum. */
   #summed = 0;
 
   constructor({ sessions, acls }: SnapshotBeginning) {
@@ -41,12 +41,12 @@ export class SnapshotWriter {
     }
   }
 
-  /** Bytes that wait to be taken. */
+  /** Number of buffered bytes. */
   get length(): number {
     return this.#writer.length;
   }
 
-  /** The next znode; its parent has been there. */
+  /** Writes a znode. Its parent must have been written before. */
   add(znode: ZnodeRecord, aclId: number): void {
     const writer = this.#writer;
     writer.writeString(znode.path === '/' ? '' : znode.path);
@@ -65,7 +65,7 @@ export class SnapshotWriter {
     this.#digest.add(znode);
   }
 
-  /** All znodes are there: the state is that of `zxid`. */
+  /** Writes the trailer for the state at `zxid`. */
   end(zxid: number): void {
     const writer = this.#writer;
     writer.writeString('/');
@@ -79,7 +79,7 @@ export class SnapshotWriter {
     this.#seal();
   }
 
-  /** What has been written since the last call, in memory of its own. */
+  /** Returns a copy of the output since the last call. */
   take(): Uint8Array {
     this.#addToSum();
     const bytes = this.#writer.copy();

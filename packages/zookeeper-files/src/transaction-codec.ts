@@ -61,7 +61,7 @@ function readChange(reader: JuteReader, type: number): Change {
     case OpCode.multi:
       return readMulti(reader);
     default:
-      throw new ProtocolError('badOperation', `a transaction of type ${type}`);
+      throw new ProtocolError('badOperation', `unknown transaction type ${type}`);
   }
 }
 
@@ -78,14 +78,14 @@ function readCreate(reader: JuteReader, type: number): Change {
   return { type: 'create', path, data, acls, kind, ttlMs, parentCversion };
 }
 
-/** Where the paths are left out, the digest may stand in their place: two paths need more bytes than that. */
+/** If the paths are omitted, the digest may follow directly. Two paths would be longer than it. */
 function readPathsOfSession(reader: JuteReader): readonly string[] | undefined {
   if (reader.remaining < 4) return undefined;
   const isDigest = reader.remaining === DIGEST_BYTES && isNext(reader, VERSION_BYTES);
   return isDigest ? undefined : reader.readStrings();
 }
 
-/** A part that is an error may still have the body of what it was to be: each is read within its own bytes. */
+/** Reads each operation from its own buffer, because an error may still carry the original body. */
 function readMulti(reader: JuteReader): Change {
   const changes: Change[] = [];
   const count = reader.readVectorLength(8);

@@ -1,10 +1,10 @@
 import type { Acl } from '@bellwether/protocol';
 import type { DigestWords } from './znode-digest.ts';
 
-/** What became of a request: the result, not what was asked for. */
+/** The effect of a request, as opposed to the request itself. */
 export type Change =
   | { readonly type: 'createSession'; readonly timeoutMs: number }
-  /** `paths`: of its ephemerals; undefined before 3.6. */
+  /** `paths` lists the session's ephemerals; undefined before 3.6. */
   | { readonly type: 'closeSession'; readonly paths: readonly string[] | undefined }
   | {
       readonly type: 'create';
@@ -13,7 +13,7 @@ export type Change =
       readonly acls: readonly Acl[];
       readonly kind: 'persistent' | 'ephemeral' | 'container' | 'ttl';
       readonly ttlMs: number;
-      /** Children that its parent has ever had, with this one; undefined in the oldest files. */
+      /** Children ever created under the parent, including this one; undefined in old files. */
       readonly parentCversion: number | undefined;
     }
   | { readonly type: 'delete'; readonly path: string }
@@ -30,18 +30,20 @@ export type Change =
       readonly version: number;
     }
   | { readonly type: 'check'; readonly path: string }
-  /** Nothing changed: the request was refused. It uses up a zxid all the same. */
+  /** A rejected request, which changes nothing but still uses a zxid. */
   | { readonly type: 'error'; readonly code: number }
   | { readonly type: 'multi'; readonly changes: readonly Change[] };
 
-/** One record of a log. Data is a view of the file: it is good until the next one is read. */
+/** One record of a log. Its data is a view that is valid until the next record is read. */
 export interface Transaction {
   readonly zxid: number;
   readonly sessionId: bigint;
   readonly cxid: number;
-  /** ms since 1970. */
+  /** In ms since the Unix epoch. */
   readonly timeMs: number;
   readonly change: Change;
-  /** The tree's digest after it; undefined before 3.6, after errors, and if switched off. */
+  /**
+   * The tree's digest after the transaction; undefined before 3.6, after errors, or if disabled.
+   */
   readonly digest: DigestWords | undefined;
 }

@@ -2,7 +2,7 @@ import { JuteWriter } from '@bellwether/protocol';
 import { crc32 } from './crc32.ts';
 import type { ZnodeRecord } from './znode-record.ts';
 
-/** The formula below; ZooKeeper counts its versions. */
+/** ZooKeeper's version number for the formula below. */
 export const DIGEST_VERSION = 2;
 
 const NOT_COUNTED = '/zookeeper/';
@@ -19,7 +19,7 @@ export function isSameDigest(one: DigestWords, other: DigestWords): boolean {
   return one.high === other.high && one.low === other.low;
 }
 
-/** As ZooKeeper's logs write it. */
+/** Formats a digest as ZooKeeper logs it. */
 export function zookeeperDigestText({ high, low }: DigestWords): string {
   return ((BigInt(high) << 32n) | BigInt(low)).toString(16);
 }
@@ -27,8 +27,8 @@ export function zookeeperDigestText({ high, low }: DigestWords): string {
 const scratch = new JuteWriter();
 
 /**
- * What a znode adds to the digest of its tree: the CRC-32 of its path, its data and what is kept of its Stat
- * (DigestCalculator). Nothing below /zookeeper counts, nor do ACLs and sessions.
+ * Returns a znode's contribution to the tree digest: the CRC-32 of its path, data and stored Stat
+ * (DigestCalculator). Znodes below /zookeeper, ACLs and sessions are excluded.
  */
 function znodeDigest(znode: ZnodeRecord): number {
   const { path, data } = znode;
@@ -49,7 +49,7 @@ function znodeDigest(znode: ZnodeRecord): number {
   return crc32(scratch.view(), LENGTH_BYTES);
 }
 
-/** The digest that ZooKeeper 3.6 and later keep of their tree, and write behind each transaction. */
+/** The tree digest that ZooKeeper 3.6 and later write after each transaction. */
 export class TreeDigest implements DigestWords {
   high = 0;
   low = 0;
@@ -68,7 +68,6 @@ export class TreeDigest implements DigestWords {
     this.high = (this.high - 1) >>> 0;
   }
 
-  /** As it is now. */
   copy(): DigestWords {
     return { high: this.high, low: this.low };
   }

@@ -1,11 +1,11 @@
 import { OPEN_ACL, type Acl, type OwnerWords } from '@bellwether/protocol';
 
-/** In place of a list of ACLs that a snapshot names and does not have. */
+/** Stands in for an ACL list that a snapshot refers to but does not contain. */
 export const UNKNOWN_ACL: readonly Acl[] = Object.freeze([]);
 
 /**
- * A znode as ZooKeeper keeps it: what travels between its files and a tree. One object is filled again and
- * again, so whoever is given one keeps nothing of it, neither `data`.
+ * A znode as ZooKeeper stores it. One object is reused for many znodes, so receivers must not
+ * retain it or its `data`.
  */
 export class ZnodeRecord implements OwnerWords {
   /** The root is `/`; on disk it is empty. */
@@ -15,19 +15,19 @@ export class ZnodeRecord implements OwnerWords {
   czxid = 0;
   mzxid = 0;
   pzxid = 0;
-  /** ms since 1970. */
+  /** In ms since the Unix epoch. */
   ctime = 0;
   mtime = 0;
   version = 0;
-  /** Children ever created, in 32 bits: not what clients are shown. */
+  /** Children ever created, in 32 bits. This differs from the cversion that clients see. */
   cversion = 0;
   aversion = 0;
-  /** 64 bits that say whose it is, or of which kind (see `OwnerWords`). */
+  /** The 64 bits that encode the owner or the kind (see `OwnerWords`). */
   ephemeralOwnerHigh = 0;
   ephemeralOwnerLow = 0;
 }
 
-/** An id of 64 bits as files and clients know it, unsigned. */
+/** Combines two words into an unsigned 64-bit id. */
 export function wideId(high: number, low: number): bigint {
   return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 }

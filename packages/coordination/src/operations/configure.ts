@@ -5,15 +5,15 @@ import { CONFIG_PATH } from '../path.ts';
 import type { Tree } from '../tree.ts';
 import type { Znode } from '../znode.ts';
 
-/** Who the members are, as /zookeeper/config shows it. */
+/** The membership, as shown in /zookeeper/config. */
 export interface Configuration {
-  /** Index of the entry that was the first to say so. */
+  /** Index of the first entry with this membership. */
   readonly version: number;
   readonly timeMs: number;
   readonly data: Uint8Array;
 }
 
-/** What it is in ZooKeeper, however often the configuration is changed. */
+/** ZooKeeper keeps this version regardless of reconfigurations. */
 const ZNODE_VERSION = -1;
 
 export function configZnode(tree: Tree): Znode {
@@ -22,7 +22,7 @@ export function configZnode(tree: Tree): Znode {
   return znode;
 }
 
-/** Several entries may say the same, one for each step towards it: only the first is a change. */
+/** The steps of one change may carry the same configuration; only the first updates the znode. */
 export function applyConfiguration(tree: Tree, events: EventQueue, next: Configuration): void {
   const znode = configZnode(tree);
   if (sameBytes(znode.data, next.data)) return;
@@ -30,7 +30,7 @@ export function applyConfiguration(tree: Tree, events: EventQueue, next: Configu
   events.push(WatchEventType.nodeDataChanged, znode.path, znode.acl);
 }
 
-/** A tree that takes the place of another has the same members, and the same people may change them. */
+/** Copies /zookeeper/config and its ACL into a replacement tree. */
 export function keepConfiguration(from: Tree, to: Tree): void {
   const { data, version, mzxid, mtime, acl, aversion } = configZnode(from);
   const znode = configZnode(to);

@@ -24,7 +24,7 @@ const SEQUENCE_DIGITS = 10;
 /** The TTL of a request that has none. */
 const NO_TTL = -1;
 
-/** What asks for a new znode. */
+/** The operations that create a znode. */
 export type CreateOpCode =
   | typeof OpCode.create
   | typeof OpCode.create2
@@ -32,8 +32,8 @@ export type CreateOpCode =
   | typeof OpCode.createTTL;
 
 /**
- * create, create2, createContainer and createTTL, checked in the order in which ZooKeeper checks
- * them. The operation says whether it is a container or a TTL node, the mode everything else.
+ * Applies create, create2, createContainer and createTTL, validating in ZooKeeper's order. The op
+ * code selects container or TTL, and the mode decides everything else.
  */
 export function applyCreate(
   context: ApplyContext,
@@ -43,7 +43,7 @@ export function applyCreate(
 ): ErrorCode {
   const { tree } = context;
   const mode = request.flags;
-  if (!isCreateMode(mode) || !isTtlRight(opCode, mode, ttlMs)) return ErrorCode.badArguments;
+  if (!isCreateMode(mode) || !isTtlValid(opCode, mode, ttlMs)) return ErrorCode.badArguments;
   const above = parentPath(request.path);
   if (above === undefined || request.path.includes('\0')) return ErrorCode.badArguments;
   const acls = resolveAcls(request.acls, context.identities);
@@ -73,8 +73,8 @@ function check(context: ApplyContext, path: string, parent: Znode, bytes: number
   return checkQuota(context, path, bytes, 1);
 }
 
-/** A TTL comes with its modes and its operation, and with nothing else (validateTTL). */
-function isTtlRight(opCode: CreateOpCode, mode: CreateMode, ttlMs: number): boolean {
+/** A TTL is required by the TTL modes and operation, and forbidden otherwise (validateTTL). */
+function isTtlValid(opCode: CreateOpCode, mode: CreateMode, ttlMs: number): boolean {
   if (isWithTtl(mode)) return ttlMs > 0 && ttlMs <= TTL_MS_MAX;
   return ttlMs < 0 && opCode !== OpCode.createTTL;
 }
@@ -90,9 +90,9 @@ function kindOf(
   return isEphemeral(mode) ? context.sessionId : PERSISTENT;
 }
 
-/** undefined when the numbers have run out: a wrap would break the order that recipes build on. */
+/** Returns undefined if the numbers are exhausted: wrapping would break the order of recipes. */
 function sequentialPath(prefix: string, parent: Znode): string | undefined {
   if (parent.childrenCreated > SEQUENCE_MAX) return undefined;
-  // join makes one flat string; the characters of a sum are slower to read.
+  // join makes a flat string, which is faster to read than a concatenation.
   return [prefix, String(parent.childrenCreated).padStart(SEQUENCE_DIGITS, '0')].join('');
 }

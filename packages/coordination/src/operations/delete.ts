@@ -5,7 +5,7 @@ import { parentPath } from '../path.ts';
 import { isSystemPath } from '../tree.ts';
 import type { Znode } from '../znode.ts';
 
-/** delete, checked in the order in which ZooKeeper checks it. */
+/** Applies delete, validating in ZooKeeper's order. */
 export function applyDelete(context: ApplyContext, request: DeleteRequest): ErrorCode {
   const { path, version } = request;
   const above = parentPath(path);
@@ -23,7 +23,7 @@ export function applyDelete(context: ApplyContext, request: DeleteRequest): Erro
   return ErrorCode.ok;
 }
 
-/** The deletion itself, with its events; also of an ephemeral whose session ends. */
+/** Deletes a znode and queues its events. Also used for the ephemerals of a closed session. */
 export function removeZnode(context: ApplyContext, znode: Znode, parent: Znode): void {
   context.events.push(WatchEventType.nodeDeleted, znode.path, znode.acl);
   context.events.push(WatchEventType.nodeChildrenChanged, parent.path, parent.acl);

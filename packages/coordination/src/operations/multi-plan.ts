@@ -9,10 +9,9 @@ import {
 } from '@bellwether/protocol';
 
 /**
- * The operations that a transaction really asks for. In a multi, the mode decides more than the
- * operation does (Op.create): a container's mode makes a container of any of them, and a createTTL
- * without a TTL's mode is a create. A mode that is none, or that needs a TTL where none can be, and a
- * list of ACLs that is null make the whole request malformed.
+ * Normalizes the operations of a multi, in which the mode overrides the op code (Op.create):
+ * container mode always creates a container, and createTTL without a TTL mode is a plain create. An
+ * invalid mode, a TTL mode without a TTL, or a null ACL list makes the whole request malformed.
  */
 export function plannedMulti(operations: readonly MultiOperation[]): readonly MultiOperation[] {
   return operations.some(isCreation) ? operations.map(planned) : operations;
@@ -29,7 +28,7 @@ function planned(operation: MultiOperation): MultiOperation {
     case OpCode.createContainer: {
       const { flags, acls } = operation.request;
       if (!isCreateMode(flags) || isWithTtl(flags) || acls === NULL_ACL) {
-        throw new ProtocolError('badOperation', `a creation of mode ${flags} in a multi`);
+        throw new ProtocolError('badOperation', `invalid create (mode ${flags}) in a multi`);
       }
       if (flags !== CreateMode.container) return operation;
       return { opCode: OpCode.createContainer, request: operation.request };

@@ -7,8 +7,8 @@ import { applyDelete } from './delete.ts';
 import { applySetData } from './set-data.ts';
 
 /**
- * All or nothing. Each operation sees what those before it did. When one fails, everything is
- * undone and no watch fires.
+ * Applies the operations atomically, each seeing the effects of the earlier ones. If one fails, all
+ * are rolled back and no watch fires.
  */
 export function applyMulti(
   context: ApplyContext,
@@ -72,12 +72,12 @@ function resultOf(operation: MultiOperation, context: ApplyContext): MultiResult
   }
 }
 
-/** Whatever asked for it, but for create itself. */
+/** The result of every create operation except plain create. */
 function created(znode: Znode): MultiResult {
   return { opCode: OpCode.create2, path: znode.path, stat: znode.copyStat() };
 }
 
-/** As ZooKeeper answers: ok before the one that failed, its own, runtimeInconsistency behind it. */
+/** As in ZooKeeper: ok before the failed operation, and runtimeInconsistency after it. */
 function failedResults(count: number, failedAt: number, error: ErrorCode): MultiResult[] {
   return Array.from({ length: count }, (_, i) => ({
     opCode: OpCode.error,

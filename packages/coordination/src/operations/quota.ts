@@ -2,8 +2,8 @@ import { ErrorCode } from '@bellwether/protocol';
 import type { ApplyContext } from '../apply-context.ts';
 
 /**
- * Whether so many bytes and znodes may come to `path` (ZooKeeperServer.checkQuota). What exceeds a
- * limit is reported, and refused when the limit is a hard one and quotas are enforced.
+ * Checks a change in bytes and znode count against the quota (ZooKeeperServer.checkQuota). An
+ * excess is always reported, and is rejected if the limit is hard and quotas are enforced.
  */
 export function checkQuota(
   context: ApplyContext,

@@ -22,8 +22,8 @@ import { applySetAcl } from './set-acl.ts';
 import { applySetData } from './set-data.ts';
 
 /**
- * A client's request. It counts only if the session still belongs to the node through which it
- * came: one that was under way when the client went elsewhere must not overtake what it does there.
+ * Applies a client's request, but only if the session still belongs to the node that it came
+ * through. A request in flight when the client moved must not overtake its later ones.
  */
 export function applyRequest(
   context: ApplyContext,

@@ -25,7 +25,7 @@ export function createSession(
   return opened(session);
 }
 
-/** authFailed for a wrong password, which the client hears as an expired session. */
+/** Fails with authFailed for a wrong password, which the client sees as an expired session. */
 export function attachSession(
   context: ApplyContext,
   sessions: Sessions,
@@ -47,7 +47,7 @@ export function attachSession(
   return opened(session);
 }
 
-/** sessionExpired when it is gone already. */
+/** Fails with sessionExpired if the session is already closed. */
 export function closeSession(
   context: ApplyContext,
   sessions: Sessions,
@@ -65,7 +65,7 @@ export function closeSession(
   return closed(sessionId, cause);
 }
 
-/** The ephemerals go in the order of their paths, which is the same on every node. */
+/** Deletes the ephemerals in path order, which is the same on every node. */
 function endSession(context: ApplyContext, sessions: Sessions, session: Session): void {
   const owned = context.tree.ephemeralsOf(session.id);
   owned.sort((a, b) => (a.path < b.path ? -1 : 1));

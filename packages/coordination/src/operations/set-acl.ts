@@ -3,7 +3,7 @@ import { permits, resolveAcls } from '../acl-rules.ts';
 import { nextVersion, type ApplyContext } from '../apply-context.ts';
 import { isValidPath } from '../path.ts';
 
-/** setACL, checked in the order in which ZooKeeper checks it. No watch fires. */
+/** Applies setACL, validating in ZooKeeper's order. No watch fires. */
 export function applySetAcl(context: ApplyContext, request: SetAclRequest): ErrorCode {
   const { path, version } = request;
   if (!isValidPath(path)) return ErrorCode.badArguments;

@@ -3,32 +3,32 @@ import type { Links } from './links.ts';
 import type { Paths } from './paths.ts';
 import type { Row } from './row.ts';
 
-/** Who the children of a znode were at one moment, whatever becomes of them. */
+/** A znode's children at one moment, unaffected by later changes. */
 export interface ChildList {
   readonly length: number;
   nameAt(position: number): string;
-  /** Called once for each time that the list was asked for; the caller reads no more of it. */
+  /** Call once for each time the list was obtained, and do not read it afterwards. */
   release(): void;
 }
 
 interface OpenList extends ChildList {
   users: number;
-  /** The newest change of the children. */
+  /** The zxid of the last change of children. */
   readonly pzxid: number;
-  /** A znode that was created later is not in it. */
+  /** Znodes created later are not in the list. */
   readonly czxidMax: number;
-  /** Names of the children that went meanwhile: their rows may hold other znodes. */
+  /** Names of children deleted since, whose rows may have been reused. */
   readonly gone: Map<ZnodeId, string>;
 }
 
-/** Where the names of its children begin in their paths. */
+/** Returns the offset at which a child's name starts in its path. */
 export const nameStartBelow = ({ path }: Row): number => (path === '/' ? 1 : path.length + 1);
 
-/** The lists of children that are being read. */
+/** The child lists that are currently being read. */
 export class ChildLists {
   private readonly paths: Paths;
   private readonly links: Links;
-  /** By parent, the newest last. */
+  /** By parent, newest last. */
   private readonly open = new Map<ZnodeId, OpenList[]>();
 
   constructor(paths: Paths, links: Links) {
@@ -36,7 +36,7 @@ export class ChildLists {
     this.links = links;
   }
 
-  /** Whoever asks while the children are the same gets the same list. */
+  /** Callers share a list while the children are unchanged. */
   of(parent: Row): ChildList {
     const newest = this.open.get(parent.id)?.at(-1);
     const list = newest?.pzxid === parent.pzxid ? newest : this.add(parent);

@@ -1,11 +1,11 @@
 import { SLAB_DATA_BYTES_MAX } from '../limits.ts';
 import { copyBytes, offsetOf, Slab, slotBytesFor } from './slab.ts';
 
-/** Where the data of a znode is. */
+/** The location of a znode's data. */
 export interface DataPlace {
   /** NO_DATA, LARGE, or the length of small data. */
   dataCode: number;
-  /** The slot of small data that isn't empty; the number of large data. */
+  /** The slot of non-empty small data, or the index of large data. */
   dataSlot: number;
 }
 
@@ -14,8 +14,8 @@ const LARGE = -2;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Keeps the data of the znodes of one tree, each at a multiple of four bytes. Small data shares pages: an array of
- * its own would cost three times as much as 100 bytes. Whoever has read data may not look at it after the next command.
+ * Stores the data of a tree's znodes, 4-byte aligned. Small data shares pages, because a separate
+ * array would triple the cost of 100 bytes. Views are valid only until the next command.
  */
 export class DataStore {
   readonly slab = new Slab();
@@ -35,7 +35,7 @@ export class DataStore {
     return dataCode === LARGE ? this.large[dataSlot]!.length : Math.max(dataCode, 0);
   }
 
-  /** Copies `data` to a new place, which `place` tells from now on. */
+  /** Copies `data` to a new location and updates `place`. */
   put(place: DataPlace, data: Uint8Array | null): void {
     if (data === null || data.length === 0) {
       place.dataCode = data === null ? NO_DATA : 0;
@@ -45,12 +45,12 @@ export class DataStore {
     } else {
       place.dataCode = LARGE;
       place.dataSlot = this.freeNumbers.pop() ?? this.large.length;
-      // Not slice(): that of a subclass may be a view, which would be neither a copy nor aligned.
+      // Not slice(): on a subclass it may return a view, which is neither a copy nor aligned.
       this.large[place.dataSlot] = new Uint8Array(data);
     }
   }
 
-  /** The same for 1 to SLAB_DATA_BYTES_MAX bytes of `source`. */
+  /** Like `put`, for 1 to SLAB_DATA_BYTES_MAX bytes of `source`. */
   putFrom(place: DataPlace, source: DataView, start: number, length: number): void {
     const slot = this.slab.take(length);
     copyBytes(source, start, length, this.slab.pageOf(slot).view, offsetOf(slot));
@@ -58,7 +58,7 @@ export class DataStore {
     place.dataCode = length;
   }
 
-  /** Copies `data` to where the former data is if it fits there, and else to a new place. */
+  /** Overwrites the data in place if it fits, and otherwise moves it. */
   replace(place: DataPlace, data: Uint8Array | null): void {
     const { dataCode, dataSlot } = place;
     if (data !== null && dataCode > 0 && slotBytesFor(data.length) === slotBytesFor(dataCode)) {
@@ -71,7 +71,6 @@ export class DataStore {
     }
   }
 
-  /** The data is not needed any more. */
   free({ dataCode, dataSlot }: DataPlace): void {
     if (dataCode > 0) this.slab.free(dataSlot);
     if (dataCode !== LARGE) return;

@@ -1,40 +1,40 @@
 /*
- * How a znode lies in memory. Its row has what every znode needs, and the path behind that. Its annex has what many
- * never need. A znode gets a short one with its first setData, and a whole one with its first child or setACL, or when
- * it isn't persistent.
+ * The memory layout of a znode. Its row holds the fields that every znode needs, followed by the
+ * path. Its annex holds the fields that many never need: a znode gets a short annex on its first
+ * setData, and a full one on its first child or setACL, or if it is not persistent.
  */
 import type { Slot } from './slab.ts';
 
-/** The slot of a znode's row. It names the znode until that is deleted, and may name another afterwards. */
+/** The slot of a znode's row. It may be reused after the znode is deleted. */
 export type ZnodeId = Slot;
 
-/** Fields of 8 bytes, counted in those. */
+/** Offsets of the 8-byte fields, in units of 8 bytes. */
 export const RowNumber = { czxid: 0, ctime: 1 } as const;
 
-/** Fields of 4 bytes, counted in those. */
+/** Offsets of the 4-byte fields, in units of 4 bytes. */
 export const RowWord = {
-  /** The id of its list; FREE_ROW in a row that holds no znode. */
+  /** The id of the ACL list, or FREE_ROW in an unused row. */
   acl: 4,
   snapshotNumber: 5,
-  /** The slot of a whole annex; that of a short one, negated; or NO_SLOT. */
+  /** The slot of a full annex, the negated slot of a short one, or NO_SLOT. */
   annex: 6,
-  /** The next child of its parent. The last child has the parent here, negated. */
+  /** The next sibling. For the last child, the negated parent. */
   next: 7,
-  /** The child before it. The first child has the last one here. */
+  /** The previous sibling. For the first child, the last one. */
   previous: 8,
   dataSlot: 9,
-  /** High half: the data's code. Low half: the length of the path, or 0 if that is kept elsewhere. */
+  /** High half: the data code. Low half: the path length, or 0 if the path is stored elsewhere. */
   lengths: 10,
   path: 11,
 } as const;
 
 export const FREE_ROW = -1;
 export const PATH_LENGTH_MASK = 0xffff;
-/** Without the path. */
+/** Excluding the path. */
 export const ROW_BYTES = 44;
 
 export const AnnexNumber = { mzxid: 0, mtime: 1, kind: 3, pzxid: 4, childrenCreated: 5 } as const;
 export const AnnexWord = { version: 4, aversion: 5, firstChild: 12, numChildren: 13 } as const;
-/** Up to `version`. */
+/** A short annex ends after `version`. */
 export const SHORT_ANNEX_BYTES = 20;
 export const ANNEX_BYTES = 56;

@@ -4,7 +4,7 @@ import { NO_SLOT, offsetOf, type Slab } from './slab.ts';
 
 const { next: NEXT, previous: PREVIOUS } = RowWord;
 
-/** Who is whose child: the children of a znode are a list through their rows, in the order in which they came. */
+/** Links parents to children. A znode's children form a linked list in insertion order. */
 export class Links {
   private readonly rows: Slab;
 
@@ -32,7 +32,7 @@ export class Links {
     else this.set(previous, NEXT, next);
   }
 
-  /** The next sibling; below 0 behind the last. */
+  /** Returns the next sibling, or a negative number after the last. */
   next(child: ZnodeId): ZnodeId {
     return this.get(child, NEXT);
   }
@@ -43,7 +43,7 @@ export class Links {
     return children;
   }
 
-  /** The next znode of a walk through `top` and all below it, parents first; NO_SLOT behind the last. */
+  /** Returns the next znode in a preorder walk of `top`'s subtree, or NO_SLOT after the last. */
   after(znode: Row, top: ZnodeId): ZnodeId {
     if (znode.firstChild !== NO_SLOT) return znode.firstChild;
     for (let { id } = znode; id !== top;) {

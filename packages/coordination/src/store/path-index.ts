@@ -8,22 +8,22 @@ const CELLS_MIN = 16;
 /** Finds znodes by path: a hash table with linear probing, between an eighth and three quarters full. */
 export class PathIndex {
   size = 0;
-  /** Means nothing; a read whose value went nowhere would be compiled away. */
+  /** Receives the prefetch reads, which would otherwise be optimized away. */
   fetched = 0;
   private readonly paths: Paths;
-  /** A cell is two words, a hash and a znode, so that neither a miss nor a resize reads a row. */
+  /** Each cell holds a hash and a znode id, so that misses and resizes never read a row. */
   private cells = new Int32Array(2 * CELLS_MIN);
 
   constructor(paths: Paths) {
     this.paths = paths;
   }
 
-  /** NO_SLOT when nothing is there. */
+  /** Returns NO_SLOT if the path is absent. */
   get(key: PathKey): ZnodeId {
     return this.cells[this.find(key) + 1]!;
   }
 
-  /** false, and nothing changes, when the path is taken. */
+  /** Returns false, changing nothing, if the path already exists. */
   add(key: PathKey, id: ZnodeId): boolean {
     const { cells } = this;
     const at = this.find(key);
@@ -35,10 +35,10 @@ export class PathIndex {
   }
 
   /**
-   * Adds many, each a hash and a znode. In a large table nearly every cell has to come from main memory: a first
-   * pass has the processor fetch them side by side.
+   * Adds many pairs of hash and znode id. In a large table nearly every cell is a cache miss, so a
+   * first pass prefetches them in parallel.
    *
-   * @returns the first whose path is taken, and stops there; else NO_SLOT
+   * @returns the first znode with a duplicate path, at which it stops; otherwise NO_SLOT
    */
   addAll(pairs: readonly number[]): ZnodeId {
     while ((this.size + pairs.length / 2) * 8 > this.cells.length * 3)
@@ -60,7 +60,9 @@ export class PathIndex {
     return NO_SLOT;
   }
 
-  /** false when nothing is there. Later cells move up into the gap (Knuth, TAOCP 6.4, algorithm R). */
+  /**
+   * Returns false if the path is absent. Later cells fill the gap (Knuth, TAOCP 6.4, algorithm R).
+   */
   delete(key: PathKey): boolean {
     const { cells } = this;
     const mask = cells.length - 2;
@@ -79,7 +81,7 @@ export class PathIndex {
     return true;
   }
 
-  /** The cell that has the path, or the empty one where it belongs. */
+  /** Returns the cell that holds the path, or the empty cell where it belongs. */
   private find(key: PathKey): number {
     const { hash } = key;
     const { cells } = this;

@@ -8,26 +8,26 @@ const ASCII_MAX = 0x7f;
 const BEYOND_ASCII = 0x80808080 | 0;
 const GOLDEN_RATIO = 0x9e3779b1 | 0;
 
-let seedOfNew = 0;
+let seedForNewTrees = 0;
 
 /**
- * Gives the trees that are made from now on a secret, so that no client knows which paths collide. Nothing but the
- * time of a look-up depends on it.
+ * Seeds the path hashes of trees created from now on, so that clients cannot predict collisions.
+ * The seed affects only lookup time.
  *
  * @param seed 32 random bits
  */
 export function seedPathHashes(seed: number): void {
-  seedOfNew = seed | 0;
+  seedForNewTrees = seed | 0;
 }
 
-/** The path at hand in the form that it has in a row, to be hashed, compared and copied by words. A tree has one. */
+/** A path in row form, for hashing, comparing and copying by words. Each tree reuses one. */
 export class PathKey {
-  /** The last word of the path is filled up with zeros. */
+  /** The last word of the path is padded with zeros. */
   readonly words = new Int32Array(LENGTH_MAX / 4 + 1);
   readonly bytes = new Uint8Array(this.words.buffer);
   private readonly view = new DataView(this.words.buffer);
-  private readonly seed = seedOfNew;
-  /** 0 for a path that is too long for a row or isn't ASCII: `text` has it. */
+  private readonly seed = seedForNewTrees;
+  /** 0 if the path is too long for a row or is not ASCII; `text` then holds it. */
   length = 0;
   text: string | undefined = undefined;
   hash = 0;
@@ -48,7 +48,7 @@ export class PathKey {
     return this;
   }
 
-  /** From UTF-8 without making a string; undefined for a path that needs one. */
+  /** Sets the key from UTF-8 without creating a string. Returns undefined if it needs one. */
   ofBytes(source: DataView, start: number, length: number): this | undefined {
     if (length > LENGTH_MAX) return undefined;
     this.text = undefined;
@@ -60,7 +60,7 @@ export class PathKey {
     return length > 0 && (bits & BEYOND_ASCII) === 0 ? this.ofWords(length) : undefined;
   }
 
-  /** How much of the path is that of its parent; 0 for the root, and where `text` has the path. */
+  /** The length of the parent's path; 0 for the root and for a path held in `text`. */
   get parentLength(): number {
     if (this.length < 2) return 0;
     let slash = this.length - 1;
@@ -71,7 +71,7 @@ export class PathKey {
   private ofWords(length: number): this {
     const { words } = this;
     let hash = this.seed;
-    // Twice: after one round the next word could cancel a difference in the high bits, whatever the seed.
+    // Two rounds: after one, the next word could cancel a high-bit difference for any seed.
     for (let i = 0; i << 2 < length; i++) hash = stir(stir(hash ^ words[i]!));
     this.length = length;
     this.hash = hash;

@@ -8,7 +8,7 @@ const codesByLength: (number[] | undefined)[] = [];
 const lengthIn = (page: Page, id: ZnodeId): number =>
   page.words[(offsetOf(id) >> 2) + RowWord.lengths]! & PATH_LENGTH_MASK;
 
-/** The paths of znodes. One that is ASCII and fits stands in the znode's row; any other stays a string. */
+/** Stores znode paths. Short ASCII paths are stored in the row, and all others as strings. */
 export class Paths {
   private readonly rows: Slab;
   private readonly strings = new Map<ZnodeId, string>();
@@ -17,7 +17,7 @@ export class Paths {
     this.rows = rows;
   }
 
-  /** Takes a row and gives it the path. */
+  /** Allocates a row and stores the path. */
   newRow(key: PathKey): ZnodeId {
     const { length } = key;
     const id = this.rows.take(ROW_BYTES + length);
@@ -34,7 +34,7 @@ export class Paths {
     this.rows.free(id);
   }
 
-  /** The path without its first `skipped` characters. */
+  /** Returns the path without its first `skipped` characters. */
   of(id: ZnodeId, skipped: number): string {
     const page = this.rows.pageOf(id);
     const whole = lengthIn(page, id);
@@ -47,7 +47,9 @@ export class Paths {
     return String.fromCharCode.apply(null, codes);
   }
 
-  /** Writes the same as jute does. Returns where it ends; -1 when it is no part of the row or doesn't fit. */
+  /**
+   * Writes that suffix as a jute string. Returns its end, or -1 if it is not in a row or too long.
+   */
   write(id: ZnodeId, skipped: number, target: DataView, at: number, end: number): number {
     const page = this.rows.pageOf(id);
     const length = lengthIn(page, id) - skipped;
@@ -77,7 +79,7 @@ export class Paths {
     return true;
   }
 
-  /** Whether the path in a row is the first `length` characters of `key`. */
+  /** Returns true if the row's path equals the first `length` characters of `key`. */
   isStartOf(id: ZnodeId, key: PathKey, length: number): boolean {
     const page = this.rows.pageOf(id);
     if (length === 0 || length !== lengthIn(page, id)) return false;

@@ -15,7 +15,7 @@ import {
 import type { Paths } from './paths.ts';
 import { NO_SLOT, offsetOf, type Page, type Slab, type Slot } from './slab.ts';
 
-/** What a row needs of its ZnodeStore. */
+/** The parts of the ZnodeStore that a row uses. */
 export interface RowStore {
   readonly rows: Slab;
   readonly annexes: Slab;
@@ -25,11 +25,11 @@ export interface RowStore {
 }
 
 /**
- * Reads and writes the fields of one znode where they lie (layout.ts). Every look-up makes a new one, so znodes are
- * compared and remembered by `id`. It may not be used once its znode is released.
+ * Reads and writes a znode's fields in place (see layout.ts). Every lookup creates a new object, so
+ * compare and remember znodes by `id`. Do not use it after its znode is released.
  */
 export class Row<Store extends RowStore = RowStore> implements DataPlace {
-  // Only declared: a field that is defined is written twice.
+  // Declared only, because a defined field would be written twice.
   declare readonly store: Store;
   declare readonly id: ZnodeId;
   declare readonly page: Page;
@@ -44,7 +44,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     this.knownPath = path;
   }
 
-  /** Fills a row that has only its path. */
+  /** Initializes a row that so far holds only its path. */
   begin(acl: AclList, zxid: number, timeMs: number): void {
     const { numbers, words } = this.page;
     const number = this.offset >> 3;
@@ -58,7 +58,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     words[word + RowWord.lengths]! |= NO_DATA << 16;
   }
 
-  /** Leaves a row that has only its path. */
+  /** Clears everything but the path. */
   end(): void {
     this.replaceAnnex(NO_SLOT);
     this.setWord(RowWord.acl, FREE_ROW);
@@ -69,7 +69,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     return (this.knownPath ??= this.store.paths.of(this.id, 0));
   }
 
-  /** How long the path in the row is; 0 when it is kept as a string. */
+  /** The length of the path in the row; 0 if it is stored as a string. */
   get bytesOfPath(): number {
     return this.word(RowWord.lengths) & PATH_LENGTH_MASK;
   }
@@ -96,7 +96,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     return this.store.annexes.pageOf(annex).words[(offsetOf(annex) >> 2) + AnnexWord.version]!;
   }
 
-  /** Records the newest change of its data. */
+  /** Records a change of the data. */
   setModified(version: number, mzxid: number, mtime: number): void {
     if (this.annex === NO_SLOT) {
       if (version === 0 && mzxid === this.czxid && mtime === this.ctime) return;
@@ -118,7 +118,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     this.setWord(RowWord.acl, value.id);
   }
 
-  /** The number of the newest snapshot that has this znode, or needs it not. */
+  /** The number of the last snapshot that included this znode or does not need it. */
   get snapshotNumber(): number {
     return this.word(RowWord.snapshotNumber);
   }
@@ -159,7 +159,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     if (value !== this.pzxid) this.setAnnexNumber(AnnexNumber.pzxid, value);
   }
 
-  /** Children ever created: ZooKeeper's inner cversion, by which it numbers sequential children. */
+  /** Children ever created: ZooKeeper's internal cversion, which numbers sequential children. */
   get childrenCreated(): number {
     return this.annex <= NO_SLOT ? 0 : this.annexNumber(AnnexNumber.childrenCreated);
   }
@@ -192,17 +192,17 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     this.setAnnexWord(AnnexWord.numChildren, value);
   }
 
-  /** Stamps the creation of a child. */
+  /** Records the creation of a child. */
   onChildCreated(zxid: number): void {
-    const annex = this.wholeAnnex();
+    const annex = this.fullAnnex();
     const { numbers } = this.store.annexes.pageOf(annex);
     numbers[(offsetOf(annex) >> 3) + AnnexNumber.childrenCreated]!++;
     numbers[(offsetOf(annex) >> 3) + AnnexNumber.pzxid] = zxid;
   }
 
-  /** It has one more. Returns its first child, which this one is if there was none. */
+  /** Counts a new child. Returns the first child, which is `child` if there was none. */
   countChild(child: ZnodeId): ZnodeId {
-    const annex = this.wholeAnnex();
+    const annex = this.fullAnnex();
     const { words } = this.store.annexes.pageOf(annex);
     const at = offsetOf(annex) >> 2;
     words[at + AnnexWord.numChildren]!++;
@@ -227,7 +227,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
   }
 
   private setAnnexNumber(field: number, value: number): void {
-    const annex = this.wholeAnnex();
+    const annex = this.fullAnnex();
     this.store.annexes.pageOf(annex).numbers[(offsetOf(annex) >> 3) + field] = value;
   }
 
@@ -239,13 +239,13 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
 
   private setAnnexWord(field: number, value: number): void {
     if (value === 0 && this.annex <= NO_SLOT) return;
-    const annex = this.wholeAnnex();
+    const annex = this.fullAnnex();
     this.store.annexes.pageOf(annex).words[(offsetOf(annex) >> 2) + field] = value;
   }
 
-  private wholeAnnex(): Slot {
+  private fullAnnex(): Slot {
     const { annex } = this;
-    return annex > NO_SLOT ? annex : this.addWholeAnnex();
+    return annex > NO_SLOT ? annex : this.addFullAnnex();
   }
 
   private replaceAnnex(annex: Slot): void {
@@ -253,7 +253,7 @@ export class Row<Store extends RowStore = RowStore> implements DataPlace {
     this.setWord(RowWord.annex, annex);
   }
 
-  private addWholeAnnex(): Slot {
+  private addFullAnnex(): Slot {
     const { version, mzxid, mtime } = this;
     const annex = this.store.annexes.take(ANNEX_BYTES);
     const { words } = this.store.annexes.pageOf(annex);

@@ -1,7 +1,7 @@
 import { assert } from '../assert.ts';
 import { DATA_PAGE_BYTES, SLAB_DATA_BYTES_MAX, SLOT_BYTES } from '../limits.ts';
 
-/** Names a slot of a slab in 31 bits: the number of its page, then its place there. */
+/** A 31-bit slot id: the page number, followed by the position in the page. */
 export type Slot = number;
 export const NO_SLOT: Slot = 0;
 
@@ -9,50 +9,50 @@ const PLACE_BITS = Math.log2(DATA_PAGE_BYTES / SLOT_BYTES) | 0;
 const PLACE_MASK = (1 << PLACE_BITS) - 1;
 const PAGES_MAX = 2 ** (31 - PLACE_BITS);
 
-/** Where a slot begins in its page, in bytes. */
+/** Returns a slot's byte offset in its page. */
 export const offsetOf = (slot: Slot): number => (slot & PLACE_MASK) * SLOT_BYTES;
 
-/** The size of the slot that holds so many bytes. */
+/** Rounds a size up to the slot size. */
 export const slotBytesFor = (bytes: number): number => (bytes + SLOT_BYTES - 1) & -SLOT_BYTES;
 
-/** The pages whose slots have one size. */
-interface Shelf {
+/** A size class: all pages with the same slot size. */
+interface SizeClass {
   readonly slotBytes: number;
-  /** Those with a free slot; the last one is filled first. */
+  /** Pages with a free slot; the last one is filled first. */
   readonly open: Page[];
-  /** The size of all of them together. */
+  /** Total size of the pages. */
   bytes: number;
 }
 
-/** Memory outside the heap, cut into slots of one size. All arrays and the view show the same memory. */
+/** Off-heap memory divided into equal slots. The arrays and the view all share it. */
 export class Page {
   readonly memory: ArrayBuffer;
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
   readonly numbers: Float64Array;
   readonly view: DataView;
-  readonly shelf: Shelf;
+  readonly sizeClass: SizeClass;
   readonly capacity: number;
   /** Slots in use. */
   live = 0;
   /** The first slot that was never used. */
   fresh: Slot;
-  /** The slot that was freed last; its first word names the one before. */
+  /** Head of the free list. A free slot's first word points to the next one. */
   freed = NO_SLOT;
 
-  constructor(shelf: Shelf, first: Slot, capacity: number) {
-    this.memory = new ArrayBuffer(capacity * shelf.slotBytes);
+  constructor(sizeClass: SizeClass, first: Slot, capacity: number) {
+    this.memory = new ArrayBuffer(capacity * sizeClass.slotBytes);
     this.bytes = new Uint8Array(this.memory);
     this.words = new Int32Array(this.memory);
     this.numbers = new Float64Array(this.memory);
     this.view = new DataView(this.memory);
-    this.shelf = shelf;
+    this.sizeClass = sizeClass;
     this.capacity = capacity;
     this.fresh = first;
   }
 }
 
-/** Copies a few bytes, which is quicker than to make a subarray. Returns where they end in `target`. */
+/** Copies a few bytes, which is faster than creating a subarray. Returns the end in `target`. */
 export function copyBytes(
   source: DataView,
   from: number,
@@ -66,7 +66,7 @@ export function copyBytes(
     return to + length;
   }
   for (let next = 0; next < length; next += 8) {
-    // The last eight may overlap those before.
+    // The last eight bytes may overlap the previous ones.
     const at = next < last ? next : last;
     const eight = source.getFloat64(from + at, true);
     if (Number.isNaN(eight)) copyExactly(source, from + at, target, to + at);
@@ -75,38 +75,42 @@ export function copyBytes(
   return to + length;
 }
 
-/** Eight bytes. As a number they would keep their bits unless they are a NaN. */
+/** Copies eight bytes as integers, because a NaN may not keep its bits. */
 function copyExactly(source: DataView, from: number, target: DataView, to: number): void {
   target.setInt32(to, source.getInt32(from));
   target.setInt32(to + 4, source.getInt32(from + 4));
 }
 
 /**
- * Hands out small pieces of memory that never move and that the garbage collector doesn't see. The first pages of
- * each size are small, so a slab that holds little costs little. A page goes with its last slot.
+ * A slab allocator for small blocks that never move and that the garbage collector does not scan.
+ * The first pages of each size are small, so a small slab is cheap. Empty pages are freed.
  */
 export class Slab {
-  /** By number. There is no page 0, so no slot is NO_SLOT. */
+  /** Indexed by page number. There is no page 0, so no slot equals NO_SLOT. */
   private readonly pages: (Page | undefined)[] = [undefined];
   private readonly freeNumbers: number[] = [];
-  private readonly shelves: (Shelf | undefined)[] = [];
+  private readonly sizeClasses: (SizeClass | undefined)[] = [];
 
-  /** The size of all pages. */
+  /** Total size of all pages. */
   get bytes(): number {
-    return this.shelves.reduce((sum, shelf) => sum + (shelf?.bytes ?? 0), 0);
+    return this.sizeClasses.reduce((sum, sizeClass) => sum + (sizeClass?.bytes ?? 0), 0);
   }
 
   pageOf(slot: Slot): Page {
     return this.pages[slot >> PLACE_BITS]!;
   }
 
-  /** A slot for 1 to SLAB_DATA_BYTES_MAX bytes. It holds whatever it held. */
+  /** Allocates an uninitialized slot for 1 to SLAB_DATA_BYTES_MAX bytes. */
   take(bytes: number): Slot {
     const slotBytes = slotBytesFor(bytes);
-    const shelf = (this.shelves[slotBytes / SLOT_BYTES] ??= { slotBytes, open: [], bytes: 0 });
-    if (shelf.open.length === 0) this.addPage(shelf);
-    const page = shelf.open[shelf.open.length - 1]!;
-    if (++page.live === page.capacity) shelf.open.pop();
+    const sizeClass = (this.sizeClasses[slotBytes / SLOT_BYTES] ??= {
+      slotBytes,
+      open: [],
+      bytes: 0,
+    });
+    if (sizeClass.open.length === 0) this.addPage(sizeClass);
+    const page = sizeClass.open[sizeClass.open.length - 1]!;
+    if (++page.live === page.capacity) sizeClass.open.pop();
     const { freed, fresh } = page;
     if (freed === NO_SLOT) {
       page.fresh += slotBytes / SLOT_BYTES;
@@ -116,27 +120,27 @@ export class Slab {
     return freed;
   }
 
-  /** Overwrites the slot's first word, and leaves the rest. */
+  /** Frees a slot, overwriting only its first word. */
   free(slot: Slot): void {
     const page = this.pageOf(slot);
-    const { shelf } = page;
+    const { sizeClass } = page;
     page.words[offsetOf(slot) >> 2] = page.freed;
     page.freed = slot;
-    if (page.live-- === page.capacity) shelf.open.push(page);
-    // The only open one stays, or a lock that is taken and released would make a page each time.
-    if (page.live > 0 || shelf.open.length === 1) return;
-    shelf.open.splice(shelf.open.lastIndexOf(page), 1);
-    shelf.bytes -= page.bytes.length;
+    if (page.live-- === page.capacity) sizeClass.open.push(page);
+    // Keep the last open page, or every lock acquisition would allocate a new one.
+    if (page.live > 0 || sizeClass.open.length === 1) return;
+    sizeClass.open.splice(sizeClass.open.lastIndexOf(page), 1);
+    sizeClass.bytes -= page.bytes.length;
     this.pages[slot >> PLACE_BITS] = undefined;
     this.freeNumbers.push(slot >> PLACE_BITS);
   }
 
-  /** The next slot in memory that is or was in use. NO_SLOT stands before the first and behind the last. */
+  /** Returns the next slot that is or was in use. Iteration starts and ends with NO_SLOT. */
   after(slot: Slot): Slot {
     let number = slot >> PLACE_BITS;
     const page = this.pages[number];
     if (page !== undefined) {
-      const next = slot + page.shelf.slotBytes / SLOT_BYTES;
+      const next = slot + page.sizeClass.slotBytes / SLOT_BYTES;
       if (next < page.fresh) return next;
     }
     while (++number < this.pages.length) {
@@ -145,13 +149,13 @@ export class Slab {
     return NO_SLOT;
   }
 
-  private addPage(shelf: Shelf): void {
+  private addPage(sizeClass: SizeClass): void {
     const number = this.freeNumbers.pop() ?? this.pages.length;
     assert(number < PAGES_MAX, 'a slot has 31 bits');
-    const bytes = Math.min(Math.max(shelf.bytes, SLAB_DATA_BYTES_MAX), DATA_PAGE_BYTES);
-    const page = new Page(shelf, number << PLACE_BITS, Math.floor(bytes / shelf.slotBytes));
+    const bytes = Math.min(Math.max(sizeClass.bytes, SLAB_DATA_BYTES_MAX), DATA_PAGE_BYTES);
+    const page = new Page(sizeClass, number << PLACE_BITS, Math.floor(bytes / sizeClass.slotBytes));
     this.pages[number] = page;
-    shelf.open.push(page);
-    shelf.bytes += page.bytes.length;
+    sizeClass.open.push(page);
+    sizeClass.bytes += page.bytes.length;
   }
 }

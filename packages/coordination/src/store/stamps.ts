@@ -2,7 +2,10 @@ import { PERSISTENT } from '../znode-kind.ts';
 import { AnnexNumber, AnnexWord, RowNumber, RowWord } from './layout.ts';
 import { NO_SLOT, offsetOf, type Page, type Slab } from './slab.ts';
 
-/** Places in what `stampsOf` returns. Those up to `childrenCreated` have 53 bits, and are hashed in this order. */
+/**
+ * Indexes into the result of `stampsOf`. The 53-bit fields, up to `childrenCreated`, are hashed in
+ * this order.
+ */
 export const Stamp = {
   czxid: 0,
   mzxid: 1,
@@ -25,8 +28,8 @@ interface RowPlace {
 }
 
 /**
- * The numbers of a znode's row and annex at once, good until the next call. Each getter of a Row
- * would look for the annex again, and make an object of a number beyond 31 bits.
+ * Reads all numeric fields of a znode at once; the result is valid until the next call. Each Row
+ * getter would look up the annex again and box numbers beyond 31 bits.
  */
 export function stampsOf({ store, page, offset }: RowPlace): Float64Array {
   const row = offset >> 3;

@@ -11,7 +11,7 @@ import { PathKey } from './path-key.ts';
 import { Paths } from './paths.ts';
 import { NO_SLOT, offsetOf, Slab } from './slab.ts';
 
-/** The memory of one tree's znodes, which lies outside the heap (layout.ts). It knows no rule of the tree. */
+/** The off-heap storage of a tree's znodes (see layout.ts). It enforces no tree rules. */
 export class ZnodeStore {
   readonly rows = new Slab();
   readonly annexes = new Slab();
@@ -22,9 +22,9 @@ export class ZnodeStore {
   readonly index = new PathIndex(this.paths);
   readonly links = new Links(this.rows);
   readonly childLists = new ChildLists(this.paths, this.links);
-  /** Of the ephemerals of adopted sessions: their clients know the owner by 64 bits (see AdoptedSessions). */
+  /** The 64-bit owners of the ephemerals of imported sessions (see AdoptedSessions). */
   readonly adoptedOwners = new Map<ZnodeId, OwnerWords>();
-  /** No znode has a higher one. */
+  /** Upper bound on all czxids. */
   czxidMax = 0;
 
   get size(): number {
@@ -40,7 +40,7 @@ export class ZnodeStore {
     return new Znode(this, id, undefined);
   }
 
-  /** A persistent znode without data that is neither in the index nor linked. `acl` is already acquired. */
+  /** Allocates a persistent znode without data, index entry or links. `acl` is already acquired. */
   make(key: PathKey, acl: AclList, zxid: number, timeMs: number): Znode {
     const znode = new Znode(this, this.paths.newRow(key), key.text);
     if (zxid > this.czxidMax) this.czxidMax = zxid;
@@ -51,15 +51,15 @@ export class ZnodeStore {
   /** Puts a znode into the index. */
   list({ path, id }: Znode): void {
     const isNew = this.index.add(this.key.of(path), id);
-    assert(isNew, 'a new path is new');
+    assert(isNew, 'an added path is not in the index yet');
   }
 
   unlist({ path }: Znode): void {
     const wasThere = this.index.delete(this.key.of(path));
-    assert(wasThere, 'what is removed was there');
+    assert(wasThere, 'a removed path is in the index');
   }
 
-  /** Gives back all that a znode has used. It is neither in the index nor linked. */
+  /** Frees a znode, which must already be unindexed and unlinked. */
   release(znode: Znode): void {
     this.acls.release(znode.acl);
     this.data.free(znode);
@@ -68,12 +68,12 @@ export class ZnodeStore {
     this.paths.freeRow(znode.id);
   }
 
-  /** Looks at an id only when its turn has come. */
+  /** Resolves the ids lazily. */
   *each(ids: Iterable<ZnodeId>): Generator<Znode, void> {
     for (const id of ids) yield this.at(id);
   }
 
-  /** All of them, linked or not, as they lie in memory. None may come or go meanwhile. */
+  /** Yields all znodes, linked or not, in memory order. Do not add or remove any meanwhile. */
   *values(): Generator<Znode, void> {
     const { rows } = this;
     for (let id = rows.after(NO_SLOT); id !== NO_SLOT; id = rows.after(id)) {
@@ -81,7 +81,7 @@ export class ZnodeStore {
     }
   }
 
-  /** `top` and all below it, parents first. None may come or go meanwhile. */
+  /** Yields `top` and its descendants, parents first. Do not add or remove any meanwhile. */
   *subtree(top: Znode | undefined): Generator<Znode, void> {
     if (top === undefined) return;
     for (let { id } = top; id !== NO_SLOT;) {

@@ -3,7 +3,7 @@ import type { JuteWriter } from '../jute-writer.ts';
 
 /** class AddWatchRequest { ustring path; int mode; } */
 export interface AddWatchRequest {
-  /** Nothing needs to be there. */
+  /** The znode need not exist. */
   readonly path: string;
   /** Usually an AddWatchMode. */
   readonly mode: number;

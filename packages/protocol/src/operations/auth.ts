@@ -2,15 +2,15 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /**
- * Sent with xid SpecialXid.auth. The reply is a header alone.
+ * Sent with xid SpecialXid.auth. The reply has no body.
  *
- *   class AuthPacket { int type; ustring scheme; buffer auth; }
+ * class AuthPacket { int type; ustring scheme; buffer auth; }
  */
 export interface AuthRequest {
   /** Always 0. */
   readonly type: number;
   readonly scheme: string;
-  /** In scheme digest: user:password. */
+  /** For the digest scheme: user:password. */
   readonly auth: Uint8Array | null;
 }
 

@@ -3,9 +3,9 @@ import type { JuteWriter } from '../jute-writer.ts';
 import { readWatchQuery, writeWatchQuery, type WatchQuery } from './watch-query.ts';
 
 /**
- * Whether the session has such a watch. The reply is a header alone, noWatcher when there is none.
+ * Checks that the session has such a watch. The reply has no body; its error is noWatcher if not.
  *
- *   class CheckWatchesRequest { ustring path; int type; }
+ * class CheckWatchesRequest { ustring path; int type; }
  */
 export type CheckWatchesRequest = WatchQuery;
 

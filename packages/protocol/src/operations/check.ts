@@ -4,7 +4,7 @@ import type { JuteWriter } from '../jute-writer.ts';
 /** class CheckVersionRequest { ustring path; int version; }, a part of a multi. */
 export interface CheckRequest {
   readonly path: string;
-  /** -1: the znode must exist, nothing else. */
+  /** -1 only requires that the znode exists. */
   readonly version: number;
 }
 

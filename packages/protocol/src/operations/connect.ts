@@ -13,12 +13,12 @@ export interface ConnectRequest {
   readonly protocolVersion: number;
   readonly lastZxidSeen: number;
   readonly timeoutMs: number;
-  /** 0 asks for a new session. Another server's, beyond 2^53, reads as the nearest number. */
+  /** 0 requests a new session. Ids beyond 2^53, from other servers, are rounded. */
   readonly sessionId: number;
-  /** All 64 bits, unsigned, where `sessionId` is not exact. */
+  /** The unsigned 64-bit id, if `sessionId` is not exact. */
   readonly wideSessionId?: bigint | undefined;
   readonly passwd: Uint8Array | null;
-  /** undefined: the short form, which the response must take too. */
+  /** Undefined for the short form, which the response must then use too. */
   readonly readOnly: boolean | undefined;
 }
 
@@ -59,20 +59,20 @@ export function writeConnectRequest(writer: JuteWriter, request: ConnectRequest)
 }
 
 /**
- * The server's first frame, without a reply header. A session that is gone is answered with
- * timeoutMs 0 and sessionId 0.
+ * The server's first frame, without a reply header. For an expired session, timeoutMs and sessionId
+ * are 0.
  *
- *   class ConnectResponse { int protocolVersion; int timeOut; long sessionId; buffer passwd;
+ * class ConnectResponse { int protocolVersion; int timeOut; long sessionId; buffer passwd;
  *     boolean readOnly; }
  */
 export interface ConnectResponse {
   readonly protocolVersion: number;
   readonly timeoutMs: number;
   readonly sessionId: number;
-  /** All 64 bits, unsigned, where `sessionId` is not exact. */
+  /** The unsigned 64-bit id, if `sessionId` is not exact. */
   readonly wideSessionId?: bigint | undefined;
   readonly passwd: Uint8Array | null;
-  /** undefined: the short form. */
+  /** Undefined for the short form. */
   readonly readOnly: boolean | undefined;
 }
 

@@ -3,12 +3,12 @@ import type { JuteWriter } from '../jute-writer.ts';
 import { readCreateRequest, writeCreateRequest, type CreateRequest } from './create.ts';
 
 /**
- * The answer is that of create2.
+ * The response is the same as for create2.
  *
- *   class CreateTTLRequest { ustring path; buffer data; vector<ACL> acl; int flags; long ttl; }
+ * class CreateTTLRequest { ustring path; buffer data; vector<ACL> acl; int flags; long ttl; }
  */
 export interface CreateTtlRequest extends CreateRequest {
-  /** How long the znode stays without a change and without children. */
+  /** Lifetime of the znode while it is unmodified and childless. */
   readonly ttlMs: number;
 }
 

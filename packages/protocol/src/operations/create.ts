@@ -3,9 +3,9 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /**
- * create, create2 and createContainer ask alike.
+ * The request of create, create2 and createContainer.
  *
- *   class CreateRequest { ustring path; buffer data; vector<ACL> acl; int flags; }
+ * class CreateRequest { ustring path; buffer data; vector<ACL> acl; int flags; }
  */
 export interface CreateRequest {
   readonly path: string;
@@ -31,7 +31,7 @@ export function writeCreateRequest(writer: JuteWriter, request: CreateRequest): 
   writer.writeInt(request.flags);
 }
 
-/** class CreateResponse { ustring path; }: with the sequence number, where one was asked for. */
+/** class CreateResponse { ustring path; }: includes the sequence number, if any. */
 export interface CreateResponse {
   readonly path: string;
 }

@@ -3,9 +3,9 @@ import type { JuteWriter } from '../jute-writer.ts';
 import { readStat, writeStat, type Stat } from '../stat.ts';
 
 /**
- * Answers create2, createContainer and createTTL. The request is that of create.
+ * The response to create2, createContainer and createTTL.
  *
- *   class Create2Response { ustring path; Stat stat; }
+ * class Create2Response { ustring path; Stat stat; }
  */
 export interface Create2Response {
   readonly path: string;

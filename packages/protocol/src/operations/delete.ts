@@ -1,10 +1,10 @@
 import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
-/** class DeleteRequest { ustring path; int version; }. The reply is a header alone. */
+/** class DeleteRequest { ustring path; int version; }. The reply has no body. */
 export interface DeleteRequest {
   readonly path: string;
-  /** -1: whatever it is. */
+  /** -1 matches any version. */
   readonly version: number;
 }
 

@@ -22,7 +22,7 @@ export function readGetChildrenResponse(reader: JuteReader): GetChildrenResponse
   return { children: reader.readStrings() };
 }
 
-/** `count` is how many `children` yields. */
+/** `children` must yield `count` names. */
 export function writeGetChildrenResponse(
   writer: JuteWriter,
   children: Iterable<string>,

@@ -3,7 +3,7 @@ import type { JuteWriter } from '../jute-writer.ts';
 
 /** class GetEphemeralsRequest { ustring prefixPath; } */
 export interface GetEphemeralsRequest {
-  /** null, blank or `/`: all of the session's. */
+  /** Null, blank or `/` matches all of the session's ephemerals. */
   readonly prefixPath: string | null;
 }
 
@@ -15,7 +15,7 @@ export function writeGetEphemeralsRequest(writer: JuteWriter, request: GetEpheme
   writer.writeString(request.prefixPath);
 }
 
-/** class GetEphemeralsResponse { vector<ustring> ephemerals; }: whole paths, in no order. */
+/** class GetEphemeralsResponse { vector<ustring> ephemerals; }: full paths, in no order. */
 export interface GetEphemeralsResponse {
   readonly ephemerals: readonly string[];
 }

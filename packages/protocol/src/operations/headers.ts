@@ -2,14 +2,14 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /**
- * Before every request but the connect request. Ping, closeSession and whoAmI are a header alone.
+ * Precedes every request except the connect request. Ping, closeSession and whoAmI have no body.
  *
- *   class RequestHeader { int xid; int type; }
+ * class RequestHeader { int xid; int type; }
  */
 export interface RequestHeader {
-  /** The client's count of its requests, or a SpecialXid. */
+  /** The client's request counter, or a SpecialXid. */
   readonly xid: number;
-  /** Usually an OpCode; whatever the client sent. */
+  /** Usually an OpCode; not validated. */
   readonly opCode: number;
 }
 
@@ -24,14 +24,14 @@ export function writeRequestHeader(writer: JuteWriter, xid: number, opCode: numb
 }
 
 /**
- * Before every reply but the connect response. With an error nothing follows.
+ * Precedes every reply except the connect response. An error reply has no body.
  *
- *   class ReplyHeader { int xid; long zxid; int err; }
+ * class ReplyHeader { int xid; long zxid; int err; }
  */
 export interface ReplyHeader {
   readonly xid: number;
   readonly zxid: number;
-  /** Usually an ErrorCode; whatever the server sent. */
+  /** Usually an ErrorCode; not validated. */
   readonly error: number;
 }
 

@@ -8,13 +8,13 @@ import { readGetDataResponse, writeGetDataResponse } from './get-data.ts';
 import { readMultiParts, writeMultiEnd, writeMultiHeader } from './multi-header.ts';
 import { readWatchedPath, writeWatchedPath } from './watched-path.ts';
 
-/** One part of a multiRead. It leaves no watch, whatever the request's flag says. */
+/** One read of a multiRead. It never sets a watch, regardless of the request's flag. */
 export interface MultiReadOperation {
   readonly opCode: typeof OpCode.getData | typeof OpCode.getChildren;
   readonly path: string;
 }
 
-/** MultiHeader and request, over and over, up to a MultiHeader that is done. */
+/** Reads pairs of MultiHeader and request until a header has `done` set. */
 export function readMultiReadRequest(reader: JuteReader): MultiReadOperation[] {
   return readMultiParts(reader, (_, type) => {
     if (type !== OpCode.getData && type !== OpCode.getChildren) {
@@ -35,7 +35,7 @@ export function writeMultiReadRequest(
   writeMultiEnd(writer);
 }
 
-/** The answer to one part; the others are answered also when one has failed. */
+/** The result of one read. A failure does not affect the others. */
 export type MultiReadResult =
   | {
       readonly opCode: typeof OpCode.getData;
@@ -45,7 +45,7 @@ export type MultiReadResult =
   | { readonly opCode: typeof OpCode.getChildren; readonly children: readonly string[] }
   | { readonly opCode: typeof OpCode.error; readonly error: number };
 
-/** MultiHeader and response, over and over, up to a MultiHeader that is done. */
+/** Reads pairs of MultiHeader and response until a header has `done` set. */
 export function readMultiReadResponse(reader: JuteReader): MultiReadResult[] {
   return readMultiParts(reader, readResult);
 }

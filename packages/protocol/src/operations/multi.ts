@@ -14,7 +14,7 @@ import { readDeleteRequest, writeDeleteRequest, type DeleteRequest } from './del
 import { readMultiParts, writeMultiEnd, writeMultiHeader } from './multi-header.ts';
 import { readSetDataRequest, writeSetDataRequest, type SetDataRequest } from './set-data.ts';
 
-/** What asks with a CreateRequest. */
+/** The operations that use a CreateRequest. */
 type CreateOpCode = typeof OpCode.create | typeof OpCode.create2 | typeof OpCode.createContainer;
 
 /** One part of a transaction. */
@@ -28,7 +28,7 @@ export type MultiOperation =
   | { readonly opCode: typeof OpCode.setData; readonly request: SetDataRequest }
   | { readonly opCode: typeof OpCode.check; readonly request: CheckRequest };
 
-/** MultiHeader and request, over and over, up to a MultiHeader that is done. */
+/** Reads pairs of MultiHeader and request until a header has `done` set. */
 export function readMultiRequest(reader: JuteReader): MultiOperation[] {
   return readMultiParts(reader, readOperation);
 }
@@ -80,9 +80,9 @@ function writeOperation(writer: JuteWriter, operation: MultiOperation): void {
 }
 
 /**
- * The answer to one part; createContainer and createTTL answer as create2 does. When one part
- * fails, all are `error`: those before it with ok, it with its own code, those behind it with
- * runtimeInconsistency; the reply's header still says ok.
+ * The result of one operation; createContainer and createTTL use the create2 form. If an operation
+ * fails, all results are `error`: ok before it, its own code, and runtimeInconsistency after it.
+ * The reply header still says ok.
  */
 export type MultiResult =
   | { readonly opCode: typeof OpCode.create; readonly path: string }
@@ -91,7 +91,7 @@ export type MultiResult =
   | { readonly opCode: typeof OpCode.setData; readonly stat: Stat }
   | { readonly opCode: typeof OpCode.error; readonly error: number };
 
-/** MultiHeader and response, over and over, up to a MultiHeader that is done. */
+/** Reads pairs of MultiHeader and response until a header has `done` set. */
 export function readMultiResponse(reader: JuteReader): MultiResult[] {
   return readMultiParts(reader, readResult);
 }

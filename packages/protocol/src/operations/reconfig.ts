@@ -6,13 +6,13 @@ import type { JuteWriter } from '../jute-writer.ts';
  * curConfigId; }; the response is that of getData for the configuration.
  */
 export interface ReconfigRequest {
-  /** `server.N=...` lines with commas between; null or with `newMembers` null. */
+  /** Comma-separated `server.N=...` entries. Either this or `newMembers` is null. */
   readonly joiningServers: string | null;
-  /** Ids with commas between. */
+  /** Comma-separated server ids. */
   readonly leavingServers: string | null;
-  /** All members, as lines with commas between; null for a change by joining and leaving. */
+  /** The complete membership, comma-separated; null for an incremental change. */
   readonly newMembers: string | null;
-  /** The version that is to be changed; -1: whichever it is. */
+  /** The expected configuration version; -1 matches any. */
   readonly curConfigId: number;
 }
 

@@ -2,9 +2,9 @@ import type { JuteReader } from '../jute-reader.ts';
 import { readWatchQuery, writeWatchQuery, type WatchQuery } from './watch-query.ts';
 
 /**
- * Takes the watch away. The reply is a header alone, noWatcher when there is none.
+ * Removes a watch. The reply has no body; its error is noWatcher if there is no such watch.
  *
- *   class RemoveWatchesRequest { ustring path; int type; }
+ * class RemoveWatchesRequest { ustring path; int type; }
  */
 export type RemoveWatchesRequest = WatchQuery;
 

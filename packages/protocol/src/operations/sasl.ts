@@ -2,10 +2,9 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /**
- * Both ways the same: what the SASL mechanism wants to say. The first one of a client may be empty.
+ * A SASL token, in either direction. The client's first token may be empty.
  *
- *   class GetSASLRequest { buffer token; }
- *   class SetSASLResponse { buffer token; }
+ * class GetSASLRequest { buffer token; } class SetSASLResponse { buffer token; }
  */
 export interface SaslToken {
   readonly token: Uint8Array | null;

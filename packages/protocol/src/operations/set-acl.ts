@@ -7,7 +7,7 @@ import { readStat, writeStat, type Stat } from '../stat.ts';
 export interface SetAclRequest {
   readonly path: string;
   readonly acls: readonly Acl[];
-  /** The expected aversion; -1: whatever it is. */
+  /** The expected aversion; -1 matches any. */
   readonly version: number;
 }
 

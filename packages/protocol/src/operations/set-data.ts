@@ -6,7 +6,7 @@ import { readStat, writeStat, type Stat } from '../stat.ts';
 export interface SetDataRequest {
   readonly path: string;
   readonly data: Uint8Array | null;
-  /** -1: whatever it is. */
+  /** -1 matches any version. */
   readonly version: number;
 }
 

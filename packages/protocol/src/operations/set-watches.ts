@@ -2,10 +2,10 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /**
- * Sent with xid SpecialXid.setWatches after a reconnect. The reply is a header alone, behind the
- * events that were missed.
+ * Sent with xid SpecialXid.setWatches after a reconnect. The reply has no body, and follows the
+ * missed events.
  *
- *   class SetWatches { long relativeZxid; vector<ustring> dataWatches;
+ * class SetWatches { long relativeZxid; vector<ustring> dataWatches;
  *     vector<ustring> existWatches; vector<ustring> childWatches; }
  */
 export interface SetWatchesRequest {

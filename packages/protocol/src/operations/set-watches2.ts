@@ -7,10 +7,10 @@ import {
 } from './set-watches.ts';
 
 /**
- * setWatches with the watches of addWatch, under the same xid. Those are not told what was changed
- * meanwhile, only registered.
+ * Extends setWatches, under the same xid, with persistent watches. These are only registered; they
+ * get no events for missed changes.
  *
- *   class SetWatches2 { long relativeZxid; vector<ustring> dataWatches;
+ * class SetWatches2 { long relativeZxid; vector<ustring> dataWatches;
  *     vector<ustring> existWatches; vector<ustring> childWatches;
  *     vector<ustring> persistentWatches; vector<ustring> persistentRecursiveWatches; }
  */

@@ -1,7 +1,7 @@
 import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
-/** What checkWatches and removeWatches ask with. */
+/** The request of checkWatches and removeWatches. */
 export interface WatchQuery {
   readonly path: string;
   /** Usually a WatcherType. */

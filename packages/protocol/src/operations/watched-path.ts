@@ -1,10 +1,10 @@
 import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
-/** What exists, getData, getChildren and getChildren2 ask with. */
+/** The request of exists, getData, getChildren and getChildren2. */
 export interface WatchedPathRequest {
   readonly path: string;
-  /** Leave a one-shot watch. */
+  /** Sets a one-shot watch. */
   readonly watch: boolean;
 }
 

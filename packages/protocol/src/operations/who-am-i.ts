@@ -2,13 +2,13 @@ import type { JuteReader } from '../jute-reader.ts';
 import type { JuteWriter } from '../jute-writer.ts';
 
 /**
- * One of the identities of a session; the request is a header alone.
+ * One identity of a session. The request has no body.
  *
- *   class ClientInfo { ustring authScheme; ustring user; }
+ * class ClientInfo { ustring authScheme; ustring user; }
  */
 export interface ClientInfo {
   readonly authScheme: string;
-  /** Without what proves it: of `user:hash` the user. */
+  /** The user name without its secret: `user` for `user:hash`. */
   readonly user: string;
 }
 

@@ -6,23 +6,23 @@ import { isSameDigest, TreeDigest } from '../znode-digest.ts';
 import { ZnodeRecord } from '../znode-record.ts';
 import { epochOf, firstZxidOf } from '../zxid.ts';
 
-/** A `Replay` keeps a trace of each session that had ephemerals: after so many, a new one goes on. */
+/** A `Replay` leaks an entry per session that had ephemerals, so it is replaced after this many. */
 const CLOSED_SESSIONS_MAX = 10_000;
 
-/** A replay without an end: it can be asked at any moment, and its memory is that of the tree. */
+/** A continuous replay that can be queried at any time, with memory bounded by the tree's size. */
 export class LiveReplay<Tree extends ReplayTree> implements SnapshotSink {
   readonly tree: Tree;
   /** Everything up to here is applied. */
   zxid: number;
-  /** When the newest transaction was ordered, ms since 1970; 0 when there was none. */
+  /** Time of the last transaction in ms since the Unix epoch, or 0. */
   timeMs = 0;
-  /** As of the newest transaction that had a digest. */
+  /** As of the last transaction that had a digest. */
   digest: Proof['digest'] = 'unknown';
   readonly #tracked: TrackedTree;
   #replay: Replay;
   #closedSessions = 0;
 
-  /** @param zxid of the snapshot that comes first */
+  /** @param zxid the zxid of the initial snapshot */
   constructor(tree: Tree, zxid: number) {
     this.tree = tree;
     this.zxid = zxid;
@@ -30,12 +30,12 @@ export class LiveReplay<Tree extends ReplayTree> implements SnapshotSink {
     this.#replay = this.#newReplay();
   }
 
-  /** Time-outs in ms by id. */
+  /** Session timeouts in ms, by id. */
   get sessions(): ReadonlyMap<bigint, number> {
     return this.#replay.sessions;
   }
 
-  /** Znodes whose ACL stood in no table and no transaction. */
+  /** Znodes whose ACL appears in neither the snapshot's table nor a transaction. */
   get withoutAcl(): ReadonlySet<string> {
     return this.#tracked.withoutAcl;
   }
@@ -52,12 +52,12 @@ export class LiveReplay<Tree extends ReplayTree> implements SnapshotSink {
     this.#replay.onZnode(znode);
   }
 
-  /** In place of a snapshot. */
+  /** Starts without a snapshot. */
   beginEmpty(): void {
     this.#replay.beginEmpty();
   }
 
-  /** False, and nothing changes, when transactions before this one are missing. */
+  /** Returns false, changing nothing, if earlier transactions are missing. */
   apply(transaction: Transaction): boolean {
     const { zxid, digest, change } = transaction;
     if (zxid > Math.max(this.zxid, firstZxidOf(epochOf(zxid))) + 1) return false;
@@ -73,7 +73,7 @@ export class LiveReplay<Tree extends ReplayTree> implements SnapshotSink {
     return true;
   }
 
-  /** Nothing more comes. Ephemerals without a session go. */
+  /** Ends the replay, and removes ephemerals that have no session. */
   finish(): void {
     this.#replay.finish();
   }
@@ -88,7 +88,7 @@ export class LiveReplay<Tree extends ReplayTree> implements SnapshotSink {
     const replay = this.#newReplay();
     for (const [id, timeoutMs] of this.sessions) replay.onSession(id, timeoutMs);
     const znode = new ZnodeRecord();
-    // Each is taken out and put in again, which changes the set and frees its data.
+    // Copy the set and the data, because each znode is removed and added again.
     for (const path of Array.from(this.#tracked.ephemerals)) {
       this.tree.read(path, znode);
       znode.data &&= new Uint8Array(znode.data);
@@ -99,10 +99,10 @@ export class LiveReplay<Tree extends ReplayTree> implements SnapshotSink {
   }
 }
 
-/** Keeps what has to outlast a `Replay`. */
+/** Wraps a tree with the bookkeeping that must outlive a `Replay`. */
 class TrackedTree implements ReplayTree {
   readonly digest = new TreeDigest();
-  /** Their paths. */
+  /** Paths of the ephemeral znodes. */
   readonly ephemerals = new Set<string>();
   readonly withoutAcl = new Set<string>();
   count = 0;

@@ -7,32 +7,35 @@ import { LiveReplay } from './live-replay.ts';
 import { encodePacket, PacketType, takePacket, type Packet } from './packets.ts';
 import { SentSnapshot } from './sent-snapshot.ts';
 
-/** The copy is not the leader's tree: the next connection has to begin without one. */
+/** The copy has diverged from the leader's tree, so the next connection must start without it. */
 export class ObserverError extends Error {
   override readonly name = 'ObserverError';
 }
 
 export interface ObserverHost<Tree extends ReplayTree> {
-  /** No server of the ensemble may have it: a leader counts its quorum by ids alone. */
+  /** Must differ from every ensemble member's id, because a leader counts its quorum by id. */
   readonly serverId: number;
-  /** From the connection before; it is brought up to date, unless the leader sends a snapshot. */
+  /** The copy from the previous connection. It is updated, unless the leader sends a snapshot. */
   readonly copy: LiveReplay<Tree> | undefined;
   newTree(): Tree;
   send(bytes: Uint8Array): void;
-  /** From now on `copy` is exact after each transaction. `members`: as in zoo.cfg; 3.4 sends none. */
+  /**
+   * From now on, `copy` is exact after each transaction. `members` is in zoo.cfg format; 3.4 sends
+   * none.
+   */
   onUpToDate(copy: LiveReplay<Tree>, members: Uint8Array): void;
-  /** The members have changed; a new connection is told who they are. */
+  /** The membership has changed. Reconnect to learn the new members. */
   onReconfig(): void;
 }
 
 const PROTOCOL_VERSION = 0x1_0000;
-/** -1 in place of an epoch: this learner counts for no election. */
+/** An epoch of -1, so that this learner does not count towards any election. */
 const NO_EPOCH = new Uint8Array(4).fill(0xff);
-/** In front of the record of a reconfig. */
+/** Size of the field that precedes a reconfig record. */
 const NEXT_LEADER_BYTES = 8;
 
 /**
- * One connection to a leader of ZooKeeper 3.4 to 3.9, as an observer that stands in no configuration.
+ * One connection to a leader of ZooKeeper 3.4 to 3.9, as an observer outside its configuration.
  *
  *   observer  OBSERVERINFO          ACKEPOCH                                    ACK                 PING
  *   leader               LEADERINFO       SNAP | DIFF, (PROPOSAL COMMIT)*, NEWLEADER  UPTODATE, INFORM* PING
@@ -40,7 +43,7 @@ const NEXT_LEADER_BYTES = 8;
 export class Observer<Tree extends ReplayTree> {
   /** The epoch of the leader; undefined until it has answered. */
   epoch: number | undefined;
-  /** The last zxid that the leader had proposed at its last ping. */
+  /** The leader's last proposed zxid, as of its last ping. */
   proposedZxid = 0;
   isUpToDate = false;
   readonly #host: ObserverHost<Tree>;
@@ -48,7 +51,7 @@ export class Observer<Tree extends ReplayTree> {
   readonly #reader = new JuteReader();
   #copy: LiveReplay<Tree> | undefined;
   #snapshot: SentSnapshot | undefined;
-  /** Its COMMIT comes right behind it, or else an INFORM brings it again. */
+  /** The last proposal. Its COMMIT follows immediately, or an INFORM repeats it. */
   #proposal: Packet | undefined;
   #members = new Uint8Array(0);
 
@@ -56,7 +59,7 @@ export class Observer<Tree extends ReplayTree> {
     this.#host = host;
   }
 
-  /** The connection stands. */
+  /** Call when the connection is established. */
   begin(): void {
     const info = new JuteWriter();
     info.writeLong(this.#host.serverId);
@@ -65,7 +68,7 @@ export class Observer<Tree extends ReplayTree> {
   }
 
   /**
-   * Takes the leader's next bytes, which may be used again afterwards.
+   * Consumes the next chunk from the leader, which the caller may reuse afterwards.
    *
    * @throws ObserverError; ProtocolError; ZookeeperFileError
    */
@@ -96,9 +99,9 @@ export class Observer<Tree extends ReplayTree> {
         if (host.copy === undefined) this.#copy.beginEmpty();
         return;
       case PacketType.trunc:
-        // 3.4 says so also where there is nothing to cut off.
+        // 3.4 sends TRUNC even if there is nothing to truncate.
         if (zxid === host.copy?.zxid) return void (this.#copy = host.copy);
-        throw new ObserverError(`the leader has gone back to ${zxidText(zxid)}`);
+        throw new ObserverError(`the leader has truncated its log to ${zxidText(zxid)}`);
       default:
         throw unexpected(type);
     }
@@ -126,7 +129,7 @@ export class Observer<Tree extends ReplayTree> {
         return this.#host.onUpToDate(copy, this.#members);
       case PacketType.ping:
         this.proposedZxid = zxid;
-        // Before that the leader waits for the ACK, and hangs up on anything else.
+        // Until then the leader expects the ACK, and disconnects on anything else.
         if (this.isUpToDate) this.#host.send(encodePacket(type, zxid));
         return;
       default:
@@ -140,7 +143,7 @@ export class Observer<Tree extends ReplayTree> {
       const range = `${zxidText(copy.zxid)} and ${zxidText(transaction.zxid)}`;
       throw new ObserverError(`transactions are missing between ${range}`);
     }
-    // A snapshot is fuzzy: it holds parts of all that comes before UPTODATE.
+    // A snapshot is fuzzy, so the copy is not exact until UPTODATE.
     if (copy === this.#host.copy || this.isUpToDate) checkExact(copy);
   }
 }
@@ -153,4 +156,4 @@ function checkExact({ digest, zxid, withoutAcl }: LiveReplay<ReplayTree>): void 
 }
 
 const unexpected = (type: number): ProtocolError =>
-  new ProtocolError('badOperation', `a packet of type ${type} has no place here`);
+  new ProtocolError('badOperation', `unexpected packet of type ${type}`);

@@ -3,7 +3,7 @@ import { intAt, type ByteWindow } from '../byte-window.ts';
 import { RECORD_BYTES_MAX } from '../limits.ts';
 
 /*
- * What a leader of ZooKeeper and its learners send each other (QuorumPacket), without frames:
+ * The packets between a ZooKeeper leader and its learners (QuorumPacket), which are not framed:
  *
  *   int type, long zxid, buffer data, vector<Id> identities
  *
@@ -38,7 +38,7 @@ const NO_BYTES = new Uint8Array(0);
 const reader = new JuteReader();
 
 /**
- * Takes the next packet out of the window; undefined when it is not whole yet.
+ * Consumes the next packet, or returns undefined if it is incomplete.
  *
  * @throws ProtocolError
  */
@@ -48,7 +48,7 @@ export function takePacket(window: ByteWindow): Packet | undefined {
   const type = intAt(bytes, at);
   const dataBytes = Math.max(0, intAt(bytes, at + 12));
   if (type < 1 || type > PacketType.informAndActivate || dataBytes > RECORD_BYTES_MAX) {
-    throw new ProtocolError('badOperation', 'these are no packets of a quorum port');
+    throw new ProtocolError('badOperation', 'not a ZooKeeper quorum packet');
   }
   const size = HEAD_BYTES + dataBytes + 4;
   if (length < size) return undefined;
@@ -57,7 +57,7 @@ export function takePacket(window: ByteWindow): Packet | undefined {
   return { type, zxid: reader.readLong(), data: reader.readBuffer() ?? NO_BYTES };
 }
 
-/** Its data is never null: a leader hangs up on a ping without any. */
+/** The data is never null, because a leader disconnects on a ping without data. */
 export function encodePacket(type: number, zxid: number, data: Uint8Array = NO_BYTES): Uint8Array {
   const writer = new JuteWriter();
   writer.writeInt(type);

@@ -5,14 +5,14 @@ import { SNAPSHOT_MAGIC } from '../snapshot-format.ts';
 import { SnapshotReader, type SnapshotSink } from '../snapshot-reader.ts';
 
 const SESSION_BYTES = 12;
-/** Behind the data of a znode: the id of its ACL, and its Stat. */
+/** Size of the ACL id and Stat that follow a znode's data. */
 const ZNODE_END_BYTES = 68;
 /** The path that ends the znodes, and the signature: two strings. */
 const END = '\0\0\0\u0001/\0\0\0\nBenWasHere';
 
 /**
- * The snapshot that a leader sends behind SNAP. It is that of a file without header and seals, and nothing says how
- * long it is. So this finds where its records end, and has the reader of files read them.
+ * The snapshot that a leader sends after SNAP. It has the file format without header, seals or a
+ * total length, so this class finds the record boundaries and passes them to the file reader.
  */
 export class SentSnapshot {
   readonly #reader: SnapshotReader;
@@ -30,18 +30,18 @@ export class SentSnapshot {
   }
 
   /**
-   * Takes its whole records out of the window; true when that was all of it.
+   * Consumes all complete records in the window. Returns true at the end of the snapshot.
    *
    * @throws ProtocolError; ZookeeperFileError
    */
   take(): boolean {
     const window = this.#window;
-    let at = this.#hasTables ? window.at : this.#behindTables(window.at);
+    let at = this.#hasTables ? window.at : this.#skipTables(window.at);
     if (at > window.end) return false;
     this.#hasTables = true;
-    // No znode has a path of one byte: that of the root is empty.
+    // Only the end marker has a one-byte path; the root's is empty.
     while (this.#countAt(at) !== 1) {
-      const next = this.#behindBuffer(this.#behindBuffer(at)) + ZNODE_END_BYTES;
+      const next = this.#skipBuffer(this.#skipBuffer(at)) + ZNODE_END_BYTES;
       if (next > window.end) break;
       at = next;
     }
@@ -53,29 +53,31 @@ export class SentSnapshot {
     throw new ProtocolError('badOperation', 'the snapshot has no signature');
   }
 
-  /** Sessions, then lists of ACLs. */
-  #behindTables(from: number): number {
+  /** Skips the sessions and the ACL lists. */
+  #skipTables(from: number): number {
     const { end } = this.#window;
     let at = from + 4 + this.#countAt(from) * SESSION_BYTES;
     let lists = this.#countAt(at);
     for (at += 4; lists > 0 && at <= end; lists--) {
       let acls = this.#countAt(at + 8);
       for (at += 12; acls > 0 && at <= end; acls--) {
-        at = this.#behindBuffer(this.#behindBuffer(at + 4));
+        at = this.#skipBuffer(this.#skipBuffer(at + 4));
       }
     }
     return at;
   }
 
-  #behindBuffer(at: number): number {
+  #skipBuffer(at: number): number {
     return at + 4 + this.#countAt(at);
   }
 
-  /** 0 for null, and for a number that has not come yet: what is behind it lies beyond the window anyway. */
+  /**
+   * Returns 0 for null, and for a count that has not arrived: the result is past the window anyway.
+   */
   #countAt(at: number): number {
     const { bytes, end } = this.#window;
     const count = at + 4 > end ? 0 : intAt(bytes, at);
     if (count >= -1 && count <= RECORD_BYTES_MAX) return Math.max(0, count);
-    throw new ProtocolError('badOperation', `the snapshot has a length of ${count}`);
+    throw new ProtocolError('badOperation', `invalid length ${count} in the snapshot`);
   }
 }
