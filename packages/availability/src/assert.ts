@@ -1,6 +1,4 @@
-/**
- * The program itself is wrong, or its own disk is: nothing sensible can follow. Never peer input.
- */
+/** A programming error. */
 class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure';
 }

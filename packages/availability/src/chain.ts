@@ -3,7 +3,7 @@ import { assert } from './assert.ts';
 /** Dense elimination over more states would take minutes and gigabytes. */
 export const CHAIN_STATES_MAX = 2_500;
 
-/** One way out of a state. */
+/** An outgoing transition of a state. */
 export interface Transition<State> {
   readonly to: State;
   /** Per ms; above 0. */
@@ -20,17 +20,17 @@ interface Arc {
  * discovery.
  */
 export interface Chain<State> {
-  /** The first one is where the chain was explored from. */
+  /** The first state is the start of the exploration. */
   readonly states: readonly State[];
-  /** The ways out of each state, without loops, in the order of `states`. */
+  /** The outgoing transitions of each state, without self-loops, in the order of `states`. */
   readonly arcs: readonly (readonly Arc[])[];
 }
 
 /**
  * Finds every state that can be reached from `start`.
  *
- * @param keyOf equal for states that are the same
- * @throws AssertionFailure when there are more than CHAIN_STATES_MAX
+ * @param keyOf returns equal keys for equivalent states
+ * @throws AssertionFailure if there are more than CHAIN_STATES_MAX states
  */
 export function exploreChain<State>(
   start: State,
@@ -42,7 +42,7 @@ export function exploreChain<State>(
   return chain;
 }
 
-/** The same up to `statesMax`, those first that take the fewest transitions; ways to others are left out. */
+/** Explores breadth-first up to `statesMax` states, and omits transitions to all others. */
 export function nearestStates<State>(
   start: State,
   transitionsOf: (state: State) => Iterable<Transition<State>>,
@@ -70,7 +70,7 @@ export function nearestStates<State>(
   return { states, arcs };
 }
 
-/** A square of rates per ms, row by row. */
+/** A square matrix of rates per ms, in row-major order. */
 interface Rates {
   readonly size: number;
   readonly values: Float64Array;
@@ -86,13 +86,12 @@ function ratesOf(chain: Chain<unknown>): Rates {
 }
 
 /**
- * The part of all time that an irreducible chain spends in each state.
+ * Computes the fraction of time that an irreducible chain spends in each state.
  *
- * By the algorithm of Grassmann, Taksar and Heyman: one state after the other is taken out, and its
- * transitions are handed to those that remain (the chain is watched only while it is elsewhere). It
- * only adds, multiplies and divides positive numbers, so each probability, however tiny, has nearly
- * all digits of a double; Gaussian elimination on Q subtracts numbers that are almost equal and
- * loses them.
+ * Uses the algorithm of Grassmann, Taksar and Heyman, which eliminates the states one by one and
+ * redistributes their transitions among the rest. It only adds, multiplies and divides positive
+ * numbers, so even tiny probabilities keep nearly full precision. Gaussian elimination on Q would
+ * lose it by subtracting almost equal numbers.
  *
  * Source: Grassmann, Taksar, Heyman, Regenerative Analysis and Steady State Distributions for
  * Markov Chains, Operations Research 33(5), 1985, 1107-1116.
@@ -125,10 +124,9 @@ export function stationaryDistribution(chain: Chain<unknown>): Float64Array {
 }
 
 /**
- * Mean time from each state until the chain is first in one of `targets`, in ms; 0 for the targets
- * themselves. Solves sum_j q_ij (h_j - h_i) = -1 by the same elimination without subtraction:
- * besides rates between states it carries each state's rate into the targets and the time that
- * passes in what was taken out.
+ * Computes the mean time in ms from each state until the chain first reaches a target; 0 for the
+ * targets themselves. Solves sum_j q_ij (h_j - h_i) = -1 by the same subtraction-free elimination,
+ * also tracking each state's rate into the targets and the time spent in eliminated states.
  *
  * Source: first passage times as in Trivedi, 8.6; the elimination as for diagonally dominant
  * M-matrices in Alfa, Xue, Ye, Mathematics of Computation 71, 2002, 217-236.
@@ -139,7 +137,7 @@ export function meanTimesTo<State>(
 ): Float64Array {
   const { size, values } = ratesOf(chain);
   const target = chain.states.map((state) => isTarget(state));
-  assert(target.includes(true), 'there is a state to get to');
+  assert(target.includes(true), 'there is a target state');
   const transient = target.flatMap((is, state) => (is ? [] : [state]));
   const absorbed = new Float64Array(size);
   for (const from of transient) {
@@ -154,7 +152,7 @@ function eliminate(
   absorbed: Float64Array,
 ): Float64Array {
   const { size, values } = rates;
-  /** Mean time per visit times the rate of leaving: 1 until states are taken out. */
+  /** Mean time per visit times the rate of leaving: 1 until states are eliminated. */
   const reward = new Float64Array(size).fill(1);
   const leavingOf = new Float64Array(size);
   for (let position = transient.length - 1; position >= 0; position--) {
@@ -192,10 +190,7 @@ interface RowAddition {
   readonly columns: number;
 }
 
-/**
- * Adds a part of one row's first columns to another's. What would be a loop is left out by the
- * reader.
- */
+/** Adds a multiple of one row's first columns to another row. Callers ignore the diagonal. */
 function addRow(values: Float64Array, size: number, addition: RowAddition): void {
   const { from, into, share, columns } = addition;
   const source = from * size;

@@ -1,8 +1,8 @@
 import { failureTolerance, type Scenario } from './scenario.ts';
 
-/** Something that cannot be, and what to do instead. */
-export interface Mistake {
-  /** Where in the scenario: "timing.timeoutMs". */
+/** An invalid value in a scenario, and how to correct it. */
+export interface ScenarioProblem {
+  /** The path of the field, such as "timing.timeoutMs". */
   readonly field: string;
   readonly code:
     'not-positive' | 'negative' | 'out-of-range' | 'not-whole' | 'even' | 'contradiction';
@@ -10,24 +10,30 @@ export interface Mistake {
   readonly advice: string;
 }
 
-/** Voters of the largest cluster that is predicted. */
+/** @deprecated Use {@link ScenarioProblem}. */
+export type Mistake = ScenarioProblem;
+
+/** Maximum number of voters that can be modelled. */
 export const VOTERS_MAX = 15;
-/** Zones that they may be spread over. */
+/** Maximum number of zones. */
 export const ZONES_MAX = 5;
-/** Machines that may stand by. */
+/** Maximum number of standby machines. */
 export const SPARES_MAX = 5;
 
-/** Every mistake in the scenario at once; none when it can be predicted. */
-export function mistakesIn(scenario: Scenario): readonly Mistake[] {
+/** Returns all problems in a scenario; an empty list if it is valid. */
+export function validateScenario(scenario: Scenario): readonly ScenarioProblem[] {
   return [
     ...positiveTimes(scenario),
     ...counts(scenario),
-    ...voterMistakes(scenario),
-    ...timingMistakes(scenario),
+    ...voterProblems(scenario),
+    ...timingProblems(scenario),
   ];
 }
 
-function positiveTimes(scenario: Scenario): Mistake[] {
+/** @deprecated Use {@link validateScenario}. */
+export const mistakesIn = validateScenario;
+
+function positiveTimes(scenario: Scenario): ScenarioProblem[] {
   const { failures, zones, maintenance, disks, stalls, timing, machine, members } = scenario;
   const mustBePositive: Record<string, number> = {
     'failures.mtbfMs': failures.mtbfMs,
@@ -59,14 +65,14 @@ function positiveTimes(scenario: Scenario): Mistake[] {
     'machine.jitterMs': machine.jitterMs,
     'machine.lagBytes': machine.lagBytes,
   };
-  // How rarely something happens. How long it lasts has an end.
+  // Intervals between events may be infinite; durations may not.
   const mayBeInfinite = /\.(mtbfMs|everyMs)$/;
   return [
-    ...Object.entries(mustBePositive).flatMap(([field, value]): Mistake[] => {
+    ...Object.entries(mustBePositive).flatMap(([field, value]): ScenarioProblem[] => {
       if (value > 0 && (value < Infinity || mayBeInfinite.test(field))) return [];
       return [{ field, code: 'not-positive', what: `is ${value}`, advice: rangeOf(value) }];
     }),
-    ...Object.entries(mustNotBeNegative).flatMap(([field, value]): Mistake[] => {
+    ...Object.entries(mustNotBeNegative).flatMap(([field, value]): ScenarioProblem[] => {
       if (value >= 0 && value < Infinity) return [];
       return [{ field, code: 'negative', what: `is ${value}`, advice: 'it must be 0 or more' }];
     }),
@@ -74,10 +80,10 @@ function positiveTimes(scenario: Scenario): Mistake[] {
 }
 
 function rangeOf(value: number): string {
-  return value === Infinity ? 'it must be above 0, and have an end' : 'it must be above 0';
+  return value === Infinity ? 'it must be finite and above 0' : 'it must be above 0';
 }
 
-function counts({ members, failures, zones }: Scenario): Mistake[] {
+function counts({ members, failures, zones }: Scenario): ScenarioProblem[] {
   const isCount = Number.isInteger(members.voters) && members.voters >= 1;
   const ranges = [
     ['members.voters', members.voters, 1, VOTERS_MAX],
@@ -85,7 +91,7 @@ function counts({ members, failures, zones }: Scenario): Mistake[] {
     ['members.spares', members.spares, 0, SPARES_MAX],
     ['zones.count', zones.count, 1, ZONES_MAX],
   ] as const;
-  const mistakes = ranges.flatMap(([field, value, min, max]): Mistake[] => {
+  const problems = ranges.flatMap(([field, value, min, max]): ScenarioProblem[] => {
     if (!Number.isInteger(value)) {
       if (field === 'members.electable' && !isCount) return [];
       return [
@@ -98,27 +104,27 @@ function counts({ members, failures, zones }: Scenario): Mistake[] {
   });
   const { crews, silentShare, commonShare = 0 } = failures;
   if (!(crews === Infinity || (Number.isInteger(crews) && crews >= 1))) {
-    const advice = 'it must be a whole number of 1 or more: nothing is ever repaired otherwise';
-    mistakes.push({ field: 'failures.crews', code: 'out-of-range', what: `is ${crews}`, advice });
+    const advice = 'it must be a whole number of 1 or more, or nothing is ever repaired';
+    problems.push({ field: 'failures.crews', code: 'out-of-range', what: `is ${crews}`, advice });
   }
   for (const [name, share] of Object.entries({ silentShare, commonShare })) {
     if (share >= 0 && share <= 1) continue;
-    const advice = 'a part of all failures is from 0 % to 100 %';
+    const advice = 'it must be from 0 % to 100 %';
     const what = `is ${share * 100} %`;
-    mistakes.push({ field: `failures.${name}`, code: 'out-of-range', what, advice });
+    problems.push({ field: `failures.${name}`, code: 'out-of-range', what, advice });
   }
-  return mistakes;
+  return problems;
 }
 
-function voterMistakes({ members, zones }: Scenario): Mistake[] {
+function voterProblems({ members, zones }: Scenario): ScenarioProblem[] {
   const { voters } = members;
   if (!Number.isInteger(voters) || voters < 1 || voters > VOTERS_MAX) return [];
-  const mistakes: Mistake[] = [];
+  const problems: ScenarioProblem[] = [];
   if (voters % 2 === 0) {
     const tolerated = failureTolerance(voters);
     const fewer =
       tolerated === 0 ? 'none, like 1 alone' : `${tolerated}, no more than ${voters - 1}`;
-    mistakes.push({
+    problems.push({
       field: 'members.voters',
       code: 'even',
       what: `is ${voters}`,
@@ -127,35 +133,35 @@ function voterMistakes({ members, zones }: Scenario): Mistake[] {
   }
   if (zones.count > voters && Number.isInteger(zones.count)) {
     const advice = `${voters} nodes can be in at most ${voters} zones`;
-    mistakes.push({
+    problems.push({
       field: 'zones.count',
       code: 'contradiction',
       what: `is ${zones.count}`,
       advice,
     });
   }
-  return mistakes;
+  return problems;
 }
 
-function timingMistakes({ timing }: Scenario): Mistake[] {
+function timingProblems({ timing }: Scenario): ScenarioProblem[] {
   const { tickMs, heartbeatMs, silenceMsMin, silenceMsMax } = timing;
-  const mistakes: Mistake[] = [];
+  const problems: ScenarioProblem[] = [];
   const add = (field: string, what: string, advice: string): void => {
-    mistakes.push({ field, code: 'contradiction', what, advice });
+    problems.push({ field, code: 'contradiction', what, advice });
   };
   if (silenceMsMin <= heartbeatMs && silenceMsMin > 0) {
     const what = `is ${silenceMsMin} ms, not above the heartbeat interval of ${heartbeatMs} ms`;
     const least = 2 * heartbeatMs;
-    const advice = `a follower would give up a healthy leader between two heartbeats: at least ${least} ms`;
+    const advice = `a follower would suspect a healthy leader between two heartbeats: use at least ${least} ms`;
     add('timing.silenceMsMin', what, advice);
   }
   if (silenceMsMax < silenceMsMin) {
     const what = `is ${silenceMsMax} ms, below the shortest silence (${silenceMsMin} ms)`;
-    add('timing.silenceMsMax', what, 'exchange them');
+    add('timing.silenceMsMax', what, 'swap the two values');
   }
   if (tickMs > heartbeatMs && heartbeatMs > 0) {
     const what = `is ${tickMs} ms, longer than the heartbeat interval of ${heartbeatMs} ms`;
-    add('timing.tickMs', what, 'heartbeats are sent on ticks: make ticks shorter');
+    add('timing.tickMs', what, 'heartbeats are sent on ticks: use a shorter tick');
   }
-  return mistakes;
+  return problems;
 }

@@ -4,31 +4,31 @@ import { failureRates, quorumOf, type Scenario } from './scenario.ts';
 
 /** Voters of one zone. */
 export interface ZoneState {
-  /** Voters that belong here, and how many of them may lead. */
+  /** The number of voters in the zone, and the number of those that may lead. */
   readonly size: number;
   readonly electable: number;
-  /** Failed and not yet repaired: among those that may lead, and among the others. */
+  /** Failed voters awaiting repair, among the electable ones and the others. */
   readonly failedElectable: number;
   readonly failedOthers: number;
-  /** Stopped by the operators; at most one in the whole cluster. */
-  readonly inMaintenance: 'nobody' | 'electable' | 'other';
+  /** The kind of voter that is stopped for maintenance; at most one in the whole cluster. */
+  readonly inMaintenance: 'none' | 'electable' | 'other';
   readonly isDown: boolean;
 }
 
 export interface ClusterState {
   readonly zones: readonly ZoneState[];
-  /** Learners that could stand in, and those that are being repaired. */
+  /** Spare learners that are available, and those being repaired. */
   readonly sparesUp: number;
   readonly sparesFailed: number;
-  /** Something has stopped all nodes at once. They are back together, and then all is well. */
+  /** True if a common cause has stopped all nodes. They all recover together. */
   readonly isStopped: boolean;
 }
 
-export type ChangeCause = 'node' | 'zone' | 'maintenance' | 'common' | 'mend';
+export type ChangeCause = 'node' | 'zone' | 'maintenance' | 'common' | 'repair';
 
 export interface Change extends Transition<ClusterState> {
   readonly cause: ChangeCause;
-  /** P(the leader is among those that go with this change), each that may lead being it alike. */
+  /** P(this change takes down the leader), with all electable nodes equally likely to lead. */
   readonly leaderShare: number;
 }
 
@@ -37,7 +37,7 @@ export interface UpCounts {
   readonly electable: number;
 }
 
-/** Nodes that take part: up, and in a zone that is up. */
+/** Counts the nodes that are up and in a zone that is up. */
 export function upCounts(state: ClusterState): UpCounts {
   let voters = 0;
   let electable = 0;
@@ -50,18 +50,19 @@ export function upCounts(state: ClusterState): UpCounts {
   return { voters, electable };
 }
 
-/** A leader can be had: a majority takes part, and one of it may lead. */
+/** Returns true if a majority is up and includes an electable node. */
 export function hasQuorum(scenario: Scenario, state: ClusterState): boolean {
   const { voters, electable } = upCounts(state);
   return voters >= quorumOf(scenario.members.voters) && electable >= 1;
 }
 
-/** Enough for any three failures at once, which is what it takes to lose three zones of five. */
+/** Enough for any three simultaneous failures, such as three of five zones. */
 const STATES_KEPT = 1_000;
 
 /**
- * All that can happen in a cluster, as a chain from the state in which all is well. Where that is too much, zones
- * that never fail are taken for one; beside zones that do, states with many failures at once are left out.
+ * Builds the cluster's Markov chain, starting from the healthy state. If it is too large, zones
+ * that never fail are merged into one; if zones do fail, states with many simultaneous failures are
+ * omitted.
  */
 export function clusterChain(scenario: Scenario): Chain<ClusterState> {
   const whole = likeliestStates(scenario, CHAIN_STATES_MAX + 1);
@@ -77,7 +78,7 @@ export function likeliestStates(scenario: Scenario, statesMax: number): Chain<Cl
   return nearestStates(initialState(scenario), transitions, keyOf, statesMax);
 }
 
-/** Zones that look alike are exchangeable: their order says nothing, and most states fall together. */
+/** Identical zones are interchangeable, so sorting them merges most states. */
 function keyOf(state: ClusterState): string {
   const zones = state.zones.map((zone) => {
     const { size, electable, failedElectable, failedOthers, inMaintenance, isDown } = zone;
@@ -93,7 +94,7 @@ function initialState(scenario: Scenario): ClusterState {
       electable,
       failedElectable: 0,
       failedOthers: 0,
-      inMaintenance: 'nobody',
+      inMaintenance: 'none',
       isDown: false,
     })),
     sparesUp: scenario.members.spares,
@@ -102,7 +103,7 @@ function initialState(scenario: Scenario): ClusterState {
   };
 }
 
-/** Everything that may happen next in a state. */
+/** Lists the transitions out of a state. */
 export function changesOf(scenario: Scenario, state: ClusterState): readonly Change[] {
   if (state.isStopped) return [restart(scenario)];
   return [
@@ -115,7 +116,7 @@ export function changesOf(scenario: Scenario, state: ClusterState): readonly Cha
   ];
 }
 
-/** Wherever it strikes, it leads to the same state: nothing is up, whatever else had failed. */
+/** A common-cause failure leads from any state to the same one, with all nodes down. */
 function commonFailures(scenario: Scenario): Change[] {
   const { common } = failureRates(scenario);
   if (common === 0) return [];
@@ -125,7 +126,7 @@ function commonFailures(scenario: Scenario): Change[] {
 
 function restart(scenario: Scenario): Change {
   const ratePerMs = 1 / scenario.failures.mttrMs;
-  return { to: initialState(scenario), ratePerMs, cause: 'mend', leaderShare: 0 };
+  return { to: initialState(scenario), ratePerMs, cause: 'repair', leaderShare: 0 };
 }
 
 function nodeFailures(scenario: Scenario, state: ClusterState): Change[] {
@@ -154,20 +155,20 @@ function nodeFailures(scenario: Scenario, state: ClusterState): Change[] {
   return changes;
 }
 
-/** Crews, as many as there are, take the failed nodes in any order. */
+/** The available crews repair the failed nodes in any order. */
 function nodeRepairs({ failures }: Scenario, state: ClusterState): Change[] {
   const failed = state.zones.reduce((sum, zone) => sum + failedIn(zone), state.sparesFailed);
   if (failed === 0) return [];
   const rate = Math.min(failures.crews, failed) / failed / failures.mttrMs;
-  const mend = (to: ClusterState, count: number): Change[] =>
-    count === 0 ? [] : [{ to, ratePerMs: count * rate, cause: 'mend', leaderShare: 0 }];
+  const repair = (to: ClusterState, count: number): Change[] =>
+    count === 0 ? [] : [{ to, ratePerMs: count * rate, cause: 'repair', leaderShare: 0 }];
   const { sparesUp, sparesFailed } = state;
   return [
     ...state.zones.flatMap(({ failedElectable, failedOthers }, at) => [
-      ...mend(withZone(state, at, { failedElectable: failedElectable - 1 }), failedElectable),
-      ...mend(withZone(state, at, { failedOthers: failedOthers - 1 }), failedOthers),
+      ...repair(withZone(state, at, { failedElectable: failedElectable - 1 }), failedElectable),
+      ...repair(withZone(state, at, { failedOthers: failedOthers - 1 }), failedOthers),
     ]),
-    ...mend({ ...state, sparesUp: sparesUp + 1, sparesFailed: sparesFailed - 1 }, sparesFailed),
+    ...repair({ ...state, sparesUp: sparesUp + 1, sparesFailed: sparesFailed - 1 }, sparesFailed),
   ];
 }
 
@@ -176,22 +177,22 @@ function zoneChanges({ zones }: Scenario, state: ClusterState): Change[] {
   const up = upCounts(state).electable;
   return state.zones.map((zone, at): Change => {
     const to = withZone(state, at, { isDown: !zone.isDown });
-    if (zone.isDown) return { to, ratePerMs: 1 / zones.mttrMs, cause: 'mend', leaderShare: 0 };
+    if (zone.isDown) return { to, ratePerMs: 1 / zones.mttrMs, cause: 'repair', leaderShare: 0 };
     const leaderShare = up === 0 ? 0 : upElectable(zone) / up;
     return { to, ratePerMs: 1 / zones.mtbfMs, cause: 'zone', leaderShare };
   });
 }
 
-/** One node at a time, and only begun while everything is up. */
+/** Maintenance stops one node at a time, and starts only while everything is up. */
 function maintenanceChanges({ maintenance }: Scenario, state: ClusterState): Change[] {
   if (maintenance.everyMs === Infinity) return [];
-  const busy = state.zones.findIndex(({ inMaintenance }) => inMaintenance !== 'nobody');
+  const busy = state.zones.findIndex(({ inMaintenance }) => inMaintenance !== 'none');
   if (busy >= 0) {
-    const to = withZone(state, busy, { inMaintenance: 'nobody' });
-    return [{ to, ratePerMs: 1 / maintenance.lastsMs, cause: 'mend', leaderShare: 0 }];
+    const to = withZone(state, busy, { inMaintenance: 'none' });
+    return [{ to, ratePerMs: 1 / maintenance.lastsMs, cause: 'repair', leaderShare: 0 }];
   }
-  const isWell = state.zones.every((zone) => failedIn(zone) === 0 && !zone.isDown);
-  if (!isWell) return [];
+  const isHealthy = state.zones.every((zone) => failedIn(zone) === 0 && !zone.isDown);
+  if (!isHealthy) return [];
   const up = upCounts(state).electable;
   return state.zones.flatMap((zone, at): Change[] => {
     const stop = (who: 'electable' | 'other', count: number, leaderShare: number): Change[] => {
@@ -207,8 +208,8 @@ function maintenanceChanges({ maintenance }: Scenario, state: ClusterState): Cha
 }
 
 /**
- * A learner takes a dead voter's place while there is a quorum to decide it; the dead node is a learner
- * when it is back. The learner is taken to be in the dead one's zone.
+ * A learner replaces a dead voter if there is a quorum, and the dead node returns as a learner. The
+ * learner is assumed to be in the dead node's zone.
  */
 function replacements(scenario: Scenario, state: ClusterState): Change[] {
   const { sparesUp, sparesFailed } = state;
@@ -223,7 +224,7 @@ function replacements(scenario: Scenario, state: ClusterState): Change[] {
         ? { failedElectable: failedElectable - 1 }
         : { failedOthers: failedOthers - 1 };
     const to = { ...withZone(state, at, change), ...after };
-    return [{ to, ratePerMs, cause: 'mend', leaderShare: 0 }];
+    return [{ to, ratePerMs, cause: 'repair', leaderShare: 0 }];
   });
 }
 

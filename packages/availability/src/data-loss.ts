@@ -1,22 +1,19 @@
 import { exploreChain, meanTimesTo, type Transition } from './chain.ts';
 import { commonShareOf, quorumOf, type Scenario } from './scenario.ts';
 
-/** Mean times in ms. */
+/** Mean times to data loss, in ms. */
 export interface DataLoss {
-  /**
-   * Until the newest acknowledged write may be lost: every disk of a majority is lost at once, and
-   * by bad luck it was on those alone.
-   */
+  /** Time until a majority of disks is lost at once, which may lose the last acknowledged write. */
   readonly newestMs: number;
-  /** Until everything is lost: all disks at once. */
+  /** Time until all disks are lost at once. */
   readonly allMs: number;
 }
 
 /**
- * Disks fail for good and are filled again from the others, all at once. The state is the number of
- * disks that lack data; a birth-death chain with rates (1 - b)(n - k) / MTBF upwards and k /
- * rebuild downwards. The share b of a disk's losses has a cause that takes all of them, a fire or a
- * wrong command, as it has of the nodes' failures.
+ * Models disks that fail permanently and are rebuilt from the others in parallel. The state k is
+ * the number of disks without data: a birth-death chain with rates (1 - b)(n - k) / MTBF upwards
+ * and k / rebuild downwards. As for node failures, a share b of the losses has a common cause, such
+ * as a fire or a wrong command, that destroys all disks.
  *
  * Source: Patterson, Gibson, Katz, A Case for Redundant Arrays of Inexpensive Disks, SIGMOD 1988,
  * for the question; the chain is that of Trivedi, 8.3.

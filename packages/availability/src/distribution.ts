@@ -1,14 +1,14 @@
 import { assert } from './assert.ts';
 import { binomialTail } from './order-statistics.ts';
 
-/** What lies further out than this probability is counted at the end of the grid. */
+/** A tail with less than this probability is lumped at the end of the grid. */
 const TAIL = 1e-7;
 const NEGLIGIBLE = 1e-15;
 
 /**
- * The distribution of a time, on a grid: `masses[i]` is the probability of i steps. Independent
- * times are added and the k-th fastest is taken without any sampling; the only error is the grid's.
- * A mass between two points is split so that the mean stays exact.
+ * The distribution of a duration on a grid: `masses[i]` is the probability of i steps. Sums and
+ * order statistics are computed without sampling, so the only error is discretization. A mass
+ * between two points is split so that the mean stays exact.
  */
 export class Distribution {
   readonly stepMs: number;
@@ -26,7 +26,7 @@ export class Distribution {
     return new Distribution(stepMs, grid.masses);
   }
 
-  /** Anything from 0 to `widthMs`, equally likely. */
+  /** Uniform between 0 and `widthMs`. */
   static uniform(widthMs: number, stepMs: number): Distribution {
     if (widthMs === 0) return Distribution.constant(0, stepMs);
     const grid = new Grid(stepMs, widthMs);
@@ -43,7 +43,7 @@ export class Distribution {
     const spanMs = -meanMs * Math.log(TAIL);
     const grid = new Grid(stepMs, spanMs + meanMs);
     const within = -Math.expm1(-stepMs / meanMs);
-    // The mean of an exponential time that is known to be below one step.
+    // The mean of an exponential time, given that it is below one step.
     const offsetMs = meanMs - stepMs / Math.expm1(stepMs / meanMs);
     let fromMs = 0;
     for (; fromMs < spanMs; fromMs += stepMs) {
@@ -53,7 +53,7 @@ export class Distribution {
     return new Distribution(stepMs, grid.masses);
   }
 
-  /** One of several, each with its probability; those add up to 1. */
+  /** A mixture of distributions, whose probabilities must add up to 1. */
   static mixture(
     parts: readonly (readonly [probability: number, of: Distribution])[],
   ): Distribution {
@@ -108,14 +108,14 @@ export class Distribution {
     return new Distribution(this.stepMs, trimmed(masses));
   }
 
-  /** ms. */
+  /** The mean, in ms. */
   get meanMs(): number {
     let sum = 0;
     for (const [i, mass] of this.masses.entries()) sum += i * mass;
     return sum * this.stepMs;
   }
 
-  /** The time that is not exceeded with probability `p`, ms, to the next point of the grid. */
+  /** Returns the `p` quantile in ms, rounded up to a grid point. */
   quantileMs(p: number): number {
     let below = 0;
     for (const [i, mass] of this.masses.entries()) {
@@ -134,7 +134,7 @@ export class Distribution {
   }
 }
 
-/** The points of a distribution while it is made. */
+/** A distribution under construction. */
 class Grid {
   readonly masses: Float64Array;
   readonly #stepMs: number;

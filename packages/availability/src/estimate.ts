@@ -1,10 +1,7 @@
 import { assert } from './assert.ts';
 import { studentQuantile } from './student.ts';
 
-/**
- * An estimate, and the interval that covers the truth in 95 of 100 repetitions. In the unit of the
- * samples.
- */
+/** An estimate with its 95 % confidence interval, in the unit of the samples. */
 export interface Estimate {
   readonly value: number;
   readonly low: number;
@@ -12,12 +9,12 @@ export interface Estimate {
 }
 
 /**
- * The mean of independent samples with Student's interval: mean +- t s / sqrt(n).
+ * Estimates the mean of independent samples, with Student's interval: mean +- t s / sqrt(n).
  *
- * Source: Law, Simulation Modeling and Analysis, 4.5. It holds for any distribution when there are
- * many samples, and for few only when they are not too skewed.
+ * Source: Law, Simulation Modeling and Analysis, 4.5. It holds for any distribution with many
+ * samples, and with few only if they are not too skewed.
  *
- * @param samples at least one; with one alone the interval is from -Infinity to Infinity
+ * @param samples at least one; with exactly one, the interval is from -Infinity to Infinity
  */
 export function meanEstimate(samples: readonly number[]): Estimate {
   const count = samples.length;
@@ -29,19 +26,19 @@ export function meanEstimate(samples: readonly number[]): Estimate {
   return { value, low: value - half, high: value + half };
 }
 
-/** A stretch of a measurement, from one kill to the next or of a fixed length. ms. */
+/** One segment of a measurement, from one kill to the next or of a fixed length. Times in ms. */
 export interface Cycle {
   readonly downMs: number;
   readonly totalMs: number;
 }
 
 /**
- * The unavailability, sum of down times / sum of times, over independent stretches, as the ratio of
- * two means that vary together. Probes within one outage fail together, so an interval that took
- * each for a trial of its own would be far too narrow; stretches are independent.
+ * Estimates the unavailability, total down time / total time, as a ratio of two correlated means
+ * over independent cycles. Probes within one outage fail together, so treating each as a separate
+ * trial would give a far too narrow interval.
  *
- * When nothing was down at all, the upper end is that of the rule of three: with n stretches, one
- * in which something happens is rarer than 1 - 0.05^(1/n).
+ * If there was no downtime, the upper bound follows the rule of three: after n clean cycles, the
+ * probability of an outage in a cycle is below 1 - 0.05^(1/n).
  *
  * Source: the regenerative method; Crane and Iglehart, Operations Research 23(1), 1975, 33-45; Law,
  * 9.5. Hanley and Lippman-Hand, JAMA 249(13), 1983, 1743-1745, for the rule of three.
@@ -63,7 +60,7 @@ export function unavailabilityEstimate(cycles: readonly Cycle[]): Estimate {
   return { value, low: Math.max(0, value - half), high: Math.min(1, value + half) };
 }
 
-/** The value that the part `p` of the samples does not exceed; the samples need not be sorted. */
+/** Returns the `p` quantile of the samples, which need not be sorted. */
 export function sampleQuantile(samples: readonly number[], p: number): number {
   assert(samples.length >= 1, 'there is a sample');
   const sorted = [...samples].sort((a, b) => a - b);

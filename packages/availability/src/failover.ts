@@ -6,30 +6,29 @@ import { splitVoteProbability } from './split-vote.ts';
 import { constant, distributionOf, meanMsOf, type Term } from './terms.ts';
 
 /**
- * How a leader goes. crash: its kernel closes its connections. silence: they stay open and nothing
- * comes. handover: it appoints another, whom nobody has to elect, and is stopped then.
+ * The ways to lose a leader. `crash`: its kernel closes its connections. `silence`: they stay open,
+ * but nothing arrives. `handover`: it transfers leadership without an election, then stops.
  */
 export const FAILURE_KINDS = ['crash', 'silence', 'handover'] as const;
-/** One of the above, by its name. */
+/** One of `FAILURE_KINDS`. */
 export type FailureKind = (typeof FAILURE_KINDS)[number];
 
-/** In this order, and none begins before the one before has ended. */
+/** The phases of a failover, in order. They do not overlap. */
 export const PHASES = ['suspect', 'confirm', 'elect', 'catchUp', 'serve'] as const;
-/** One of the above, by its name. */
+/** One of `PHASES`. */
 export type Phase = (typeof PHASES)[number];
 
-/** Where a failover's time goes: each phase as a sum of independent terms. */
+/** The duration of each failover phase, as a sum of independent terms. */
 export type FailoverTerms = Readonly<Record<Phase, readonly Term[]>>;
 
-/** Points of the grid on which distributions are computed. */
+/** Number of grid points for distributions. */
 const GRID_POINTS = 2_000;
-/** Part of a flush that always takes as long; the rest is exponential. */
+/** The constant fraction of a flush time; the rest is exponential. */
 const FLUSH_FLOOR = 0.5;
 
 /**
- * What happens between a leader's failure and the next acknowledged write of a client of a
- * survivor, phase by phase, for a cluster of `voters` >= 3 of which all others are up and in
- * contact.
+ * Models the phases from a leader's failure to the next acknowledged write through a survivor, in a
+ * cluster of `voters` >= 3 whose other nodes are all up and connected.
  */
 export function failoverTerms(
   kind: FailureKind,
@@ -55,37 +54,36 @@ export function failoverTerms(
   };
 }
 
-/** Closed form of the mean of one phase or of all, ms. */
+/** Returns the mean duration of the given phases in ms, in closed form. */
 export function meanFailoverMs(terms: FailoverTerms, phases: readonly Phase[] = PHASES): number {
   return meanMsOf(phases.flatMap((phase) => terms[phase]));
 }
 
-/** The distribution of the whole. */
+/** Returns the distribution of the total failover time. */
 export function failoverDistribution(terms: FailoverTerms): Distribution {
   const all = PHASES.flatMap((phase) => terms[phase]);
   const stepMs = Math.max(meanMsOf(all) * 3, 1e-3) / GRID_POINTS;
   return distributionOf(all, stepMs);
 }
 
-/** A message to another node, ms: half a round trip, and what its receiver takes to act upon it. */
+/** One-way message time in ms: half a round trip, plus processing at the receiver. */
 function trip({ rttMs, hopMs }: Machine): number {
   return rttMs / 2 + hopMs;
 }
 
 /**
- * A crash is noticed when the kernel has closed the dead process's connections: whoever comes first
- * in the order of the survivors campaigns at once.
+ * A crash is detected when the kernel closes the dead process's connections. The first survivor in
+ * the order of succession then campaigns immediately.
  */
 function closedConnection(_voters: number, _timing: Timing, machine: Machine): Term[] {
   return [constant(machine.closeMs + trip(machine))];
 }
 
 /**
- * Silence is suspected when nothing has been heard for the bound B, which came up to one interval
- * before the failure: half an interval is subtracted on average, as the age of the last of regular
- * heartbeats at a random instant is uniform. Each of s = voters - 1 followers judges at its next
- * tick, and campaigns a step later for each that comes before it in their order; the first one
- * counts.
+ * A follower suspects the leader after the bound B has passed since the last heartbeat. That
+ * heartbeat arrived up to one interval before the failure, with a uniformly distributed age, so
+ * half an interval is subtracted on average. Each of the s = voters - 1 followers notices at its
+ * next tick, and delays its campaign by one step per predecessor; the earliest one counts.
  *
  * Source: the age in a renewal process, Ross, Introduction to Probability Models, 7.7; the detector
  * is of the kind of Chen, Toueg, Aguilera, On the Quality of Service of Failure Detectors, IEEE ToC
@@ -94,7 +92,7 @@ function closedConnection(_voters: number, _timing: Timing, machine: Machine): T
 function silenceDetection(voters: number, timing: Timing, machine: Machine): Term[] {
   const { tickMs, heartbeatMs, campaignStepMs } = timing;
   return [
-    // heartbeatMs - age is as uniform as the age itself, and is no subtraction of a random time.
+    // heartbeatMs - age is uniform like the age, which avoids subtracting a random time.
     constant(trip(machine) + silenceBoundMs(timing, machine) - heartbeatMs),
     { kind: 'uniform', widthMs: heartbeatMs, k: 1, count: 1 },
     { kind: 'firstStaggered', widthMs: tickMs, stepMs: campaignStepMs, count: voters - 1 },
@@ -102,11 +100,11 @@ function silenceDetection(voters: number, timing: Timing, machine: Machine): Ter
 }
 
 /**
- * The others are asked for their votes, and the quorum - 1 fastest of voters - 2 flush theirs (Raft
- * paper, 5.2) while the candidate flushes its own. It leads once that is done too: with c = two
- * trips, n others of which k are waited for, and an exponential part of mean m of every flush, the
- * own one is the last with probability exp(-c / m) (n - k + 1) / (n + 1), and then takes m longer,
- * as an exponential time does not age.
+ * The candidate requests votes, and the quorum - 1 fastest of voters - 2 flush theirs (Raft paper,
+ * 5.2) while it flushes its own, which it must also wait for. Let c be two trips, n the number of
+ * others, k the number awaited, and m the mean of a flush's exponential part. The candidate's flush
+ * is last with probability exp(-c / m) (n - k + 1) / (n + 1), and then takes m longer on average,
+ * because exponential times are memoryless.
  */
 function vote(voters: number, machine: Machine): Term[] {
   const meanMs = machine.flushMs * (1 - FLUSH_FLOOR);
@@ -119,8 +117,7 @@ function vote(voters: number, machine: Machine): Term[] {
 }
 
 /**
- * To the other survivors and back, and the flushes of the fastest that make a majority with the own
- * one.
+ * A round trip to the other survivors, plus the flushes of the fastest that complete a majority.
  */
 function quorumWrite(voters: number, machine: Machine): Term[] {
   return [constant(2 * trip(machine)), ...flush(machine, quorumOf(voters) - 1, voters - 2)];
@@ -134,11 +131,11 @@ function flush({ flushMs }: Machine, k: number, count: number): Term[] {
 }
 
 /**
- * Pre-vote lets one of two who ask at once go first, and whoever grants a pre-vote puts off its own
- * campaign: both need the other's request to arrive in time, and it does when all messages take
- * equally long. They do not quite, so campaigns that begin within a hop of each other are counted
- * as met. With one other survivor (three voters) nobody is left to divide. Further rounds are as
- * likely to split as the first: p / (1 - p) of them on average, counted here as one wait.
+ * Models split votes. Pre-vote orders two simultaneous candidates, and a node that grants a
+ * pre-vote postpones its own campaign. Both rely on requests arriving in time, and latencies vary,
+ * so campaigns that start within one hop of each other count as colliding. Three voters cannot
+ * split. Later rounds split with the same probability, p / (1 - p) times on average, which is
+ * counted here as one wait.
  */
 function splitRetry(
   kind: 'crash' | 'silence',
@@ -148,7 +145,7 @@ function splitRetry(
 ): Term[] {
   if (voters <= 3) return [];
   const { campaignStepMs, tickMs } = timing;
-  // In order, a step apart: they meet only where a hop takes longer than a step.
+  // Campaigns start a step apart, so they collide only if a hop takes longer than a step.
   if (kind === 'crash' && machine.hopMs <= campaignStepMs) return [];
   const rangeMs = campaignStepMs * (voters - 2) + (kind === 'crash' ? 0 : tickMs);
   const probability = splitVoteProbability({ voters, rangeMs, windowMs: machine.hopMs });
@@ -156,17 +153,16 @@ function splitRetry(
   return [{ kind: 'sometimes', probability, terms: [constant(timing.retryMs * rounds)] }];
 }
 
-/** What the followers lack, at the speed at which they get it, ms. */
+/** Time to transfer the log that the followers lack, in ms. */
 function transferMs({ lagBytes, bytesPerSecond }: Machine): number {
   return (lagBytes / bytesPerSecond) * 1_000;
 }
 
 /**
- * A write that was held while there was no leader. Those of the new leader's own clients (one
- * survivor of voters - 1) are flushed together with its first entry. Those of others come a message
- * later than that entry's notice has gone out, and then have a round of their own: it begins when
- * they are there, two trips after the election, or when the disks are done with the first entry,
- * whichever is later.
+ * Models a write that was held while there was no leader. Writes from the new leader's own clients
+ * (one survivor of voters - 1) are flushed with its first entry. Other writes arrive one message
+ * after that entry's notice and need their own round. It starts when they arrive, two trips after
+ * the election, or when the first entry has been flushed, whichever is later.
  */
 function heldWrite(voters: number, machine: Machine): Term[] {
   const elsewhere = (voters - 2) / (voters - 1);

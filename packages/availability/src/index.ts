@@ -1,7 +1,7 @@
 export { CHAIN_STATES_MAX, exploreChain, meanTimesTo, stationaryDistribution } from './chain.ts';
 export type { Chain, Transition } from './chain.ts';
-export { mistakesIn, SPARES_MAX, VOTERS_MAX, ZONES_MAX } from './checks.ts';
-export type { Mistake } from './checks.ts';
+export { mistakesIn, SPARES_MAX, validateScenario, VOTERS_MAX, ZONES_MAX } from './checks.ts';
+export type { Mistake, ScenarioProblem } from './checks.ts';
 export type { DataLoss } from './data-loss.ts';
 export type { Distribution } from './distribution.ts';
 export { meanEstimate, sampleQuantile, unavailabilityEstimate } from './estimate.ts';

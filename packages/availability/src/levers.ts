@@ -15,33 +15,30 @@ export const LEVERS = [
   'crews',
   'silence',
 ] as const;
-/** One of the above, by its name. */
+/** The name of a parameter that can be changed to improve availability. */
 export type LeverName = (typeof LEVERS)[number];
 
-/** One thing that could be changed, the rest being as it is. */
+/** The effect of changing one parameter while the others stay the same. */
 export interface Lever {
   readonly name: LeverName;
-  /** The value now, in the unit of the scenario's field. */
+  /** The current value, in the unit of the scenario's field. */
   readonly now: number;
-  /** The smallest change that reaches the goal, or as far as this lever goes. */
+  /** The nearest value that reaches the goal, or the lever's limit if none does. */
   readonly to: number;
   readonly reaches: boolean;
   readonly nines: number;
 }
 
-/**
- * What buys less than this is no advice: the nines that people read have one digit behind the
- * point.
- */
+/** Smaller gains are not worth reporting, because nines are shown with one decimal. */
 const NINES_MIN = 0.05;
-/** A search by halves finds the value to about 1 % of its range of powers of ten. */
+/** Bisection steps, which find the value to about 1 % of its logarithmic range. */
 const HALVINGS = 12;
 const TIMES_MAX = 1_000;
 const BEATS_SHORTEST_MS = 10;
 
 /**
- * What would bring the downtime to a tenth: each lever alone, those left out that change next to
- * nothing. Sorted: those that reach it first, then by how far they go.
+ * Finds single changes that would cut the downtime to a tenth, omitting those with almost no
+ * effect. Levers that reach the goal come first, then the others by their gain.
  */
 export function leversFor(scenario: Scenario): readonly Lever[] {
   const { unavailability, nines: now } = predict(scenario);
@@ -60,12 +57,12 @@ export function leversFor(scenario: Scenario): readonly Lever[] {
     ...lessSilence(scenario, goal),
   ];
   const useful = levers.filter((lever) => lever.nines >= now + NINES_MIN);
-  // Those that look alike stay in the order above.
+  // Ties keep the order above.
   const tenths = ({ nines }: Lever): number => Math.round(nines * 10);
   return useful.sort((a, b) => Number(b.reaches) - Number(a.reaches) || tenths(b) - tenths(a));
 }
 
-/** The scenario with one lever at a value. */
+/** Returns the scenario with one lever set to `value`. */
 export function withLever(scenario: Scenario, name: LeverName, value: number): Scenario {
   const { failures, zones, members, timing } = scenario;
   switch (name) {
@@ -94,9 +91,7 @@ export function withLever(scenario: Scenario, name: LeverName, value: number): S
   }
 }
 
-/**
- * Heartbeats and bounds keep their proportions: as many heartbeats fit into a silence as before.
- */
+/** Scales the heartbeat interval and both silence bounds together. */
 function withTimeout(timing: Scenario['timing'], silenceMsMin: number): Scenario['timing'] {
   const factor = silenceMsMin / timing.silenceMsMin;
   const heartbeatMs = timing.heartbeatMs * factor;
@@ -105,7 +100,7 @@ function withTimeout(timing: Scenario['timing'], silenceMsMin: number): Scenario
   return { ...timing, silenceMsMin, silenceMsMax, heartbeatMs, tickMs };
 }
 
-/** Racks, power and networks of their own; changes that reach one node at a time. */
+/** Reduces common causes: separate racks, power and networks, and rolling changes. */
 function rarerCommonCauses(scenario: Scenario, goal: number): Lever[] {
   const { commonShare = 0 } = scenario.failures;
   if (commonShare === 0 || scenario.members.voters < 3) return [];
@@ -143,7 +138,7 @@ function moreCrews(scenario: Scenario, goal: number): Lever[] {
   return [firstOf('crews', failures.crews, [members.voters], scenario, goal)];
 }
 
-/** Nodes that fail by ending themselves: a watchdog turns a silent failure into a crash. */
+/** Makes nodes fail fast: a watchdog turns a silent failure into a crash. */
 function lessSilence(scenario: Scenario, goal: number): Lever[] {
   const { failures, members } = scenario;
   if (failures.silentShare === 0 || members.voters < 3) return [];
@@ -156,7 +151,7 @@ function shorterTimeouts(scenario: Scenario, goal: number): Lever {
   return times('timeouts', silenceMsMin, factor, scenario, goal);
 }
 
-/** The first of a few values that reaches the goal, or else the best of them. */
+/** Returns the first value that reaches the goal, or else the best one. */
 function firstOf(
   name: LeverName,
   now: number,
@@ -173,7 +168,9 @@ function firstOf(
   return best;
 }
 
-/** The value between `now` and `factor` times it that is closest to now and reaches the goal. */
+/**
+ * Finds the value between `now` and `now * factor` that is closest to `now` and reaches the goal.
+ */
 function times(
   name: LeverName,
   now: number,

@@ -54,9 +54,8 @@ function simpson(f: (x: number) => number, from: number, to: number): number {
 }
 
 /**
- * The mean of the k-th smallest of `count` independent exponential times: mean (H(count) - H(count
- * - k)). In the unit of `mean`. A quorum's flush is one: the k-th fastest disk of those that are
- * asked.
+ * The mean of the k-th smallest of `count` independent exponential times, in the unit of `mean`:
+ * mean (H(count) - H(count-k)). It models a quorum's flush, which waits for the k-th fastest disk.
  *
  * Source: Renyi's representation; David and Nagaraja, 2.5.
  */

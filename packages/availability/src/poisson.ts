@@ -2,16 +2,15 @@ import { assert } from './assert.ts';
 import { YEAR_MS } from './time.ts';
 
 /**
- * P(at least one failure within `timeMs`) = 1 - exp(-timeMs / mtbfMs), when failures are a Poisson
- * process: they come one at a time, at a constant rate, and none makes the next likelier. Computed
- * by `expm1`, so that a second against a year keeps all its digits.
+ * P(at least one failure within `timeMs`) = 1 - exp(-timeMs / mtbfMs), for independent failures at
+ * a constant rate (a Poisson process). Uses `expm1`, to stay precise for short times.
  *
- * The density (1 / mtbf) exp(-t / mtbf) is not this probability: it has the unit of a rate, and
- * above all it falls with time.
+ * Do not confuse it with the density (1 / mtbf) exp(-t / mtbf), which is a rate and falls with
+ * time.
  *
  * Source: Ross, Introduction to Probability Models, 5.2 and 5.3.
  *
- * @param timeMs how long one looks, ms
+ * @param timeMs the observation period, ms
  * @param mtbfMs mean time between failures, ms
  */
 export function failureProbability(timeMs: number, mtbfMs: number): number {
@@ -21,9 +20,8 @@ export function failureProbability(timeMs: number, mtbfMs: number): number {
 }
 
 /**
- * The part of all time in which one node is down: MTTR / (MTBF + MTTR), whatever the distributions
- * of the two are, as long as their means exist. Given as such, not as 1 - availability, so that it
- * keeps its digits when it is tiny.
+ * The fraction of time for which one node is down: MTTR / (MTBF + MTTR), for any distributions with
+ * finite means. Computed directly rather than as 1 - availability, to stay precise when tiny.
  *
  * Source: the renewal reward theorem; Ross, 7.4; Trivedi, Probability and Statistics with
  * Reliability, Queuing and Computer Science Applications, 6.6.
@@ -37,12 +35,10 @@ export function nodeUnavailability(mtbfMs: number, mttrMs: number): number {
   return mttrMs / (mtbfMs + mttrMs);
 }
 
-/**
- * How many nines: -log10 of the unavailability; 0.001 gives 3. No unavailability at all: Infinity.
- */
+/** Returns the number of nines, -log10 of the unavailability: 3 for 0.001, and Infinity for 0. */
 export function ninesOf(unavailability: number): number {
-  assert(unavailability >= 0, 'a part is not negative');
-  assert(unavailability <= 1, 'a part is not above the whole');
+  assert(unavailability >= 0, 'a fraction is not negative');
+  assert(unavailability <= 1, 'a fraction is at most 1');
   return Math.abs(Math.log10(unavailability));
 }
 

@@ -10,7 +10,7 @@ import { stallCost } from './stalls.ts';
 import { YEAR_MS } from './time.ts';
 
 /**
- * What stops the service: all nodes at once, a quorum that is gone, or a leader that is replaced.
+ * The causes of downtime: all nodes fail together, the quorum is lost, or the leader is replaced.
  */
 export const CAUSES = [
   'common',
@@ -21,48 +21,48 @@ export const CAUSES = [
   'handover',
   'stall',
 ] as const;
-/** One of the above, by its name. */
+/** One of `CAUSES`. */
 export type Cause = (typeof CAUSES)[number];
 
-/** How much downtime one cause costs. */
+/** The downtime due to one cause. */
 export interface CauseOfDowntime {
   readonly cause: Cause;
-  /** How often in a year of 365.25 days. */
+  /** Occurrences in a year of 365.25 days. */
   readonly perYear: number;
-  /** How long each time, ms. */
+  /** Mean duration of one occurrence, ms. */
   readonly meanMs: number;
   readonly downtimeMsPerYear: number;
-  /** Part of all downtime; 0 when there is none. */
+  /** Fraction of the total downtime; 0 if there is none. */
   readonly share: number;
 }
 
-/** What a scenario will give. */
+/** The predicted availability of a scenario. */
 export interface Prediction {
   readonly voters: number;
   readonly quorum: number;
-  /** How many voters may be down. */
+  /** Number of voters that may be down. */
   readonly failureTolerance: number;
-  /** Part of all time in which a write through a node that is up is not acknowledged. */
+  /** Fraction of time in which a write through a running node is not acknowledged. */
   readonly unavailability: number;
   readonly availability: number;
   readonly nines: number;
   readonly downtimeMsPerYear: number;
-  /** In the order of CAUSES, those that cannot happen left out. */
+  /** In the order of CAUSES, omitting those that cannot occur. */
   readonly causes: readonly CauseOfDowntime[];
-  /** Mean recovery of each kind of failure, ms; undefined when too few nodes are left to elect. */
+  /** Mean recovery time for each kind of failure, ms; undefined with fewer than three voters. */
   readonly recoveryMs: Readonly<Record<FailureKind, number>> | undefined;
-  /** From the state in which all is well, ms. */
+  /** Measured from the healthy state, ms. */
   readonly meanTimeToQuorumLossMs: number;
   readonly meanTimeToDataLoss: DataLoss;
-  /** Part of all time in which not one node is up: then not even a stale read is answered. */
+  /** Fraction of time in which all nodes are down, so that even stale reads fail. */
   readonly allNodesDown: number;
 }
 
-/** What the chain says, per ms of all time. */
+/** Results from the Markov chain: fractions of time, and rates per ms. */
 interface ChainFigures {
-  /** Something has stopped all nodes at once. */
+  /** Fraction of time in which a common cause has stopped all nodes. */
   readonly stopped: number;
-  /** There is no majority for any other reason. */
+  /** Fraction of time without a majority for any other reason. */
   readonly lost: number;
   readonly allNodesDown: number;
   readonly quorumLossesPerMs: number;
@@ -77,10 +77,10 @@ interface Interruption {
 }
 
 /**
- * A quorum comes and goes over days, a leader is replaced in milliseconds: the two are solved
- * apart.
+ * Predicts a cluster's availability. Quorum losses happen over days and failovers in milliseconds,
+ * so the two are solved separately.
  *
- * @param known the known figures of the cluster; the rest is taken from SCENARIO_DEFAULT
+ * @param known the cluster's known parameters; the rest are taken from SCENARIO_DEFAULT
  */
 export function predict(known: KnownScenario = {}): Prediction {
   const scenario = completeScenario(known);
@@ -140,7 +140,7 @@ function solve(scenario: Scenario): ChainFigures {
       const perMs = probability * ratePerMs;
       if (cause === 'common') continue;
       if (isLost(to)) quorumLossesPerMs += perMs;
-      else if (cause !== 'mend') leaderLossesPerMs[cause] += perMs * leaderShare;
+      else if (cause !== 'repair') leaderLossesPerMs[cause] += perMs * leaderShare;
     }
   }
   const canBeLost = chain.states.some(isLost);
@@ -157,7 +157,7 @@ function quorumLoss({ lost, quorumLossesPerMs: perMs }: ChainFigures): Interrupt
   return { cause: 'quorumLoss', perMs, meanMs: perMs === 0 ? 0 : lost / perMs };
 }
 
-/** Interruptions of a cluster that has a quorum: each kind with its rate and its mean length. */
+/** Lists the interruptions of a cluster that has a quorum, each with its rate and mean duration. */
 function interruptionsOf(scenario: Scenario, figures: ChainFigures): readonly Interruption[] {
   const { members, failures, timing, machine, stalls } = scenario;
   const withQuorum = 1 - figures.stopped - figures.lost;

@@ -1,112 +1,112 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS, YEAR_MS } from './time.ts';
 
-/** When a follower gives its leader up, and what a campaign waits for. */
+/** The timing of failure detection and elections. */
 export interface Timing {
-  /** How often silence is judged, ms. */
+  /** Interval at which followers check for silence, ms. */
   readonly tickMs: number;
-  /** Between two heartbeats of the leader, ms. */
+  /** The leader's heartbeat interval, ms. */
   readonly heartbeatMs: number;
-  /** However regular the heartbeats are, a shorter silence means nothing, ms. */
+  /** Lower bound on the silence that triggers suspicion, ms. */
   readonly silenceMsMin: number;
-  /** However irregular they are, a longer silence is too long, ms. Equal to silenceMsMin: a fixed time-out. */
+  /** Upper bound on that silence, ms. Set it to silenceMsMin for a fixed timeout. */
   readonly silenceMsMax: number;
-  /** Heartbeats whose lack is allowed for, and how many times the jitter besides. */
+  /** The tolerated silence is `beatsMissed` heartbeats plus `jitterFactor` times the jitter. */
   readonly beatsMissed: number;
   readonly jitterFactor: number;
-  /** Nodes that suspect the leader campaign one after another, with this much time between them, ms. */
+  /** Delay between the campaigns of successive nodes that suspect the leader, ms. */
   readonly campaignStepMs: number;
-  /** Mean wait before a campaign that elected nobody is begun anew, ms. */
+  /** Mean wait before retrying a failed election, ms. */
   readonly retryMs: number;
 }
 
-/** What the machines and the network between them do. */
+/** The performance of the machines and the network. */
 export interface Machine {
   /** Network round trip between two nodes, ms. */
   readonly rttMs: number;
   /** Mean time of a flush to disk, ms. */
   readonly flushMs: number;
-  /** From the arrival of a message to the program's acting upon it, ms: wake-up, decoding, threads. */
+  /** Time from a message's arrival until it is handled (wake-up, decoding, threads), ms. */
   readonly hopMs: number;
-  /** From the death of a process until its kernel has closed its connections, ms. */
+  /** Time from a process's death until the kernel closes its connections, ms. */
   readonly closeMs: number;
-  /** How late heartbeats come at worst, ms. */
+  /** Worst-case heartbeat delay, ms. */
   readonly jitterMs: number;
-  /** Log that a new leader's followers may lack, bytes. */
+  /** Amount of log that a new leader's followers may lack, bytes. */
   readonly lagBytes: number;
   /** Bytes per second at which they receive it. */
   readonly bytesPerSecond: number;
 }
 
-/** How often single nodes fail, and how long until they are back. ms. */
+/** The failure and repair rates of single nodes. Times in ms. */
 export interface Failures {
   readonly mtbfMs: number;
   readonly mttrMs: number;
-  /** Part of the failures in which connections stay open: frozen, unplugged, cut off. From 0 to 1. */
+  /** Fraction of failures that leave connections open (frozen, unplugged, partitioned), 0 to 1. */
   readonly silentShare: number;
-  /** How many nodes can be repaired at once; Infinity: all. */
+  /** Number of nodes that can be repaired at once; Infinity for all. */
   readonly crews: number;
   /**
-   * Part of a node's failures whose cause stops all nodes at once (beta): a rack, a rollout, a wrong
-   * command. From 0 to 1; SCENARIO_DEFAULT's when absent.
+   * Fraction of a node's failures whose cause stops all nodes at once (beta), such as a rack, a
+   * rollout or a wrong command. From 0 to 1; defaults to SCENARIO_DEFAULT's value.
    */
   readonly commonShare?: number;
 }
 
-/** The voters of one zone, and how many of them may lead. */
+/** The number of voters in one zone, and the number of those that may lead. */
 export interface ZoneMembers {
   readonly voters: number;
   readonly electable: number;
 }
 
-/** Places that fail as a whole: racks, rooms, availability zones. */
+/** Failure domains: racks, rooms or availability zones. */
 export interface Zones {
-  /** Voters are spread over so many, as evenly as possible. */
+  /** Number of zones, over which the voters are spread evenly. */
   readonly count: number;
   /**
-   * Who is in each zone, where they are not spread evenly. It counts only while it adds up to `count` and to
-   * the members: a cluster of another size is spread evenly.
+   * An uneven placement of the members. It is ignored unless it matches `count` and the number of
+   * members, so a cluster of another size is spread evenly.
    */
   readonly placement?: readonly ZoneMembers[] | undefined;
-  /** Mean time between failures of one zone, ms; Infinity: never. */
+  /** Mean time between failures of one zone, ms; Infinity for never. */
   readonly mtbfMs: number;
   readonly mttrMs: number;
 }
 
-/** Every node is stopped by its operators now and then: one at a time, and only while nothing else is down. */
+/** Planned stops, of one node at a time and only while nothing else is down. */
 export interface Maintenance {
-  /** Mean time between two stops of the same node, ms; Infinity: never. */
+  /** Mean time between stops of the same node, ms; Infinity for never. */
   readonly everyMs: number;
   readonly lastsMs: number;
 }
 
-/** Disks that fail for good. */
+/** Permanent disk failures. */
 export interface Disks {
-  /** Mean time until one node's disk and all on it is lost, ms. */
+  /** Mean time until one node's disk is lost, ms. */
   readonly mtbfMs: number;
-  /** Until a new disk has everything again, ms. */
+  /** Time to rebuild a new disk, ms. */
   readonly rebuildMs: number;
 }
 
-/** The leader stands still for a moment: its virtual machine is moved, its host is starved. */
+/** Brief pauses of the leader, such as a VM migration or CPU starvation. */
 export interface Stalls {
-  /** Mean time between two, ms; Infinity: never. */
+  /** Mean time between stalls, ms; Infinity for never. */
   readonly everyMs: number;
-  /** Mean of their exponential lengths, ms. */
+  /** Mean stall duration, which is exponentially distributed, ms. */
   readonly lastsMs: number;
 }
 
-/** Members beyond the plain voters. */
+/** The cluster's membership. */
 export interface Members {
   readonly voters: number;
   /** Voters that may lead; those with priority 0 may not. */
   readonly electable: number;
-  /** Learners that stand in for a dead voter. */
+  /** Learners that can replace a dead voter. */
   readonly spares: number;
-  /** Until a learner is a voter in a dead one's place, ms. */
+  /** Time until a learner has replaced a dead voter, ms. */
   readonly replaceMs: number;
 }
 
-/** Everything that a prediction is made from. */
+/** All inputs of a prediction. */
 export interface Scenario {
   readonly members: Members;
   readonly failures: Failures;
@@ -118,7 +118,7 @@ export interface Scenario {
   readonly machine: Machine;
 }
 
-/** A small cluster in one data centre; what is not known about another one is taken from here. */
+/** A small cluster in one data centre. It supplies the defaults for unknown parameters. */
 export const SCENARIO_DEFAULT: Scenario = {
   members: { voters: 3, electable: 3, spares: 0, replaceMs: MINUTE_MS },
   failures: {
@@ -153,10 +153,10 @@ export const SCENARIO_DEFAULT: Scenario = {
   },
 };
 
-/** What is known of a cluster: any part of a scenario. */
+/** A partial scenario, with the parameters that are known. */
 export type KnownScenario = { readonly [Group in keyof Scenario]?: Partial<Scenario[Group]> };
 
-/** Takes what is not known from SCENARIO_DEFAULT. All voters may lead, unless it is known how many. */
+/** Fills in unknown parameters from SCENARIO_DEFAULT. By default all voters are electable. */
 export function completeScenario(known: KnownScenario): Scenario {
   const whole = Object.entries(SCENARIO_DEFAULT).map(([name, group]) => {
     return [name, { ...group, ...known[name as keyof Scenario] }] as const;
@@ -167,8 +167,8 @@ export function completeScenario(known: KnownScenario): Scenario {
 }
 
 /**
- * The silence after which a leader is suspected, ms: some missed heartbeats and some times the worst jitter
- * lately, within its bounds.
+ * Returns the silence in ms after which a leader is suspected: the missed heartbeats plus a
+ * multiple of the jitter, clamped to the bounds.
  */
 export function silenceBoundMs(timing: Timing, { jitterMs }: Machine): number {
   const { silenceMsMin, silenceMsMax, beatsMissed, jitterFactor, heartbeatMs } = timing;
@@ -177,8 +177,8 @@ export function silenceBoundMs(timing: Timing, { jitterMs }: Machine): number {
 }
 
 /**
- * Failures per ms of one node by itself, and of all at once: the beta-factor model, in which a share of
- * each node's failures is the same event for all of them. One node alone has nothing in common.
+ * Returns the rates per ms of independent and common-cause failures. In this beta-factor model, a
+ * share of each node's failures hits all nodes at once. A single node has no common failures.
  *
  * Source: PTC, Windchill Risk and Reliability, Beta Model: Q1 = (1 - b) Qt, Qn = b Qt.
  */
@@ -190,7 +190,7 @@ export function failureRates({ failures, members }: Scenario): {
   return { single: (1 - share) / failures.mtbfMs, common: share / failures.mtbfMs };
 }
 
-/** Part of the failures that stop all nodes at once. */
+/** Returns the fraction of failures that stop all nodes at once. */
 export function commonShareOf({
   failures,
   members,
@@ -198,17 +198,17 @@ export function commonShareOf({
   return members.voters === 1 && members.spares === 0 ? 0 : (failures.commonShare ?? 0);
 }
 
-/** A majority. */
+/** Returns the size of a majority. */
 export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** How many voters may be down. */
+/** Returns the number of voters that may be down. */
 export function failureTolerance(voters: number): number {
   return voters - quorumOf(voters);
 }
 
-/** The same cluster with another number of voters, all of which may lead as before. */
+/** Returns the scenario with another number of voters, keeping the number that may not lead. */
 export function withVoters(scenario: Scenario, voters: number): Scenario {
   const { members } = scenario;
   const held = members.voters - members.electable;

@@ -1,13 +1,13 @@
 import { assert } from './assert.ts';
 import { binomialMass, binomialTail } from './order-statistics.ts';
 
-/** An election among those that the leader left behind. */
-export interface Contest {
+/** An election among the survivors of a leader failure. */
+export interface Election {
   /** Voters of the cluster, the failed leader included. */
   readonly voters: number;
-  /** Each survivor's start is drawn uniformly from a range so wide, ms. */
+  /** Width of the range from which each survivor's start time is drawn uniformly, ms. */
   readonly rangeMs: number;
-  /** Whoever starts less than this after the first one becomes a candidate too, ms. */
+  /** A survivor that starts within this time of the first one also becomes a candidate, ms. */
   readonly windowMs: number;
 }
 
@@ -19,24 +19,23 @@ export interface Contest {
  * Source: spacings of uniform numbers; David and Nagaraja, Order Statistics, 6.4. What it means for
  * elections: Ongaro, Consensus: Bridging Theory and Practice, 9.2.
  */
-export function collisionProbability({ voters, rangeMs, windowMs }: Contest): number {
+export function collisionProbability({ voters, rangeMs, windowMs }: Election): number {
   const width = relativeWidth(rangeMs, windowMs);
   return binomialTail(1, voters - 1, width);
 }
 
 /**
- * P(nobody is elected in the first round).
+ * P(the first round elects no leader).
  *
- * The number of those that start within the window after the first is at least j with the
- * probability that a Binomial(s, w / R) is at least j: the sum of j spacings is Beta(j, s + 1 - j).
- * With m candidates each of the v = s - m others votes for any of them alike, and each for itself;
- * two candidates cannot both reach a majority, so P(one is elected) = m P(Binomial(v, 1/m) >=
- * quorum - 1).
+ * At least j survivors start within the window after the first with the probability that a
+ * Binomial(s, w / R) is at least j, because the sum of j spacings is Beta(j, s + 1 - j). With m
+ * candidates, each votes for itself and the v = s - m others vote uniformly at random. Two
+ * candidates cannot both win, so P(one is elected) = m P(Binomial(v, 1/m) >= quorum - 1).
  *
- * @returns 0 for fewer than two survivors: nobody to split with
+ * @returns 0 if there are fewer than two survivors
  */
-export function splitVoteProbability(contest: Contest): number {
-  const { voters, rangeMs, windowMs } = contest;
+export function splitVoteProbability(election: Election): number {
+  const { voters, rangeMs, windowMs } = election;
   const survivors = voters - 1;
   const width = relativeWidth(rangeMs, windowMs);
   let split = 0;
@@ -50,9 +49,9 @@ export function splitVoteProbability(contest: Contest): number {
   return Math.min(split, 1);
 }
 
-/** P(no candidate gets a majority), when `candidates` of the survivors stand. */
+/** P(no candidate gets a majority), given the number of candidates. */
 export function undecidedProbability(voters: number, candidates: number): number {
-  assert(candidates >= 1, 'somebody stands');
+  assert(candidates >= 1, 'there is a candidate');
   const quorum = Math.floor(voters / 2) + 1;
   const undecidedVoters = voters - 1 - candidates;
   if (candidates === 1) return undecidedVoters + 1 >= quorum ? 0 : 1;
@@ -60,9 +59,9 @@ export function undecidedProbability(voters: number, candidates: number): number
   return Math.max(0, 1 - wins);
 }
 
-/** Mean number of rounds until one elects: 1 / (1 - p), each split alike and by itself. */
+/** Mean number of independent rounds until one elects a leader: 1 / (1 - p). */
 export function meanRounds(splitProbability: number): number {
-  assert(splitProbability < 1, 'some round elects');
+  assert(splitProbability < 1, 'an election can succeed');
   return 1 / (1 - splitProbability);
 }
 

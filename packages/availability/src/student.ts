@@ -1,9 +1,9 @@
 import { assert } from './assert.ts';
 
 /**
- * The value that Student's t with `degrees` degrees of freedom exceeds in neither direction with
- * probability `confidence`: 12.706 for 1 and 0.95, towards 1.960 for many. By bisection on the
- * distribution function, which is written with the regularised incomplete beta function.
+ * The two-sided critical value of Student's t with `degrees` degrees of freedom: 12.706 for 1 and a
+ * confidence of 0.95, approaching 1.960 for many. Found by bisection on the distribution function,
+ * expressed with the regularised incomplete beta function.
  *
  * Source: Abramowitz and Stegun, Handbook of Mathematical Functions, 26.7.1 and 26.5.8.
  */

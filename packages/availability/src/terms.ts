@@ -5,7 +5,7 @@ import {
   meanOfUniformOrder,
 } from './order-statistics.ts';
 
-/** A part of a time that is added up from independent parts. All widths and means in ms. */
+/** One independent summand of a duration. All widths and means are in ms. */
 export type Term =
   | { readonly kind: 'constant'; readonly ms: number }
   /** The k-th smallest of `count` draws from [0, widthMs). */
@@ -15,10 +15,7 @@ export type Term =
       readonly k: number;
       readonly count: number;
     }
-  /**
-   * The smallest of `count` draws from [0, widthMs), the i-th of which is begun i steps later, i >=
-   * 0.
-   */
+  /** The smallest of `count` draws from [0, widthMs), with draw i >= 0 delayed by i steps. */
   | {
       readonly kind: 'firstStaggered';
       readonly widthMs: number;
@@ -32,14 +29,14 @@ export type Term =
       readonly k: number;
       readonly count: number;
     }
-  /** Only with this probability; otherwise nothing. */
+  /** The terms apply with this probability; otherwise the duration is 0. */
   | { readonly kind: 'sometimes'; readonly probability: number; readonly terms: readonly Term[] };
 
 export function constant(ms: number): Term {
   return { kind: 'constant', ms };
 }
 
-/** Closed form of the mean, ms: means add up, whatever the distributions are. */
+/** Returns the mean in ms, in closed form: means add up for any distributions. */
 export function meanMsOf(terms: readonly Term[]): number {
   let sum = 0;
   for (const term of terms) sum += meanMsOfOne(term);
@@ -63,7 +60,7 @@ function meanMsOfOne(term: Term): number {
   }
 }
 
-/** The whole distribution, on a grid of `stepMs`. */
+/** Returns the distribution of the sum, on a grid of `stepMs`. */
 export function distributionOf(terms: readonly Term[], stepMs: number): Distribution {
   // Constants are added as one, so that the grid splits only one mass.
   const constants = terms.filter((term) => term.kind === 'constant');

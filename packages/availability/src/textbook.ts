@@ -1,4 +1,4 @@
-/** What the textbook model needs. All times in ms. */
+/** The inputs of the textbook model. All times in ms. */
 export interface TextbookInput {
   readonly heartbeatMs: number;
   readonly electionMs: number;
@@ -7,7 +7,7 @@ export interface TextbookInput {
   readonly periodMs: number;
 }
 
-/** All times in ms. */
+/** The results of the textbook model. All times in ms. */
 export interface TextbookPrediction {
   /** T_fd. */
   readonly detectionMs: number;
@@ -25,12 +25,12 @@ export interface TextbookPrediction {
  * T_total. With T_hb = T_e = 1 s, T_s = 2 s and T_total = 100 s: T_fd = 0.5 s, T_fr = 3.5 s, A =
  * 0.96.
  *
- * It is given as it is, for comparison, and is too simple in three ways:
- * - T_fd is counted twice, by itself and within T_fr.
- * - Half an interval is the mean age of the last heartbeat when the leader fails. Nobody notices
- *   before the time-out, which is longer than an interval, has passed since that heartbeat: the age
- *   is to be subtracted from the time-out, not added to anything (`silenceDetection`).
- * - One failure per period is assumed. How many there are follows from MTBF (`predict`).
+ * It is included unchanged for comparison, and has three flaws:
+ * - T_fd is counted twice, once on its own and once within T_fr.
+ * - Half an interval is the mean age of the last heartbeat when the leader fails. Detection takes a
+ *   full timeout from that heartbeat, so the age should be subtracted from the timeout rather than
+ *   used as the detection time (see `silenceDetection`).
+ * - It assumes one failure per period, whereas the real number follows from the MTBF (`predict`).
  */
 export function textbookPrediction(input: TextbookInput): TextbookPrediction {
   const detectionMs = input.heartbeatMs / 2;

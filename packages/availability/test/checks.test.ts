@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { mistakesIn } from '../src/checks.ts';
+import { type Mistake, mistakesIn, validateScenario } from '../src/index.ts';
 import { type Scenario, SCENARIO_DEFAULT } from '../src/scenario.ts';
 
 function changed<K extends keyof Scenario>(group: K, change: Partial<Scenario[K]>): Scenario {
@@ -7,11 +7,18 @@ function changed<K extends keyof Scenario>(group: K, change: Partial<Scenario[K]
 }
 
 const fieldsOf = (scenario: Scenario): readonly string[] =>
-  mistakesIn(scenario).map(({ field, code }) => `${field} ${code}`);
+  validateScenario(scenario).map(({ field, code }) => `${field} ${code}`);
 
 describe('impossible input', () => {
   it('is nothing in the default', () => {
-    expect(mistakesIn(SCENARIO_DEFAULT)).toEqual([]);
+    expect(validateScenario(SCENARIO_DEFAULT)).toEqual([]);
+  });
+
+  it('is also reported by the deprecated mistakesIn', () => {
+    const scenario = changed('failures', { mtbfMs: -1 });
+    const problems: readonly Mistake[] = mistakesIn(scenario);
+    expect(problems).not.toEqual([]);
+    expect(problems).toEqual(validateScenario(scenario));
   });
 
   it.each<[string, Scenario]>([
@@ -41,7 +48,7 @@ describe('impossible input', () => {
   });
 
   it('says why an even number is none', () => {
-    expect(mistakesIn(changed('members', { voters: 4, electable: 4 }))[0]!.advice).toBe(
+    expect(validateScenario(changed('members', { voters: 4, electable: 4 }))[0]!.advice).toBe(
       'an even number tolerates the failure of 1, no more than 3, and fails more often: use 3 or 5',
     );
   });

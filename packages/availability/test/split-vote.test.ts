@@ -36,18 +36,18 @@ describe('split votes', () => {
       const random = randomFrom(n * 31 + window);
       const rounds = 60_000;
       const outcomes = Array.from({ length: rounds }, () => playRound(n, range, window, random));
-      const contest = { voters: n, rangeMs: range, windowMs: window };
+      const election = { voters: n, rangeMs: range, windowMs: window };
       const split = sampledShare(outcomes, (outcome) => outcome === 'split');
-      expect(Math.abs(splitVoteProbability(contest) - split.mean)).toBeLessThan(split.half + 1e-9);
+      expect(Math.abs(splitVoteProbability(election) - split.mean)).toBeLessThan(split.half + 1e-9);
       const met = sampledShare(outcomes, (outcome) => outcome !== 'alone');
-      expect(Math.abs(collisionProbability(contest) - met.mean)).toBeLessThan(met.half + 1e-9);
+      expect(Math.abs(collisionProbability(election) - met.mean)).toBeLessThan(met.half + 1e-9);
     },
   );
 
   it('of three voters follow from every meeting: each survivor votes for itself', () => {
-    const contest = { voters: 3, rangeMs: 100, windowMs: 10 };
-    expect(splitVoteProbability(contest)).toBeCloseTo(1 - 0.9 ** 2, 12);
-    expect(collisionProbability(contest)).toBeCloseTo(1 - 0.9 ** 2, 12);
+    const election = { voters: 3, rangeMs: 100, windowMs: 10 };
+    expect(splitVoteProbability(election)).toBeCloseTo(1 - 0.9 ** 2, 12);
+    expect(collisionProbability(election)).toBeCloseTo(1 - 0.9 ** 2, 12);
   });
 
   it('are decided by all ways in which the others can vote', () => {

@@ -21,7 +21,7 @@ export interface Played {
 
 interface Event {
   readonly rate: number;
-  readonly happen: () => 'node' | 'zone' | 'maintenance' | 'common' | 'mend';
+  readonly happen: () => 'node' | 'zone' | 'maintenance' | 'common' | 'repair';
 }
 
 export class ClusterSimulation {
@@ -66,7 +66,7 @@ export class ClusterSimulation {
       const cause = (events.find(({ rate }) => (pick -= rate) <= 0) ?? events[0]!).happen();
       const has = this.#hasQuorum();
       if (had && !has) quorumLosses += 1;
-      if (had && has && cause !== 'mend' && cause !== 'common' && !this.#takesPart(this.#leader!))
+      if (had && has && cause !== 'repair' && cause !== 'common' && !this.#takesPart(this.#leader!))
         losses[cause] += 1;
       if (has && (this.#leader === undefined || !this.#takesPart(this.#leader))) this.#elect();
       if (!has) this.#leader = undefined;
@@ -110,17 +110,17 @@ export class ClusterSimulation {
       events.push({ rate: (1 - commonShare) / failures.mtbfMs, happen });
     }
     for (let crew = 0; crew < Math.min(failures.crews, failed.length); crew++) {
-      const happen = (): 'mend' => {
+      const happen = (): 'repair' => {
         failed[Math.floor(this.#random() * failed.length)]!.condition = 'up';
-        return 'mend';
+        return 'repair';
       };
       events.push({ rate: 1 / failures.mttrMs, happen });
     }
     if (zones.mtbfMs < Infinity) {
       for (const [zone, isDown] of this.#zoneDown.entries()) {
-        const happen = (): 'mend' | 'zone' => (
+        const happen = (): 'repair' | 'zone' => (
           (this.#zoneDown[zone] = !isDown),
-          isDown ? 'mend' : 'zone'
+          isDown ? 'repair' : 'zone'
         );
         events.push({ rate: 1 / (isDown ? zones.mttrMs : zones.mtbfMs), happen });
       }
@@ -134,11 +134,11 @@ export class ClusterSimulation {
   #commonEvents(commonShare: number): Event[] {
     const { mtbfMs, mttrMs } = this.#scenario.failures;
     const stop = (): 'common' => ((this.#isStopped = true), 'common');
-    const start = (): 'mend' => {
+    const start = (): 'repair' => {
       this.#isStopped = false;
       this.#zoneDown.fill(false);
       for (const node of this.#nodes) node.condition = 'up';
-      return 'mend';
+      return 'repair';
     };
     if (this.#isStopped) return [{ rate: 1 / mttrMs, happen: start }];
     return commonShare === 0 ? [] : [{ rate: commonShare / mtbfMs, happen: stop }];
@@ -148,7 +148,7 @@ export class ClusterSimulation {
     const { maintenance } = this.#scenario;
     const busy = this.#nodes.find(({ condition }) => condition === 'maintenance');
     if (busy !== undefined) {
-      const happen = (): 'mend' => ((busy.condition = 'up'), 'mend');
+      const happen = (): 'repair' => ((busy.condition = 'up'), 'repair');
       return [{ rate: 1 / maintenance.lastsMs, happen }];
     }
     const voters = this.#nodes.filter(({ role }) => role === 'voter');
@@ -169,10 +169,10 @@ export class ClusterSimulation {
     return this.#zoneDown.flatMap((isDown, zone) => {
       const dead = failed.find((node) => node.role === 'voter' && node.zone === zone);
       if (isDown || dead === undefined) return [];
-      const happen = (): 'mend' => {
+      const happen = (): 'repair' => {
         [spare.zone, dead.zone] = [dead.zone, -1];
         [spare.role, dead.role] = ['voter', 'learner'];
-        return 'mend';
+        return 'repair';
       };
       return [{ rate: 1 / this.#scenario.members.replaceMs, happen }];
     });
