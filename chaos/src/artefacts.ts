@@ -6,8 +6,8 @@ import type { RoundResult } from './round.ts';
 const PREFIX = 'bellwether-chaos-';
 
 /**
- * The directory of a run: configuration and logs of the nodes, schedules and histories of rounds.
- * It is gone with this process unless it is to be kept.
+ * The directory of a run, with the nodes' configuration and logs and the rounds' schedules and
+ * histories. It is deleted on exit unless `keep` is called.
  */
 export class Artefacts {
   readonly directory: string;
@@ -44,7 +44,7 @@ export class Artefacts {
   }
 }
 
-/** A history that was kept. */
+/** Reads a saved history. */
 export function readHistory(file: string): HistoryRecord[] {
   const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean);
   return lines.map((line) => JSON.parse(line) as HistoryRecord);

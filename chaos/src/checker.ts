@@ -6,22 +6,22 @@ import type { ChaosNode } from './nodes/chaos-node.ts';
 
 const REQUEST_MS_MAX = 5_000;
 
-/** What a register held when its round was over. */
+/** A register's contents at the end of its round. */
 interface Settled {
-  /** Of its group. */
+  /** The client port of its group. */
   readonly port: number;
   readonly value: string;
   readonly version: number;
 }
 
-/** Looks at the tree from outside when all is calm, and remembers what has to stay as it is. */
+/** Inspects the tree after each round, and records the values that must not change afterwards. */
 export class Checker {
   readonly #settled = new Map<string, Settled>();
 
   /**
-   * Waits until the sessions of all clients of a round are over, then remembers its registers.
+   * Waits until all of a round's sessions have ended, then records its registers.
    *
-   * @returns what is still there when the time is up; undefined when nothing is
+   * @returns a description of the remaining ephemerals on timeout, otherwise undefined
    */
   async settle(
     nodes: readonly ChaosNode[],
@@ -50,7 +50,7 @@ export class Checker {
     }
   }
 
-  /** What has changed in registers of rounds that are over, as each node tells it. */
+  /** Checks on each node that the registers of earlier rounds are unchanged. */
   async findChanges(nodes: readonly ChaosNode[], port: number): Promise<readonly string[]> {
     const changes: string[] = [];
     for (const node of nodes) {
@@ -62,7 +62,7 @@ export class Checker {
           const { data, stat } = await client.getData(path);
           const is = `${data.toString()} version ${stat.version}`;
           const was = `${value} version ${version}`;
-          if (is !== was) changes.push(`node ${node.id}: ${path} was ${was}, and is ${is}`);
+          if (is !== was) changes.push(`node ${node.id}: ${path} was ${was}, but is now ${is}`);
         }
       } finally {
         await client.close();

@@ -1,56 +1,56 @@
 import { assert } from './assert.ts';
 
-/** Nodes of the cluster, unless more are asked for. */
+/** Default cluster size. */
 export const NODES = 3;
-/** Faults strike for this long; then all must heal. */
+/** Length of a round's fault phase. */
 export const FAULTS_MS = 20_000;
-/** How long clients are at work before the first strike. */
+/** Time for which clients run before the first fault. */
 export const SETTLE_MS = 500;
-/** Between two strikes, on average. */
+/** Mean interval between faults. */
 export const STRIKE_INTERVAL_MS = 1_200;
-/** How long a fault lasts. */
+/** Range of a fault's duration. */
 export const FAULT_MS_MIN = 200;
 export const FAULT_MS_MAX = 5_000;
-/** Faults that last at the same time; with more of them nothing would ever be decided. */
+/** Maximum concurrent faults; with more, the cluster would make no progress. */
 export const STRIKES_MAX = 3;
 
 /** The time after healing within which every node serves and every client is answered. */
 export const LIVENESS_MS = 30_000;
-/** The time that a node has to stop. */
+/** Time allowed for a node to stop. */
 export const STOP_MS_MAX = 15_000;
-/** A node that ends because of its disk may take this long, on a machine that is busy. */
-export const DISK_TROUBLE_MS_MAX = 30_000;
-/** Until the first leader, when the cluster is founded. */
+/** Time within which a disk fault explains a node's exit, allowing for a busy machine. */
+export const DISK_FAILURE_MS_MAX = 30_000;
+/** Time allowed for a new cluster to elect its first leader. */
 export const START_MS_MAX = 30_000;
 export const POLL_MS = 50;
 
-/** Clients of our own, and of node-zookeeper-client. */
+/** Number of clients that use our library, and of those that use node-zookeeper-client. */
 export const OWN_CLIENTS = 9;
 export const FOREIGN_CLIENTS = 2;
-/** Between two things that a client does of its own accord, on average. */
+/** Mean interval between a client's operations. */
 export const ACT_INTERVAL_MS = 25;
-/** How often a client's program vanishes and another one begins, on average. */
+/** Mean interval at which a client crashes and a new one starts. */
 export const REPLACE_MS = 4_000;
-/** Sessions of clients. */
+/** Range of the clients' session timeouts. */
 export const SESSION_MS_MIN = 2_000;
 export const SESSION_MS_MAX = 6_000;
-/** Requests that a client has on their way at most. */
+/** Maximum requests in flight per client. */
 export const PENDING_MAX = 24;
-/** Ephemerals that a client keeps at most. */
+/** Maximum ephemerals per client. */
 export const EPHEMERALS_MAX = 4;
 
-/** A node's disk: small enough to be filled at once, large enough for hours of a run. */
+/** Size of a node's disk: small enough to fill quickly, and large enough for hours of running. */
 export const DISK_BYTES = 768 * 1024 * 1024;
-/** Rounds on one cluster; then the next one starts in another environment. */
+/** Rounds per cluster; the next cluster gets a new environment. */
 export const ROUNDS_PER_CLUSTER = 6;
-/** The chance that an environment has a trait. */
+/** Probability that an environment has each trait. */
 export const TRAIT_CHANCE = 0.8;
 /** The longest of the occasional long flushes of a healthy disk. */
 export const LONG_FLUSH_MS = 1_000;
-/** A write to a slow disk takes so much longer. */
+/** Range of a slow disk's added latency. */
 export const SLOW_DISK_MS_MIN = 5;
 export const SLOW_DISK_MS_MAX = 400;
-/** How far a clock is set wrong, at most. */
+/** Maximum wall clock offset. */
 export const CLOCK_OFFSET_S_MAX = 86_400;
 
 assert(FAULT_MS_MAX < FAULTS_MS, 'a fault ends within the time for faults');

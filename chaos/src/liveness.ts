@@ -1,30 +1,30 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Checker } from './checker.ts';
-import type { Crowd } from './clients/crowd.ts';
+import type { ClientPool } from './clients/client-pool.ts';
 import type { Paths } from './clients/paths.ts';
 import { LIVENESS_MS, POLL_MS } from './limits.ts';
 import type { ChaosCluster } from './nodes/chaos-cluster.ts';
 import type { ChaosNode } from './nodes/chaos-node.ts';
 import { restoreMembers } from './nodes/members.ts';
 
-/** All faults are over: what has to come to pass. */
-export interface Calm {
+/** The inputs of the liveness check, which runs after all faults have ended. */
+export interface LivenessContext {
   readonly cluster: ChaosCluster;
-  readonly crowd: Crowd;
+  readonly clients: ClientPool;
   readonly checker: Checker;
-  /** Of the group that the clients use. */
+  /** The client port of the group under test. */
   readonly port: number;
   readonly paths: Paths;
 }
 
 /**
- * Demands that all nodes are members and serve, every client is answered, sessions without a client
- * end, and all trees are equal, within LIVENESS_MS.
+ * Checks that within LIVENESS_MS all nodes are serving members, every client is answered, abandoned
+ * sessions expire, and all trees are equal.
  *
- * @returns who is stuck, in words; undefined when all is well
+ * @returns a description of what is stuck, or undefined
  */
-export async function checkLiveness(calm: Calm): Promise<string | undefined> {
-  const { cluster, crowd, checker, port, paths } = calm;
+export async function checkLiveness(context: LivenessContext): Promise<string | undefined> {
+  const { cluster, clients, checker, port, paths } = context;
   const untilMs = performance.now() + LIVENESS_MS;
   for (const node of cluster.nodes) {
     if (node.isPaused) node.resume();
@@ -33,26 +33,26 @@ export async function checkLiveness(calm: Calm): Promise<string | undefined> {
   const stuck =
     (await restoreMembers(cluster, untilMs)) ??
     (await waitFor(untilMs, async () => {
-      // One whose disk had failed may end only now.
+      // A node whose disk failed may exit only now.
       cluster.nodes.forEach((node) => node.start());
       return inEachGroup(cluster, silentIn);
     })) ??
-    (await waitFor(untilMs, () => Promise.resolve(crowd.finish())));
+    (await waitFor(untilMs, () => Promise.resolve(clients.finish())));
   if (stuck !== undefined) return `${stuck}\n${await describe(cluster)}`;
-  await crowd.end();
+  await clients.end();
   const left =
     (await checker.settle(cluster.nodes, port, paths, untilMs)) ??
     (await waitFor(untilMs, () => inEachGroup(cluster, differencesIn)));
   return left === undefined ? undefined : `${left}\n${await describe(cluster)}`;
 }
 
-/** Asks until there is nothing to complain of. @returns what there is when the time is up */
+/** Polls until there are no problems. On timeout, returns those that remain. */
 export async function waitFor(
   untilMs: number,
-  complaints: () => Promise<readonly string[]>,
+  findProblems: () => Promise<readonly string[]>,
 ): Promise<string | undefined> {
   for (;;) {
-    const found = await complaints();
+    const found = await findProblems();
     if (found.length === 0) return undefined;
     if (performance.now() > untilMs) return found.join('\n');
     await sleep(POLL_MS);
@@ -73,10 +73,10 @@ export async function silentIn(
 ): Promise<readonly string[]> {
   const modes = await Promise.all(nodes.map((node) => node.mode(port)));
   const silent = nodes.filter((_node, i) => modes[i] === undefined);
-  return silent.map(({ id }) => `node ${id} does not serve`);
+  return silent.map(({ id }) => `node ${id} is not serving`);
 }
 
-/** Trees that are not equal though nothing is written any more. */
+/** Reports trees that differ although writes have stopped. */
 export async function differencesIn(
   nodes: readonly ChaosNode[],
   port: number,
@@ -87,7 +87,7 @@ export async function differencesIn(
   return [`the trees differ: ${texts.join(', ')}`];
 }
 
-/** How each node says that it and the others are. */
+/** Collects each node's health report. */
 async function describe(cluster: ChaosCluster): Promise<string> {
   const texts = await inEachGroup(cluster, (nodes, port) =>
     Promise.all(

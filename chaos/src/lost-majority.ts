@@ -1,4 +1,4 @@
-/* The last act of a cluster: a majority is lost for good, and `bellwether recover` goes on from the rest. */
+/* A cluster's final test: it permanently loses a majority, and `bellwether recover` rebuilds it. */
 import { Client } from '@bellwether/client';
 import type { RandomSource } from '@bellwether/simulator';
 import type { Checker } from './checker.ts';
@@ -44,7 +44,7 @@ class Writer {
     return this.#client.close();
   }
 
-  /** What the recovered group got wrong. */
+  /** Returns the problems found in the recovered group. */
   async judge(servers: string): Promise<readonly string[]> {
     const { numbers, hasSession, zxid } = await read(servers, 'andWrite');
     const isPrefix = numbers.every((number, at) => number === at) && numbers.length <= this.#sent;
@@ -136,7 +136,7 @@ function refusalOf(node: ChaosNode): Promise<readonly string[]> {
   return Promise.resolve(isRefused ? [] : [`old member ${node.id} does not log its refusal`]);
 }
 
-/** With an empty disk, the old member gets the new history. */
+/** Wipes the old member, so that it joins the new history. */
 async function rejoin(
   cluster: ChaosCluster,
   node: ChaosNode,

@@ -6,27 +6,27 @@ import { TRAIT_NAMES, TRAITS, type Trait } from '@bellwether/testbed';
 import { FAULTS_MS, NODES, ROUNDS_PER_CLUSTER } from './limits.ts';
 import { FAULT_NAMES, FAULTS, type FaultName } from './nemesis/fault-names.ts';
 
-/** A mistake in the arguments: its message is all the user needs. */
+/** An invalid command line. */
 export class UsageError extends Error {}
 
 export interface ChaosOptions {
   readonly minutes: number;
-  /** How long faults strike in each round. */
+  /** Length of each round's fault phase. */
   readonly roundMs: number;
   readonly seed: number;
   readonly nodes: number;
   readonly faults: readonly FaultName[];
   /** Each cluster ends with the loss of its majority, and a recovery. */
   readonly losesMajority: boolean;
-  /** Of every cluster's environment; drawn for each when undefined. */
+  /** The traits of every cluster's environment; undefined draws them per cluster. */
   readonly traits: readonly Trait[] | undefined;
   readonly jsonFile: string | undefined;
-  /** Where the run's directory is made. */
+  /** The parent of the run's directory. */
   readonly directory: string;
   readonly keep: boolean;
-  /** A history of an earlier run, to be judged again. */
+  /** A saved history to check again. */
   readonly judgeFile: string | undefined;
-  /** A directory with other packages than those of this checkout. */
+  /** A directory with packages to use instead of this checkout's. */
   readonly packages: string | undefined;
 }
 
@@ -36,27 +36,26 @@ const CHOICES = [...FAULT_NAMES, LOST_MAJORITY] as const;
 const listOf = (names: readonly FaultName[]): string =>
   names.map((name) => `  ${name.padEnd(12)} ${FAULTS[name].what}`).join('\n');
 
-export const USAGE = `Real nodes in networks of their own, real clients, real faults: what clients were told is
-held against what is promised. Needs Linux and root.
+export const USAGE = `Runs real nodes and clients in separate networks, injects real faults, and checks the
+clients' history against the guarantees. Requires Linux and root.
 
 usage: npm run proof:chaos -- [options]
-  --minutes N       how long; the round under way is finished (default 10)
-  --round SECONDS   how long faults strike before all has to heal (default ${FAULTS_MS / 1_000})
-  --seed N          of environments, faults and what clients do (default: drawn)
+  --minutes N       duration; the current round is always finished (default 10)
+  --round SECONDS   length of each round's fault phase (default ${FAULTS_MS / 1_000})
+  --seed N          seed for environments, faults and workload (default: random)
   --nodes N         from 3 to 9 (default ${NODES})
   --only FAULT,...  only these faults (below)
-  --with TRAIT,...  the environment (below), or all, or none (default: drawn every ${ROUNDS_PER_CLUSTER} rounds)
-  --data DIR        where the run's directory is made (default ${tmpdir()})
-  --keep            keep it, whatever the outcome; otherwise only when something is wrong
+  --with TRAIT,...  the environment (below), or all, or none (default: random every ${ROUNDS_PER_CLUSTER} rounds)
+  --data DIR        parent of the run's directory (default ${tmpdir()})
+  --keep            always keep that directory (default: only after a failure)
   --json FILE       write the summary to FILE too
-  --judge FILE      judge the history of an earlier run again, and do nothing else
-  --packages DIR    run the nodes of the packages in DIR, as they were built there
+  --judge FILE      only check the saved history of an earlier run
+  --packages DIR    run the nodes from the built packages in DIR
   --help            this text
 
-Exit code: 0 nothing was found, 1 something was, 2 a mistake in the arguments, 77 it can't run here.
-
-The same seed is the same schedule of strikes. It is not the same run: real processes and networks do not
-repeat themselves.
+Exit code: 0 no failures, 1 failures found, 2 invalid arguments, 77 cannot run on this machine.
+The same seed gives the same fault schedule, but not the same run: real processes and networks
+are not deterministic.
 
 Faults:
 ${listOf(FAULT_NAMES)}
@@ -82,7 +81,7 @@ const DEFINITIONS = {
 
 const SEED_MAX = 2 ** 32;
 
-/** @throws UsageError that names the option and what it may be; 'help' when that was asked for. */
+/** Parses the command line. Returns 'help' for `--help`, and throws UsageError if it is invalid. */
 export function parseOptions(args: readonly string[]): ChaosOptions | 'help' {
   const values = parse(args);
   if (values.help) return 'help';
@@ -138,13 +137,13 @@ function select<Name extends string>(option: string, text: string, names: readon
   return text.split(',').map((name) => {
     const found = names.find((each) => each === name.trim());
     if (found !== undefined) return found;
-    throw new UsageError(`${option} doesn't know "${name}"; there are ${names.join(', ')}`);
+    throw new UsageError(`${option} does not accept "${name}"; choose from ${names.join(', ')}`);
   });
 }
 
 function checkThere(option: string, path: string): string {
   if (existsSync(path)) return resolve(path);
-  throw new UsageError(`${option}: ${path} is not there`);
+  throw new UsageError(`${option}: ${path} does not exist`);
 }
 
 function checkParent(option: string, path: string): string {

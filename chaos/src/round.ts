@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '@bellwether/simulator';
 import { judge, OracleError } from '@bellwether/simulator/oracle';
 import type { Checker } from './checker.ts';
-import { Crowd } from './clients/crowd.ts';
+import { ClientPool } from './clients/client-pool.ts';
 import { pathsOf } from './clients/paths.ts';
 import { SETTLE_MS } from './limits.ts';
 import { checkLiveness } from './liveness.ts';
@@ -20,12 +20,12 @@ export interface RoundOptions {
   readonly checker: Checker;
   readonly random: RandomSource;
   readonly faults: readonly FaultName[];
-  /** How long faults strike. */
+  /** Length of the fault phase. */
   readonly roundMs: number;
   readonly onStrike: (strike: Strike, node: ChaosNode) => void;
 }
 
-/** What was wrong: what was promised and broken, or what did not come to pass. */
+/** A safety or liveness failure. */
 export interface Failure {
   readonly kind: 'broken promise' | 'stuck' | 'node ended' | 'client' | 'harness';
   readonly what: string;
@@ -38,21 +38,19 @@ export interface RoundResult {
   readonly struck: ReadonlyMap<FaultName, number>;
   readonly skipped: number;
   readonly counts: OutcomeCounts;
-  /** From the end of all faults until all was well. */
+  /** Time from the end of all faults until the cluster had recovered. */
   readonly healedMs: number;
   readonly failures: readonly Failure[];
 }
 
-/**
- * Faults strike while clients are at work; then all heals, and what clients were told is judged.
- */
+/** Injects faults while clients run, then heals everything and checks the history. */
 export async function runRound(options: RoundOptions): Promise<RoundResult> {
   const { round, cluster, checker, random, faults, roundMs } = options;
   const schedule = scheduleOf(random.fork('schedule'), faults, cluster.network.hosts, roundMs);
   const history = new History(() => performance.now());
   const paths = pathsOf(round);
   const port = random.fork('group').pick(cluster.ports);
-  const crowd = new Crowd({
+  const clients = new ClientPool({
     targets: cluster.targetsAt(port),
     paths,
     history,
@@ -62,28 +60,28 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
   let stuck: string | undefined;
   let healedMs = 0;
   try {
-    await crowd.start();
+    await clients.start();
     await sleep(SETTLE_MS);
     await nemesis.run(schedule, roundMs);
-    crowd.settle();
+    clients.settle();
     const overMs = performance.now();
-    stuck = await checkLiveness({ cluster, crowd, checker, port, paths });
+    stuck = await checkLiveness({ cluster, clients, checker, port, paths });
     healedMs = performance.now() - overMs;
   } finally {
-    crowd.drop();
+    clients.drop();
   }
   const failures: Failure[] = [
     ...brokenPromises(history),
     ...(stuck === undefined ? [] : [{ kind: 'stuck', what: stuck } as const]),
     ...endsOf(cluster).map((what) => ({ kind: 'node ended', what }) as const),
-    ...crowd.problems().map((what) => ({ kind: 'client', what }) as const),
+    ...clients.problems().map((what) => ({ kind: 'client', what }) as const),
     ...nemesis.problems.map((what) => ({ kind: 'harness', what }) as const),
   ];
   const { struck, skipped } = nemesis;
   return { round, schedule, history, struck, skipped, counts: history.counts, healedMs, failures };
 }
 
-/** What the oracle has to say, and whatever was no protocol at all. */
+/** Returns the oracle's findings and any protocol violations. */
 export function brokenPromises({
   records,
   problems,
@@ -107,7 +105,7 @@ const brokenPromise = ({ promise, message }: OracleError): Failure => ({
   what: `${promise}: ${message}`,
 });
 
-/** Takes note of them: the next round is not to blame. */
+/** Removes and returns the unexpected exits, so that the next round is not blamed for them. */
 function endsOf({ nodes }: ChaosCluster): readonly string[] {
   return nodes.flatMap((node) => node.unexpectedEnds.splice(0));
 }

@@ -25,12 +25,12 @@ const EXIT = { fine: 0, found: 1, usage: 2, impossible: 77, interrupted: 130 } a
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** The command line program of another build than this checkout's, if one is named. */
+/** Returns the CLI of the build given with `--packages`, if any. */
 function findCli({ packages }: ChaosOptions): string | undefined {
   if (packages === undefined) return undefined;
   const cli = join(packages, 'bellwether', 'dist', 'cli.js');
   if (existsSync(cli)) return cli;
-  throw new UsageError(`${cli} is not there: build first (npm run build)`);
+  throw new UsageError(`${cli} does not exist: build first (npm run build)`);
 }
 
 function showStrike({ fault, durationMs }: Strike, { id }: ChaosNode): void {
@@ -41,12 +41,12 @@ function showRound({ round, counts, skipped, healedMs, failures }: RoundResult):
   const { done, failed, indeterminate } = counts;
   const outcome = failures.length === 0 ? 'nothing found' : 'FAILED';
   say(
-    `round ${round}: ${done} answered, ${failed} failed, ${indeterminate} without an answer, ` +
-      `${skipped} strikes skipped, well after ${(healedMs / 1000).toFixed(1)} s: ${outcome}`,
+    `round ${round}: ${done} answered, ${failed} failed, ${indeterminate} indeterminate, ` +
+      `${skipped} faults skipped, recovered after ${(healedMs / 1000).toFixed(1)} s: ${outcome}`,
   );
 }
 
-/** Judges a history that was kept. @returns whether nothing is wrong with it */
+/** Checks a saved history. Returns true if it is correct. */
 function judgeAgain(file: string): boolean {
   const failures = brokenPromises({ records: readHistory(file), problems: [] });
   for (const { what } of failures) say(what);
@@ -54,7 +54,7 @@ function judgeAgain(file: string): boolean {
   return failures.length === 0;
 }
 
-/** What the clusters of a run have in common. */
+/** State shared by all clusters of a run. */
 interface Run {
   readonly options: ChaosOptions;
   readonly artefacts: Artefacts;
@@ -63,11 +63,11 @@ interface Run {
   readonly untilMs: number;
 }
 
-/** Another build is not this checkout's package. */
+/** Draws an environment. The trait `installed` applies only to this checkout's build. */
 function drawEnvironment({ options, random }: Run, firstRound: number): Environment {
-  const dice = random.fork(`environment ${firstRound}`);
+  const draws = random.fork(`environment ${firstRound}`);
   return environmentWith((trait) => {
-    const isWanted = options.traits?.includes(trait) ?? dice.chance(TRAIT_CHANCE);
+    const isWanted = options.traits?.includes(trait) ?? draws.chance(TRAIT_CHANCE);
     return isWanted && (options.packages === undefined || trait !== 'installed');
   });
 }
@@ -75,15 +75,15 @@ function drawEnvironment({ options, random }: Run, firstRound: number): Environm
 function faultsOf(cluster: ChaosCluster, options: ChaosOptions): readonly FaultName[] {
   const missing = missingFaults(cluster);
   for (const [fault, reason] of missing) {
-    if (options.faults.includes(fault)) say(`left out: ${fault}: ${reason}`);
+    if (options.faults.includes(fault)) say(`unavailable: ${fault}: ${reason}`);
   }
   const faults = options.faults.filter((fault) => !missing.has(fault));
   if (faults.length === 0 && !options.losesMajority)
-    throw new UsageError('none of the faults can be had here');
+    throw new UsageError('none of the faults is available here');
   return faults;
 }
 
-/** Round after round until the cluster has had its share, the time is up, or one fails. */
+/** Runs rounds until the cluster's limit is reached, the time is up, or one fails. */
 async function runRounds(cluster: ChaosCluster, run: Run, firstRound: number): Promise<boolean> {
   const { options, artefacts, tally, untilMs } = run;
   const { roundMs } = options;
@@ -117,7 +117,7 @@ async function runRounds(cluster: ChaosCluster, run: Run, firstRound: number): P
   return failures.length === 0;
 }
 
-/** One cluster in an environment of its own, from its start to its end. */
+/** Runs one cluster, in its own environment, from start to end. */
 async function runCluster(run: Run, firstRound: number): Promise<boolean> {
   const { options, artefacts } = run;
   const directory = artefacts.addCluster(firstRound);
@@ -182,7 +182,7 @@ async function main(): Promise<number> {
   return prove(options);
 }
 
-// Whatever was started ends with this process, by the handlers of its 'exit' event.
+// The 'exit' handlers stop everything that was started.
 process.on('SIGINT', () => process.exit(EXIT.interrupted));
 process.on('SIGTERM', () => process.exit(EXIT.interrupted));
 try {

@@ -2,7 +2,7 @@ import type { FaultName } from './nemesis/fault-names.ts';
 import type { Failure, RoundResult } from './round.ts';
 import type { OutcomeCounts } from './wire/history.ts';
 
-/** What a whole run came to. */
+/** The result of a whole run. */
 export interface Summary {
   readonly seed: number;
   readonly nodes: number;
@@ -11,7 +11,7 @@ export interface Summary {
   readonly operations: OutcomeCounts;
   readonly strikes: number;
   readonly strikesByFault: Readonly<Partial<Record<FaultName, number>>>;
-  /** From the end of all faults until all was well: the longest of all rounds, in ms. */
+  /** The longest recovery time of any round, in ms. */
   readonly healedMsMax: number;
   readonly failures: readonly (Failure & { readonly round: number })[];
 }
@@ -59,16 +59,15 @@ export class Tally {
 
 const grouped = (count: number): string => count.toLocaleString('en');
 
-/** For people. */
 export function formatSummary(summary: Summary): string {
   const { seed, nodes, rounds, minutes, operations, strikes, strikesByFault, failures } = summary;
   const { done, failed, indeterminate } = operations;
   const faults = Object.entries(strikesByFault).map(([fault, count]) => `${fault} ${count}`);
   return [
     `${rounds} rounds in ${minutes.toFixed(1)} minutes on ${nodes} nodes, seed ${seed}`,
-    `operations: ${grouped(done)} answered, ${grouped(failed)} failed, ${grouped(indeterminate)} without an answer`,
-    `strikes: ${strikes} (${faults.join(', ')})`,
-    `all was well again after ${(summary.healedMsMax / 1000).toFixed(1)} s at most`,
+    `operations: ${grouped(done)} answered, ${grouped(failed)} failed, ${grouped(indeterminate)} indeterminate`,
+    `faults: ${strikes} (${faults.join(', ')})`,
+    `recovered after ${(summary.healedMsMax / 1000).toFixed(1)} s at most`,
     ...failures.map(({ round, kind, what }) => `round ${round}: ${kind}: ${what}`),
     failures.length === 0 ? 'nothing was found' : `${failures.length} FAILURES`,
   ].join('\n');

@@ -1,15 +1,13 @@
 import type { RandomSource } from '@bellwether/simulator';
 import type { Change } from '@bellwether/simulator/oracle';
 import { EPHEMERALS_MAX, PENDING_MAX } from '../limits.ts';
-import type { Asker } from './asker.ts';
+import type { ClientAdapter } from './client-adapter.ts';
 import type { Paths } from './paths.ts';
 
-/**
- * One program that uses the cluster: it does a little of everything, by whatever library it has.
- */
+/** A client that issues a random mix of operations through one library. */
 export class ChaosClient {
   readonly id: number;
-  readonly asker: Asker;
+  readonly adapter: ClientAdapter;
   readonly #paths: Paths;
   readonly #random: RandomSource;
   readonly #intervalMs: number;
@@ -18,16 +16,16 @@ export class ChaosClient {
   #values = 0;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
-  /** Answers of the last round that are still to come; undefined before it has begun. */
+  /** Replies outstanding in the final round; undefined until it begins. */
   #answersLeft: number | undefined;
 
   constructor(
     id: number,
-    asker: Asker,
+    adapter: ClientAdapter,
     options: { readonly paths: Paths; readonly random: RandomSource; readonly intervalMs: number },
   ) {
     this.id = id;
-    this.asker = asker;
+    this.adapter = adapter;
     this.#paths = options.paths;
     this.#random = options.random;
     this.#intervalMs = options.intervalMs;
@@ -43,35 +41,34 @@ export class ChaosClient {
     }, delayMs);
   }
 
-  /** The program is gone. Its session has to end by itself. */
+  /** Simulates a client crash, after which its session must expire. */
   abandon(): void {
     this.#stop();
-    this.asker.abandon(this.#random.pick(['closed', 'silent']));
+    this.adapter.abandon(this.#random.pick(['closed', 'silent']));
   }
 
-  /** Nothing more of its own accord. */
+  /** Stops the workload. */
   #stop(): void {
     this.#isStopped = true;
     clearTimeout(this.#timer);
   }
 
   /**
-   * To be called again and again once all is well: reads everything once more when what it had
-   * asked for is answered.
+   * Call repeatedly after healing. Once nothing is pending, it reads everything once more.
    *
-   * @returns what it still waits for; undefined when it has all
+   * @returns a description of what it still waits for, or undefined
    */
   finish(): string | undefined {
     this.#stop();
     if (this.#answersLeft === 0) return undefined;
-    const { asker } = this;
-    const who = `client ${this.id} (${asker.kind})`;
-    if (!asker.isOpen) {
+    const { adapter } = this;
+    const who = `client ${this.id} (${adapter.kind})`;
+    if (!adapter.isOpen) {
       this.#answersLeft = undefined;
       return `${who} has no connection`;
     }
-    if (asker.pending === 0) this.#readAll();
-    return `${who} waits for ${asker.pending} answers`;
+    if (adapter.pending === 0) this.#readAll();
+    return `${who} waits for ${adapter.pending} answers`;
   }
 
   #readAll(): void {
@@ -79,17 +76,17 @@ export class ChaosClient {
     this.#answersLeft = this.#paths.registers.length;
     for (const path of paths) {
       const isRegister = this.#paths.registers.includes(path);
-      this.asker.readNewest(path, () => {
+      this.adapter.readNewest(path, () => {
         if (isRegister && this.#answersLeft !== undefined) this.#answersLeft -= 1;
       });
     }
-    this.asker.list(this.#paths.ephemerals, 'none');
+    this.adapter.list(this.#paths.ephemerals, 'none');
   }
 
-  // --- its own accord ---
+  // --- workload ---
 
   #act(): void {
-    if (!this.asker.isOpen || this.asker.pending > PENDING_MAX) return;
+    if (!this.adapter.isOpen || this.adapter.pending > PENDING_MAX) return;
     const at = this.#random.next();
     if (at < 0.22) this.#set();
     else if (at < 0.3) this.#compareAndSet();
@@ -99,36 +96,36 @@ export class ChaosClient {
     else if (at < 0.62) this.#changeEphemerals();
     else if (at < 0.77) this.#read(this.#random.pick(this.#paths.registers));
     else if (at < 0.85) this.#readNewest(this.#random.pick(this.#paths.registers));
-    else if (at < 0.91) this.asker.list(this.#paths.ephemerals, this.#watchOrNot(0.5));
+    else if (at < 0.91) this.adapter.list(this.#paths.ephemerals, this.#watchOrNot(0.5));
     else if (at < 0.96) this.#watchFlag();
     else if (at < 0.963) this.#renew();
     else this.#read(this.#random.pick(this.#paths.flags));
   }
 
   #set(): void {
-    this.asker.write([this.#change('set', this.#random.pick(this.#paths.registers))]);
+    this.adapter.write([this.#change('set', this.#random.pick(this.#paths.registers))]);
   }
 
-  /** With the version that it has seen last, which may be outdated. */
+  /** Uses the last version seen, which may be outdated. */
   #compareAndSet(): void {
     const path = this.#random.pick(this.#paths.registers);
     const expectedVersion = this.#versions.get(path) ?? 0;
-    this.asker.write([{ ...this.#change('set', path), expectedVersion }]);
+    this.adapter.write([{ ...this.#change('set', path), expectedVersion }]);
   }
 
   #setTwo(): void {
     const [a, b] = this.#random.shuffled(this.#paths.registers) as [string, string];
     const first = this.#change('set', a);
-    this.asker.write([first, { ...first, path: b }]);
+    this.adapter.write([first, { ...first, path: b }]);
   }
 
   #toggleFlag(): void {
     const action = this.#random.pick(['create', 'delete'] as const);
-    this.asker.write([this.#change(action, this.#random.pick(this.#paths.flags))]);
+    this.adapter.write([this.#change(action, this.#random.pick(this.#paths.flags))]);
   }
 
   #enqueue(): void {
-    this.asker.write([
+    this.adapter.write([
       { ...this.#change('create', `${this.#paths.queue}/n-`), kind: 'sequential' },
     ]);
   }
@@ -136,32 +133,32 @@ export class ChaosClient {
   #changeEphemerals(): void {
     const mayDelete = this.#ephemerals.length >= EPHEMERALS_MAX || this.#random.chance(0.2);
     const path = mayDelete ? this.#ephemerals.shift() : undefined;
-    if (path !== undefined) return this.asker.write([this.#change('delete', path)]);
+    if (path !== undefined) return this.adapter.write([this.#change('delete', path)]);
     const change = this.#change('create', '');
     const own = `${this.#paths.ephemerals}/${change.value}`;
     this.#ephemerals.push(own);
-    this.asker.write([{ ...change, path: own, kind: 'ephemeral' }]);
+    this.adapter.write([{ ...change, path: own, kind: 'ephemeral' }]);
   }
 
   #read(path: string): void {
-    this.asker.read(path, this.#watchOrNot(0.3), (version) => this.#versions.set(path, version));
+    this.adapter.read(path, this.#watchOrNot(0.3), (version) => this.#versions.set(path, version));
   }
 
   #readNewest(path: string): void {
-    this.asker.readNewest(path, (version) => this.#versions.set(path, version));
+    this.adapter.readNewest(path, (version) => this.#versions.set(path, version));
   }
 
   #watchFlag(): void {
-    if (this.asker.canWatch) this.asker.exists(this.#random.pick(this.#paths.flags));
+    if (this.adapter.canWatch) this.adapter.exists(this.#random.pick(this.#paths.flags));
   }
 
   #renew(): void {
     this.#ephemerals = [];
-    this.asker.renew();
+    this.adapter.renew();
   }
 
   #watchOrNot(probability: number): 'watch' | 'none' {
-    return this.asker.canWatch && this.#random.chance(probability) ? 'watch' : 'none';
+    return this.adapter.canWatch && this.#random.chance(probability) ? 'watch' : 'none';
   }
 
   #change(action: Change['action'], path: string): Change {

@@ -1,4 +1,4 @@
-/** As much of the npm package as the workload uses; it comes without types. */
+/** Types for the parts of the npm package that the workload uses; it has none of its own. */
 declare module 'node-zookeeper-client' {
   import type { EventEmitter } from 'node:events';
 
@@ -31,9 +31,9 @@ declare module 'node-zookeeper-client' {
       servers: string,
       options: {
         readonly sessionTimeout: number;
-        /** Longest pause before the servers are tried again, once all have been, ms. */
+        /** Maximum delay after all servers have been tried, ms. */
         readonly spinDelay: number;
-        /** How often an operation is repeated after a connection loss. */
+        /** Number of retries after a connection loss. */
         readonly retries: number;
       },
     ): Client;

@@ -1,15 +1,15 @@
 /**
- * Znodes that all clients of a round share. Each round has its own: a history that ends is judged
- * in seconds, one that goes on for hours is not.
+ * The znodes that a round's clients share. Each round has its own, so that its history is short
+ * enough to check in seconds.
  */
 export interface Paths {
-  /** Written over and over, never deleted. */
+  /** Written repeatedly, and never deleted. */
   readonly registers: readonly string[];
-  /** Come and go. */
+  /** Created and deleted repeatedly. */
   readonly flags: readonly string[];
-  /** Sequential znodes go below it. */
+  /** The parent of the sequential znodes. */
   readonly queue: string;
-  /** Ephemerals go below it. */
+  /** The parent of the ephemerals. */
   readonly ephemerals: string;
 }
 

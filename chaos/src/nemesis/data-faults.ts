@@ -1,4 +1,4 @@
-/* Faults that destroy what a node has on its disk. It must repair that by itself. */
+/* Faults that destroy a node's data, which it must repair automatically. */
 import { closeSync, fstatSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ export const diskWiped: Begin = async ({ cluster, node }) => {
   return () => Promise.resolve(node.start());
 };
 
-/** Half of the time the scrub is to find it, and half of the time the next start. */
+/** Half of the flips are left for the scrubber to find, and half for the next start. */
 export const bitFlip: Begin = async ({ cluster, strike, node }) => {
   cluster.harmed.add(node, flipBitIn(node.dataDirectory, strike.amount));
   if (strike.durationMs % 2 === 0) return NOTHING_TO_HEAL;
@@ -38,7 +38,7 @@ function flipBitIn(directory: string, chance: number): () => boolean {
     const inode = flipBit(path, place % 1);
     return () => statSync(path, { throwIfNoEntry: false })?.ino === inode;
   } catch (error) {
-    // The node removes files meanwhile.
+    // The node may have removed the file in the meantime.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return () => false;
     throw error;
   }

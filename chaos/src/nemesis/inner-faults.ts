@@ -2,7 +2,7 @@
 import { CLOCK_OFFSET_S_MAX, SLOW_DISK_MS_MAX, SLOW_DISK_MS_MIN } from '../limits.ts';
 import type { Begin } from './scene.ts';
 
-/** The node must wait, and resume by itself. */
+/** The node must wait, and resume automatically. */
 export const diskFull: Begin = ({ node }) => {
   node.disk.fill();
   return Promise.resolve(() => Promise.resolve(node.disk.empty()));
@@ -11,11 +11,11 @@ export const diskFull: Begin = ({ node }) => {
 /** A node whose flush fails exits, and is restarted once its disk is healthy. */
 export const diskFails: Begin = async ({ cluster, strike, node }) => {
   cluster.faults.begin(node.id, 'diskFails');
-  node.noteDiskTrouble();
+  node.noteDiskFailure();
   await node.waitForEnd(strike.durationMs);
   return () => {
     cluster.faults.end(node.id, 'diskFails');
-    node.noteDiskTrouble();
+    node.noteDiskFailure();
     return Promise.resolve(node.start());
   };
 };
@@ -36,7 +36,7 @@ export const serviceBusy: Begin = ({ cluster, node }) => {
   return Promise.resolve(() => Promise.resolve(cluster.faults.end(node.id, 'serviceBusy')));
 };
 
-/** Forwards or back, by seconds or by hours; the right time is the next jump. */
+/** Shifts the clock forwards or back, by seconds or hours. Healing is a second jump. */
 export const clock: Begin = ({ cluster, strike, node }) => {
   const span = CLOCK_OFFSET_S_MAX ** Math.abs(2 * strike.amount - 1);
   cluster.clocks?.set(node.id, Math.round(strike.amount < 0.5 ? -span : span));

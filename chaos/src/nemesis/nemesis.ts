@@ -3,7 +3,7 @@ import { STRIKES_MAX } from '../limits.ts';
 import type { ChaosCluster } from '../nodes/chaos-cluster.ts';
 import type { ChaosNode } from '../nodes/chaos-node.ts';
 import * as data from './data-faults.ts';
-import * as decreed from './decreed-faults.ts';
+import * as operator from './operator-faults.ts';
 import type { FaultName } from './fault-names.ts';
 import * as inner from './inner-faults.ts';
 import * as network from './network-faults.ts';
@@ -16,13 +16,13 @@ const BEGIN: Readonly<Record<FaultName, Begin>> = {
   ...network,
   ...inner,
   ...data,
-  ...decreed,
+  ...operator,
 };
 
-/** These take a node's data away, so they hit a minority at a time. */
+/** These destroy a node's data, so they are limited to a minority at a time. */
 const HARMFUL: ReadonlySet<FaultName> = new Set(['diskWiped', 'bitFlip', 'members']);
 
-/** Faults that can't be had here, each with the reason. */
+/** Returns the faults that are unavailable here, each with the reason. */
 export function missingFaults({
   clocks,
   network: net,
@@ -35,13 +35,13 @@ export function missingFaults({
   return missing;
 }
 
-/** Strikes as the schedule says, and heals in the end. */
+/** Injects faults according to a schedule, and heals them. */
 export class Nemesis {
-  /** How often each fault struck. */
+  /** Number of injections of each fault. */
   readonly struck = new Map<FaultName, number>();
-  /** Strikes that found nobody to hit, or too many others under way. */
+  /** Faults skipped because there was no target or too many others were active. */
   skipped = 0;
-  /** What went wrong with the striking itself. */
+  /** Errors in the fault injection itself. */
   readonly problems: string[] = [];
   readonly #cluster: ChaosCluster;
   readonly #port: number;
@@ -49,7 +49,7 @@ export class Nemesis {
   readonly #active = new Set<Promise<void>>();
   readonly #wakeUp = new AbortController();
 
-  /** @param port of the group whose leader is the target of strikes */
+  /** @param port the client port of the group whose leader is targeted */
   constructor(
     cluster: ChaosCluster,
     port: number,
@@ -60,7 +60,7 @@ export class Nemesis {
     this.#onStrike = onStrike;
   }
 
-  /** Resolves when the time for faults is over and each is healed. */
+  /** Resolves when the fault phase is over and all faults have healed. */
   async run(schedule: readonly Strike[], roundMs: number): Promise<void> {
     const startedMs = performance.now();
     const leftMs = (untilMs: number): number => startedMs + untilMs - performance.now();
@@ -98,7 +98,7 @@ export class Nemesis {
     await heal();
   }
 
-  /** A node whose process runs: the one that is meant, or the first of the others. */
+  /** Picks a running node: the intended target, or else the first other one. */
   async #victimOf({ target, order }: Strike): Promise<ChaosNode | undefined> {
     const meant =
       target === 'leader' ? await this.#cluster.findLeader(this.#port) : this.#cluster.node(target);

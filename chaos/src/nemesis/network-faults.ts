@@ -11,7 +11,7 @@ function losing(losses: (scene: Scene) => readonly Loss[]): Begin {
   return (scene) => scene.cluster.network.lose(losses(scene));
 }
 
-/** Another node than the one that is struck. */
+/** Picks a node other than the target. */
 const partnerOf = ({ strike, node }: Scene): number =>
   strike.order.find((id) => id !== node.id) as number;
 
@@ -32,7 +32,7 @@ export const partition = losing(({ strike }) => {
   return some.flatMap((a) => others.flatMap((b) => bothWays(a, b)));
 });
 
-/** All links but those of the node in the middle. */
+/** Cuts all links except those of the target node. */
 export const bridge = losing(({ strike, node }) => {
   const others = strike.order.filter((id) => id !== node.id);
   return others.flatMap((a, i) => others.slice(i + 1).flatMap((b) => bothWays(a, b)));

@@ -3,7 +3,7 @@ import { POLL_MS } from '../limits.ts';
 import type { ChaosNode } from '../nodes/chaos-node.ts';
 import { NOTHING_TO_HEAL, type Begin } from './scene.ts';
 
-/** How long a rolling restart waits for one node before it goes on to the next. */
+/** Maximum time that a rolling restart waits for each node. */
 const SERVING_MS_MAX = 8_000;
 
 export const kill: Begin = async ({ node }) => {

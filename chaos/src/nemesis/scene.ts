@@ -2,20 +2,20 @@ import type { ChaosCluster } from '../nodes/chaos-cluster.ts';
 import type { ChaosNode } from '../nodes/chaos-node.ts';
 import type { Strike } from './schedule.ts';
 
-/** Where a strike hits. */
+/** The context of one fault injection. */
 export interface Scene {
   readonly cluster: ChaosCluster;
   readonly strike: Strike;
-  /** A running node: the one that is meant, or the next best. */
+  /** A running node: the intended target, or a substitute. */
   readonly node: ChaosNode;
-  /** Is everything to heal now? What takes its time looks at it. */
+  /** Returns true once healing has begun. Long-running faults must check it. */
   readonly isOver: () => boolean;
 }
 
-/** Makes good what a strike did. */
+/** Undoes a fault. */
 export type Heal = () => Promise<void>;
 
-/** What a strike does; resolves when it has struck. */
+/** Injects a fault, and resolves with the function that heals it. */
 export type Begin = (scene: Scene) => Promise<Heal>;
 
 export const NOTHING_TO_HEAL: Heal = () => Promise.resolve();

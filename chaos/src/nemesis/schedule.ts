@@ -2,24 +2,24 @@ import type { RandomSource } from '@bellwether/simulator';
 import { FAULT_MS_MAX, FAULT_MS_MIN, STRIKE_INTERVAL_MS } from '../limits.ts';
 import { FAULTS, type FaultName } from './fault-names.ts';
 
-/** One fault, with all that is decided about it beforehand. */
+/** One scheduled fault with all its parameters. */
 export interface Strike {
   readonly fault: FaultName;
   /** From the beginning of the round. */
   readonly atMs: number;
   readonly durationMs: number;
-  /** Whom it is to hit: whoever leads then, or a node by its id. */
+  /** The leader at that time, or a node id. */
   readonly target: number | 'leader';
-  /** All ids in random order: partners, groups, whoever is hit when the target can't be. */
+  /** All ids in random order, for choosing partners, sides and substitute targets. */
   readonly order: readonly number[];
-  /** From 0 to 1: how bad it is. */
+  /** The severity, from 0 to 1. */
   readonly amount: number;
 }
 
-/** This share of all strikes is meant for the leader. */
+/** Share of the faults that target the leader. */
 const AT_LEADER = 0.4;
 
-/** What strikes in one round; the same for the same source of chance. */
+/** Draws a round's schedule, which depends only on the random source. */
 export function scheduleOf(
   random: RandomSource,
   faults: readonly FaultName[],

@@ -12,15 +12,15 @@ import { PORTS } from './node-config.ts';
 
 export interface ChaosClusterOptions {
   readonly nodes: number;
-  /** For configuration, logs, data and what makes nodes fail; made by the caller. */
+  /** An existing directory for configuration, logs, data and fault files. */
   readonly directory: string;
   readonly environment: Environment;
-  /** The command line program of another build than this checkout's. */
+  /** The CLI of a build other than this checkout's. */
   readonly cli: string | undefined;
 }
 
-/** What a command of the command line program has said. */
-export interface Said {
+/** The exit code and output of a CLI command. */
+export interface CommandResult {
   readonly code: number;
   readonly output: string;
 }
@@ -30,11 +30,11 @@ const COMMAND_MS_MAX = 20_000;
 const living = new Set<ChaosCluster>();
 process.on('exit', () => living.forEach((cluster) => cluster.destroy()));
 
-/** Real nodes, each with a network, a disk and a clock of its own. */
+/** Real nodes, each with its own network, disk and clock. */
 export class ChaosCluster {
   readonly network: Network;
   readonly faults: NodeFaults;
-  /** undefined where clocks can't be set wrong. */
+  /** Undefined if clocks cannot be skewed here. */
   readonly clocks: WallClocks | undefined;
   readonly nodes: readonly ChaosNode[];
   /** The client port of each group, the default one first. */
@@ -58,7 +58,7 @@ export class ChaosCluster {
     living.add(this);
   }
 
-  /** Resolves once all serve. */
+  /** Resolves once all nodes are serving. */
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const network = Network.create(options.nodes);
     const deployment = await Deployment.create({ ...options, network, longFlushMs: LONG_FLUSH_MS });
@@ -73,7 +73,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Where the clients of the group with this port connect. */
+  /** Returns the client endpoints of the group with this port. */
   targetsAt(port: number): readonly Target[] {
     const { certificates } = this.deployment;
     const own = certificates && readFileSync(certificates.client('app'), 'utf8');
@@ -91,20 +91,20 @@ export class ChaosCluster {
     return found;
   }
 
-  /** The running node that says that it leads, and is reached; undefined when none does. */
+  /** Returns a reachable node that reports itself as the leader, if any. */
   async findLeader(port: number = PORTS.client): Promise<ChaosNode | undefined> {
     const running = this.nodes.filter(({ isRunning }) => isRunning);
     const modes = await Promise.all(running.map((node) => node.mode(port)));
     return running.find((_node, i) => modes[i] === 'leader');
   }
 
-  /** `bellwether ...`, from where the clients are. */
-  command(...args: readonly string[]): Promise<Said> {
+  /** Runs `bellwether ...` on the clients' machine. */
+  command(...args: readonly string[]): Promise<CommandResult> {
     return this.#run([...this.#bellwether, ...args]);
   }
 
-  /** `bellwether ...`, on the machine of a node. */
-  commandOn({ id }: ChaosNode, ...args: readonly string[]): Promise<Said> {
+  /** Runs `bellwether ...` on a node's machine. */
+  commandOn({ id }: ChaosNode, ...args: readonly string[]): Promise<CommandResult> {
     return this.#run(this.deployment.commandOn(id, [...this.#bellwether, ...args]));
   }
 
@@ -113,25 +113,25 @@ export class ChaosCluster {
     return this.nodes.map((node) => node.addressAt(port)).join(',');
   }
 
-  /** Ends all nodes, and keeps what is on their disks. */
+  /** Kills all nodes and saves their data. */
   async save(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     for (const node of this.nodes) node.saveData();
   }
 
-  /** Kills what runs and removes networks and disks; files stay. */
+  /** Kills all nodes and removes the networks and disks. Other files stay. */
   destroy(): void {
     living.delete(this);
     this.harmed.clear();
     for (const node of this.nodes) {
-      node.excuse();
+      node.expectExit();
       node.killNow();
     }
     this.deployment.destroy();
     this.network.destroy();
   }
 
-  #run([program, ...args]: readonly [string, ...string[]]): Promise<Said> {
+  #run([program, ...args]: readonly [string, ...string[]]): Promise<CommandResult> {
     return new Promise((resolve) => {
       const options = { encoding: 'utf8', timeout: COMMAND_MS_MAX } as const;
       execFile(program, args, options, (error, stdout, stderr) => {
@@ -147,7 +147,7 @@ export class ChaosCluster {
     mkdirSync(disk, { recursive: true });
     const mounted = deployment.mount(disk, DISK_BYTES);
     const dataDirectory = deployment.environment.mountPoint ? disk : join(disk, 'data');
-    // For the node alone: libfaketime does not survive a change of user.
+    // Set only for the node's own command: libfaketime does not survive a change of user.
     const clock = Object.entries(this.clocks?.environmentOf(id) ?? {}).map((pair) =>
       pair.join('='),
     );

@@ -21,14 +21,14 @@ import {
   type Deployment,
   type SmallDisk,
 } from '@bellwether/testbed';
-import { DISK_TROUBLE_MS_MAX, STOP_MS_MAX } from '../limits.ts';
+import { DISK_FAILURE_MS_MAX, STOP_MS_MAX } from '../limits.ts';
 import { nodeConfig, PORTS } from './node-config.ts';
 
 type Command = readonly [string, ...string[]];
 
 const LOG_TAIL_CHARACTERS = 2_000;
-/** What a node says that ends because of its disk. */
-const DISK_TROUBLE = /EIO: i\/o error, injected/;
+/** The log message of a node that exits because of an injected disk failure. */
+const DISK_FAILURE = /EIO: i\/o error, injected/;
 
 export interface ChaosNodeOptions {
   readonly id: number;
@@ -37,34 +37,34 @@ export interface ChaosNodeOptions {
   readonly configFile: string;
   readonly logFile: string;
   readonly disk: SmallDisk;
-  /** Runs it where it lives. */
+  /** Returns the command that runs the node on its machine. */
   readonly command: (configFile: string) => Command;
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** What `dgst` says: equal digests at equal zxids mean equal trees. */
+/** The reply to `dgst`. Equal digests at equal zxids mean equal trees. */
 export interface TreeDigest {
   readonly zxid: string;
   readonly digest: string;
 }
 
-/** One server, over all the processes that it has been. */
+/** One server, across restarts. */
 export class ChaosNode {
   readonly id: number;
   readonly address: string;
   readonly disk: SmallDisk;
   readonly dataDirectory: string;
-  /** Ends of its process that nobody asked for and that no fault explains, in words. */
+  /** Descriptions of exits that no request or fault explains. */
   readonly unexpectedEnds: string[] = [];
   readonly #options: ChaosNodeOptions;
   #child: ChildProcess | undefined;
   #isPaused = false;
-  /** Faults under which a node may end by itself. */
-  #excuses = 0;
-  /** By those who keep it down. */
+  /** Number of active faults that may make the node exit. */
+  #expectedExits = 0;
+  /** Number of callers that keep it down. */
   #holds = 0;
-  /** When its disk was failing last. */
-  #diskTroubleMs = -Infinity;
+  /** The last time that its disk was failing. */
+  #diskFailureMs = -Infinity;
 
   constructor(options: ChaosNodeOptions) {
     this.#options = options;
@@ -74,7 +74,7 @@ export class ChaosNode {
     this.dataDirectory = options.dataDirectory;
   }
 
-  /** It has a process, and that one is not stopped. */
+  /** True if it has a process that is not paused. */
   get isRunning(): boolean {
     return this.#child !== undefined && !this.#isPaused;
   }
@@ -92,21 +92,21 @@ export class ChaosNode {
     return `${this.address}:${port}`;
   }
 
-  /** Writes its configuration anew; of a newcomer, its data is gone. */
+  /** Rewrites its configuration. A newcomer's data is wiped. */
   configure(members: readonly number[], as: 'founder' | 'newcomer'): void {
     const { id, deployment, dataDirectory, configFile } = this.#options;
     if (as === 'newcomer') this.wipe();
     writeFileSync(configFile, nodeConfig({ id, deployment, dataDirectory, members, as }));
   }
 
-  /** Removes its data. Not while it runs. */
+  /** Removes its data. The node must be stopped. */
   wipe(): void {
     const names = readdirSync(this.dataDirectory).filter((name) => name !== 'lost+found');
     for (const name of names)
       rmSync(join(this.dataDirectory, name), { recursive: true, force: true });
   }
 
-  /** No-op while it runs, and while somebody keeps it down. */
+  /** Does nothing if the node is running or kept down. */
   start(): void {
     if (this.#child !== undefined || this.#holds > 0) return;
     const { command, configFile, logFile, environment } = this.#options;
@@ -114,7 +114,7 @@ export class ChaosNode {
     const log = openSync(logFile, 'a');
     const child = spawn(program, args, {
       stdio: ['ignore', log, log],
-      // A group of its own: Ctrl-C is for this program, which then ends its nodes.
+      // A separate process group, so that Ctrl-C reaches only this program, which stops the nodes.
       detached: true,
       env: { ...process.env, ...environment },
     });
@@ -124,7 +124,7 @@ export class ChaosNode {
     child.once('exit', (code, signal) => this.#onExit(child, code, signal));
   }
 
-  /** Once it is stopped: until the returned function is called, nobody starts it. */
+  /** Prevents the node from starting until the returned function is called. */
   keepDown(): () => void {
     this.#holds += 1;
     return () => void (this.#holds -= 1);
@@ -135,20 +135,20 @@ export class ChaosNode {
     return this.#end(() => this.#signal('SIGKILL'));
   }
 
-  /** kill -9 of one of its processes, or of the only one so far. The other must end by itself. */
+  /** kill -9 of one of its processes, or of the only one so far. The other must then exit. */
   killOne(which: 'service' | 'consensus'): Promise<void> {
     return this.#endInTime(`the kill of its ${which} process`, ({ pid = NaN }) => {
       signalProcess(which === 'service' ? pid : (consensusProcess(pid) ?? pid), 'SIGKILL');
     });
   }
 
-  /** At once, for the end of this program. */
+  /** Kills the node without waiting, when this program exits. */
   killNow(): void {
     this.#signal('SIGKILL');
     if (this.#child?.pid !== undefined) WallClocks.cleanUpAfter(this.#child.pid);
   }
 
-  /** SIGTERM; resolves once the process is gone. One that does not go counts as a mistake. */
+  /** Sends SIGTERM and resolves once the process has exited. Failing to exit is reported. */
   stop(): Promise<void> {
     return this.#endInTime('SIGTERM', (child) => void child.kill('SIGTERM'));
   }
@@ -163,17 +163,17 @@ export class ChaosNode {
     this.#signal('SIGCONT');
   }
 
-  /** Its disk is failing now: it may end by itself, and says so. */
-  noteDiskTrouble(): void {
-    this.#diskTroubleMs = performance.now();
+  /** Records that the disk is failing, so that an exit which reports it is expected. */
+  noteDiskFailure(): void {
+    this.#diskFailureMs = performance.now();
   }
 
-  /** While something is done under which it may end. */
-  excuse(): () => void {
+  /** Marks exits as expected until the returned function is called. */
+  expectExit(): () => void {
     let isOver = false;
-    this.#excuses += 1;
+    this.#expectedExits += 1;
     return () => {
-      this.#excuses -= isOver ? 0 : 1;
+      this.#expectedExits -= isOver ? 0 : 1;
       isOver = true;
     };
   }
@@ -182,19 +182,19 @@ export class ChaosNode {
   async waitForEnd(timeoutMs: number): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
-    const patience = new AbortController();
-    const late = sleep(timeoutMs, undefined, { signal: patience.signal }).catch(() => undefined);
+    const timeout = new AbortController();
+    const late = sleep(timeoutMs, undefined, { signal: timeout.signal }).catch(() => undefined);
     await Promise.race([once(child, 'exit'), late]);
-    patience.abort();
+    timeout.abort();
   }
 
-  /** Out of its disk, which will be gone, to beside it. Not while it runs. */
+  /** Copies the data off its temporary disk. The node must be stopped. */
   saveData(): void {
     const { dataDirectory, configFile } = this.#options;
     cpSync(dataDirectory, join(dirname(configFile), 'data'), { recursive: true });
   }
 
-  /** "leader" or "follower" as `srvr` has it; undefined while it does not serve. */
+  /** Returns the mode from `srvr`, or undefined while the node is not serving. */
   mode(port: number = PORTS.client): Promise<string | undefined> {
     return askMode(this.addressAt(port));
   }
@@ -210,7 +210,7 @@ export class ChaosNode {
     return zxid === undefined || digest === undefined ? undefined : { zxid, digest };
   }
 
-  /** The end of what it has written. */
+  /** The end of its log. */
   get logTail(): string {
     return readFileSync(this.#options.logFile, 'utf8').slice(-LOG_TAIL_CHARACTERS);
   }
@@ -222,19 +222,19 @@ export class ChaosNode {
   async #end(strike: (child: ChildProcess) => void): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
-    const excuseOver = this.excuse();
+    const endExpectation = this.expectExit();
     const exit = once(child, 'exit');
     strike(child);
     await exit;
-    excuseOver();
+    endExpectation();
   }
 
-  /** A node that outlives the strike is reported and killed, so that the round goes on. */
+  /** A node that does not exit in time is reported and killed, so that the round can continue. */
   async #endInTime(cause: string, strike: (child: ChildProcess) => void): Promise<void> {
-    const patience = new AbortController();
-    const late = sleep(STOP_MS_MAX, 'late', { signal: patience.signal }).catch(() => 'over');
+    const timeout = new AbortController();
+    const late = sleep(STOP_MS_MAX, 'late', { signal: timeout.signal }).catch(() => 'over');
     const outcome = await Promise.race([this.#end(strike), late]);
-    patience.abort();
+    timeout.abort();
     if (outcome !== 'late') return;
     const what = `node ${this.id} did not stop within ${STOP_MS_MAX / 1000} s of ${cause}`;
     this.unexpectedEnds.push(what);
@@ -242,16 +242,16 @@ export class ChaosNode {
   }
 
   get #hasEndedByItsDisk(): boolean {
-    const isRecent = performance.now() - this.#diskTroubleMs < DISK_TROUBLE_MS_MAX;
-    return isRecent && DISK_TROUBLE.test(this.logTail);
+    const isRecent = performance.now() - this.#diskFailureMs < DISK_FAILURE_MS_MAX;
+    return isRecent && DISK_FAILURE.test(this.logTail);
   }
 
   #onExit(child: ChildProcess, code: number | null, signal: NodeJS.Signals | null): void {
     if (this.#child === child) this.#child = undefined;
     if (child.pid !== undefined) WallClocks.cleanUpAfter(child.pid);
     this.#isPaused = false;
-    if (this.#excuses > 0 || this.#hasEndedByItsDisk) return;
+    if (this.#expectedExits > 0 || this.#hasEndedByItsDisk) return;
     const how = signal ?? `exit code ${code}`;
-    this.unexpectedEnds.push(`node ${this.id} ended by itself (${how}):\n${this.logTail}`);
+    this.unexpectedEnds.push(`node ${this.id} exited unexpectedly (${how}):\n${this.logTail}`);
   }
 }

@@ -24,7 +24,7 @@ export class HarmedNodes {
     void this.#watch(node, isPresent);
   }
 
-  /** Ends all watching. */
+  /** Stops tracking all nodes. */
   clear(): void {
     this.#harmed.clear();
   }

@@ -7,20 +7,17 @@ import { PORTS, SUPER_USER } from './node-config.ts';
 
 const ANSWER_MS_MAX = 5_000;
 
-/**
- * Takes a node out, by `bellwether members remove`. @returns whether the cluster has said that it
- * is done
- */
+/** Removes a node with `bellwether members remove`. Returns true if the cluster confirmed it. */
 export async function removeMember(cluster: ChaosCluster, { id }: ChaosNode): Promise<boolean> {
   return (await command(cluster, 'remove', String(id))) === 0;
 }
 
 /**
- * Takes a node in that is no member any more: it begins with nothing. Its data is wiped only when
- * it is out of every group for certain, and while it is stopped, so that it can't have been taken in meanwhile:
- * what a voter has promised must not be forgotten.
+ * Adds a removed node back with an empty disk. A voter must never forget its promises, so the data
+ * is wiped only if the node has certainly left every group, and only while it is stopped and so
+ * cannot have rejoined.
  *
- * @returns whether the cluster has said that it is a member
+ * @returns true if the cluster confirmed that it is a member
  */
 export async function replaceMember(cluster: ChaosCluster, node: ChaosNode): Promise<boolean> {
   if (node.isPaused) node.resume();
@@ -40,7 +37,7 @@ async function addMember(cluster: ChaosCluster, { id }: ChaosNode): Promise<bool
   return (await command(cluster, 'add', String(id), `${host}:${PORTS.peer}`, ...client)) === 0;
 }
 
-/** `bellwether members ...` as the super user. @returns its exit code */
+/** Runs `bellwether members ...` as the super user, and returns its exit code. */
 async function command(cluster: ChaosCluster, ...args: readonly string[]): Promise<number> {
   const who = ['--auth', SUPER_USER, '--server', cluster.serversAt(PORTS.client)];
   const { code } = await cluster.command(
@@ -53,10 +50,7 @@ async function command(cluster: ChaosCluster, ...args: readonly string[]): Promi
   return code;
 }
 
-/**
- * Ids of the members, behind a sync: none that was decided before is missing. undefined: nobody
- * says.
- */
+/** Reads the member ids after a sync. Returns undefined if no server answers. */
 async function currentMembers(
   cluster: ChaosCluster,
   port: number,
@@ -74,9 +68,9 @@ async function currentMembers(
 }
 
 /**
- * Once all is healed: whoever is no member becomes one again.
+ * After healing, adds back all nodes that are not members.
  *
- * @returns what is not as it should be when the time is up; undefined when all are members
+ * @returns a description of the membership on timeout, otherwise undefined
  */
 export async function restoreMembers(
   cluster: ChaosCluster,

@@ -1,12 +1,12 @@
 import { FREQUENT_SNAPSHOTS, type Deployment } from '@bellwether/testbed';
 
-/** Ports of a node; each has a network of its own, so all have the same. */
+/** Every node uses the same ports, since each has its own network. */
 export const PORTS = { client: 2181, group: 2191, peer: 2888, admin: 8080 } as const;
 
 /** Fast enough to find a flipped bit within a round. */
 const SCRUB = { intervalMs: 2_000, bytesPerSecond: 32 * 1024 * 1024 };
 
-/** Who may change the members. */
+/** The credentials for membership changes. */
 export const SUPER_USER = 'super:test';
 const SUPER_USER_HASHED = 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=';
 
@@ -14,13 +14,13 @@ export interface NodeConfigOptions {
   readonly id: number;
   readonly deployment: Deployment;
   readonly dataDirectory: string;
-  /** All members that it is told of, itself among them. */
+  /** The configured members, including this node. */
   readonly members: readonly number[];
-  /** founder: one of the first. newcomer: begins with nothing, in a cluster that runs. */
+  /** A `founder` is an initial member; a `newcomer` joins a running cluster with an empty disk. */
   readonly as: 'founder' | 'newcomer';
 }
 
-/** The configuration file of a node. JSON is YAML. */
+/** Returns a node's configuration file as JSON, which is valid YAML. */
 export function nodeConfig(options: NodeConfigOptions): string {
   const { id, deployment, dataDirectory, members } = options;
   const { environment, certificates } = deployment;

@@ -2,8 +2,8 @@ import type { History } from './history.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 
 /**
- * Writes down what one client asks and is told, by listening to its connections: whatever library
- * it is, and whatever that makes of it, what counts is what the servers said.
+ * Records one client's requests and replies from its connections, so that the history shows what
+ * the servers sent, regardless of the library.
  */
 export class ClientRecorder {
   readonly history: History;
@@ -28,9 +28,8 @@ export class ClientRecorder {
   }
 
   /**
-   * A new session was opened. A client that opens one without having heard that the old one is
-   * over, as a library may whose connection broke while it closed, begins a new life: in a history,
-   * a client has one session after the other.
+   * Records a new session. If the client never saw its old one end, as when a connection breaks
+   * during close, it gets a new client number: a history allows one session per client at a time.
    */
   onOpened(session: number): void {
     if (!this.#isSessionOver) this.#client = this.history.newClient();
@@ -38,24 +37,24 @@ export class ClientRecorder {
     this.#isSessionOver = false;
   }
 
-  /** The session was closed, or the servers said that it is gone. */
+  /** Records that the session was closed or has expired. */
   onSessionOver(): void {
     this.#isSessionOver = true;
   }
 
-  /** A new connection; whatever still comes over older ones is not heard by anybody. */
+  /** Starts recording a new connection, and ignores anything further on older ones. */
   connect(): ConnectionRecorder {
     this.#current?.onClosed();
     this.#current = new ConnectionRecorder(this);
     return this.#current;
   }
 
-  /** Requests that were sent and not answered. */
+  /** Number of requests in flight. */
   get pending(): number {
     return this.#current?.pending ?? 0;
   }
 
-  /** The client's program is gone: what it waited for it will never hear. */
+  /** Records that the client is gone, so its pending requests are never answered. */
   end(): void {
     this.#current?.onClosed();
   }

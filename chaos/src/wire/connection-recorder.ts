@@ -11,18 +11,18 @@ import {
   type ReplyHeader,
 } from '@bellwether/protocol';
 import { OracleError } from '@bellwether/simulator/oracle';
-import { outcomeOf, shownBy } from './answered.ts';
-import { readAsked, type Asked } from './asked.ts';
+import { outcomeOf, shownBy } from './replies.ts';
+import { decodeRequest, type DecodedRequest } from './requests.ts';
 import type { ClientRecorder } from './client-recorder.ts';
-import { FrameCutter } from './frames.ts';
+import { FrameSplitter } from './frames.ts';
 
-/** Sent, and not answered yet. */
+/** A request in flight. */
 interface Pending {
   readonly xid: number;
-  readonly asked: Asked;
+  readonly asked: DecodedRequest;
   readonly session: number;
   readonly invokedMs: number;
-  /** When the sync right before it was asked for; undefined when something else was. */
+  /** The invocation time of the directly preceding sync, if there was one. */
   readonly syncedMs: number | undefined;
 }
 
@@ -31,11 +31,11 @@ interface Greeting {
   readonly invokedMs: number;
 }
 
-/** One connection of a client, both ways. */
+/** Records both directions of one client connection. */
 export class ConnectionRecorder {
   readonly #client: ClientRecorder;
-  readonly #sent = new FrameCutter();
-  readonly #received = new FrameCutter();
+  readonly #sent = new FrameSplitter();
+  readonly #received = new FrameSplitter();
   readonly #pending: Pending[] = [];
   #greeting: Greeting | undefined;
   #isGreeted = false;
@@ -49,7 +49,7 @@ export class ConnectionRecorder {
     return this.#pending.length;
   }
 
-  /** Bytes that the client sends; before they leave. */
+  /** Call before the client's bytes are sent. */
   onSent(bytes: Uint8Array): void {
     if (this.#isClosed) return;
     for (const frame of this.#sent.push(bytes)) {
@@ -57,7 +57,7 @@ export class ConnectionRecorder {
     }
   }
 
-  /** Bytes that the server sent; before the client has them. */
+  /** Call before the server's bytes reach the client. */
   onReceived(bytes: Uint8Array): void {
     if (this.#isClosed) return;
     for (const frame of this.#received.push(bytes)) {
@@ -65,14 +65,14 @@ export class ConnectionRecorder {
     }
   }
 
-  /** What was not answered never will be. */
+  /** Records all pending requests as lost. */
   onClosed(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const pending of this.#pending.splice(0)) this.#recordLost(pending);
   }
 
-  /** What nobody may say is a matter for the judge, not for the client that it was said to. */
+  /** Records a protocol violation in the history instead of throwing it at the client. */
   #attempt(read: () => void): void {
     try {
       read();
@@ -91,7 +91,7 @@ export class ConnectionRecorder {
     }
     const { xid, opCode } = readRequestHeader(reader);
     if (xid < 0) return;
-    const asked = readAsked(opCode, reader);
+    const asked = decodeRequest(opCode, reader);
     const before = this.#pending.at(-1);
     const syncedMs = before?.asked.kind === 'sync' ? before.invokedMs : undefined;
     this.#pending.push({ xid, asked, session, invokedMs: history.nowMs, syncedMs });
@@ -104,8 +104,8 @@ export class ConnectionRecorder {
     if (header.xid < 0) return;
     const pending = this.#pending.shift();
     if (pending?.xid !== header.xid) {
-      const what = `client ${this.#client.client} waits for an answer to ${pending?.xid}`;
-      throw new OracleError('clientOrder', `${what}, and has one to ${header.xid}`);
+      const what = `client ${this.#client.client} expected a reply to ${pending?.xid}`;
+      throw new OracleError('clientOrder', `${what}, but got one to ${header.xid}`);
     }
     this.#record(pending, header, reader);
   }

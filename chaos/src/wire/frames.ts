@@ -1,10 +1,10 @@
 const LENGTH_BYTES = 4;
 
-/** Cuts a stream of bytes into frames. */
-export class FrameCutter {
+/** Splits a byte stream into frames. */
+export class FrameSplitter {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** The frames that are whole now. They stay as they are. */
+  /** Returns the frames that are now complete. Their bytes are never overwritten. */
   push(bytes: Uint8Array): readonly Buffer[] {
     this.#rest = Buffer.concat([this.#rest, bytes]);
     const frames: Buffer[] = [];

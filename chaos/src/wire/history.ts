@@ -1,31 +1,31 @@
 import type { HistoryRecord } from '@bellwether/simulator/oracle';
 
-/** How many operations ended in each of the three ways. */
+/** Number of operations by outcome. */
 export interface OutcomeCounts {
   done: number;
   failed: number;
   indeterminate: number;
 }
 
-/** What all clients of one round were told, in the order in which it came. */
+/** The responses to all clients of one round, in arrival order. */
 export class History {
   readonly records: HistoryRecord[] = [];
   readonly counts: OutcomeCounts = { done: 0, failed: 0, indeterminate: 0 };
-  /** What was said that nobody may say. */
+  /** Protocol violations. */
   readonly problems: Error[] = [];
   readonly #nowMs: () => number;
   #newest: number;
 
   /**
    * @param nowMs one clock for all clients
-   * @param newClientsFrom numbers from there on are given by `newClient`
+   * @param newClientsFrom the first number that `newClient` returns
    */
   constructor(nowMs: () => number, newClientsFrom = 1_000_000) {
     this.#nowMs = nowMs;
     this.#newest = newClientsFrom;
   }
 
-  /** A number that no client has. */
+  /** Returns an unused client number. */
   newClient(): number {
     return this.#newest++;
   }
@@ -44,7 +44,7 @@ export class History {
     this.problems.push(error);
   }
 
-  /** A read that was not answered did nothing. */
+  /** An unanswered read has no effect. */
   addLostRead(): void {
     this.counts.failed += 1;
   }

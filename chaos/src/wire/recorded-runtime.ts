@@ -7,12 +7,10 @@ import type { ConnectionRecorder } from './connection-recorder.ts';
 import { dial, type ClientKeys } from './target.ts';
 
 const NOWHERE: Transport = { write: () => undefined, destroy: () => undefined };
-/** Of a frame's length, and of a four-letter word. */
+/** Size of a frame's length prefix, and of a four-letter word. */
 const PREFIX_BYTES = 4;
 
-/**
- * The world of one client of our own: sockets and timers of Node.js, with somebody who listens in.
- */
+/** A runtime for our own client that uses Node.js sockets and timers, and records the traffic. */
 export class RecordedRuntime implements Runtime {
   readonly random: () => number;
   readonly #recorder: ClientRecorder;
@@ -36,8 +34,8 @@ export class RecordedRuntime implements Runtime {
   }
 
   /**
-   * The client's program is gone. closed: its kernel closes what it had open. silent: its machine
-   * is gone, too, and nobody is told.
+   * Simulates a client crash. With `closed`, its kernel closes the sockets; with `silent`, its
+   * machine is gone too, and the servers are not notified.
    */
   abandon(how: 'closed' | 'silent'): void {
     this.#isAbandoned = true;
@@ -47,7 +45,7 @@ export class RecordedRuntime implements Runtime {
     }
   }
 
-  /** The program has closed its client and makes a new one, which has seen nothing. */
+  /** Call when the client is replaced by a new one, which has seen no zxid. */
   onNewClient(): void {
     this.#hasSeenZxid = false;
   }

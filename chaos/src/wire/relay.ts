@@ -3,9 +3,9 @@ import type { ClientRecorder } from './client-recorder.ts';
 import { dial, type Target } from './target.ts';
 
 /**
- * Between a client that other people wrote and one server each: listens on loopback, passes
- * everything on, and lets the recorder listen in. A connection over which nothing came for
- * `silentMsMax` is closed, as ZooKeeper's own clients do; not all others do it.
+ * A recording proxy between a third-party client and the servers, with one loopback port per
+ * server. It closes a connection after `silentMsMax` without data, as ZooKeeper's own clients do
+ * but some others do not.
  */
 export class Relay {
   readonly #recorder: ClientRecorder;
@@ -18,12 +18,12 @@ export class Relay {
     this.#silentMsMax = silentMsMax;
   }
 
-  /** @returns where the client finds each of the servers: host:port */
+  /** @returns the host:port to use for each server */
   listen(targets: readonly Target[]): Promise<readonly string[]> {
     return Promise.all(targets.map((target) => this.#listenFor(target)));
   }
 
-  /** Ends everything; the other side sees its connection close. */
+  /** Closes all listeners and connections. */
   close(): void {
     for (const server of this.#servers) server.close();
     for (const socket of this.#sockets) socket.destroy();

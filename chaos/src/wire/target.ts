@@ -16,7 +16,7 @@ export interface Target {
   readonly keys?: ClientKeys | undefined;
 }
 
-/** TLS ends here, so that the recorder sees what the client and the server say. */
+/** Connects to a target. TLS is terminated here, so that the recorder sees plaintext. */
 export function dial({ host, port, keys }: Target, onConnected?: () => void): Socket {
   const socket =
     keys === undefined

@@ -1,6 +1,6 @@
 import type { Consensus, Service } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
-import type { Wellness } from './invariants/stable-leader.ts';
+import type { Disturbances } from './invariants/stable-leader.ts';
 import type { SimulatedNode } from './node/simulated-node.ts';
 import type { Conditions } from './conditions.ts';
 import type { RandomSource } from './random.ts';
@@ -8,17 +8,17 @@ import type { ClusterSettings } from './settings.ts';
 import type { SimulatedThread } from './thread.ts';
 import type { World } from './world.ts';
 
-/** Where a service runs: its node's clocks, and the service thread of one process. */
+/** The environment of a service: its node's clocks and its process's service thread. */
 export interface ServicePlace {
   readonly nodeId: NodeId;
-  /** With whom the cluster is founded. */
+  /** The cluster's initial members. */
   readonly members: readonly NodeId[];
   readonly thread: SimulatedThread;
   readonly conditions: Conditions;
   readonly random: RandomSource;
-  /** Monotonic, as fast as the machine's clock runs. */
+  /** Monotonic time, at the rate of the machine's clock. */
   nowMs(): number;
-  /** Since 1970, as the machine's wall clock has it. */
+  /** The machine's wall-clock time in ms since the Unix epoch. */
   wallMs(): number;
   /**
    * Runs `action` on the service thread every `intervalMs` until the returned function is called.
@@ -27,57 +27,57 @@ export interface ServicePlace {
   note(text: string): void;
 }
 
-/** A service that can be run here: its whole state has a digest, equal where the state is. */
+/** A service that can be simulated. Equal states must have equal digests. */
 export interface SimulatedService extends Service {
   digest(): string;
   /** @deprecated `createService` is given the consensus. Called once, before anything else. */
   attach?(consensus: Consensus): void;
-  /** Its process has ended. Kernels close its connections at once, unless the power is gone too. */
+  /** Called when the process ends. The kernel closes its connections, except after a power loss. */
   onProcessEnded?(how: 'kill' | 'power'): void;
 }
 
-/** What those who use the cluster can reach of it. */
+/** The parts of the simulation that clients can access. */
 export interface Stage {
   readonly world: World;
   readonly settings: ClusterSettings;
   readonly nodes: readonly SimulatedNode[];
-  readonly wellness: Wellness;
+  readonly disturbances: Disturbances;
   readonly random: RandomSource;
 }
 
-/** What clients asked for, by what they know of it. */
+/** Number of client operations, by the outcome that the client saw. */
 export interface OperationCounts {
   readonly done: number;
   readonly failed: number;
   readonly indeterminate: number;
 }
 
-/** Those who use what is replicated, and judge what they were told. */
+/** The workload: clients that use the replicated service and verify its responses. */
 export interface Clients {
   start(): void;
-  /** Everything is healed: each asks once more, so that there is something to wait for. */
+  /** Called after all faults have healed. Each client issues a final request to wait for. */
   finish(): void;
-  /** What somebody still waits for, in words; empty when all is well. */
+  /** Describes each operation that is still pending; empty if there is none. */
   whatIsStuck(): readonly string[];
-  /** Judges all that was heard, when nobody waits for anything any more. Throws a Violation. */
+  /** Verifies the history once nothing is pending. Throws a Violation. */
   check(): void;
   readonly counts: OperationCounts;
-  /** Those who use the node ask for so much at once. */
+  /** Makes the node's clients send a burst of `count` requests. */
   press(node: SimulatedNode, count: number): void;
-  /** Connections of clients to the node break. */
+  /** Breaks the node's client connections. */
   evict?(node: SimulatedNode): void;
-  /** Breaks something between clients and nodes; returns false where there is nothing to break. */
+  /** Injects a fault between clients and nodes. Returns false if there is nothing to break. */
   disturb?(random: RandomSource): boolean;
 }
 
-/** What is replicated, and who uses it. */
+/** A replicated service together with its workload. */
 export interface Application {
   readonly name: string;
-  /** Whether the nodes carry named groups, which the clients open. */
+  /** True if the nodes host named groups, which the clients open. */
   readonly hasGroups?: boolean;
-  /** Whether any number of nodes may lose their data. The service is a Register. */
+  /** True if any number of nodes may lose their data. The service must be a Register. */
   readonly hasDisasters?: boolean;
-  /** The service of one process; `consensus`, which is always given, is started with it. */
+  /** Creates the service of one process. `consensus` is always given, and is started with it. */
   createService(place: ServicePlace, consensus?: Consensus): SimulatedService;
   createClients(stage: Stage): Clients;
 }

@@ -1,12 +1,12 @@
-import { disastersApplication } from './disasters/disasters-application.ts';
 import { groupsApplication } from './groups/groups-application.ts';
 import { registerApplication } from './services/register-application.ts';
 import {
   linearizableApplication,
   zookeeperApplication,
 } from './zookeeper/zookeeper-application.ts';
+import type { Application } from './application.ts';
 
-/** What the simulated nodes can run, by the names of the command line. */
+/** The applications that simulated nodes can run, by command-line name. */
 export const APPLICATIONS = {
   zookeeper: zookeeperApplication,
   linearizable: linearizableApplication,
@@ -16,3 +16,8 @@ export const APPLICATIONS = {
 } as const;
 
 export type ApplicationName = keyof typeof APPLICATIONS;
+
+/** The register, on disks that are damaged and wiped on any number of nodes. */
+export function disastersApplication(): Application {
+  return { ...registerApplication(), name: 'disasters', hasDisasters: true };
+}

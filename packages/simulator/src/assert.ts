@@ -1,6 +1,4 @@
-/**
- * A defect of the simulator itself, as opposed to a violation, which is a defect of what it runs.
- */
+/** Throws for a bug in the simulator itself. A bug in the simulated code is a Violation. */
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new Error(`simulator: assertion failed: ${what}`);
 }

@@ -3,22 +3,22 @@ import { ALL_FAULTS } from './nemesis/nemesis.ts';
 import { APPLICATIONS, type ApplicationName } from './applications.ts';
 import type { SimulationOptions } from './simulate.ts';
 
-/** What the command line asks for. */
+/** The parsed command line. */
 export interface CliOptions {
   readonly firstSeed: number;
   readonly lastSeed: number;
-  /** Sizes of cluster; each seed runs with each. */
+  /** Cluster sizes; each seed runs with each size. */
   readonly nodes: readonly number[];
-  /** Stop after this much real time even if seeds are left; Infinity when not given. */
+  /** Real-time limit for the whole campaign; Infinity by default. */
   readonly minutesMax: number;
   readonly application: ApplicationName;
-  /** The safety phase of a run that was made smaller; as the seed decides when undefined. */
+  /** Safety phase length of a shrunk run; undefined lets the seed decide. */
   readonly safetyMs: number | undefined;
   readonly clients: number | undefined;
   readonly strikes: readonly number[] | undefined;
-  /** Names of the faults that may strike; all when undefined. */
+  /** Names of the enabled faults; undefined for all. */
   readonly faults: readonly string[] | undefined;
-  /** Runs at once. */
+  /** Number of parallel runs. */
   readonly jobs: number;
   readonly shrinks: boolean;
   readonly showsLog: boolean;
@@ -30,21 +30,21 @@ export const USAGE = `simulate: runs clusters in a deterministic world and check
   --seed N          one seed
   --minutes M       stop after M minutes
   --nodes 3|5|3,5   voters in the cluster (default 3,5)
-  --application A   zookeeper (default), linearizable (the same with such reads), register,
+  --application A   zookeeper (default), linearizable (zookeeper with linearizable reads), register,
                     groups (registers in several groups on the same nodes),
-                    or disasters (the register, while any number of disks is lost)
+                    or disasters (register, with any number of disks lost)
   --faults A,B,..   only these: ${wrapped(ALL_FAULTS.map(({ name }) => name))}
-  --jobs N          so many at once (as many as there are cores)
-  --log             print everything that happens
-  --no-shrink       don't look for a smaller run that fails in the same way
+  --jobs N          parallel runs (default: the number of cores)
+  --log             print the event log
+  --no-shrink       do not search for a smaller failing run
   --help
 
-Of a run that was made smaller:
-  --safety-ms T     length of the phase with faults, of virtual time (default 5000)
-  --clients N       programs that use the cluster
-  --strikes 2,7,..  only these strikes of the nemesis
+To reproduce a shrunk run:
+  --safety-ms T     length of the fault phase, in virtual time (default 5000)
+  --clients N       number of clients
+  --strikes 2,7,..  inject only the faults with these numbers
 
-A seed decides everything: the same seed does the same again. Exits with 1 when a seed fails.`;
+The same seed always produces the same run. The exit code is 1 if a seed fails.`;
 
 function wrapped(names: readonly string[]): string {
   const lines = [''];
@@ -55,7 +55,7 @@ function wrapped(names: readonly string[]): string {
   return lines.map((line) => line.trim()).join('\n                    ');
 }
 
-/** A mistake on the command line. */
+/** An invalid command line. */
 export class UsageError extends Error {}
 
 const DEFAULTS: CliOptions = {
@@ -75,7 +75,7 @@ const DEFAULTS: CliOptions = {
 
 type Take = (value: string | undefined) => Partial<CliOptions>;
 
-/** What each option that takes a value does with it. */
+/** Parsers for the options that take a value. */
 const WITH_VALUE: Readonly<Record<string, Take>> = {
   '--seed': (value) => parseSeeds('--seed', value, 'one'),
   '--seeds': (value) => parseSeeds('--seeds', value, 'many'),
@@ -94,7 +94,7 @@ const WITHOUT_VALUE: Readonly<Record<string, Partial<CliOptions>>> = {
   '--no-shrink': { shrinks: false },
 };
 
-/** Reads the command line; throws a UsageError that names what is wrong. Undefined: help is wanted. */
+/** Parses the command line. Returns undefined for `--help`, and throws UsageError if invalid. */
 export function parseCliOptions(args: readonly string[]): CliOptions | undefined {
   const options: CliOptions = { ...DEFAULTS };
   const rest = [...args];
@@ -105,12 +105,12 @@ export function parseCliOptions(args: readonly string[]): CliOptions | undefined
     if (given === undefined) throw new UsageError(`unknown option ${name}`);
     Object.assign(options, given);
   }
-  // Lines of two runs would be mixed, and one run has nothing beside it.
+  // With --log, parallel runs would interleave their output.
   const runs = (options.lastSeed - options.firstSeed + 1) * options.nodes.length;
   return { ...options, jobs: options.showsLog ? 1 : Math.min(options.jobs, runs) };
 }
 
-/** One run of those that were asked for. */
+/** Builds the options of one run. */
 export function simulationOptions(
   options: CliOptions,
   seed: number,
@@ -175,5 +175,5 @@ function parseFaults(value: string | undefined): readonly string[] {
   const names = (value ?? '').split(',');
   const unknown = names.find((name) => !ALL_FAULTS.some((fault) => fault.name === name));
   if (unknown === undefined) return names;
-  throw new UsageError(`--faults: there is no '${unknown}'`);
+  throw new UsageError(`--faults: unknown fault '${unknown}'`);
 }

@@ -7,7 +7,7 @@ import { simulate, type SimulationOptions, type SimulationResult } from './simul
 import { describeFailure, replayCommand, Summary } from './summary.ts';
 
 const PROGRESS_INTERVAL_MS = 5_000;
-/** More failures than this say nothing new. */
+/** The campaign stops after this many failures. */
 const FAILURES_MAX = 5;
 
 function print(lines: readonly string[]): void {
@@ -24,7 +24,7 @@ function report(options: CliOptions, asked: SimulationOptions, result: Simulatio
   print(describeFailure(result, asked.faults));
   const isDone = !options.shrinks || options.showsLog || options.strikes !== undefined;
   if (isDone) return;
-  process.stderr.write('looking for a smaller run that fails in the same way\n');
+  process.stderr.write('searching for a smaller run that fails in the same way\n');
   const smaller = shrink(asked, result);
   print([
     `${smaller.runs} more runs: ${smaller.result.failure?.error.message ?? ''}`,
@@ -32,13 +32,13 @@ function report(options: CliOptions, asked: SimulationOptions, result: Simulatio
   ]);
 }
 
-/** Goes through seeds, as many at once as there are runners. */
+/** Distributes the seeds among the runners. */
 class Campaign {
   readonly summary = new Summary();
   readonly #options: CliOptions;
   readonly #runs: Generator<[number, number]>;
   readonly #startedMs = performance.now();
-  #toldMs = this.#startedMs;
+  #reportedMs = this.#startedMs;
 
   constructor(options: CliOptions) {
     this.#options = options;
@@ -49,15 +49,15 @@ class Campaign {
     return performance.now() - this.#startedMs;
   }
 
-  /** Takes one run after the other, until none is left or it is time to stop. */
+  /** Executes runs until none is left or a limit is reached. */
   async work(runner: Runner): Promise<void> {
     for (let next = this.#next(); next !== undefined; next = this.#next()) {
       const [seed, nodes] = next;
       const result = await runner.run(seed, nodes);
       this.summary.add(result);
-      this.#tellProgress();
+      this.#reportProgress();
       if (!result.hasFailed) continue;
-      // Once more, here: it does the same again, and all of it is at hand.
+      // Repeat the run in this thread to get the details of the failure.
       const asked = simulationOptions(this.#options, seed, nodes);
       report(this.#options, asked, simulate(asked));
     }
@@ -73,10 +73,10 @@ class Campaign {
     return done === true ? undefined : value;
   }
 
-  #tellProgress(): void {
+  #reportProgress(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#toldMs < PROGRESS_INTERVAL_MS) return;
-    this.#toldMs = nowMs;
+    if (nowMs - this.#reportedMs < PROGRESS_INTERVAL_MS) return;
+    this.#reportedMs = nowMs;
     process.stderr.write(`${this.summary.progress(this.elapsedMs)}\n`);
   }
 }

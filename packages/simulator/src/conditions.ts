@@ -1,21 +1,21 @@
 import type { RandomSource } from './random.ts';
 
-/** How slow a world is while nothing is wrong in it. Faults add to these times. All in ms. */
+/** The baseline latencies of a world, to which faults add. All in ms. */
 export interface Conditions {
   /** Every flush takes between half of this and all of it. */
   readonly flushMs: number;
   /** Between any two nodes. */
   readonly roundTripMs: number;
-  /** The longest that a step of a node's start-up takes. */
+  /** Maximum duration of a step of a node's start-up. */
   readonly startStepMsMax: number;
 }
 
-/** Nothing beyond the few hundred microseconds of a good disk and link. */
+/** No latency beyond the few hundred microseconds of a good disk and link. */
 export const IDEAL_CONDITIONS: Conditions = { flushMs: 0, roundTripMs: 0, startStepMsMax: 0 };
 
 const FLUSH_MS = { min: 0.1, fast: 1, max: 2_000 };
 const ROUND_TRIP_MS = { min: 0.1, fast: 0.3, max: 300 };
-/** The other seeds keep to fast disks and links, where most entries and elections fit into a run. */
+/** Share of seeds with slow conditions. The rest are fast, to fit more events into a run. */
 const SLOW_SHARE = 0.3;
 
 /** Times are log-uniform: each order of magnitude is equally likely. */

@@ -2,9 +2,8 @@ const PRIME_A = 0x01000193;
 const PRIME_B = 0x85ebca6b;
 
 /**
- * What happened, line by line. The lines are always hashed, so that two runs can be compared, and
- * the newest ones are kept to explain a failure; all of them are only given to whoever asks for
- * them.
+ * The log of a run. Every line is hashed so that runs can be compared, and the most recent lines
+ * are kept to explain a failure. Pass `onLine` to receive them all.
  */
 export class EventLog {
   readonly #onLine: ((line: string) => void) | undefined;
@@ -19,18 +18,18 @@ export class EventLog {
     this.#recentMax = recentMax;
   }
 
-  /** Written so far. */
+  /** Number of lines written. */
   get lines(): number {
     return this.#lines;
   }
 
-  /** A hash of everything so far, as 16 hexadecimal digits. */
+  /** A hash of all lines so far, as 16 hexadecimal digits. */
   get digest(): string {
     const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
     return hex(this.#a) + hex(this.#b);
   }
 
-  /** The newest lines, oldest first. */
+  /** The most recent lines, oldest first. */
   get recent(): readonly string[] {
     const at = this.#lines % this.#recentMax;
     return [...this.#recent.slice(at), ...this.#recent.slice(0, at)];

@@ -1,7 +1,7 @@
-/** Something that happens at a point of virtual time. */
+/** An event scheduled at a point in virtual time. */
 export interface SimulatedEvent {
   readonly atUs: number;
-  /** Rises by one with every event: of two at the same time the one planned first comes first. */
+  /** A sequence number that breaks ties: the event scheduled first runs first. */
   readonly order: number;
   readonly run: () => void;
 }

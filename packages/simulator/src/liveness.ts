@@ -5,17 +5,17 @@ import type { SimulatedNode } from './node/simulated-node.ts';
 import { Violation } from './invariants/violation.ts';
 import type { World } from './world.ts';
 
-/** Times of the world in ms, from the moment in which everything was healed. */
+/** Virtual times in ms, measured from the moment that all faults were healed. */
 export interface Bounds {
-  /** Until somebody leads, and its service serves. */
+  /** Time until a leader is serving. */
   readonly leaderMs: number;
-  /** Until everything has come to rest. */
+  /** Time until the cluster has converged. */
   readonly calmMs: number;
 }
 
-/** What a cluster is allowed. A disk that was stuck may hold up an election for three seconds. */
+/** The base limits. A disk that was stuck may delay an election by three seconds. */
 const BOUNDS: Bounds = { leaderMs: 4_000, calmMs: 10_000 };
-/** Commits that slow disks and links may add to each bound. */
+/** Number of commit times that slow disks and links may add to each limit. */
 const COMMITS = { leader: 8, calm: 40 };
 
 export function boundsUnder(conditions: Conditions): Bounds {
@@ -26,15 +26,14 @@ export function boundsUnder(conditions: Conditions): Bounds {
   };
 }
 
-/** Between two looks. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 const isServingLeader = ({ process }: SimulatedNode): boolean => {
   const leadership = process?.host.leadership;
   return leadership?.role === 'leader' && leadership.isServing;
 };
 
-/** Every part of a healed cluster that has not come to rest, in words; empty when all is well. */
+/** Describes each part of a healed cluster that has not converged; empty if all have. */
 function whatIsStuck(nodes: readonly SimulatedNode[], clients: Clients): string[] {
   const stuck: string[] = [...clients.whatIsStuck()];
   const leaders = new Set(nodes.map((node) => node.process?.host.leadership?.leaderId ?? 0));
@@ -49,7 +48,7 @@ function whatIsStuck(nodes: readonly SimulatedNode[], clients: Clients): string[
       continue;
     }
     const { host } = process;
-    if (host.leadership?.isServing !== true) stuck.push(`node ${id} does not serve`);
+    if (host.leadership?.isServing !== true) stuck.push(`node ${id} is not serving`);
     const { pendingCommands, pendingReads } = host;
     if (pendingCommands > 0) stuck.push(`node ${id} waits for ${pendingCommands} commands`);
     if (pendingReads > 0) stuck.push(`node ${id} waits for ${pendingReads} reads`);
@@ -57,7 +56,7 @@ function whatIsStuck(nodes: readonly SimulatedNode[], clients: Clients): string[
   return stuck;
 }
 
-/** What each node says of itself and of the others, for whoever has to find out why. */
+/** Describes each node's state and its view of its peers, for debugging. */
 export function describeNodes(nodes: readonly SimulatedNode[]): string[] {
   return nodes.map(({ id, process, refusal, edition }) => {
     if (process === undefined) return `node ${id}: down ${refusal?.message ?? ''}`;
@@ -72,7 +71,7 @@ export function describeNodes(nodes: readonly SimulatedNode[]): string[] {
     const others = connectionsOf(nodes, id);
     const lines = [
       `node ${id}: ${raft} ${range}, ${service}, ${edition.name}`,
-      `  voters ${voters.join(' / ') || 'none'}; connected to ${others || 'nobody'}`,
+      `  voters ${voters.join(' / ') || 'none'}; connected to ${others || 'no node'}`,
     ];
     return [...lines, ...(peers === '' ? [] : [`  sees ${peers}`])].join('\n  ');
   });
@@ -89,10 +88,10 @@ function connectionsOf(nodes: readonly SimulatedNode[], id: number): string {
 }
 
 /**
- * The liveness phase: everything is healed, so within bounds somebody leads and serves, everybody
- * serves, what was proposed is applied, and all states are equal. Checked every few ms.
+ * The liveness phase. After healing, and within the bounds, a leader must be elected, all nodes
+ * must serve, all proposals must be applied, and all states must be equal. Polls every few ms.
  *
- * @returns how long it took
+ * @returns the times that this took
  */
 export function awaitConvergence(
   world: World,
@@ -100,7 +99,7 @@ export function awaitConvergence(
   clients: Clients,
   bounds: Bounds = boundsUnder(world.conditions),
 ): Bounds {
-  // A node that refuses its disk is out; it may only find out when it is started now.
+  // A node that refuses to start on a damaged disk is excluded; it may only find that out now.
   const able = (): SimulatedNode[] => nodes.filter(({ refusal }) => refusal === undefined);
   const sinceMs = world.nowMs;
   let leaderMs: number | undefined;
@@ -110,11 +109,11 @@ export function awaitConvergence(
     const stuck = whatIsStuck(able(), clients);
     if (stuck.length === 0 && leaderMs !== undefined) break;
     if (leaderMs === undefined && elapsedMs >= bounds.leaderMs) {
-      stuck.unshift('nobody leads and serves');
+      stuck.unshift('no leader is serving');
       failOn(stuck, nodes, bounds.leaderMs);
     }
     if (elapsedMs >= bounds.calmMs) failOn(stuck, nodes, bounds.calmMs);
-    world.run(world.nowMs + LOOK_MS);
+    world.run(world.nowMs + POLL_MS);
   }
   const digests = new Set(able().map((node) => node.process?.host.service.digest()));
   if (digests.size === 1) return { leaderMs, calmMs: world.nowMs - sinceMs };

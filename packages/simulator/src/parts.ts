@@ -1,6 +1,5 @@
 /**
- * What a simulated cluster is made of, for the playground, which has a world of its own. It may
- * change in every release.
+ * The building blocks of a simulated cluster, for the playground. They may change in any release.
  *
  * @internal
  */
@@ -14,5 +13,5 @@ export type { ProcessId } from './node/observer.ts';
 export { SimulatedNode } from './node/simulated-node.ts';
 export { RandomSource } from './random.ts';
 export { memberAt } from './settings.ts';
-export { wellnessOf } from './wellness.ts';
+export { disturbancesOf } from './disturbances.ts';
 export { World } from './world.ts';

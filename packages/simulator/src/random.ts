@@ -2,12 +2,12 @@ import { assert } from './assert.ts';
 
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
-/** Outputs thrown away after seeding, until the state has mixed. */
+/** Outputs discarded after seeding, to mix the state. */
 const WARM_UP = 12;
 
 /**
  * A seeded stream of random numbers (sfc32 of the PractRand suite). `fork` derives a stream from
- * the seed and a label, never from how much was drawn: a new consumer does not shift the others.
+ * the seed and a label only, so adding a consumer does not affect the others.
  */
 export class RandomSource {
   readonly #key: number;
@@ -58,17 +58,17 @@ export class RandomSource {
     return min + this.next() * (max - min);
   }
 
-  /** Whether something happens that happens with this probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean {
     return this.next() < probability;
   }
 
-  /** Waiting time of events that come on average every `mean`, cut off at ten times that. */
+  /** An exponentially distributed time with this mean, capped at ten times the mean. */
   exponential(mean: number): number {
     return Math.min(10, -Math.log(1 - this.next())) * mean;
   }
 
-  /** One of them, all equally likely. */
+  /** Picks an item uniformly at random. */
   pick<T>(items: readonly T[]): T {
     assert(items.length > 0, 'there is something to pick from');
     return items[this.below(items.length)] as T;

@@ -3,18 +3,18 @@ import type { CliOptions } from './cli-options.ts';
 import { simulationOptions } from './cli-options.ts';
 import { simulate, type SimulationResult } from './simulate.ts';
 
-/** What came of a run, without what only explains a failure. */
+/** The result of a run, without the details of a failure. */
 export interface RunResult extends Omit<SimulationResult, 'failure'> {
   readonly hasFailed: boolean;
 }
 
-/** Runs seeds, one after the other. */
+/** Runs seeds one at a time. */
 export interface Runner {
   run(seed: number, nodes: number): Promise<RunResult>;
   close(): void;
 }
 
-/** What a worker is told to run; it answers with a RunResult. */
+/** A request to a worker, which replies with a RunResult. */
 export type RunMessage = readonly [seed: number, nodes: number];
 
 export function resultOf(options: CliOptions, [seed, nodes]: RunMessage): RunResult {
@@ -22,7 +22,7 @@ export function resultOf(options: CliOptions, [seed, nodes]: RunMessage): RunRes
   return { ...result, hasFailed: failure !== undefined };
 }
 
-/** In this thread when it is the only one, on a thread of its own otherwise. */
+/** Creates a runner: in this thread if there is only one job, otherwise in a worker. */
 export function createRunner(options: CliOptions): Runner {
   if (options.jobs > 1) return new WorkerRunner(options);
   return {

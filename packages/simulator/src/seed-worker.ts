@@ -1,4 +1,4 @@
-/* A thread that runs the seeds that it is told to: see seed-runner.ts. */
+/* A worker thread that runs seeds on request. See seed-runner.ts. */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { CliOptions } from './cli-options.ts';
 import { type RunMessage, resultOf } from './seed-runner.ts';

@@ -6,34 +6,34 @@ import type { StorageLimits } from '@bellwether/storage';
 import { commitMsOf, IDEAL_CONDITIONS, type Conditions } from './conditions.ts';
 import type { RandomSource } from './random.ts';
 
-/** A node as a voting member. */
+/** Returns a node's member record. */
 export function memberAt(id: NodeId): { id: NodeId; host: string; port: number } {
   return { id, host: `node${id}`, port: 1 };
 }
 
-/** What a seed decides about a cluster before it starts. */
+/** The cluster parameters that a seed determines. */
 export interface ClusterSettings {
   readonly nodeIds: readonly NodeId[];
   readonly tickMs: number;
   readonly storageLimits: Partial<StorageLimits>;
   readonly retention: LogRetention;
-  /** Bursts of commands that each node's clients propose, on average, in ms. */
+  /** Mean interval between bursts of commands on each node. */
   readonly burstIntervalMs: number;
   readonly burstMax: number;
   readonly payloadBytesMax: number;
   readonly readIntervalMs: number;
-  /** Programs that use the cluster, and how often each does something, on average. */
+  /** Number of clients. `actIntervalMs` is the mean interval between a client's actions. */
   readonly clients: number;
-  /** Nodes that begin with the next build. */
+  /** Nodes that start on the next build. */
   readonly updated: readonly NodeId[];
   readonly actIntervalMs: number;
-  /** Whether reads may rest on leases. Those need clocks, so faults that break clocks are left out. */
+  /** Enables lease reads. They rely on clocks, so clock faults are then disabled. */
   readonly leaseReads: boolean;
-  /** Whether disks are damaged and wiped. */
+  /** Enables disk corruption and wiping. */
   readonly rotsDisks: boolean;
-  /** Between two faults, on average. */
+  /** Mean interval between faults. */
   readonly faultIntervalMs: number;
-  /** Whether nodes have zones, perhaps another at each start, and standbys replace dead voters. */
+  /** Gives nodes zones, which may change at each start, and lets standbys replace dead voters. */
   readonly hasZones?: boolean;
 }
 
@@ -43,17 +43,17 @@ export interface ClusterSettings {
  */
 const SLOW_COMMIT_MS = { timeouts: 20, windows: 3 };
 
-/** How many times less often clients act, so that slow commits keep up. */
+/** Returns the factor by which clients slow down so that slow commits can keep up. */
 export function slowdownOf(conditions: Conditions): number {
   return Math.max(1, commitMsOf(conditions) / 100);
 }
 
-/** How many times longer the phase with faults is, with as many faults in it. */
+/** Returns the factor by which the fault phase is stretched, with the same number of faults. */
 export function stretchOf(conditions: Conditions): number {
   return Math.min(slowdownOf(conditions), 4);
 }
 
-/** Small limits, so that their edges are met within seconds. */
+/** Draws small limits, so that a run reaches them within seconds. */
 export function drawSettings(
   random: RandomSource,
   nodeCount: number,
@@ -93,7 +93,7 @@ export function drawSettings(
   };
 }
 
-/** One node's part; timing is the same on all. */
+/** Draws the Raft configuration of each node. All nodes share the timing. */
 export function drawConfig(
   random: RandomSource,
   settings: ClusterSettings,
@@ -117,7 +117,7 @@ export function drawConfig(
     ...(commitMsOf(conditions) > SLOW_COMMIT_MS.timeouts && productionTimeouts()),
     ...(commitMsOf(conditions) > SLOW_COMMIT_MS.windows && productionWindows()),
   };
-  // As during an upgrade, one node may wait for the leader's count.
+  // As during an upgrade, one node may wait for the leader's commit index.
   const waiting = random.fork('commits').pick([0, 0, 0, 1, 2]);
   return (id) => ({ ...shared, id, commitsItself: id !== waiting });
 }

@@ -1,17 +1,17 @@
 import { Violation } from './invariants/violation.ts';
 import { simulate, type SimulationOptions, type SimulationResult } from './simulate.ts';
 
-/** Runs that a search may take. */
+/** Maximum number of runs in one search. */
 const RUNS_MAX = 150;
 
-/** What was found, and how to see it again. */
+/** The smallest failing run found, and the options that reproduce it. */
 export interface Shrunk {
   readonly options: SimulationOptions;
   readonly result: SimulationResult;
   readonly runs: number;
 }
 
-/** What went wrong, so that another run can be told to have gone wrong in the same way. */
+/** Classifies a failure, so that two runs can be checked for failing in the same way. */
 function kindOf({ failure }: SimulationResult): string | undefined {
   if (failure === undefined) return undefined;
   const { error } = failure;
@@ -20,11 +20,11 @@ function kindOf({ failure }: SimulationResult): string | undefined {
 }
 
 /**
- * Looks for a smaller run that fails in the same way: shorter, with fewer nodes, fewer clients and
- * fewer strikes of the nemesis.
+ * Searches for a smaller run that fails in the same way: shorter, with fewer nodes, clients and
+ * injected faults.
  *
- * @param failed a run of `options` that failed
- * @param run simulates; replaced in tests
+ * @param failed the failed run of `options`
+ * @param run runs a simulation; replaced in tests
  */
 export function shrink(
   options: SimulationOptions,
@@ -62,7 +62,7 @@ class Search {
     return { options: this.#options, result: this.#result, runs: this.#runs };
   }
 
-  /** The phase with faults ends sooner. */
+  /** Shortens the fault phase. */
   shorten(): void {
     const atMs = Math.ceil(this.#result.failure?.atMs ?? 0);
     const { safetyMs } = this.#result;
@@ -85,7 +85,7 @@ class Search {
     }
   }
 
-  /** Leaves out halves, quarters and so on, as long as it fails (Zeller's delta debugging). */
+  /** Removes halves, quarters and so on while the run still fails (Zeller's delta debugging). */
   withFewerStrikes(): void {
     if (this.#accept({ strikes: [] })) return;
     let parts = 2;
@@ -101,7 +101,7 @@ class Search {
     }
   }
 
-  /** Tries it with a change; keeps the change when it still fails in the same way. */
+  /** Tries a change, and keeps it if the run still fails in the same way. */
   #accept(change: Partial<SimulationOptions>): boolean {
     if (this.#runs >= RUNS_MAX) return false;
     this.#runs += 1;

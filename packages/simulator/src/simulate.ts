@@ -13,77 +13,80 @@ import { type Experiments, SimulatedNode } from './node/simulated-node.ts';
 import { RandomSource } from './random.ts';
 import { registerApplication } from './services/register-application.ts';
 import { drawConfig, drawSettings, stretchOf } from './settings.ts';
-import { wellnessOf } from './wellness.ts';
+import { disturbancesOf } from './disturbances.ts';
 import { World } from './world.ts';
 
 const DEFAULT_SAFETY_MS = 5_000;
-/** Virtual time between two looks at everything. */
+/** Virtual time between full checks of all logs. */
 const FULL_CHECK_MS = 1_000;
 
-/** What is run, and for how long. */
+/** The options of one simulated run. */
 export interface SimulationOptions {
-  /** A whole number from 0 to 2^53 - 1: decides everything. */
+  /** An integer from 0 to 2^53 - 1 that determines the whole run. */
   readonly seed: number;
-  /** Voters; 3 when absent. */
+  /** Number of voters. Default: 3. */
   readonly nodes?: number | undefined;
-  /** Length of the phase with faults, in ms of virtual time. */
+  /** Length of the fault phase, in ms of virtual time. */
   readonly safetyMs?: number | undefined;
-  /** What is replicated, and who uses it; an append-only register when absent. */
+  /** The service and its workload. Default: an append-only register. */
   readonly application?: Application;
-  /** Kinds of fault that may strike; all when absent. */
+  /** The enabled kinds of fault. Default: all. */
   readonly faults?: readonly Fault[] | undefined;
-  /** Numbers of the strikes that happen, the first is 1; all when absent. */
+  /** The numbers, from 1, of the fault injections to perform. Default: all. */
   readonly strikes?: readonly number[] | undefined;
-  /** Programs that use the cluster; as the seed decides when absent. */
+  /** Number of clients. Default: drawn from the seed. */
   readonly clients?: number | undefined;
-  /** Flush, round-trip and start-up times; as the seed decides when absent. */
+  /** Flush, round-trip and start-up times. Default: drawn from the seed. */
   readonly conditions?: Conditions | undefined;
-  /** Gets every line of the event log. */
+  /** Receives every line of the event log. */
   readonly onLine?: ((line: string) => void) | undefined;
   readonly experiments?: Experiments;
 }
 
-/** What went wrong, and what was known then. */
+/** A failure and its context. */
 export interface SimulationFailure {
   readonly error: Error;
   readonly atMs: number;
-  /** Newest lines of the event log. */
+  /** The last lines of the event log. */
   readonly recent: readonly string[];
-  /** What each node said of itself then. */
+  /** The state of each node at the time of the failure. */
   readonly nodes: readonly string[];
 }
 
-/** What a run amounted to. */
+/** The result of one run. */
 export interface SimulationResult {
   /** The application's name. */
   readonly application: string;
   readonly seed: number;
   readonly nodes: number;
-  /** Undefined when everything held. */
+  /** Undefined if all checks passed. */
   readonly failure: SimulationFailure | undefined;
   readonly events: number;
   readonly virtualMs: number;
-  /** Length of the phase with faults. */
+  /** Length of the fault phase. */
   readonly safetyMs: number;
   readonly elections: number;
   readonly committed: number;
   readonly commands: { readonly done: number; readonly pending: number; indeterminate: number };
-  /** What clients asked for. */
+  /** Client operations by outcome. */
   readonly operations: OperationCounts;
   readonly reads: number;
   readonly faults: ReadonlyMap<string, number>;
-  /** Numbers of the strikes. */
+  /** The numbers of the fault injections that took place. */
   readonly strikes: readonly number[];
-  /** Programs that used the cluster at a time. */
+  /** Number of concurrent clients. */
   readonly clients: number;
-  /** How long it took until somebody led, and until all was calm; undefined when it did not come to that. */
+  /** Times from healing until a leader served and until convergence; undefined if not reached. */
   readonly recovery: Bounds | undefined;
   readonly traffic: Readonly<Record<string, number>>;
   /** A hash of the event log: equal for equal runs. */
   readonly digest: string;
 }
 
-/** Runs one seed: a phase with faults, in which nothing wrong may happen, then one without, in which everything must. */
+/**
+ * Runs one seed: a safety phase with faults, in which no invariant may be violated, and then a
+ * liveness phase without faults, in which the cluster must recover.
+ */
 export function simulate(options: SimulationOptions): SimulationResult {
   return new Simulation(options).run();
 }
@@ -117,8 +120,8 @@ class Simulation {
     this.#world = world;
     this.#clientCount = settings.clients;
     this.#network = new Network(world, settings.nodeIds);
-    const wellness = wellnessOf(world, this.#network, () => this.#nodes);
-    this.#invariants = new Invariants(wellness);
+    const disturbances = disturbancesOf(world, this.#network, () => this.#nodes);
+    this.#invariants = new Invariants(disturbances);
     const aftermath = hasDisasters
       ? new Aftermath(this.#invariants, world, this.#network)
       : undefined;
@@ -144,7 +147,7 @@ class Simulation {
       world,
       settings,
       nodes: this.#nodes,
-      wellness,
+      disturbances,
       random: random.fork('clients'),
     });
     const disturbed = random.fork('disturbed clients');

@@ -39,13 +39,13 @@ export class Summary {
     if (result.hasFailed) this.#failures += 1;
   }
 
-  /** One line while it runs. */
+  /** Formats a one-line progress report. */
   progress(elapsedMs: number): string {
     const rate = Math.round((this.#seeds / elapsedMs) * 60_000);
     return `${this.#seeds} runs, ${this.#failures} failed, ${rate} a minute`;
   }
 
-  /** Everything, for the end. */
+  /** Formats the final report. */
   lines(elapsedMs: number): string[] {
     const list = (counts: ReadonlyMap<string, number>): string =>
       [...counts]
@@ -61,7 +61,7 @@ export class Summary {
       `reads      ${this.#reads}`,
       `clients    ${list(this.#operations)}`,
       `faults     ${list(this.#faults)}`,
-      `healed     a leader after ${this.#leaderMs} ms at most, calm after ${this.#calmMs} ms at most`,
+      `healed     a leader after ${this.#leaderMs} ms at most, converged after ${this.#calmMs} ms at most`,
       `messages   ${list(this.#traffic)}`,
     ];
   }
@@ -71,7 +71,7 @@ function addAll(sums: Map<string, number>, counts: Iterable<readonly [string, nu
   for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count);
 }
 
-/** Why a seed failed, and how to see it again. */
+/** Explains why a seed failed, and how to reproduce it. */
 export function describeFailure(
   result: SimulationResult,
   faults: readonly Fault[] = ALL_FAULTS,
@@ -87,7 +87,7 @@ export function describeFailure(
   ];
 }
 
-/** The command that does the same again: by its seed, or with everything that it was reduced to. */
+/** Returns the command that reproduces a run, from its seed alone or with its shrunk options. */
 export function replayCommand(
   { seed, nodes, application, safetyMs, clients, strikes }: SimulationResult,
   faults: readonly Fault[] = ALL_FAULTS,

@@ -2,8 +2,8 @@ import { assert } from './assert.ts';
 import type { World } from './world.ts';
 
 /**
- * One thread of a simulated process: runs what is posted to it, one at a time. While it is paused,
- * everything that falls due waits, in order, and then happens at once.
+ * One thread of a simulated process, which runs posted work in order. While it is paused, work that
+ * falls due is queued, and runs in a burst on resume.
  */
 export class SimulatedThread {
   readonly #world: World;
@@ -16,8 +16,8 @@ export class SimulatedThread {
   #hasRun = false;
 
   /**
-   * @param afterEach is called after everything that ran: invariants are checked there
-   * @param onThrow gets an error that nobody caught; throws it on unless it is expected
+   * @param afterEach called after each piece of work, to check the invariants
+   * @param onThrow receives uncaught errors, and must rethrow unexpected ones
    */
   constructor(
     world: World,
@@ -43,7 +43,7 @@ export class SimulatedThread {
     return this.#isPaused;
   }
 
-  /** When it was last paused; Infinity: it is now. */
+  /** The end of its last pause, or Infinity if it is paused now. */
   get disturbedMs(): number {
     return this.#isPaused ? Infinity : this.#disturbedMs;
   }
@@ -54,7 +54,7 @@ export class SimulatedThread {
     this.#world.after(delayMs, () => this.run(work));
   }
 
-  /** Runs `work` now, or as soon as the thread is not paused any more. */
+  /** Runs `work` now, or when the thread resumes. */
   run(work: () => void): void {
     if (this.#isDead) return;
     if (this.#isPaused || this.#backlog.length > 0) this.#backlog.push(work);
@@ -72,7 +72,7 @@ export class SimulatedThread {
     this.#world.soon(() => this.#drain());
   }
 
-  /** Nothing runs here any more. */
+  /** Stops the thread permanently. */
   kill(): void {
     this.#isDead = true;
     this.#backlog.length = 0;
@@ -98,7 +98,7 @@ export class SimulatedThread {
   }
 }
 
-/** The way from one thread to another: in order, each message after a random delay. */
+/** A channel to another thread, which delivers in order after a random delay. */
 export class ThreadHop {
   readonly #world: World;
   readonly #to: SimulatedThread;

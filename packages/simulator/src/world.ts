@@ -5,10 +5,10 @@ import { EventQueue } from './event-queue.ts';
 import type { RandomSource } from './random.ts';
 
 const US_PER_MS = 1000;
-/** A run has some ten thousand; one with so many goes round in circles. */
+/** A run has tens of thousands of events; reaching this many indicates a livelock. */
 const EVENTS_MAX = 20_000_000;
 
-/** Virtual time and everything that is going to happen in it. */
+/** Virtual time and the queue of scheduled events. */
 export class World {
   readonly random: RandomSource;
   readonly log: EventLog;
@@ -24,17 +24,17 @@ export class World {
     this.log = log;
   }
 
-  /** Time since the beginning, in ms with fractions. */
+  /** Virtual time since the start, in fractional ms. */
   get nowMs(): number {
     return this.#nowUs / US_PER_MS;
   }
 
-  /** Events that have happened. */
+  /** Number of events executed. */
   get events(): number {
     return this.#events;
   }
 
-  /** Plans `run` for `delayMs` from now, to the microsecond. */
+  /** Schedules `run` after `delayMs`, with microsecond resolution. */
   after(delayMs: number, run: () => void): void {
     assert(delayMs >= 0, 'nothing happens in the past');
     this.#order += 1;
@@ -42,24 +42,24 @@ export class World {
     this.#queue.push({ atUs, order: this.#order, run });
   }
 
-  /** Plans `run` for now, behind what is already planned for now. */
+  /** Schedules `run` for now, after the events already scheduled for now. */
   soon(run: () => void): void {
     this.after(0, run);
   }
 
-  /** Lets the next event happen; false when none is planned. */
+  /** Executes the next event. Returns false if there is none. */
   step(): boolean {
     const event = this.#queue.pop();
     if (event === undefined) return false;
     assert(event.atUs >= this.#nowUs, 'time does not run backwards');
     this.#nowUs = event.atUs;
     this.#events += 1;
-    assert(this.#events < EVENTS_MAX, 'a run comes to its end');
+    assert(this.#events < EVENTS_MAX, 'a run terminates');
     event.run();
     return true;
   }
 
-  /** Lets everything happen up to `untilMs`, or until `isDone` says so after an event. */
+  /** Executes events up to `untilMs`, or until `isDone` returns true after an event. */
   run(untilMs: number, isDone: () => boolean = () => false): void {
     const untilUs = Math.round(untilMs * US_PER_MS);
     for (let next = this.#queue.peek(); next !== undefined; next = this.#queue.peek()) {
@@ -70,7 +70,7 @@ export class World {
     this.#nowUs = Math.max(this.#nowUs, untilUs);
   }
 
-  /** Writes a line into the event log, with the time in front. */
+  /** Writes a timestamped line to the event log. */
   note(text: string): void {
     this.log.write(`${this.nowMs.toFixed(3)} ${text}`);
   }

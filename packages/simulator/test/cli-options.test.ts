@@ -37,7 +37,7 @@ describe('the command line', () => {
     [['--nodes', '0'], "--nodes takes numbers from 1 to 9: not '0'"],
     [['--minutes'], "--minutes takes a number above 0: not ''"],
     [['--strikes', '0'], "--strikes takes numbers above 0, or none: not '0'"],
-    [['--faults', 'kill,rain'], "--faults: there is no 'rain'"],
+    [['--faults', 'kill,rain'], "--faults: unknown fault 'rain'"],
     [['--sed'], 'unknown option --sed'],
   ])('refuses %j', (args, message) => {
     expect(() => parseCliOptions(args)).toThrow(message);

@@ -45,7 +45,7 @@ describe('election safety', () => {
     elections.onLeader(process(1), 4);
     elections.onFollows(2, 4, 1);
     expect(() => elections.onFollows(2, 4, 3)).toThrow('follows 3 in term 4, which 1 leads');
-    expect(() => elections.onFollows(2, 5, 1)).toThrow('which nobody leads');
+    expect(() => elections.onFollows(2, 5, 1)).toThrow('which has no leader');
   });
 });
 

@@ -24,8 +24,8 @@ class Stage {
     const nodes = [this.#node(FOLLOWER), this.#node(LEADER)];
     const { world } = this;
     const linkDisturbedMs = (): number => this.linkDisturbedMs;
-    const wellness = { nowMs: 0, nodeDisturbedMs: () => -Infinity, linkDisturbedMs };
-    this.kept = new KeptSessions({ world, nodes, wellness });
+    const disturbances = { nowMs: 0, nodeDisturbedMs: () => -Infinity, linkDisturbedMs };
+    this.kept = new KeptSessions({ world, nodes, disturbances });
     this.kept.onLeadership(LEADER, this.leadership);
     this.pass(2 * TIMEOUT_MS);
   }

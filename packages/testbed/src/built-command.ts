@@ -10,9 +10,8 @@ function changedAt(file: string): number {
 }
 
 /**
- * The built command line program, to be started with Node.js. `npm test` makes one piece of it,
- * which starts with a third of the processor time; the compiled modules are taken when they are
- * newer.
+ * Finds the built CLI. Prefers the bundle from `npm test`, which starts in a third of the CPU time,
+ * unless the compiled modules are newer.
  */
 function findBuiltCommand(): string {
   const modules = join(HOME, 'dist', 'cli.js');

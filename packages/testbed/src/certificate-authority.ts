@@ -6,9 +6,7 @@ import { join } from 'node:path';
 import { run } from './commands.ts';
 import { isInstalled } from './requirements.ts';
 
-/**
- * Why there can be no CertificateAuthority here, in words for a person; undefined when there can.
- */
+/** Returns the reason why a CertificateAuthority cannot be used here, or undefined. */
 export function whyNoCertificates(): string | undefined {
   if (isInstalled('openssl')) return undefined;
   return 'openssl is not installed (Debian: apt-get install openssl)';
@@ -20,15 +18,15 @@ export interface Certified {
   readonly cert: string;
 }
 
-/** What else a certificate says. */
+/** Optional properties of a certificate. */
 export interface CertificateTerms {
-  /** Yesterday when absent. */
+  /** Default: yesterday. */
   readonly from?: Date;
-  /** In a month when absent. */
+  /** Default: in a month. */
   readonly to?: Date;
-  /** For one use only. */
+  /** Restricts the extended key usage. */
   readonly onlyFor?: 'serverAuth' | 'clientAuth';
-  /** The common name; the first host when absent. */
+  /** The common name. Default: the first host. */
   readonly name?: string;
   /** Lines of OpenSSL's `x509v3_config`, such as `extendedKeyUsage = serverAuth,clientAuth`. */
   readonly extensions?: readonly string[];
@@ -56,15 +54,14 @@ policy = names
 commonName = supplied
 `;
 
-/** Where a file is that `openssl` is to read. */
+/** Returns the path of a temporary file for `openssl`. */
 type PathOf = (name: string) => string;
 
 /**
- * Signs certificates for tests with the command `openssl`. Keys are P-256, which are made in no
- * time.
+ * Signs test certificates with the `openssl` command. Keys are P-256, which are fast to generate.
  */
 export class CertificateAuthority {
-  /** What the command remembers: whom it has signed and revoked. */
+  /** OpenSSL's database of issued and revoked certificates. */
   readonly #records = new Map([
     ['index.txt', ''],
     ['serial', '01'],
@@ -75,7 +72,7 @@ export class CertificateAuthority {
   /** The CA's own certificate. */
   readonly certificate: string;
 
-  /** @param parent signs it, which makes it an intermediate CA; a root when absent */
+  /** @param parent the issuer of an intermediate CA; omit it for a root */
   constructor(name = 'test CA', parent?: CertificateAuthority, terms: CertificateTerms = {}) {
     this.#name = name;
     const what = ['-subj', `/CN=${name}`, '-days', String(CA_DAYS)];
@@ -92,9 +89,9 @@ export class CertificateAuthority {
   }
 
   /**
-   * Makes a key, and signs a certificate for it.
+   * Generates a key and signs a certificate for it.
    *
-   * @param hosts names and IP addresses for which it is valid; the first is its subject too
+   * @param hosts names and IP addresses for which it is valid; the first is also its subject
    */
   issue(hosts: readonly string[], terms: CertificateTerms = {}): Certified {
     const key = newKey();
@@ -102,12 +99,12 @@ export class CertificateAuthority {
     return { key, cert: this.#certify(key, name, extensionsFor(hosts, terms), terms) };
   }
 
-  /** From now on `revocationList` has it. */
+  /** Adds the certificate to future revocation lists. */
   revoke({ cert }: Certified): void {
     this.#sign({ cert }, (path) => ['-revoke', path('cert')]);
   }
 
-  /** As it is now; valid for a month unless `from` and `to` say otherwise. */
+  /** Returns the current revocation list, valid for a month by default. */
   revocationList({ from, to }: Pick<CertificateTerms, 'from' | 'to'> = {}): string {
     const start = from === undefined ? [] : ['-crl_lastupdate', asn1Time(from)];
     const end = to === undefined ? [] : ['-crl_nextupdate', asn1Time(to)];
@@ -150,7 +147,7 @@ export class CertificateAuthority {
 
 type Files = Readonly<Record<string, string>>;
 
-/** Runs it on files that are there for no longer: a test may end at any time. */
+/** Runs `openssl` on temporary files and removes them at once, since a test may end at any time. */
 function openssl(
   files: Files,
   args: (path: PathOf) => readonly string[],
@@ -161,9 +158,9 @@ function openssl(
   try {
     const all = { ...files, settings: settingsIn(directory) };
     for (const [name, text] of Object.entries(all)) writeFileSync(path(name), text);
-    const said = run('openssl', args(path));
+    const output = run('openssl', args(path));
     onDone(path);
-    return said;
+    return output;
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

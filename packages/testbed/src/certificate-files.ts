@@ -12,7 +12,7 @@ interface Authorities {
   readonly issuing: CertificateAuthority;
 }
 
-/** Signing takes several runs of `openssl`, so all clusters of a process share what is signed. */
+/** Signing takes several runs of `openssl`, so all clusters of a process share the certificates. */
 let authorities: Authorities | undefined;
 const signed = new Map<string, string>();
 
@@ -22,11 +22,11 @@ function authoritiesOfProcess(): Authorities {
   return (authorities = { root, issuing: new CertificateAuthority('test issuing CA', root) });
 }
 
-/** A key, its certificate and the intermediate CA. Without hosts it is for a client. */
+/** Returns a key, its certificate and the intermediate CA. Without hosts it is for a client. */
 function issue(name: string, hosts: readonly string[]): string {
   const { issuing } = authoritiesOfProcess();
   const usage = hosts.length === 0 ? 'clientAuth' : 'serverAuth,clientAuth';
-  // Later than the first warning of its expiry.
+  // Valid for long enough to avoid expiry warnings.
   const to = new Date(Date.now() + VALID_MS);
   const { key, cert } = issuing.issue(hosts, {
     name,
@@ -61,7 +61,7 @@ export class CertificateFiles {
     return this.#provide(`node-${id}.pem`, hosts[0], hosts);
   }
 
-  /** Replaces a node's file by one with a new key. @returns the new content */
+  /** Replaces a node's file with one that has a new key, and returns the new content. */
   renew(id: number, hosts: readonly [string, ...string[]]): string {
     const content = issue(hosts[0], hosts);
     this.#write(this.node(id, hosts), content);
@@ -79,7 +79,7 @@ export class CertificateFiles {
     return file;
   }
 
-  /** In one step, and readable by the nodes' user. */
+  /** Writes atomically, readable by the nodes' user. */
   #write(file: string, content: string): void {
     writeFileSync(`${file}.new`, content, { mode: 0o644 });
     renameSync(`${file}.new`, file);

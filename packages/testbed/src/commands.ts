@@ -1,14 +1,14 @@
 import { execFile, execFileSync } from 'node:child_process';
 
-/** A program that does not come to its end by then never will. */
+/** A program that takes longer is assumed to hang. */
 const TIMEOUT_MS = 10_000;
 
 /**
- * Runs a program of the system to its end.
+ * Runs a system program to completion.
  *
- * @param input what it reads
- * @returns what it has written
- * @throws with the command and what the program said
+ * @param input its standard input
+ * @returns its standard output
+ * @throws an error with the command and its standard error
  */
 export function run(program: string, args: readonly string[], input = ''): string {
   try {
@@ -23,7 +23,7 @@ export function run(program: string, args: readonly string[], input = ''): strin
   }
 }
 
-/** The same without holding up whoever asks. */
+/** Like `run`, but asynchronous. */
 export function runLater(program: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const options = { encoding: 'utf8', timeout: TIMEOUT_MS } as const;
@@ -38,7 +38,7 @@ export function runLater(program: string, args: readonly string[], input = ''): 
 
 function failureOf(program: string, args: readonly string[], error: unknown): Error {
   const { stderr, code, message } = error as Partial<NodeJS.ErrnoException & { stderr: string }>;
-  const said = (stderr ?? '').trim();
-  const why = code === 'ENOENT' ? 'is not installed' : said === '' ? message : said;
+  const output = (stderr ?? '').trim();
+  const why = code === 'ENOENT' ? 'is not installed' : output === '' ? message : output;
   return new Error(`${[program, ...args].join(' ')}: ${why}`, { cause: error });
 }

@@ -21,7 +21,7 @@ const DISK_BYTES_DEFAULT = 2 ** 31;
 /** Below the time after which a leader counts as stalled. */
 const LONG_FLUSH_MS_DEFAULT = 100;
 
-/** A snapshot after about a hundred small writes, and a log that lets go of the entries before it. */
+/** Takes a snapshot after about a hundred small writes, and compacts the log before it. */
 export const FREQUENT_SNAPSHOTS = {
   snapshotAfterBytes: 16 * 1024,
   entriesKept: 200,
@@ -31,9 +31,9 @@ export const FREQUENT_SNAPSHOTS = {
 export interface DeploymentOptions {
   /** An existing directory for its files; the caller removes it after `destroy`. */
   readonly directory: string;
-  /** Traits that this machine can't provide are left out. */
+  /** Traits that this machine cannot provide are omitted. */
   readonly environment: Environment;
-  /** Node N runs on host N of it. On loopback when absent. */
+  /** Node N runs on host N of this network. Default: loopback. */
   readonly network?: Network | undefined;
   /** The longest of the occasional long flushes, in ms. */
   readonly longFlushMs?: number;
@@ -44,14 +44,14 @@ const dnsOutside = process.env[DNS_VARIABLE];
 
 /**
  * The machines of a cluster in a production-like environment: names, certificates, disks, a user
- * and the installed package. The caller writes the settings of the nodes, and starts them with
+ * and the installed package. The caller writes the nodes' settings, and starts them with
  * `commandOn` and `variablesOf`.
  *
- * On a network the nodes ask the name server through the system's resolver. On loopback they, and
- * this process in either case, ask it through BELLWETHER_DNS.
+ * On a network, the nodes reach the name server through the system resolver. On loopback they use
+ * BELLWETHER_DNS, as this process always does.
  */
 export class Deployment {
-  /** The traits that it has. */
+  /** The traits that are actually in effect. */
   readonly environment: Environment;
   readonly faults: NodeFaults;
   /** Undefined without the trait `names`. */
@@ -104,7 +104,7 @@ export class Deployment {
     return this.#options.network?.addressOf(id) ?? '127.0.0.1';
   }
 
-  /** The name of a node, which is in DNS from then on; its address without the trait `names`. */
+  /** Registers and returns a node's DNS name, or returns its address without the trait `names`. */
   hostOf(id: number): string {
     if (this.nameServer === undefined) return this.addressOf(id);
     const name = `node-${id}.${DOMAIN}`;
@@ -112,12 +112,12 @@ export class Deployment {
     return name;
   }
 
-  /** The names in a node's certificate. Its clients may call it by address. */
+  /** The names in a node's certificate, including its address, which clients may use. */
   namesOf(id: number): readonly [string, ...string[]] {
     return this.nameServer ? [this.hostOf(id), this.addressOf(id)] : [this.addressOf(id)];
   }
 
-  /** Makes an existing, empty directory a file system of its own, as a formatted volume is. */
+  /** Mounts a new file system on an existing, empty directory, like a freshly formatted volume. */
   mount(directory: string, bytes = DISK_BYTES_DEFAULT): SmallDisk {
     const disk = new SmallDisk(directory, bytes);
     this.#disks.push(disk);
@@ -141,13 +141,13 @@ export class Deployment {
     }
   }
 
-  /** Runs `command` on the machine of a node as the nodes' user. It keeps the process id. */
+  /** Wraps `command` to run on a node's machine as the nodes' user, keeping the process id. */
   commandOn(id: number, command: Command): Command {
     const user = [`--reuid=${UNPRIVILEGED_ID}`, `--regid=${UNPRIVILEGED_ID}`, '--clear-groups'];
     return this.ownCommandOn(id, this.#switchesUser ? ['setpriv', ...user, ...command] : command);
   }
 
-  /** The same as this process's user, for a client on a host of the network. */
+  /** Like `commandOn`, but as this process's user, for a client on a host of the network. */
   ownCommandOn(host: number, command: Command): Command {
     const { network, directory } = this.#options;
     if (network === undefined) return command;
@@ -158,14 +158,14 @@ export class Deployment {
     return network.commandOn(host, ['sh', '-c', script, resolver, ...command]);
   }
 
-  /** Variables for the process of a node. With them it obeys `faults`. */
+  /** Returns the environment variables that make a node's process obey `faults`. */
   variablesOf(id: number): Readonly<Record<string, string>> {
     const { longFlushMs = LONG_FLUSH_MS_DEFAULT } = this.#options;
     const flushes = { msMin: 1, msMax: 10, longShare: 0.005, longMsMax: longFlushMs };
     return this.faults.environmentOf(id, this.environment.slowFlushes ? flushes : undefined);
   }
 
-  /** After the nodes have ended. */
+  /** Call after the nodes have exited. */
   destroy(): void {
     if (!live.includes(this)) return;
     live.splice(live.indexOf(this), 1);

@@ -1,22 +1,22 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** For clients, for peers, for elections. */
+/** The client, peer and election ports. */
 export const PORTS_PER_SERVER = 3;
 
 /** The files and ports of one server of an ensemble. */
 export interface ServerPlace {
   readonly id: number;
-  /** It exists, and contains `myid`. */
+  /** An existing directory that contains `myid`. */
   readonly dataDirectory: string;
-  /** Where its zoo.cfg is to be written. */
+  /** The path for its zoo.cfg. */
   readonly configFile: string;
   readonly clientPort: number;
   readonly peerPort: number;
   readonly electionPort: number;
 }
 
-/** Makes a data directory for each server. `ports` has PORTS_PER_SERVER for each. */
+/** Creates a data directory for each server. `ports` has PORTS_PER_SERVER entries per server. */
 export function layOutEnsemble(
   directory: string,
   ports: readonly number[],

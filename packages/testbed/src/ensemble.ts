@@ -8,7 +8,7 @@ import { POLL_MS, TestServer } from './test-server.ts';
 
 export interface EnsembleOptions {
   readonly count: number;
-  /** The lowest port to use; any free ones when absent. */
+  /** The lowest port to use. Default: any free ports. */
   readonly firstPort?: number;
   /** The lines of one server's zoo.cfg. */
   readonly config: (own: ServerPlace, all: readonly ServerPlace[]) => readonly string[];
@@ -18,7 +18,7 @@ export interface EnsembleOptions {
   readonly command: (configFile: string) => readonly [string, ...string[]];
 }
 
-/** Servers on loopback with data of their own; nothing of them is left behind. */
+/** Servers on loopback with temporary data directories, which are removed afterwards. */
 export class Ensemble {
   readonly servers: readonly TestServer[];
   readonly #directory = mkdtempSync(join(tmpdir(), 'bellwether-ensemble-'));
@@ -33,7 +33,7 @@ export class Ensemble {
     process.on('exit', this.#remove);
   }
 
-  /** Resolves once all servers serve. */
+  /** Resolves once all servers are serving. */
   static async start(options: EnsembleOptions): Promise<Ensemble> {
     const { count, firstPort } = options;
     const needed = count * PORTS_PER_SERVER;
@@ -68,7 +68,7 @@ export class Ensemble {
     }
   }
 
-  /** Throws if a server has ended, with the end of its log. */
+  /** Throws, with the end of its log, if a server has exited. */
   assertRunning(): void {
     for (const server of this.servers) server.assertRunning();
   }

@@ -19,7 +19,7 @@ export type Environment = Readonly<Record<Trait, boolean>>;
 
 export const TRAIT_NAMES = Object.keys(TRAITS) as readonly Trait[];
 
-/** @param has is asked once for each trait, always in the same order */
+/** @param has called once for each trait, always in the same order */
 export function environmentWith(has: (trait: Trait) => boolean): Environment {
   return Object.fromEntries(TRAIT_NAMES.map((trait) => [trait, has(trait)])) as Environment;
 }
@@ -27,7 +27,7 @@ export function environmentWith(has: (trait: Trait) => boolean): Environment {
 export const PRODUCTION = environmentWith(() => true);
 export const BARE = environmentWith(() => false);
 
-/** Why this machine can't provide a trait; undefined when it can. */
+/** Returns the reason why this machine cannot provide a trait, or undefined. */
 export function whyNot(trait: Trait): string | undefined {
   if (trait === 'tls') return whyNoCertificates();
   if (trait === 'mountPoint') return whyNoMounts();

@@ -8,25 +8,24 @@ import { SmallDisk } from './small-disk.ts';
 
 const DISK_BYTES = 32 * 1024 * 1024;
 const SPARE_BYTES = 4 * 1024 * 1024;
-/** One at a time, so that each fails or not by itself. */
+/** Blocks are written one at a time, so that each fails independently. */
 const BLOCK_BYTES = 4096;
 
 const mounted = new Set<FailingDisk>();
 process.on('exit', () => mounted.forEach((disk) => disk.remove()));
 
-/** Why disks can't be made to fail here, in words; undefined when they can. */
+/** Returns the reason why a FailingDisk cannot be used here, or undefined. */
 export function whyNoFailingDisks(): string | undefined {
-  if (process.platform !== 'linux') return 'loop devices are a thing of Linux';
-  if (process.getuid?.() !== 0) return 'loop devices need root, and this is not root';
+  if (process.platform !== 'linux') return 'loop devices require Linux';
+  if (process.getuid?.() !== 0) return 'loop devices require root';
   const missing = ['mkfs.ext4', 'losetup', 'fstrim'].find((program) => !isInstalled(program));
   return missing && `${missing} is not installed`;
 }
 
 /**
- * An ext4 file system on a medium that can be made to take nothing in places that it has not been
- * written in before: a loop device on a sparse file, on a small disk that is full then. So programs
- * see what the kernel makes of a write that fails. Journal and tables are written already, and go
- * on to work.
+ * An ext4 file system whose writes to previously unused blocks can be made to fail, so that
+ * programs see the kernel's real reaction. It is a loop device on a sparse file, on a small disk
+ * that can be filled. The journal and tables are preallocated and keep working.
  */
 export class FailingDisk {
   readonly #directory: string;
@@ -34,7 +33,7 @@ export class FailingDisk {
   readonly #medium: SmallDisk;
   readonly #image = join(this.#mediumDirectory, 'image');
 
-  /** @param directory is there, and empty */
+  /** @param directory an existing, empty directory */
   constructor(directory: string) {
     this.#directory = directory;
     mkdirSync(this.#mediumDirectory);
@@ -46,7 +45,7 @@ export class FailingDisk {
     this.#putIn(readFileSync(this.#image));
   }
 
-  /** From now on what is new to the medium fails to be written. */
+  /** Makes writes to unused blocks fail from now on. */
   fail(): void {
     this.#medium.fill();
   }
@@ -55,7 +54,9 @@ export class FailingDisk {
     this.#medium.empty();
   }
 
-  /** The power is cut: the directory shows what the medium has. Nobody may use it meanwhile. */
+  /**
+   * Simulates a power cut by remounting the medium's contents. The directory must not be in use.
+   */
   losePower(): void {
     const content = readFileSync(this.#image);
     run('umount', [this.#directory]);
@@ -70,16 +71,14 @@ export class FailingDisk {
     rmdirSync(this.#mediumDirectory);
   }
 
-  /**
-   * All of the content has its place in memory; then what the file system does not use gives it up.
-   */
+  /** Writes and mounts the image, then frees the blocks that the file system does not use. */
   #putIn(content: Uint8Array): void {
     writeFileSync(this.#image, content);
     const device = run('losetup', ['--find', '--show', this.#image]).trim();
     const limit = `/sys/block/${basename(device)}/queue/max_sectors_kb`;
     writeFileSync(limit, String(BLOCK_BYTES / 1024));
     run('mount', [device, this.#directory]);
-    // It goes when nobody has it mounted any more.
+    // The device is released when it is unmounted.
     run('losetup', ['--detach', device]);
     run('fstrim', [this.#directory]);
   }

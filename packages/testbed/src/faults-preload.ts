@@ -1,8 +1,8 @@
 /*
- * Loaded before a node's own code, into each of its threads (NODE_OPTIONS=--import, see
- * NodeFaults): makes it fail while a file of that name lies in the directory
- * BELLWETHER_TEST_FAULTS, and slows its flushes as BELLWETHER_TEST_FLUSHES says. Nothing of it is in
- * what people install. It imports no other file of this package, so that it can be copied.
+ * Loaded into each thread of a node before its own code (NODE_OPTIONS=--import, see NodeFaults). It
+ * injects a fault while a file of that name exists in the directory BELLWETHER_TEST_FAULTS, and
+ * slows flushes according to BELLWETHER_TEST_FLUSHES. It is not part of the published package, and
+ * imports no other file of this one, so that it can be copied.
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -12,7 +12,7 @@ import type { FlushTimes, NodeFault } from './node-faults.ts';
 
 type Callback = (error: NodeJS.ErrnoException | null) => void;
 
-const LOOK_MS = 5;
+const POLL_MS = 5;
 const directory = process.env['BELLWETHER_TEST_FAULTS'] ?? '/nonexistent';
 const fileOf = (fault: NodeFault): string => join(directory, fault);
 const isOn = (fault: NodeFault): boolean => fs.existsSync(fileOf(fault));
@@ -33,7 +33,7 @@ function slownessMs(): number {
   }
 }
 
-/** A synchronous flush blocks its thread for as long. */
+/** Makes a synchronous flush block its thread for the same delay. */
 function blocking(flush: (descriptor: number) => void): (descriptor: number) => void {
   return (descriptor) => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, slownessMs());
@@ -41,12 +41,14 @@ function blocking(flush: (descriptor: number) => void): (descriptor: number) => 
   };
 }
 
-/** What writes or flushes, by the consensus thread, which has the disk: the callback comes last. */
+/**
+ * Injects the disk faults into an asynchronous write or flush, whose last argument is a callback.
+ */
 function disturbed<Args extends unknown[]>(
   operation: (...args: Args) => void,
 ): (...args: Args) => void {
   const later = (...args: Args): void => {
-    if (isOn('diskStuck')) setTimeout(() => later(...args), LOOK_MS);
+    if (isOn('diskStuck')) setTimeout(() => later(...args), POLL_MS);
     else operation(...args);
   };
   return (...args) => {
@@ -61,13 +63,13 @@ function ioError(): NodeJS.ErrnoException {
   return Object.assign(new Error('EIO: i/o error, injected'), { code: 'EIO', errno: -5 });
 }
 
-// In a process of its own, or in a worker of the one that has the service.
+// The consensus runs either in its own process or in a worker of the service's process.
 const isConsensus = !isMainThread || process.argv[1]?.endsWith('consensus-process.js');
 
 if (!isConsensus) {
   const timer = setInterval(() => {
     while (isOn('serviceBusy'));
-  }, LOOK_MS);
+  }, POLL_MS);
   timer.unref();
 } else {
   const { write, fsync, fdatasync, fsyncSync } = fs;

@@ -1,9 +1,9 @@
 import { connect } from 'node:net';
 
-/** A server that does not answer by then serves nobody. */
+/** A server that takes longer is considered down. */
 export const FOUR_LETTER_TIMEOUT_MS = 2_000;
 
-/** Asks a server a four-letter word (srvr, ruok, ...). Undefined when it doesn't answer. */
+/** Sends a four-letter word (srvr, ruok, ...). Resolves with undefined if there is no reply. */
 export function askFourLetterWord(host: string, word: string): Promise<string | undefined> {
   const colon = host.lastIndexOf(':');
   return new Promise((resolve) => {
@@ -18,7 +18,7 @@ export function askFourLetterWord(host: string, word: string): Promise<string | 
   });
 }
 
-/** "leader", "follower", ... as `srvr` has it; undefined when the server doesn't serve. */
+/** Returns the mode from `srvr` ("leader", "follower", ...), or undefined if it is not serving. */
 export async function askMode(host: string): Promise<string | undefined> {
   const answer = await askFourLetterWord(host, 'srvr');
   return answer === undefined ? undefined : /^Mode: (\w+)/m.exec(answer)?.[1];

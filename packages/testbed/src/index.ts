@@ -1,4 +1,4 @@
-/** Real nodes in networks of their own, and faults of links, disks, threads and clocks. */
+/** Runs real nodes in separate networks, and injects link, disk, thread and clock faults. */
 export {
   CertificateAuthority,
   whyNoCertificates,

@@ -1,4 +1,4 @@
-// Run before the tests, which can't pack the checkout while others use its bundle.
+// Runs before the tests, which cannot pack the checkout while other tests use its bundle.
 import { installPackage } from './installed-package.ts';
 
 installPackage();

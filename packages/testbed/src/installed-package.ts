@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 const PRELOAD = 'faults-preload.js';
 
-/** The package `bellwether` as a user has it, in a place that every user can read. */
+/** The package `bellwether` as a user installs it, in a world-readable directory. */
 export interface InstalledPackage {
   /** Node.js itself, which may otherwise be in root's home. */
   readonly node: string;

@@ -1,6 +1,6 @@
 /*
- * What a lab makes outlives a process that is killed with -9: namespaces, and what is mounted. Both
- * carry the number of the process in their names, and the next lab removes those of the dead.
+ * Namespaces and mounts outlive a process that is killed with -9. Their names include the process
+ * id, so that the next run can remove those of dead processes.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -10,19 +10,19 @@ const PREFIX = 'bw';
 const OWNED = new RegExp(`^${PREFIX}(\\d+)\\.`);
 let made = 0;
 
-/** A name for something of this process that no other process has; at most 13 characters. */
+/** Returns a name that is unique across processes, of at most 13 characters. */
 export function newName(): string {
   made += 1;
   return `${PREFIX}${process.pid}.${made}`;
 }
 
-/** Removes what processes have left behind that are gone. */
+/** Removes the namespaces and mounts of dead processes. */
 export function removeLeftovers(): void {
   for (const name of namespaces()) if (isOrphan(name)) removeNamespace(name);
   for (const { source, target } of mounts()) if (isOrphan(source)) unmount(target);
 }
 
-/** Ends what runs in a namespace, and the namespace. */
+/** Kills the processes in a namespace and deletes it. */
 export function removeNamespace(name: string): void {
   attempt(() => {
     for (const pid of run('ip', ['netns', 'pids', name]).split('\n').filter(Boolean)) {
@@ -32,7 +32,7 @@ export function removeNamespace(name: string): void {
   attempt(() => void run('ip', ['netns', 'del', name]));
 }
 
-/** At once, whoever still uses it. */
+/** Unmounts lazily, even if the file system is in use. */
 export function unmount(target: string): void {
   attempt(() => void run('umount', ['--lazy', target]));
 }
@@ -50,7 +50,7 @@ function mounts(): readonly { readonly source: string; readonly target: string }
   });
 }
 
-/** What a loop device reads from lies in a directory with a name of ours. */
+/** For a loop device, returns the name of its backing file's directory. */
 function mediumOf(source: string): string {
   if (!source.startsWith('/dev/loop')) return source;
   const file = `/sys/block/${basename(source)}/loop/backing_file`;
@@ -62,7 +62,7 @@ function isOrphan(name: string): boolean {
   return pid !== undefined && !existsSync(`/proc/${pid}`);
 }
 
-/** Two labs may clean up at the same time: what is gone already is no mistake. */
+/** Ignores errors, because two runs may clean up at the same time. */
 function attempt(action: () => void): void {
   try {
     action();

@@ -1,15 +1,15 @@
-/** A host of the network by its number, from 1, or the machine itself, where the clients are. */
+/** A host number, from 1, or this machine, where the clients run. */
 export type Place = number | 'clients';
 
-/** Packets that do not arrive, of which nobody is told. */
+/** A rule that silently drops packets. */
 export interface Loss {
   readonly from: Place | 'everywhere';
   readonly to: Place | 'everywhere';
-  /** Part of the packets, above 0 and at most 1. All when absent. */
+  /** Fraction of the packets, above 0 and at most 1. Default: all. */
   readonly share?: number;
 }
 
-/** Nothing from one of the two arrives at the other. */
+/** Drops all packets between two places. */
 export function bothWays(a: Loss['from'], b: Loss['from']): readonly Loss[] {
   return [
     { from: a, to: b },
@@ -17,7 +17,7 @@ export function bothWays(a: Loss['from'], b: Loss['from']): readonly Loss[] {
   ];
 }
 
-/** What the router's firewall has to be for these losses, as iptables-restore reads it. */
+/** Builds the router's firewall rules for these losses, in iptables-restore format. */
 export function firewallFor(losses: readonly Loss[], addressOf: (place: Place) => string): string {
   const rules = losses.map(({ from, to, share = 1 }) => {
     const source = from === 'everywhere' ? '' : ` -s ${addressOf(from)}`;
@@ -30,7 +30,7 @@ export function firewallFor(losses: readonly Loss[], addressOf: (place: Place) =
     ':INPUT ACCEPT [0:0]',
     ':FORWARD ACCEPT [0:0]',
     ':OUTPUT ACCEPT [0:0]',
-    // A router that says which hosts are out of reach would tell what a cut must not tell.
+    // ICMP "unreachable" messages would reveal a cut that must be silent.
     '-A OUTPUT -p icmp -j DROP',
     ...rules,
     'COMMIT',

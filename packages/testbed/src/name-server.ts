@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 
-/** Where an SRV record points. */
+/** The target of an SRV record. */
 export interface ServiceTarget {
   readonly host: string;
   readonly port: number;
@@ -17,15 +17,15 @@ const CODES = { ok: 0, serverFailure: 2, noSuchName: 3 } as const;
 const ASKED_NAME = 0xc000 + HEADER_BYTES;
 const INTERNET = 1;
 
-/** How a name server under load behaves. */
+/** Simulates a name server under load. */
 export interface Unreliability {
   readonly delayMsMin: number;
   readonly delayMsMax: number;
-  /** The share of questions that are answered with SERVFAIL. */
+  /** The share of queries that are answered with SERVFAIL. */
   readonly failureShare: number;
 }
 
-/** A DNS server by UDP, whose records a test changes. It asks nobody else. */
+/** A UDP DNS server whose records a test controls. It never forwards queries. */
 export class NameServer {
   /** IPv4 addresses by name. */
   readonly addresses = new Map<string, readonly string[]>();
@@ -33,7 +33,7 @@ export class NameServer {
   /** Names by address. */
   readonly reverse = new Map<string, string>();
   state: 'answers' | 'fails' | 'silent' = 'answers';
-  /** Answers at once and correctly when undefined. */
+  /** If undefined, the server answers immediately and correctly. */
   unreliability: Unreliability | undefined;
   readonly #socket = createSocket('udp4');
   readonly #delayed = new Set<NodeJS.Timeout>();
@@ -44,7 +44,7 @@ export class NameServer {
       const { delayMsMin = 0, delayMsMax = 0, failureShare = 0 } = this.unreliability ?? {};
       const fails = this.state === 'fails' || Math.random() < failureShare;
       const answer = this.#answer(query, fails);
-      // The asker's network may be down.
+      // Ignore errors: the client's network may be down.
       const send = (): void => this.#socket.send(answer, port, address, () => undefined);
       if (delayMsMax === 0) send();
       else this.#after(delayMsMin + Math.random() * (delayMsMax - delayMsMin), send);
@@ -96,7 +96,7 @@ export class NameServer {
     ]);
   }
 
-  /** By type. */
+  /** Returns a name's records by type. */
   #recordsOf(name: string): ReadonlyMap<number, readonly Buffer[]> {
     const owner = this.reverse.get(name.split('.').slice(0, 4).reverse().join('.'));
     const addresses = (this.addresses.get(name) ?? []).map((address) =>

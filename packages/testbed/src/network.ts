@@ -3,12 +3,10 @@ import { removeLeftovers } from './leftovers.ts';
 import { firewallFor, type Loss, type Place } from './loss.ts';
 import { HOSTS_MAX, Topology } from './topology.ts';
 
-/** Undoes one fault, and no other. */
+/** Undoes exactly one fault. */
 export type Heal = () => Promise<void>;
 
-/**
- * How packets to a host are held up: by netem where the kernel has it, by a narrow link otherwise.
- */
+/** Delays packets to a host: with netem if the kernel has it, otherwise with a rate limit. */
 export interface Slowness {
   readonly delayMs: number;
   readonly jitterMs: number;
@@ -21,13 +19,13 @@ const live = new Set<Network>();
 process.on('exit', () => live.forEach((network) => network.destroy()));
 
 /**
- * Hosts with a network of their own each: network namespaces around one more that routes between
- * them and this machine. All packets pass the router, so its firewall makes every cut, and that of
- * the machine is not touched. Linux, as root; `whyNoNetworks` says what is missing. Nothing is left
- * behind: what a process that was killed could not remove, the next one does.
+ * Hosts in separate network namespaces, joined to each other and to this machine by a router
+ * namespace. All packets pass the router, so its firewall makes every cut and the machine's own is
+ * untouched. Requires Linux and root; see `whyNoNetworks`. Everything is removed on exit, or by the
+ * next process if this one is killed.
  */
 export class Network {
-  /** Their numbers, from 1. */
+  /** The host numbers, from 1. */
   readonly hosts: readonly number[];
   readonly #topology = new Topology();
   readonly #losses = new Set<readonly Loss[]>();
@@ -49,7 +47,7 @@ export class Network {
     }
   }
 
-  /** @throws with the command that failed and why */
+  /** @throws an error with the command that failed and its output */
   static create(hosts: number): Network {
     if (hosts < 1 || hosts > HOSTS_MAX)
       throw new RangeError(`1 to ${HOSTS_MAX} hosts, not ${hosts}`);
@@ -61,17 +59,17 @@ export class Network {
     return this.#topology.addressOf(place);
   }
 
-  /** The command that runs `command` on a host. It becomes that very process, with the same id. */
+  /** Wraps `command` to run on a host, keeping the process id. */
   commandOn(host: number, command: readonly [string, ...string[]]): readonly [string, ...string[]] {
     return ['ip', 'netns', 'exec', this.#topology.namespaceOf(host), ...command];
   }
 
-  /** What is behind `slow` here; undefined when the kernel has nothing for it. */
+  /** The mechanism that `slow` uses; undefined if the kernel has none. */
   get slowing(): Slowing | undefined {
     return this.#slowing;
   }
 
-  /** Packets are lost from now on, without a word to anybody. */
+  /** Starts dropping packets silently. */
   async lose(losses: readonly Loss[]): Promise<Heal> {
     const own = [...losses];
     this.#losses.add(own);
@@ -81,7 +79,7 @@ export class Network {
     };
   }
 
-  /** Pulls a host's cable out. The host itself notices that, nobody else does. */
+  /** Takes a host's link down. Only that host notices. */
   async takeDown(host: number): Promise<Heal> {
     const port = this.#topology.portOf(host);
     const set = ['-n', this.#topology.router, 'link', 'set', port];
@@ -92,10 +90,7 @@ export class Network {
     };
   }
 
-  /**
-   * Holds up what is sent to a host, in place of how it was held up before. @throws where `slowing`
-   * is undefined
-   */
+  /** Delays packets to a host, replacing any earlier delay. Throws if `slowing` is undefined. */
   async slow(host: number, { delayMs, jitterMs, kbitPerSecond }: Slowness): Promise<Heal> {
     if (this.#slowing === undefined) throw new Error('this kernel has neither netem nor tbf');
     const how =
@@ -114,7 +109,7 @@ export class Network {
     };
   }
 
-  /** Ends what runs on the hosts, and removes everything. */
+  /** Kills the processes on the hosts, and removes the network. */
   destroy(): void {
     live.delete(this);
     this.#topology.destroy(this.hosts);
@@ -124,7 +119,7 @@ export class Network {
     return firewallFor([...this.#losses].flat(), (place) => this.addressOf(place));
   }
 
-  /** The rules that hold when it is this one's turn: all at once, whatever they were before. */
+  /** Atomically replaces the firewall with the rules that apply when this command gets its turn. */
   #applyLosses(): Promise<void> {
     return this.#later('ip', this.#onRouter('iptables-restore'), () => this.#firewall);
   }

@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /**
- * What can be wrong inside a node:
+ * The faults that can be injected into a node:
  *
- * - diskStuck: writes and flushes don't return.
- * - diskSlow: each takes longer.
- * - diskFails: each fails with EIO and does nothing.
- * - serviceBusy: the service thread is busy with nothing.
+ * - diskStuck: writes and flushes do not return.
+ * - diskSlow: they take longer.
+ * - diskFails: they fail with EIO and have no effect.
+ * - serviceBusy: the service thread spins.
  */
 export type NodeFault = 'diskStuck' | 'diskSlow' | 'diskFails' | 'serviceBusy';
 
 const FAULTS: readonly NodeFault[] = ['diskStuck', 'diskSlow', 'diskFails', 'serviceBusy'];
 const PRELOAD = fileURLToPath(new URL('./faults-preload.js', import.meta.url));
 
-/** How long every flush of a healthy disk takes. */
+/** The flush times of a healthy disk. */
 export interface FlushTimes {
   readonly msMin: number;
   readonly msMax: number;
@@ -25,24 +25,23 @@ export interface FlushTimes {
 }
 
 /**
- * Makes nodes fail from inside. They have to be started with `environmentOf`, which has Node.js
- * load a module before the node's own code; a node without that environment knows nothing of
- * faults.
+ * Injects faults inside nodes. Start them with `environmentOf`, which makes Node.js preload the
+ * injecting module; nodes started without it are unaffected.
  */
 export class NodeFaults {
   readonly #directory: string;
   readonly #preload: string;
 
   /**
-   * @param directory for a subdirectory of each node, which looks there for what is wrong with it
-   * @param preload a copy of the module that injects them, for a user who can't read the checkout
+   * @param directory holds a subdirectory per node, in which files signal its faults
+   * @param preload a copy of the injecting module, for a user that cannot read the checkout
    */
   constructor(directory: string, preload = PRELOAD) {
     this.#preload = pathToFileURL(preload).href;
     this.#directory = directory;
   }
 
-  /** Variables for the process of a node. */
+  /** Returns the environment variables for a node's process. */
   environmentOf(id: number, flushes?: FlushTimes): Readonly<Record<string, string>> {
     mkdirSync(this.#of(id), { recursive: true });
     return {
@@ -52,7 +51,7 @@ export class NodeFaults {
     };
   }
 
-  /** @param delayMs of diskSlow: how much longer everything takes */
+  /** @param delayMs the added latency, for diskSlow */
   begin(id: number, fault: NodeFault, delayMs = 0): void {
     writeFileSync(join(this.#of(id), fault), String(delayMs));
   }
@@ -61,7 +60,7 @@ export class NodeFaults {
     rmSync(join(this.#of(id), fault), { force: true });
   }
 
-  /** All that is wrong with a node. */
+  /** Ends all faults of a node. */
   endAll(id: number): void {
     for (const fault of FAULTS) this.end(id, fault);
   }

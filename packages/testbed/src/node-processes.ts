@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Fields of /proc/PID/stat behind the name in brackets (proc(5)). */
+/** Fields of /proc/PID/stat after the name in brackets (proc(5)). */
 const STATE_FIELD = 0;
 const PARENT_FIELD = 1;
 
 /**
- * The processes of a node, which has a second one for its consensus: the one that was started, then
- * its descendants. Without /proc (outside Linux) only the first is known.
+ * Lists a node's processes: the one that was started, then its descendants, which include the
+ * consensus process. Without /proc (outside Linux), only the first is known.
  *
- * @param pid of the process that was started
+ * @param pid the process that was started
  */
 export function nodeProcesses(pid: number): readonly number[] {
   const parents = readParents();
@@ -20,8 +20,8 @@ export function nodeProcesses(pid: number): readonly number[] {
 }
 
 /**
- * The process of a node's consensus. Undefined until the node has started it: other descendants,
- * such as those of a shell that prepares the node's namespace, are not mistaken for it.
+ * Finds a node's consensus process, or returns undefined if it has not started yet. Other
+ * descendants, such as those of a shell that prepares the namespace, are ignored.
  */
 export function consensusProcess(pid: number): number | undefined {
   return nodeProcesses(pid)
@@ -29,10 +29,7 @@ export function consensusProcess(pid: number): number | undefined {
     .find((each) => readProc(each, 'cmdline').includes('consensus-process'));
 }
 
-/**
- * Whether a process with this id runs. One that has ended and waits for its parent to notice does
- * not.
- */
+/** Returns true if the process is running. A zombie is not. */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -43,17 +40,17 @@ export function isAlive(pid: number): boolean {
 }
 
 /**
- * Sends a signal to all processes of a node: freezes it as a whole, or kills it as the loss of its
- * machine would. When only one is killed, the other one lives on for a moment, and may hand over.
+ * Signals all processes of a node, to freeze it or to simulate the loss of its machine. If only one
+ * is killed, the other lives on for a moment and may transfer leadership.
  */
 export function signalNode(pid: number, signal: NodeJS.Signals): void {
   const processes = nodeProcesses(pid);
-  // The caller may lose the processor between two signals, and no process is to see another end.
+  // Stop the others first, so that none sees another exit if we are preempted in between.
   if (signal === 'SIGKILL') for (const each of processes.slice(1)) signalProcess(each, 'SIGSTOP');
   for (const each of processes) signalProcess(each, signal);
 }
 
-/** Sends a signal to one process, if there is one with this id. */
+/** Signals one process, if it exists. */
 export function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
@@ -76,10 +73,10 @@ function parentOf(pid: number): number {
   return Number(statOf(pid)[PARENT_FIELD] ?? 0);
 }
 
-/** None when the process is gone, or outside Linux. */
+/** Empty if the process is gone, or outside Linux. */
 function statOf(pid: number): readonly string[] {
   const stat = readProc(pid, 'stat');
-  // The name may hold spaces and brackets itself, so the last bracket counts.
+  // The name may itself contain spaces and brackets, so use the last bracket.
   return stat === '' ? [] : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 

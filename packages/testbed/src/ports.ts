@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 
 /**
- * Below the range from which Linux takes the local ports of outgoing connections (32768 and up), so
- * that no client's connection can sit on a server's port while that server restarts.
+ * The ranges lie below Linux's ephemeral ports (32768 and up), so that an outgoing connection
+ * cannot occupy a server's port while it restarts.
  */
 interface PortRange {
   readonly first: number;
@@ -11,7 +11,7 @@ interface PortRange {
 
 const SHARES = 4;
 
-/** A port that was found stays free until its server has started: each worker of vitest looks in a part of its own. */
+/** Gives each vitest worker its own range, so that a port stays free until its server starts. */
 function ownShareOf({ first, last }: PortRange): PortRange {
   const size = Math.floor((last - first) / SHARES);
   const share = Number(process.env['VITEST_POOL_ID'] ?? 0) % SHARES;
@@ -19,10 +19,10 @@ function ownShareOf({ first, last }: PortRange): PortRange {
 }
 
 const SINGLE_PORTS = ownShareOf({ first: 20_000, last: 32_000 });
-/** Apart from the others: most of a block is not listened on at once, and must not be given away. */
+/** A separate range, because most ports of a block are not bound immediately. */
 const BLOCK_PORTS = ownShareOf({ first: 12_000, last: 19_999 });
 
-/** Whether nobody listens on a port of loopback. */
+/** Returns true if a loopback port is free. */
 async function isFreePort(port: number): Promise<boolean> {
   const server = createServer();
   return new Promise((resolve) => {
@@ -37,10 +37,10 @@ function randomPort({ first, last }: PortRange): number {
   return first + Math.floor(Math.random() * (last - first));
 }
 
-/** They are tried in turn, so that this process does not find one twice. */
+/** Ports are tried in turn, so that this process does not return one twice. */
 let nextSingle = randomPort(SINGLE_PORTS);
 
-/** `count` different ports on loopback that nobody listens on now. */
+/** Finds `count` different free loopback ports. */
 export async function findFreePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
@@ -51,7 +51,7 @@ export async function findFreePorts(count: number): Promise<number[]> {
   return [...ports];
 }
 
-/** The first of `count` ports in a row that nobody listens on now. */
+/** Finds `count` consecutive free ports, and returns the first. */
 export async function findFreePortBlock(count: number): Promise<number> {
   for (;;) {
     const first = Math.min(randomPort(BLOCK_PORTS), BLOCK_PORTS.last - count);
@@ -61,7 +61,7 @@ export async function findFreePortBlock(count: number): Promise<number> {
   }
 }
 
-/** `count` ports on loopback that nobody listens on now, the lowest ones from `first` on. */
+/** Finds the lowest `count` free loopback ports from `first` on. */
 export async function findFreePortsFrom(first: number, count: number): Promise<number[]> {
   const ports: number[] = [];
   for (let port = first; ports.length < count; port += 1) {

@@ -2,23 +2,20 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { Network } from './network.ts';
 
-/** Programs that networks are made with, and Debian's packages that have them. */
+/** The programs that networks need, and their Debian packages. */
 const PROGRAMS = { ip: 'iproute2', 'iptables-restore': 'iptables' } as const;
 
 let answer: { readonly reason: string | undefined } | undefined;
 
-/**
- * Why no networks can be made here, in words for a person; undefined when they can. Found out by
- * making one, the first time.
- */
+/** Returns the reason why networks cannot be created here, or undefined. Tries once to find out. */
 export function whyNoNetworks(): string | undefined {
   answer ??= { reason: findReason() };
   return answer.reason;
 }
 
 function findReason(): string | undefined {
-  if (process.platform !== 'linux') return 'network namespaces are a thing of Linux';
-  if (process.getuid?.() !== 0) return 'network namespaces need root, and this is not root';
+  if (process.platform !== 'linux') return 'network namespaces require Linux';
+  if (process.getuid?.() !== 0) return 'network namespaces require root';
   for (const [program, debian] of Object.entries(PROGRAMS)) {
     if (!isInstalled(program))
       return `${program} is not installed (Debian: apt-get install ${debian})`;
@@ -31,7 +28,7 @@ function findReason(): string | undefined {
   }
 }
 
-/** Whether a program is in the PATH. */
+/** Returns true if a program is in the PATH. */
 export function isInstalled(program: string): boolean {
   const directories = (process.env['PATH'] ?? '').split(delimiter);
   return directories.some((directory) => existsSync(join(directory, program)));

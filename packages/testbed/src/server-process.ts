@@ -4,10 +4,10 @@ import { once } from 'node:events';
 const OUTPUT_CHARACTERS_MAX = 200_000;
 const living = new Set<ChildProcess>();
 
-// A test run that ends early leaves no server behind.
+// Kill the servers if the test run ends early.
 process.on('exit', () => living.forEach((child) => child.kill('SIGKILL')));
 
-/** A child process whose lines of output can be waited for, and are there when a test fails. */
+/** A child process whose output can be awaited, and is kept for failure messages. */
 export class ServerProcess {
   readonly #child: ChildProcess;
   readonly #waiting = new Set<() => void>();
@@ -46,7 +46,7 @@ export class ServerProcess {
     return this.#child.signalCode;
   }
 
-  /** Standard output and error, as they came. */
+  /** Standard output and error, interleaved. */
   get output(): string {
     return this.#output;
   }
@@ -69,13 +69,13 @@ export class ServerProcess {
     }
   }
 
-  /** Sends the signal and resolves once the process is gone. No error when it was gone already. */
+  /** Sends the signal and resolves once the process has exited, or at once if it already has. */
   async end(signal: 'SIGTERM' | 'SIGINT' | 'SIGKILL'): Promise<void> {
     if (this.isRunning) this.#child.kill(signal);
     await this.#ended;
   }
 
-  /** Resolves once the process has ended by itself. */
+  /** Resolves once the process has exited. */
   async waitForEnd(): Promise<void> {
     await this.#ended;
   }

@@ -10,15 +10,12 @@ const CHUNK_BYTES = 64 * 1024;
 const mounted = new Set<SmallDisk>();
 process.on('exit', () => mounted.forEach((disk) => disk.remove()));
 
-/**
- * A file system of its own on a directory, in memory and so small that it can be filled. Needs
- * root.
- */
+/** An in-memory file system mounted on a directory, small enough to be filled. Requires root. */
 export class SmallDisk {
   readonly #directory: string;
   readonly #ballast: string;
 
-  /** @param directory is there, and empty */
+  /** @param directory an existing, empty directory */
   constructor(directory: string, bytes: number) {
     this.#directory = directory;
     this.#ballast = join(directory, BALLAST);
@@ -27,7 +24,7 @@ export class SmallDisk {
     mounted.add(this);
   }
 
-  /** To the last byte: whoever writes gets ENOSPC. */
+  /** Fills the disk completely, so that writes fail with ENOSPC. */
   fill(): void {
     const file = openSync(this.#ballast, 'a');
     try {
@@ -37,12 +34,12 @@ export class SmallDisk {
     }
   }
 
-  /** Not below what is in use. A small disk is filled sooner. */
+  /** Resizes the disk, but not below the space in use. A smaller disk fills faster. */
   resize(bytes: number): void {
     run('mount', ['-o', `remount,size=${bytes}`, this.#directory]);
   }
 
-  /** Makes room again. */
+  /** Undoes `fill`. */
   empty(): void {
     rmSync(this.#ballast, { force: true });
   }
@@ -54,7 +51,9 @@ export class SmallDisk {
 
 let answer: { readonly reason: string | undefined } | undefined;
 
-/** Why no SmallDisk can be made here; undefined when one can. Found out by making one, once. */
+/**
+ * Returns the reason why a SmallDisk cannot be created here, or undefined. Tries once to find out.
+ */
 export function whyNoMounts(): string | undefined {
   answer ??= { reason: tryToMount() };
   return answer.reason;
@@ -73,7 +72,7 @@ function tryToMount(): string | undefined {
   }
 }
 
-/** @returns false when there is no room for so much */
+/** @returns false if the bytes do not fit */
 function write(file: number, bytes: number): boolean {
   try {
     writeSync(file, new Uint8Array(bytes));

@@ -7,7 +7,7 @@ const SERVING_MS_MAX = 120_000;
 const LOG_TAIL_CHARACTERS = 4_000;
 export const POLL_MS = 50;
 
-/** A server on loopback that speaks ZooKeeper's protocol, and can be started again and again. */
+/** A restartable server on loopback that speaks ZooKeeper's protocol. */
 export class TestServer {
   readonly port: number;
   readonly #command: readonly [string, ...string[]];
@@ -42,26 +42,26 @@ export class TestServer {
     await this.#process?.waitForEnd();
   }
 
-  /** As a service manager stops it; resolves when it is gone. */
+  /** Sends SIGTERM, as a service manager does, and resolves when the server has exited. */
   async terminate(): Promise<void> {
     await this.#process?.end('SIGTERM');
   }
 
-  /** leader, follower or standalone; undefined while it does not serve. */
+  /** Returns leader, follower or standalone; undefined while it is not serving. */
   mode(): Promise<string | undefined> {
     return askMode(this.address);
   }
 
-  /** Throws if it has ended, with the end of its log. */
+  /** Throws, with the end of its log, if the server has exited. */
   assertRunning(): void {
-    if (!this.isRunning) throw this.#failure(`has ended (${this.#process?.exitCode ?? 'killed'})`);
+    if (!this.isRunning) throw this.#failure(`has exited (${this.#process?.exitCode ?? 'killed'})`);
   }
 
   async waitUntilServing(): Promise<void> {
     const untilMs = performance.now() + SERVING_MS_MAX;
     while ((await this.mode()) === undefined) {
       this.assertRunning();
-      if (performance.now() > untilMs) throw this.#failure('does not serve');
+      if (performance.now() > untilMs) throw this.#failure('is not serving');
       await sleep(POLL_MS);
     }
   }

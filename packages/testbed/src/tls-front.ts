@@ -2,18 +2,18 @@ import { once } from 'node:events';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 
-/** What a connection has asked for and shown. */
+/** The details of a client's TLS handshake. */
 interface Seen {
-  /** By which the client calls the server (SNI). */
+  /** The server name that the client requested (SNI). */
   readonly name: string | false;
-  /** The common name in the client's certificate; undefined when it has shown none. */
+  /** The common name in the client's certificate, if it presented one. */
   readonly client: string | undefined;
   readonly isResumed: boolean;
 }
 
-/** Speaks TLS on a port of its own, and hands on what it hears to a server on this machine. */
+/** A TLS-terminating proxy in front of a local server. */
 export class TlsFront {
-  /** All connections whose handshake was done, oldest first. */
+  /** All connections that completed the handshake, oldest first. */
   readonly seen: Seen[] = [];
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -22,11 +22,11 @@ export class TlsFront {
     this.#server = server;
   }
 
-  /** @param behind port of the server */
-  static async start(behind: number, options: TlsOptions): Promise<TlsFront> {
+  /** @param serverPort the port of the server */
+  static async start(serverPort: number, options: TlsOptions): Promise<TlsFront> {
     const server = createServer(options);
     const front = new TlsFront(server);
-    server.on('secureConnection', (socket) => front.#join(socket, behind));
+    server.on('secureConnection', (socket) => front.#join(socket, serverPort));
     server.on('connection', (socket: Socket) => front.#keep(socket));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -54,11 +54,11 @@ export class TlsFront {
     await closed;
   }
 
-  #join(client: TLSSocket, behind: number): void {
+  #join(client: TLSSocket, serverPort: number): void {
     const { servername: name = false } = client as { readonly servername?: string | false };
     const shown = client.getPeerX509Certificate()?.subject.replace('CN=', '');
     this.seen.push({ name, client: shown, isResumed: client.isSessionReused() });
-    const server = connect(behind, '127.0.0.1');
+    const server = connect(serverPort, '127.0.0.1');
     this.#keep(server);
     client.pipe(server).pipe(client);
     client.on('error', () => server.destroy());

@@ -2,19 +2,19 @@ import { run } from './commands.ts';
 import { newName, removeNamespace } from './leftovers.ts';
 import type { Place } from './loss.ts';
 
-/** Reserved for measurements of network devices (RFC 2544), so nobody has it in use. */
+/** Reserved for network benchmarks (RFC 2544), so it is not otherwise in use. */
 const PREFIX = '198.18';
 const SUBNETS = 256;
 const ATTEMPTS_MAX = 50;
 const ROUTER_HOST = 250;
 const CLIENTS_HOST = 254;
-/** As many hosts as a network has room for. */
+/** Maximum number of hosts in a network. */
 export const HOSTS_MAX = ROUTER_HOST - 1;
 
 /** One cable between the router and a host. */
 interface Cable {
   readonly host: number;
-  /** Where the host is: arguments of `ip` that name its namespace. */
+  /** The arguments of `ip` that select the host's namespace. */
   readonly at: readonly string[];
   /** The host's end. */
   readonly device: string;
@@ -46,7 +46,7 @@ export class Topology {
     return `host${host}`;
   }
 
-  /** @throws with the command that failed and why */
+  /** @throws an error with the command that failed and its output */
   build(hosts: readonly number[]): void {
     run('ip', ['netns', 'add', this.router]);
     this.#set('ip_forward', 1);
@@ -58,11 +58,11 @@ export class Topology {
 
   destroy(hosts: readonly number[]): void {
     for (const host of hosts) removeNamespace(this.namespaceOf(host));
-    // With the router goes the machine's cable to it, and with that the route.
+    // Deleting the router also removes this machine's link and route to it.
     removeNamespace(this.router);
   }
 
-  /** The kernel forgets the route over a cable that was pulled out. */
+  /** Returns the command that restores a route, which the kernel drops when a link goes down. */
   routeTo(host: number): readonly string[] {
     const port = this.portOf(host);
     return ['-n', this.router, 'route', 'replace', `${this.#address(host)}/32`, 'dev', port];
@@ -82,12 +82,12 @@ export class Topology {
     this.#connect({ host: CLIENTS_HOST, at: [], device, port });
   }
 
-  /** A machine has one route to a subnet, so whoever can add it has the subnet to itself. */
+  /** Only one route to a subnet can exist, so adding it reserves the subnet. */
   #takeSubnet(device: string): void {
     for (let attempt = 1; ; attempt += 1) {
       this.#subnet = Math.floor(Math.random() * SUBNETS);
       try {
-        run('ip', ['route', 'add', this.#everybody, 'dev', device]);
+        run('ip', ['route', 'add', this.#subnetRange, 'dev', device]);
         return;
       } catch (error) {
         if (attempt === ATTEMPTS_MAX) throw error;
@@ -108,21 +108,21 @@ export class Topology {
     this.#connect({ host, at, device, port });
   }
 
-  /** Gives both ends their addresses, and the host the way to everybody else. */
+  /** Assigns addresses to both ends, and routes the host to the rest of the subnet. */
   #connect({ host, at, device, port }: Cable): void {
     const own = this.#address(host);
     const router = this.#address(ROUTER_HOST);
     run('ip', [...at, 'addr', 'add', `${own}/32`, 'dev', device]);
     run('ip', [...at, 'route', 'add', `${router}/32`, 'dev', device]);
     const way = ['via', router, 'dev', device, 'src', own];
-    run('ip', [...at, 'route', 'replace', this.#everybody, ...way]);
+    run('ip', [...at, 'route', 'replace', this.#subnetRange, ...way]);
     const inRouter = ['-n', this.router];
     run('ip', [...inRouter, 'addr', 'add', `${router}/32`, 'dev', port]);
     run('ip', [...inRouter, 'link', 'set', port, 'up']);
     run('ip', [...inRouter, 'route', 'replace', `${own}/32`, 'dev', port]);
   }
 
-  get #everybody(): string {
+  get #subnetRange(): string {
     return `${PREFIX}.${this.#subnet}.0/24`;
   }
 

@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where distributions put libfaketime. */
+/** Directories in which distributions install libfaketime. */
 const DIRECTORIES = ['/usr/lib', '/usr/lib64', '/usr/local/lib'];
 const LIBRARY = join('faketime', 'libfaketimeMT.so.1');
 
-/** The library that tells a process another time; undefined when it is not here. */
+/** Finds libfaketime, or returns undefined if it is not installed. */
 function findLibrary(): string | undefined {
   const candidates = DIRECTORIES.flatMap((directory) => {
     const below = existsSync(directory) ? readdirSync(directory) : [];
@@ -14,25 +14,25 @@ function findLibrary(): string | undefined {
   return candidates.map((directory) => join(directory, LIBRARY)).find(existsSync);
 }
 
-/** Why clocks can't be set wrong here; undefined when they can. */
+/** Returns the reason why wall clocks cannot be skewed here, or undefined. */
 export function whyNoWallClocks(): string | undefined {
   if (findLibrary() !== undefined) return undefined;
   return 'libfaketime is not installed (Debian: apt-get install faketime)';
 }
 
 /**
- * Wall clocks of nodes that can be set wrong while they run, by libfaketime. It leaves the
- * monotonic clock alone, as a clock does that is set, and all threads of the process see it.
+ * Skews the wall clocks of running nodes with libfaketime. As with a real clock change, all threads
+ * see it and the monotonic clock is unaffected.
  */
 export class WallClocks {
   readonly #directory: string;
 
-  /** @param directory for a file of each node */
+  /** @param directory holds one file per node */
   constructor(directory: string) {
     this.#directory = directory;
   }
 
-  /** Variables for the process of a node. @throws where `whyNoWallClocks` has a reason */
+  /** Returns the environment variables for a node's process. Throws if libfaketime is missing. */
   environmentOf(id: number): Readonly<Record<string, string>> {
     const library = findLibrary();
     if (library === undefined) throw new Error(whyNoWallClocks());
@@ -41,8 +41,7 @@ export class WallClocks {
     return {
       LD_PRELOAD: library,
       FAKETIME_TIMESTAMP_FILE: this.#fileOf(id),
-      // How long the file is cached; reading it for every look at the clock would cost more than
-      // all else.
+      // Cache the file for a second; reading it on every clock access would be too slow.
       FAKETIME_CACHE_DURATION: '1',
       DONT_FAKE_MONOTONIC: '1',
     };
@@ -58,7 +57,7 @@ export class WallClocks {
     }
   }
 
-  /** From within a second on, the node's clock is so far from the right time. */
+  /** Sets the node's clock offset, which takes effect within a second. */
   set(id: number, offsetSeconds: number): void {
     const sign = offsetSeconds < 0 ? '-' : '+';
     writeFileSync(this.#fileOf(id), `${sign}${Math.abs(offsetSeconds)}\n`);

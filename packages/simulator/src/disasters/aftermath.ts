@@ -14,12 +14,12 @@ const STEPS = 8;
 const STEP_MS_MAX = 500;
 
 /**
- * The end of a run with disasters: most nodes or all lose their disks, and may bootstrap a second
- * cluster while the others are away. Terms and indexes repeat from then on, so the only invariant
- * that is left is that two histories never mix.
+ * The final phase of a disaster run. Most or all nodes lose their disks, and may bootstrap a second
+ * cluster while the others are down. Terms and indexes then repeat, so the only remaining invariant
+ * is that two histories never mix.
  */
 export class Aftermath {
-  /** For the nodes: the run's invariants, until the aftermath begins. */
+  /** The nodes' observer. It checks the normal invariants only until this phase begins. */
   readonly observer: Observer;
   readonly #histories = new OneHistory();
   readonly #world: World;

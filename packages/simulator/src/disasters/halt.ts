@@ -11,13 +11,13 @@ const REPORTED_MS_MAX = 45_000;
 const hasGivenUp = ({ process, refusal }: SimulatedNode): boolean =>
   refusal !== undefined || (process && statusOf(process.driver).repair?.phase) === 'blocked';
 
-/** Also a node that gave up its own first entry for another's: peers see it as a wiped one. */
+/** Includes a node that replaced its first entry with another's, since peers see it as wiped. */
 function hasNeverJoined({ disk, process }: SimulatedNode): boolean {
   const core = process?.driver.core;
   return disk.isUnused || (core?.state.amnesia !== undefined && core.commitIndex === 0);
 }
 
-/** Whether, by some node's membership, the voters that never lost data are no majority. */
+/** Returns true if, in some node's membership, the voters that never lost data lack a majority. */
 function isQuorumSpoiled(nodes: readonly SimulatedNode[]): boolean {
   const intact = nodes
     .filter((it) => !it.disk.isSpoiled && !hasNeverJoined(it))
@@ -31,10 +31,10 @@ function isQuorumSpoiled(nodes: readonly SimulatedNode[]): boolean {
 }
 
 /**
- * The liveness phase after a disaster: the cluster converges, or it has too little intact data and
- * a node says that an operator is needed.
+ * The liveness phase after a disaster. Either the cluster converges, or it has too little intact
+ * data and a node reports that an operator is needed.
  *
- * @returns undefined when it has halted
+ * @returns undefined if the cluster has halted
  */
 export function awaitConvergenceOrHalt(
   world: World,

@@ -7,9 +7,9 @@ import { Register } from '../services/register.ts';
 import { SimulatedGroup } from './simulated-group.ts';
 
 const GROUPS = 4;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
-/** Registers: one in the group without a name, and one in each of several named groups. */
+/** One register in the default group, and one in each of several named groups. */
 export function groupsApplication(): Application {
   return {
     name: 'groups',
@@ -44,7 +44,7 @@ class GroupsClients extends RegisterClients {
     for (const group of this.#groups) group.finish();
   }
 
-  /** Groups heal without being used, go to rest, and leave it when a node falls silent. */
+  /** Groups must recover without traffic, go idle, and wake up when a node stops responding. */
   override check(): void {
     const { nodes, random, settings } = this.#stage;
     const able = (): SimulatedNode[] => nodes.filter(({ refusal }) => refusal === undefined);
@@ -53,7 +53,7 @@ class GroupsClients extends RegisterClients {
     const isReadable = (id: number) => nodes.some((it) => it.id === id && !it.disk.isSpoiled);
     for (const { invariants } of this.#groups) invariants.checkEverything(isReadable);
     if (nodes.length < 3 || nodes.some(({ disk }) => disk.isSpoiled)) return;
-    // A pause stops a simulated clock, on which the unnamed group's leases rely.
+    // A pause stops a simulated clock, on which the default group's leases rely.
     if (settings.leaseReads) return;
     const silent = random.pick(nodes);
     const others = nodes.filter((node) => node !== silent);
@@ -73,7 +73,7 @@ class GroupsClients extends RegisterClients {
     const untilMs = world.nowMs + boundsUnder(world.conditions).calmMs;
     for (let left = whatIsLeft(); left.length > 0; left = whatIsLeft()) {
       if (world.nowMs >= untilMs) throw new Violation(invariant, left.join('\n  '));
-      world.run(world.nowMs + LOOK_MS);
+      world.run(world.nowMs + POLL_MS);
     }
   }
 }

@@ -7,7 +7,7 @@ import type { Observer, ProcessId } from '../node/observer.ts';
 import type { ServiceHost } from '../node/service-host.ts';
 import type { RandomSource } from '../random.ts';
 
-/** What the groups of a process share with the one that has no name. */
+/** The resources that a process's named groups share with its default group. */
 export interface ProcessParts {
   readonly options: DriverOptions;
   readonly unnamed: ConnectingDriver;
@@ -18,7 +18,7 @@ export interface ProcessParts {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** One run of one group on one node. */
+/** One incarnation of one group on one node. */
 export interface Replica {
   readonly id: ProcessId;
   readonly group: HostedGroup;
@@ -48,7 +48,7 @@ export class ProcessGroups {
     });
   }
 
-  /** On the consensus thread. */
+  /** Call on the consensus thread. */
   open(number: GroupId, observer: Observer, age: 'founded' | undefined): Replica {
     const { options, random, createService } = this.#parts;
     const id = { nodeId: options.config.id, incarnation: random.below(2 ** 32) };
@@ -73,7 +73,7 @@ export class ProcessGroups {
     return replica;
   }
 
-  /** After everything that ran in the process. Whatever happens to a group wakes it. */
+  /** Checks the invariants after each event. Only awake groups can have changed. */
   check(): void {
     for (const { id, group, observer } of this.replicas.values()) {
       if (this.host.awake.has(group)) observer.onEvent(id, group.driver);

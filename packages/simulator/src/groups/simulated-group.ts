@@ -14,7 +14,7 @@ const OPEN_MS_MAX = 60;
 
 const voterAt = (id: NodeId): Member => ({ ...memberAt(id), role: 'voter', priority: 1, note: '' });
 
-/** One named group across all nodes: its own invariants, and those who use and move it. */
+/** One named group across all nodes, with its own invariants, workload and placement changes. */
 export class SimulatedGroup {
   readonly number: GroupId;
   readonly invariants: Invariants;
@@ -26,13 +26,13 @@ export class SimulatedGroup {
 
   constructor(number: GroupId, stage: Stage) {
     this.number = number;
-    this.invariants = new Invariants(stage.wellness);
+    this.invariants = new Invariants(stage.disturbances);
     this.#stage = stage;
     this.#random = stage.random.fork(`group ${number}`);
     this.#place = { members: stage.settings.nodeIds.map(voterAt), version: 0 };
   }
 
-  /** Some groups are busy, and some rest for most of the run. */
+  /** Starts the workload. Some groups are busy, and some are idle for most of the run. */
   start(): void {
     const { nodes, settings } = this.#stage;
     const random = this.#random;
@@ -48,13 +48,13 @@ export class SimulatedGroup {
     });
   }
 
-  /** Nobody uses it any more, and it goes back to all nodes. */
+  /** Stops the workload and moves the group back to all nodes. */
   finish(): void {
     this.#isFinished = true;
     if (this.#place.version > 0) this.#moveTo(this.#stage.settings.nodeIds);
   }
 
-  /** A burst of commands through the node, and perhaps a read. */
+  /** Sends a burst of commands through the node, and sometimes a read. */
   use(node: SimulatedNode): void {
     const { burstMax, payloadBytesMax } = this.#stage.settings;
     this.#onService(node, ({ service }) => {
@@ -67,7 +67,7 @@ export class SimulatedGroup {
     });
   }
 
-  /** What has not come to its end on these nodes, in words; empty when all is well. */
+  /** Describes what has not converged on these nodes; empty if everything has. */
   whatIsStuck(nodes: readonly SimulatedNode[]): string[] {
     const replicas = nodes.map((node) => this.#replicaOn(node));
     const views = replicas.map((replica) => this.#viewOf(replica));
@@ -122,7 +122,7 @@ export class SimulatedGroup {
     const members = ids.toSorted((one, other) => one - other).map(voterAt);
     this.#place = { members, version: this.#place.version + 1 };
     this.#stage.world.note(`group ${this.number} is to live on ${ids.join(' ')}`);
-    this.invariants.onWished();
+    this.invariants.onChangeRequested();
     for (const node of this.#stage.nodes) {
       node.process?.consensus.run(() => this.#replicaOn(node)?.group.moveTo(this.#place));
     }

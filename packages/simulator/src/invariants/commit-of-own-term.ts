@@ -3,8 +3,8 @@ import { Violation } from './violation.ts';
 
 /**
  * "Only log entries from the leader's current term are committed by counting replicas" (Raft
- * section 5.4.2): whenever a leader's commit index rises, it rises to an entry of its own term.
- * What it breaks (figure 8) takes a rare sequence of crashes; that it is broken shows at once.
+ * section 5.4.2): a leader's commit index only ever advances to an entry of its own term. The
+ * resulting data loss (figure 8) needs a rare sequence of crashes, but this check fails at once.
  */
 export class CommitOfOwnTerm {
   readonly #nodeId: NodeId;
@@ -15,12 +15,12 @@ export class CommitOfOwnTerm {
     this.#nodeId = nodeId;
   }
 
-  /** The node leads `term`; `termAt` tells the terms of its log. */
+  /** Called while the node is the leader of `term`. `termAt` returns the terms in its log. */
   onLeader(term: Term, commitIndex: LogIndex, termAt: (index: LogIndex) => Term): void {
-    const isNews = this.#ledTerm === term && commitIndex > this.#commitIndex;
+    const isNew = this.#ledTerm === term && commitIndex > this.#commitIndex;
     this.#ledTerm = term;
     this.#commitIndex = commitIndex;
-    if (!isNews || termAt(commitIndex) === term) return;
+    if (!isNew || termAt(commitIndex) === term) return;
     const what = `commits ${commitIndex}, an entry of term ${termAt(commitIndex)}`;
     throw new Violation('commitOfOwnTerm', `node ${this.#nodeId}, leader of term ${term}, ${what}`);
   }

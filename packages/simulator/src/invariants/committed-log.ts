@@ -1,7 +1,7 @@
 import type { LogIndex, NodeId, Term } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
-/** What tells an entry from others at its index. */
+/** Distinguishes an entry from others at the same index. */
 export interface EntryMark {
   readonly term: Term;
   readonly hash: number;
@@ -11,11 +11,11 @@ interface Committed {
   readonly term: Term;
   readonly hash: number;
   readonly by: NodeId;
-  /** It was committed in this term, or before. */
+  /** The entry was committed in this term or earlier. */
   readonly inTerm: Term;
 }
 
-/** What any node ever said is committed. It is decided for ever: nobody may say anything else. */
+/** Every entry that any node has considered committed. No node may ever contradict one. */
 export class CommittedLog {
   readonly #entries: (Committed | undefined)[] = [undefined];
 
@@ -23,17 +23,19 @@ export class CommittedLog {
     return this.#entries.length - 1;
   }
 
-  /** Undefined where nobody's log was seen to hold it. */
+  /** Returns undefined if the entry was not observed in any log. */
   term(index: LogIndex): Term | undefined {
     return this.#entries[index]?.term;
   }
 
-  /** The term in which it was committed, or a later one; undefined as above. */
+  /** Returns an upper bound on the term in which the entry was committed, if it was observed. */
   committedIn(index: LogIndex): Term | undefined {
     return this.#entries[index]?.inTerm;
   }
 
-  /** Node `nodeId`, in term `inTerm`, holds the entry committed; returns whether that is news. */
+  /**
+   * Records that a node in term `inTerm` considers the entry committed. Returns true if it is new.
+   */
   onCommitted(nodeId: NodeId, inTerm: Term, index: LogIndex, entry: EntryMark): boolean {
     const { term, hash } = entry;
     const known = this.#entries[index];
@@ -44,7 +46,7 @@ export class CommittedLog {
     }
     if (known.term === term && known.hash === hash) return false;
     const said = `node ${nodeId} says ${term}, node ${known.by} said ${known.term}`;
-    const what = known.term === term ? 'with another content' : `of another term: ${said}`;
+    const what = known.term === term ? 'with different content' : `with a different term: ${said}`;
     throw new Violation('committedIsImmutable', `index ${index} is committed ${what}`);
   }
 }

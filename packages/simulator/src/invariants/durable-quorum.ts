@@ -3,34 +3,33 @@ import type { Log } from '@bellwether/storage';
 import type { LogMirror } from './log-mirror.ts';
 import { Violation } from './violation.ts';
 
-/** What a node's disk holds for certain, also while the node is down. */
+/** The durable contents of a node's disk, available even while the node is down. */
 export interface DurableState {
   readonly hardState: HardState;
-  /** Whether the entry is on the disk, or in what a snapshot on it has replaced. */
+  /** Returns true if the entry is on the disk or covered by a snapshot on it. */
   holds(index: LogIndex, term: Term): boolean;
 }
 
-/** A leader as it is seen when it was elected, or commits something. */
+/** A leader at the moment that it is elected or commits an entry. */
 export interface CountingLeader {
   readonly nodeId: NodeId;
   readonly term: Term;
-  /** Those by which it may have counted: what was in force before, and what is now. */
+  /** The memberships that it may have used: the previous one and the current one. */
   readonly memberships: readonly Membership[];
 }
 
 /**
- * What a leader takes for the word of a majority is one: an entry that it commits is on the disks
- * of a majority of the voters, in either half of a joint configuration, and so is what bound those
- * who elected it (Raft sections 5.2 to 5.4 and 6). Judged by the disks, whatever the leader was
- * told.
+ * Checks a leader's quorums against the actual disks. A committed entry, and the votes that elected
+ * the leader, must be durable on a majority of the voters, in both halves of a joint configuration
+ * (Raft sections 5.2 to 5.4 and 6).
  */
 export class DurableQuorum {
   readonly #disks = new Map<NodeId, DurableState>();
-  /** What was on the disk of a node when it was started. */
+  /** Each node's disk state when it was started. */
   readonly #found = new Map<NodeId, DurableState | undefined>();
   readonly #lost: { readonly nodeId: NodeId; readonly disk: DurableState }[] = [];
 
-  /** What the disk held still counts: a leader may have been told of it. */
+  /** A lost disk still counts, because a leader may have received its acknowledgements. */
   onDiskLost(nodeId: NodeId): void {
     const disk = this.#disks.get(nodeId);
     if (disk !== undefined) this.#lost.push({ nodeId, disk });
@@ -46,32 +45,30 @@ export class DurableQuorum {
     return present === undefined ? lost : [present, ...lost];
   }
 
-  /** From now on this is what the node's disk holds. */
+  /** Starts tracking the node's live disk. */
   onStarted(nodeId: NodeId, disk: DurableState): void {
     this.#found.set(nodeId, this.#disks.get(nodeId));
     this.#disks.set(nodeId, disk);
   }
 
-  /**
-   * The node is down. `left`: what its disk holds; undefined when it ended before it did anything.
-   */
+  /** Records the disk of a stopped node. `left` is undefined if it ended before its first event. */
   onEnded(nodeId: NodeId, left: DurableState | undefined): void {
     const disk = left ?? this.#found.get(nodeId);
     if (disk === undefined) this.#disks.delete(nodeId);
     else this.#disks.set(nodeId, disk);
   }
 
-  /** The leader commits an entry of its own term. */
+  /** Checks that an entry of the leader's own term is durable on a majority. */
   onCommitted(leader: CountingLeader, index: LogIndex): void {
     const { nodeId, term } = leader;
     const holds = (id: NodeId): boolean => this.#disksOf(id).some((it) => it.holds(index, term));
     if (isMajority(leader, holds)) return;
     const who = [...this.#disks.keys()].filter(holds).join(', ');
-    const what = `commits ${term}/${index}, which is on the disks of ${who || 'nobody'} alone`;
+    const what = `commits ${term}/${index}, which is durable only on ${who || 'no node'}`;
     throw new Violation('durableQuorum', `node ${nodeId} ${what}: ${describe(leader)}`);
   }
 
-  /** A node leads a term. Its voters may be in a later term by now. */
+  /** Checks that a majority durably voted for the leader, or has since moved to a later term. */
   onElected(leader: CountingLeader): void {
     const { nodeId, term } = leader;
     const voted = (id: NodeId): boolean =>
@@ -80,7 +77,7 @@ export class DurableQuorum {
       });
     if (isMajority(leader, voted)) return;
     const who = [...this.#disks.keys()].filter(voted).join(', ');
-    const what = `leads term ${term} by the votes of ${who || 'nobody'}`;
+    const what = `leads term ${term} with the votes of ${who || 'no node'}`;
     throw new Violation('durableQuorum', `node ${nodeId} ${what}: ${describe(leader)}`);
   }
 }
@@ -97,7 +94,7 @@ export function diskUnder(log: Log): DurableState {
   };
 }
 
-/** When its process has ended: the log can't be asked any more. */
+/** Captures the disk state of an ended process, whose log cannot be queried afterwards. */
 export function diskLeftBy(log: Log, mirror: LogMirror): DurableState {
   const { persistedHardState: hardState, persistedIndex } = log;
   const firstIndex = log.firstIndex();
@@ -121,5 +118,5 @@ function describe({ memberships }: CountingLeader): string {
     const before = votersOutgoing.length === 0 ? '' : ` and of ${votersOutgoing.join(', ')}`;
     return `a majority of ${voters.join(', ')}${before}`;
   });
-  return `it takes ${[...new Set(texts)].join(', or ')}`;
+  return `it needs ${[...new Set(texts)].join(', or ')}`;
 }

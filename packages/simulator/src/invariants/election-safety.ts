@@ -4,12 +4,12 @@ import { Violation } from './violation.ts';
 
 /**
  * "At most one leader can be elected in a given term" (Raft section 5.2), or appointed to it. A
- * node that was restarted is another: it does not know what it has done in that term.
+ * restarted node counts as a different leader, because it has forgotten what it did in that term.
  */
 export class ElectionSafety {
   readonly #leaders = new Map<Term, ProcessId>();
 
-  /** Terms that were led so far. */
+  /** Number of terms that have had a leader. */
   get elections(): number {
     return this.#leaders.size;
   }
@@ -26,11 +26,11 @@ export class ElectionSafety {
     }
   }
 
-  /** A node takes `leaderId` for the leader of `term`: that one leads it, or has. */
+  /** Checks that the node that a follower regards as the leader of `term` really led that term. */
   onFollows(nodeId: NodeId, term: Term, leaderId: NodeId): void {
     const leader = this.#leaders.get(term)?.nodeId;
     if (leader === leaderId) return;
-    const who = leader === undefined ? 'which nobody leads' : `which ${leader} leads`;
+    const who = leader === undefined ? 'which has no leader' : `which ${leader} leads`;
     throw new Violation('electionSafety', `${nodeId} follows ${leaderId} in term ${term}, ${who}`);
   }
 }

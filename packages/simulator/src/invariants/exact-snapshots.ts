@@ -2,23 +2,22 @@ import type { LogIndex, Membership, NodeId, SnapshotMetadata, Term } from '@bell
 import { Violation } from './violation.ts';
 
 /**
- * A snapshot stands for exactly the entries up to its index: it bears the term of the last of them,
- * and the membership that they have led to, no newer one (Raft section 7).
+ * A snapshot represents exactly the entries up to its index: it carries the term of the last one,
+ * and the membership in effect at that index (Raft section 7).
  */
 export class ExactSnapshots {
   /** Committed memberships, by the index of their entries. */
   readonly #memberships: { readonly index: LogIndex; readonly membership: Membership }[] = [];
 
-  /** A membership was committed, for the first time anywhere; in the order of the log. */
+  /** Records a newly committed membership. Must be called in log order. */
   onMembership(index: LogIndex, membership: Membership): void {
     this.#memberships.push({ index, membership });
   }
 
   /**
-   * A node's newest snapshot is another one than before.
+   * Checks a node's new snapshot.
    *
-   * @param committedTerm of the entry at its index; undefined where nobody's log was seen to hold
-   *   it
+   * @param committedTerm the term of the entry at its index; undefined if it was not observed
    */
   onSnapshot(nodeId: NodeId, snapshot: SnapshotMetadata, committedTerm: Term | undefined): void {
     const { index, term, membership } = snapshot;
@@ -36,5 +35,5 @@ export class ExactSnapshots {
 
 function textOf({ voters, votersOutgoing, learners, context }: Membership): string {
   const groups = [voters, votersOutgoing, learners].map((ids) => ids.join(' ') || 'none').join('/');
-  return `${groups} (${context?.length ?? 0} bytes beside it)`;
+  return `${groups} (${context?.length ?? 0} bytes of context)`;
 }

@@ -2,28 +2,28 @@ import type { LogIndex, NodeId } from '@bellwether/raft';
 import { hashBytes } from '../random.ts';
 import { Violation } from './violation.ts';
 
-/** The commands of one run of one node. */
+/** The commands of one incarnation of a node. */
 interface Origin {
   readonly name: string;
   /** Hashes of the payloads, by sequence - 1. */
   readonly proposed: number[];
-  /** Newest command seen in the log. committed <= proposed.length */
+  /** The last command seen in the log. committed <= proposed.length */
   committed: number;
-  /** Newest command that came back to the service that proposed it. acknowledged <= committed */
+  /** The last command returned to the service that proposed it. acknowledged <= committed */
   acknowledged: number;
-  /** How many came back. done <= acknowledged */
+  /** Number of commands returned. done <= acknowledged */
   done: number;
-  /** Commands up to here may be missing in the log: their node gave them up. */
+  /** Commands up to here may be missing from the log, because their node abandoned them. */
   givenUp: number;
-  /** Commands up to here may not come back: the service was told so. unknown <= givenUp */
+  /** Commands up to here were reported to the service as indeterminate. unknown <= givenUp */
   unknown: number;
   isAlive: boolean;
 }
 
 /**
- * A command that a service proposed is in the committed log once, in the order in which it was
- * proposed, and comes back to the service that proposed it, unless its node stops first or its
- * service is told that the outcome is unknown: then it is there at most once.
+ * Each proposed command is committed exactly once, in proposal order, and returned to the service
+ * that proposed it. If its node stops first, or the service is notified that the outcome is
+ * unknown, it is committed at most once.
  */
 export class ExactlyOnce {
   readonly #origins = new Map<string, Origin>();
@@ -52,7 +52,7 @@ export class ExactlyOnce {
     proposed.push(hashBytes(payload));
   }
 
-  /** A command is applied somewhere for the first time, at `index`. */
+  /** Called when a command is first applied on any node. */
   onCommitted(
     command: {
       readonly nodeId: NodeId;
@@ -65,7 +65,8 @@ export class ExactlyOnce {
     const { nodeId, incarnation, sequence, payload } = command;
     const origin = this.#of(nodeId, incarnation);
     const { name, committed, proposed, givenUp } = origin;
-    if (sequence <= committed) fail(`command ${sequence} of ${name} is doubled at index ${index}`);
+    if (sequence <= committed)
+      fail(`command ${sequence} of ${name} is duplicated at index ${index}`);
     if (sequence > Math.max(committed, givenUp) + 1) {
       fail(`command ${committed + 1} of ${name} is lost: ${sequence} comes next, at ${index}`);
     }
@@ -75,34 +76,35 @@ export class ExactlyOnce {
     origin.committed = sequence;
   }
 
-  /** The service that proposed it sees it applied. */
+  /** Called when the proposing service sees the command applied. */
   onAcknowledged(nodeId: NodeId, incarnation: number, sequence: number): void {
     const origin = this.#of(nodeId, incarnation);
     const { name, acknowledged, unknown, committed } = origin;
-    if (sequence > committed) fail(`${name} is told of ${sequence}, which is not committed`);
-    if (sequence <= acknowledged) fail(`${name} is told of ${sequence} after ${acknowledged}`);
+    if (sequence > committed) fail(`${name} got an ack for ${sequence}, which is not committed`);
+    if (sequence <= acknowledged) fail(`${name} got an ack for ${sequence} after ${acknowledged}`);
     if (sequence > Math.max(acknowledged, unknown) + 1) {
-      fail(`${name} is told of ${sequence}, and was never told of ${acknowledged + 1}`);
+      fail(`${name} got an ack for ${sequence}, but none for ${acknowledged + 1}`);
     }
     origin.acknowledged = sequence;
     origin.done += 1;
   }
 
-  /** The node gives up what it sent: a snapshot may contain it. It is not sent again. */
+  /** The node abandons its commands without resending them, because a snapshot may contain them. */
   onGivenUp(nodeId: NodeId, incarnation: number, sequence: number): void {
     const origin = this.#of(nodeId, incarnation);
     if (sequence > origin.proposed.length) fail(`${origin.name} never proposed ${sequence}`);
     origin.givenUp = Math.max(origin.givenUp, sequence);
   }
 
-  /** The service is told that its commands up to `sequence` may or may not be there. */
+  /** The service is notified that its commands up to `sequence` have an unknown outcome. */
   onOutcomesUnknown(nodeId: NodeId, incarnation: number, sequence: number): void {
     const origin = this.#of(nodeId, incarnation);
-    if (sequence > origin.givenUp) fail(`${origin.name} is told of ${sequence} without a reason`);
+    if (sequence > origin.givenUp)
+      fail(`${origin.name} got an unknown outcome for ${sequence} without cause`);
     origin.unknown = Math.max(origin.unknown, sequence);
   }
 
-  /** Commands by outcome; indeterminate are those that nobody will be told of any more. */
+  /** Number of commands by outcome. Indeterminate ones will never be acknowledged. */
   get counts(): { done: number; pending: number; indeterminate: number } {
     const counts = { done: 0, pending: 0, indeterminate: 0 };
     for (const { proposed, acknowledged, done, unknown, isAlive } of this.#origins.values()) {
@@ -117,7 +119,7 @@ export class ExactlyOnce {
   #of(nodeId: NodeId, incarnation: number): Origin {
     const origin = this.#origins.get(nameOf(nodeId, incarnation));
     if (origin !== undefined) return origin;
-    return fail(`a command of node ${nodeId}, run ${incarnation}, which never was`);
+    return fail(`a command of node ${nodeId}, run ${incarnation}, which never started`);
   }
 }
 

@@ -29,11 +29,11 @@ import { MonotonicTermAndCommit } from './monotonic-term-and-commit.ts';
 import { OneLeaseHolder } from './one-lease-holder.ts';
 import { PersistedBeforeSent } from './persisted-before-sent.ts';
 import { ReplicasAgree } from './replicas-agree.ts';
-import { StableLeader, type Wellness } from './stable-leader.ts';
+import { StableLeader, type Disturbances } from './stable-leader.ts';
 import { StateMachineSafety } from './state-machine-safety.ts';
 import { TimeNeverDecreases } from './time-never-decreases.ts';
 
-/** What is known of the run of a node that is under way. */
+/** The observed state of a running node. */
 interface Watched {
   readonly process: ProcessId;
   readonly log: Log;
@@ -42,12 +42,12 @@ interface Watched {
   readonly commits: CommitOfOwnTerm;
   readonly reads: LinearizableReads;
   ownState: InvariantSnapshot | undefined;
-  /** The term in which it was last seen to lead, and how far it had committed then. */
+  /** The last term in which it was seen as leader, and its commit index then. */
   ledTerm: number;
   ledCommit: LogIndex;
-  /** The term in which it was last seen to campaign. */
+  /** The last term in which it was seen as a candidate. */
   campaignTerm: number;
-  /** In force when it was looked at last. */
+  /** Its membership at the previous check. */
   membership: Membership | undefined;
   /** The index of its newest snapshot. */
   snapshotIndex: LogIndex;
@@ -55,7 +55,7 @@ interface Watched {
   comparedIndex: LogIndex;
 }
 
-/** Judges everything that the nodes do, as they do it. Throws a Violation. */
+/** Checks all invariants after every node event. Throws a Violation. */
 export class Invariants implements Observer {
   readonly elections = new ElectionSafety();
   readonly commands = new ExactlyOnce();
@@ -69,20 +69,20 @@ export class Invariants implements Observer {
   readonly #time = new TimeNeverDecreases();
   readonly #quorums = new DurableQuorum();
   readonly #snapshots = new ExactSnapshots();
-  readonly #wellness: Wellness;
-  readonly #reign: StableLeader;
+  readonly #disturbances: Disturbances;
+  readonly #tenure: StableLeader;
   readonly #watched = new Map<NodeId, Watched>();
-  /** Nodes that have copied from a leader in this run, after a start with an empty log. */
+  /** Nodes whose current process has copied data from a leader after starting with an empty log. */
   readonly #repairing = new Set<NodeId>();
   #readsDone = 0;
 
-  /** @param wellness what the world knows of how its nodes fare */
-  constructor(wellness: Wellness) {
-    this.#wellness = wellness;
-    this.#reign = new StableLeader(wellness);
+  /** @param disturbances reports when nodes and links were last disturbed */
+  constructor(disturbances: Disturbances) {
+    this.#disturbances = disturbances;
+    this.#tenure = new StableLeader(disturbances);
   }
 
-  /** Read indexes that were answered. */
+  /** Number of read index requests answered. */
   get readsDone(): number {
     return this.#readsDone;
   }
@@ -90,7 +90,7 @@ export class Invariants implements Observer {
   onStarted(process: ProcessId, log: Log): void {
     const { nodeId, incarnation } = process;
     const recovered = { hardState: log.hardState(), lastIndex: log.lastIndex() };
-    if (recovered.hardState.term === 0 && this.#wellness.isSpoiled?.(nodeId) === true) {
+    if (recovered.hardState.term === 0 && this.#disturbances.isSpoiled?.(nodeId) === true) {
       this.#promises.onDiskLost(nodeId);
       this.#quorums.onDiskLost(nodeId);
     }
@@ -118,12 +118,12 @@ export class Invariants implements Observer {
 
   onEnded({ nodeId, incarnation }: ProcessId): void {
     const { log, mirror } = this.#of(nodeId);
-    const isUnseen = log.lastIndex() > 0 && !mirror.hasLooked;
+    const isUnseen = log.lastIndex() > 0 && !mirror.hasEntries;
     this.#quorums.onEnded(nodeId, isUnseen ? undefined : diskLeftBy(log, mirror));
     this.#watched.delete(nodeId);
     this.#repairing.delete(nodeId);
     this.#leases.onEnded(nodeId);
-    this.#reign.onLeadsNoMore(nodeId);
+    this.#tenure.onNotLeader(nodeId);
     this.commands.onEnded(nodeId, incarnation);
   }
 
@@ -136,8 +136,8 @@ export class Invariants implements Observer {
     watched.ownState = checkNodeInvariants(core, watched.ownState);
     watched.monotonic.observe(core.term, core.commitIndex);
     this.#leases.onState(nodeId, core.term, core.holdsLease);
-    this.#watchReign(watched, core);
-    // Between an input and the work that follows from it the log may lag behind the core.
+    this.#watchTenure(watched, core);
+    // Until the pending Ready is processed, the log may lag behind the core.
     if (core.hasReady()) return;
     if (!watched.mirror.isCurrent(watched.log)) {
       watched.mirror.update(watched.log, (entry, seen) => this.#onEntry(watched, entry, seen));
@@ -157,16 +157,16 @@ export class Invariants implements Observer {
     watched.membership = core.membership;
   }
 
-  /** Somebody asks for another leader, or for other members. */
-  onWished(): void {
-    this.#reign.onWished();
+  /** Called when a leadership transfer or membership change is requested. */
+  onChangeRequested(): void {
+    this.#tenure.onChangeRequested();
   }
 
   onSend({ nodeId }: ProcessId, driver: ConsensusDriver, message: PeerMessage): void {
     const isVote = message.type === 'RequestVoteResponse' && message.granted;
     if (!isVote && (message.type !== 'AppendEntriesResponse' || !message.accepted)) return;
     const { persistedHardState, persistedIndex } = this.#of(nodeId).log;
-    // A node in repair writes no term, and asks its peers again after a restart.
+    // A node in repair does not persist its term, and asks its peers again after a restart.
     const isInRepair = persistedHardState.term === 0 && this.#repairing.has(nodeId);
     if (isVote && isInRepair) this.#quorums.onVoteInRepair(nodeId, message.term, message.to);
     else if (isVote) {
@@ -220,7 +220,7 @@ export class Invariants implements Observer {
     this.#of(nodeId).reads.onAnswered(requestId, index);
   }
 
-  /** Looks at every entry of every log that is open and `isReadable`. */
+  /** Checks every entry of every open log for which `isReadable` is true. */
   checkEverything(isReadable: (nodeId: NodeId) => boolean = () => true): void {
     for (const [nodeId, watched] of this.#watched) {
       if (!isReadable(nodeId)) continue;
@@ -250,15 +250,15 @@ export class Invariants implements Observer {
     for (let index = first; index <= commitIndex; index++) {
       const entry = mirror.get(index);
       assert(entry !== undefined, 'the mirror holds what the log does');
-      const isNews = this.committed.onCommitted(process.nodeId, inTerm, index, entry);
-      if (!isNews) continue;
+      const isNew = this.committed.onCommitted(process.nodeId, inTerm, index, entry);
+      if (!isNew) continue;
       this.#checkLeaders(index);
       if (entry.membership !== undefined) this.#snapshots.onMembership(index, entry.membership);
     }
     watched.comparedIndex = Math.max(watched.comparedIndex, commitIndex);
   }
 
-  /** A follower that is the first to commit an entry is held to the disks, as a leader is. */
+  /** A follower that is the first to commit an entry must satisfy the durable quorum too. */
   #checkOwnCommit({ process: { nodeId }, log }: Watched, core: RaftNode): void {
     const { commitIndex: index, term } = core;
     if (core.role === 'leader' || index > core.state.leaderFlushedIndex) return;
@@ -275,16 +275,16 @@ export class Invariants implements Observer {
     this.#snapshots.onSnapshot(nodeId, snapshot, this.committed.term(snapshot.index));
   }
 
-  #watchReign(watched: Watched, core: RaftNode): void {
+  #watchTenure(watched: Watched, core: RaftNode): void {
     const { nodeId } = watched.process;
-    if (core.role === 'leader') return this.#reign.onLeads(nodeId, core.term, core.membership);
-    this.#reign.onLeadsNoMore(nodeId);
+    if (core.role === 'leader') return this.#tenure.onLeads(nodeId, core.term, core.membership);
+    this.#tenure.onNotLeader(nodeId);
     if (core.role !== 'candidate' || core.term === watched.campaignTerm) return;
     watched.campaignTerm = core.term;
-    this.#reign.onCampaign(nodeId, core.term);
+    this.#tenure.onCampaign(nodeId, core.term);
   }
 
-  /** Something became known to be committed: those who lead already must have it too. */
+  /** Checks that the current leaders have a newly committed entry. */
   #checkLeaders(index: LogIndex): void {
     for (const { process, log, ledTerm, ownState } of this.#watched.values()) {
       if (ownState?.role !== 'leader' || ledTerm !== ownState.term) continue;
@@ -295,7 +295,7 @@ export class Invariants implements Observer {
   #onLeader(watched: Watched, core: RaftNode): void {
     const { nodeId } = watched.process;
     const { term, commitIndex, membership } = core;
-    // Which of the two it counted by, the event that ended just now does not show.
+    // The event does not reveal which of the two memberships the leader used.
     const memberships = [membership, watched.membership ?? membership];
     if (watched.ledTerm === term) {
       if (commitIndex === watched.ledCommit) return;

@@ -5,9 +5,8 @@ const sameIds = (a: readonly NodeId[], b: readonly NodeId[]): boolean => a.join(
 
 /**
  * "The cluster first switches to a transitional configuration we call joint consensus" (Raft
- * section 6): in every log a membership that decides alone is followed by one in which its voters
- * decide too, and that by its own new half alone. So no two majorities can decide without each
- * other, whatever is changed.
+ * section 6). In every log, a simple membership is followed by a joint one that includes its
+ * voters, and a joint one by its new half. So two disjoint majorities can never both decide.
  */
 export function checkMembershipStep(
   nodeId: NodeId,
@@ -20,7 +19,7 @@ export function checkMembershipStep(
       ? after.votersOutgoing.length === 0 && sameIds(after.voters, before.voters)
       : sameIds(after.votersOutgoing, before.voters);
   if (isLegal) return;
-  const what = `${textOf(after)} at ${index}, right behind ${textOf(before)}`;
+  const what = `${textOf(after)} at ${index}, directly after ${textOf(before)}`;
   throw new Violation('jointChanges', `node ${nodeId}'s log has voters ${what}`);
 }
 

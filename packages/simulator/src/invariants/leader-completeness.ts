@@ -2,7 +2,7 @@ import type { LogIndex, NodeId, Term } from '@bellwether/raft';
 import type { CommittedLog } from './committed-log.ts';
 import { Violation } from './violation.ts';
 
-/** The part of a leader's log that is looked at. */
+/** The parts of a leader's log that the check needs. */
 export interface LeaderLog {
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;
@@ -21,13 +21,12 @@ export class LeaderCompleteness {
     this.#committed = committed;
   }
 
-  /** Node `nodeId` leads `term`; looks at all committed entries from `from` on. */
+  /** Checks that the leader of `term` has all committed entries from `from` on. */
   check(nodeId: NodeId, term: Term, log: LeaderLog, from: LogIndex): void {
     const last = this.#committed.lastIndex;
     for (let index = Math.max(from, log.firstIndex); index <= last; index++) {
       const committedTerm = this.#committed.term(index);
-      // Only leaders of later terms are bound by what was committed in one: the entry may be older
-      // (figure 8).
+      // Only leaders after the term of the commit are bound; the entry may be older (figure 8).
       if (committedTerm === undefined || this.#committed.committedIn(index)! >= term) continue;
       const has = index <= log.lastIndex ? log.term(index) : undefined;
       if (has === committedTerm) continue;

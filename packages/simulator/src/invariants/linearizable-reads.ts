@@ -2,14 +2,14 @@ import type { LogIndex, NodeId, RequestId } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
 /**
- * A read index is no older than anything that was committed anywhere before it was asked for
- * (dissertation 6.4): what a client saw acknowledged it also sees in a later read.
+ * A read index covers everything that was committed anywhere before it was requested (dissertation
+ * 6.4), so a later read sees every acknowledged write.
  */
 export class LinearizableReads {
   readonly #asked = new Map<RequestId, LogIndex>();
   readonly #nodeId: NodeId;
 
-  /** For one run of a node. */
+  /** One instance covers one incarnation of a node. */
   constructor(nodeId: NodeId) {
     this.#nodeId = nodeId;
   }
@@ -24,7 +24,7 @@ export class LinearizableReads {
     this.#asked.delete(requestId);
     const what = `node ${this.#nodeId}'s read ${requestId} is answered with ${index}`;
     if (committedIndex === undefined) {
-      throw new Violation('linearizableReads', `${what}, and nobody waits for it`);
+      throw new Violation('linearizableReads', `${what}, but was not pending`);
     }
     if (index < committedIndex) {
       const than = `although ${committedIndex} was committed before it was asked`;

@@ -9,13 +9,13 @@ interface Seen {
 
 /**
  * "If two logs contain an entry with the same index and term, then the logs are identical in all
- * entries up through the given index" (Raft section 5.3): by induction, since equal entries must
- * have equal content and predecessors of the same term. Entries that were overwritten count too.
+ * entries up through the given index" (Raft section 5.3). Checked by induction: such entries must
+ * have equal content and predecessors of the same term. Overwritten entries count too.
  */
 export class LogMatching {
   readonly #seen: (Map<Term, Seen> | undefined)[] = [];
 
-  /** A node's log holds an entry; `prevTerm` is undefined when the one before is not there. */
+  /** Records an entry in a node's log. `prevTerm` is undefined if its predecessor was compacted. */
   onEntry(
     nodeId: NodeId,
     entry: {

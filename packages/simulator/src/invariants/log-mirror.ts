@@ -8,7 +8,7 @@ const READ_BYTES_MAX = 1 << 16;
 export interface MirroredEntry {
   readonly term: Term;
   readonly hash: number;
-  /** Only entries that bring a membership have one. */
+  /** Set only for membership entries. */
   readonly membership: Membership | undefined;
 }
 
@@ -24,17 +24,16 @@ function mirrorOf(entry: Entry): MirroredEntry {
 }
 
 /**
- * What was last seen in one node's log, so that after an event only what is new needs to be looked
- * at: entries below the newest one that is still the same are taken to be the same, and a look at
- * everything, now and then, makes sure of it.
+ * A copy of one node's log as last observed, so that only new entries are checked after an event.
+ * Entries before the last unchanged one are assumed unchanged; a periodic full scan verifies that.
  */
 export class LogMirror {
   #entries: (MirroredEntry | undefined)[] = [];
   #lastIndex: LogIndex = 0;
   #lastTerm: Term = 0;
 
-  /** Something was seen of the log. */
-  get hasLooked(): boolean {
+  /** True once any entry has been observed. */
+  get hasEntries(): boolean {
     return this.#lastIndex > 0;
   }
 
@@ -42,7 +41,7 @@ export class LogMirror {
     return this.#entries[index];
   }
 
-  /** That of the newest entry before `index` that brings one; the snapshot's if that is newer. */
+  /** Returns the membership in effect before `index`, from the log or else the snapshot. */
   membershipBefore(index: LogIndex, log: Log): Membership | undefined {
     const { index: snapshotIndex, membership } = log.snapshot();
     for (let at = index - 1; at >= log.firstIndex(); at--) {
@@ -57,14 +56,14 @@ export class LogMirror {
     return lastIndex === this.#lastIndex && log.term(lastIndex) === this.#lastTerm;
   }
 
-  /** Looks at what is new; calls `onEntry` for each such entry, in order. */
+  /** Reads the new entries, and calls `onEntry` for each in order. */
   update(log: Log, onEntry: (entry: Entry, mirrored: MirroredEntry) => void): void {
     let from = Math.min(this.#lastIndex, log.lastIndex());
     while (from >= log.firstIndex() && this.#entries[from]?.term !== log.term(from)) from -= 1;
     this.#read(log, Math.max(from + 1, log.firstIndex()), onEntry);
   }
 
-  /** Looks at everything. */
+  /** Reads all entries. */
   readAll(log: Log, onEntry: (entry: Entry, mirrored: MirroredEntry) => void): void {
     this.#read(log, log.firstIndex(), onEntry);
   }

@@ -1,7 +1,7 @@
 import type { LogIndex, Term } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
-/** Within one run of a node neither its term nor its commit index ever falls. */
+/** Within one incarnation of a node, neither its term nor its commit index decreases. */
 export class MonotonicTermAndCommit {
   readonly #nodeId: number;
   #term: Term = 0;

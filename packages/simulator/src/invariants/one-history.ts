@@ -5,15 +5,15 @@ import type { AppliedEntry, Observer, ProcessId } from '../node/observer.ts';
 import { Violation } from './violation.ts';
 
 /**
- * Two histories never mix: a process keeps the identity that it has, a command is applied under one
- * identity only, and nodes of one identity have the same state at an index.
+ * Two histories never mix: a process keeps its cluster identity, a command is applied under only
+ * one identity, and nodes with the same identity have the same state at each index.
  */
 export class OneHistory implements Partial<Observer> {
   readonly #drivers = new Map<NodeId, ConsensusDriver>();
   readonly #identities = new Map<NodeId, string>();
   /** By the command's unique text. */
   readonly #commands = new Map<string, string>();
-  /** What each disk held when its node last ran. */
+  /** The identity on each disk when its node last ran. */
   readonly #held = new Map<NodeId, string | undefined>();
   /** By identity and index. */
   readonly #digests = new Map<string, Map<LogIndex, string>>();
@@ -52,11 +52,11 @@ export class OneHistory implements Partial<Observer> {
     const digest = service.digest();
     const digests = this.#digests.get(id);
     const first = digests?.get(index) ?? digest;
-    if (first !== digest) fail(`node ${nodeId} has another state at ${index} of history ${id}`);
+    if (first !== digest) fail(`node ${nodeId} has a different state at ${index} of history ${id}`);
     digests?.set(index, digest);
   }
 
-  /** In words: a member with another history that a node does not report. None, once links are up. */
+  /** Describes a member with a foreign history that a node fails to report, if there is one. */
   get unreported(): string | undefined {
     for (const [nodeId, own] of this.#identities) {
       const { peers, history } = statusOf(this.#drivers.get(nodeId) as ConsensusDriver);

@@ -1,9 +1,7 @@
 import type { NodeId, Term } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
-/**
- * While one node may answer reads without asking anybody, no other may (Raft dissertation, 6.4.1).
- */
+/** At most one node at a time may answer reads from a lease (Raft dissertation, 6.4.1). */
 export class OneLeaseHolder {
   readonly #holders = new Map<NodeId, Term>();
 

@@ -2,17 +2,17 @@ import type { HardState, LogIndex, NodeId, Term } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
-/** What a node has told others that it holds, for ever. */
+/** The votes and acknowledgements that a node has sent, and must never forget. */
 interface Promises {
-  /** Newest term in which it voted, and for whom. */
+  /** The last term in which it voted, and its vote. */
   voteTerm: Term;
   vote: NodeId;
-  /** Newest term in which it acknowledged entries, and how far. */
+  /** The last term in which it acknowledged entries, and the highest index. */
   ackTerm: Term;
   ackIndex: LogIndex;
 }
 
-/** A log as it was found when a node started. */
+/** A log as recovered at start-up. */
 export interface RecoveredLog {
   readonly hardState: HardState;
   readonly lastIndex: LogIndex;
@@ -20,13 +20,13 @@ export interface RecoveredLog {
 
 /**
  * "Before responding to RPCs" a server updates its stable storage (Raft figure 2): a vote or an
- * acknowledgement leaves a node only when its disk holds it. Judged twice: by what the log says is
- * durable when the message leaves, and by what is really there after the next restart.
+ * acknowledgement is sent only once it is durable. Checked twice: against the log's own account
+ * when the message is sent, and against the actual disk after the next restart.
  */
 export class PersistedBeforeSent {
   readonly #promises = new Map<NodeId, Promises>();
 
-  /** A vote leaves `nodeId`, also its own when it begins to lead. */
+  /** Records a vote, including a new leader's vote for itself. */
   onVote(nodeId: NodeId, term: Term, candidate: NodeId): void {
     const promises = this.#of(nodeId);
     if (promises.voteTerm === term && promises.vote !== candidate) {
@@ -38,7 +38,7 @@ export class PersistedBeforeSent {
     promises.vote = candidate;
   }
 
-  /** The same vote: what the disk of `nodeId` holds as it leaves. */
+  /** Checks that a vote is durable when it is sent. */
   onVoteLeaving(nodeId: NodeId, term: Term, candidate: NodeId, durable: HardState): void {
     if (durable.term > term || (durable.term === term && durable.vote === candidate)) return;
     const held = `for ${durable.vote} in term ${durable.term}`;
@@ -46,8 +46,8 @@ export class PersistedBeforeSent {
   }
 
   /**
-   * An acknowledgement of everything up to `index` leaves `nodeId`. One that a later term has
-   * overtaken may speak of entries that have been replaced since.
+   * Checks an acknowledgement of all entries up to `index`. One from an earlier term is ignored,
+   * because its entries may have been replaced.
    */
   onAcknowledged(
     nodeId: NodeId,
@@ -65,23 +65,23 @@ export class PersistedBeforeSent {
     promises.ackIndex = Math.max(index, promises.ackIndex);
   }
 
-  /** How the node's log is now: what it acknowledged in this term has to be in it. */
+  /** Checks that the log still has everything that the node acknowledged in this term. */
   onLog(nodeId: NodeId, term: Term, lastIndex: LogIndex): void {
     const { ackTerm, ackIndex } = this.#of(nodeId);
     if (term === ackTerm && lastIndex < ackIndex) {
       this.#fail(
         nodeId,
-        `has dropped entries behind ${lastIndex}, after it acknowledged ${ackIndex}`,
+        `has dropped entries after ${lastIndex}, although it acknowledged ${ackIndex}`,
       );
     }
   }
 
-  /** Its promises are gone with it. The other invariants judge what the node does then. */
+  /** Forgets the node's promises. The other invariants check what it does next. */
   onDiskLost(nodeId: NodeId): void {
     this.#promises.delete(nodeId);
   }
 
-  /** The node starts again with what its disk holds. */
+  /** Checks the state that a restarted node recovered from its disk. */
   onRecovered(nodeId: NodeId, { hardState, lastIndex }: RecoveredLog): void {
     const { voteTerm, vote, ackTerm, ackIndex } = this.#of(nodeId);
     const { term } = hardState;
@@ -90,9 +90,9 @@ export class PersistedBeforeSent {
     if (vote !== NO_NODE && term === voteTerm && hardState.vote !== vote) {
       this.#fail(nodeId, `forgot its vote for ${vote} in term ${term}: ${hardState.vote}`);
     }
-    // A later leader may have replaced what an earlier one was promised.
+    // A later leader may have replaced entries acknowledged to an earlier one.
     if (term === ackTerm && lastIndex < ackIndex) {
-      this.#fail(nodeId, `has ${lastIndex} on disk, after it acknowledged ${ackIndex}`);
+      this.#fail(nodeId, `has ${lastIndex} on disk, although it acknowledged ${ackIndex}`);
     }
   }
 

@@ -1,7 +1,7 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
-/** States are compared where a batch ends at a multiple of this: a digest looks at everything. */
+/** Digests are expensive, so states are compared only when a batch ends at a multiple of this. */
 const EVERY = 4;
 
 /** Nodes that have applied the same entries are in the same state. */

@@ -1,32 +1,26 @@
 import type { Membership, NodeId, Term } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
-/** A leader is left alone when it and those who hear it have been well for this long. */
-const WELL_MS = 1_000;
-/** After a link has healed: for the handshake, and for the first heartbeat. */
+/** A leader must not be challenged once it and a majority have been healthy for this long. */
+const HEALTHY_MS = 1_000;
+/** Round trips needed after a link heals: the handshake and the first heartbeat. */
 const RECONNECT_ROUND_TRIPS = 2;
-/**
- * What an operator asked for may take effect so much later: it may have waited at a link that was
- * cut.
- */
-const WISH_MS = 2_500;
+/** An operator's request may take effect this much later, after waiting at a cut link. */
+const REQUEST_MS = 2_500;
 
-/** What the world knows of how nodes and links have fared; times in ms of the world. */
-export interface Wellness {
+/** Reports when nodes and links were last disturbed, in ms of virtual time. */
+export interface Disturbances {
   readonly nowMs: number;
-  /** Between healthy nodes; 0 when absent. */
+  /** Between healthy nodes. Default: 0. */
   readonly roundTripMs?: number;
-  /**
-   * When something was last wrong with the node, or with the link there or back. Infinity: it is
-   * now.
-   */
+  /** The last time that the node, or the link in either direction, was faulty; Infinity if now. */
   nodeDisturbedMs(nodeId: NodeId): number;
   linkDisturbedMs(one: NodeId, other: NodeId): number;
-  /** Whether the node's disk has ever lost or damaged something that was durable. */
+  /** Returns true if the node's disk has ever lost or corrupted durable data. */
   isSpoiled?(nodeId: NodeId): boolean;
 }
 
-interface Reign {
+interface Tenure {
   readonly nodeId: NodeId;
   readonly term: Term;
   readonly sinceMs: number;
@@ -34,65 +28,65 @@ interface Reign {
 }
 
 /**
- * Nobody campaigns against a leader that is well and is heard by a majority of the voters that are
- * well, for long enough: those refuse the pre-vote (dissertation 9.6 and 4.2.3). Links that are cut
- * one way only, nodes that come back with old logs and stalls elsewhere must not cost a leader.
+ * No node campaigns against a leader that has been healthy and in contact with a healthy majority
+ * for long enough, because that majority refuses the pre-vote (dissertation 9.6 and 4.2.3). One-way
+ * partitions, returning nodes with old logs and stalls elsewhere must not depose a leader.
  */
 export class StableLeader {
-  readonly #wellness: Wellness;
-  #reign: Reign | undefined;
-  /** When somebody last asked for another leader or other members. */
-  #wishedMs = -Infinity;
+  readonly #disturbances: Disturbances;
+  #tenure: Tenure | undefined;
+  /** Time of the last requested leadership transfer or membership change. */
+  #requestedMs = -Infinity;
 
-  constructor(wellness: Wellness) {
-    this.#wellness = wellness;
+  constructor(disturbances: Disturbances) {
+    this.#disturbances = disturbances;
   }
 
-  /** Somebody asks for another leader, or for other members. */
-  onWished(): void {
-    this.#wishedMs = this.#wellness.nowMs;
+  /** Called when a leadership transfer or membership change is requested. */
+  onChangeRequested(): void {
+    this.#requestedMs = this.#disturbances.nowMs;
   }
 
-  /** The node leads, as it is seen after everything that it does. */
+  /** Called after every event on a leader. */
   onLeads(nodeId: NodeId, term: Term, membership: Membership): void {
-    const reign = this.#reign;
-    if (reign !== undefined && reign.term > term) return;
-    if (reign?.term === term && reign.membership === membership) return;
-    // With other voters, others have to have heard it.
-    this.#reign = { nodeId, term, sinceMs: this.#wellness.nowMs, membership };
+    const tenure = this.#tenure;
+    if (tenure !== undefined && tenure.term > term) return;
+    if (tenure?.term === term && tenure.membership === membership) return;
+    // A membership change restarts the clock, because the majority is different.
+    this.#tenure = { nodeId, term, sinceMs: this.#disturbances.nowMs, membership };
   }
 
-  /** The node leads no more: it stepped down, or its process ended. */
-  onLeadsNoMore(nodeId: NodeId): void {
-    if (this.#reign?.nodeId === nodeId) this.#reign = undefined;
+  /** Called when the node has stepped down or its process has ended. */
+  onNotLeader(nodeId: NodeId): void {
+    if (this.#tenure?.nodeId === nodeId) this.#tenure = undefined;
   }
 
-  /** The node begins to campaign in `term`, so its pre-vote was granted or it was told to. */
+  /** Called when the node becomes a candidate, after a granted pre-vote or a transfer. */
   onCampaign(nodeId: NodeId, term: Term): void {
-    const reign = this.#reign;
-    if (reign === undefined || nodeId === reign.nodeId || term <= reign.term) return;
-    const { nowMs } = this.#wellness;
-    if (nowMs - reign.sinceMs < WELL_MS || nowMs - this.#wishedMs < WISH_MS) return;
-    const followers = this.#followersOf(reign);
+    const tenure = this.#tenure;
+    if (tenure === undefined || nodeId === tenure.nodeId || term <= tenure.term) return;
+    const { nowMs } = this.#disturbances;
+    if (nowMs - tenure.sinceMs < HEALTHY_MS || nowMs - this.#requestedMs < REQUEST_MS) return;
+    const followers = this.#followersOf(tenure);
     if (followers === undefined) return;
-    const led = `node ${reign.nodeId} leads term ${reign.term}`;
-    const who = `it and ${followers.join(', ') || 'nobody else'}`;
-    const what = `${led}, and ${who} have been well for ${WELL_MS} ms`;
+    const led = `node ${tenure.nodeId} leads term ${tenure.term}`;
+    const who = `it and ${followers.join(', ') || 'no other node'}`;
+    const what = `${led}, and ${who} have been healthy for ${HEALTHY_MS} ms`;
     throw new Violation('stableLeader', `node ${nodeId} campaigns in term ${term}, while ${what}`);
   }
 
-  /** Those who are well and hear it, and are a majority with it; undefined when they are not. */
-  #followersOf({ nodeId, membership }: Reign): readonly NodeId[] | undefined {
+  /** Returns the healthy, connected followers if they form a majority with the leader. */
+  #followersOf({ nodeId, membership }: Tenure): readonly NodeId[] | undefined {
     const { voters, votersOutgoing } = membership;
     if (votersOutgoing.length > 0 || !voters.includes(nodeId)) return undefined;
-    const wellMs = WELL_MS + RECONNECT_ROUND_TRIPS * (this.#wellness.roundTripMs ?? 0);
-    const isWell = (sinceMs: number): boolean => this.#wellness.nowMs - sinceMs >= wellMs;
-    if (!isWell(this.#wellness.nodeDisturbedMs(nodeId))) return undefined;
+    const healthyMs = HEALTHY_MS + RECONNECT_ROUND_TRIPS * (this.#disturbances.roundTripMs ?? 0);
+    const isHealthy = (sinceMs: number): boolean => this.#disturbances.nowMs - sinceMs >= healthyMs;
+    if (!isHealthy(this.#disturbances.nodeDisturbedMs(nodeId))) return undefined;
     const followers = voters.filter(
       (id) =>
         id !== nodeId &&
-        isWell(this.#wellness.nodeDisturbedMs(id)) &&
-        isWell(this.#wellness.linkDisturbedMs(nodeId, id)),
+        isHealthy(this.#disturbances.nodeDisturbedMs(id)) &&
+        isHealthy(this.#disturbances.linkDisturbedMs(nodeId, id)),
     );
     return (followers.length + 1) * 2 > voters.length ? followers : undefined;
   }

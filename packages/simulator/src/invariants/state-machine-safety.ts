@@ -10,12 +10,12 @@ export class StateMachineSafety {
   readonly #hashes: (number | undefined)[] = [];
   readonly #appliedIndexes = new Map<NodeId, LogIndex>();
 
-  /** A node's process began: it has applied nothing. */
+  /** A newly started process has applied nothing. */
   onStarted(nodeId: NodeId): void {
     this.#appliedIndexes.set(nodeId, 0);
   }
 
-  /** Its state is now that of a snapshot at `index`. */
+  /** Called when the node has restored a snapshot at `index`. */
   onRestored(nodeId: NodeId, index: LogIndex): void {
     this.#appliedIndexes.set(nodeId, index);
   }
@@ -33,7 +33,7 @@ export class StateMachineSafety {
       return true;
     }
     if (known === hash) return false;
-    const what = `node ${nodeId} applies at ${index} what another node did not`;
+    const what = `node ${nodeId} applies a different entry at ${index} than another node`;
     throw new Violation('stateMachineSafety', what);
   }
 }

@@ -6,7 +6,7 @@ export class TimeNeverDecreases {
   #timeMs = 0;
   #index: LogIndex = 0;
 
-  /** A command is applied somewhere for the first time; called in the order of the log. */
+  /** Called in log order when a command is first applied on any node. */
   onCommitted(index: LogIndex, timeMs: number): void {
     if (timeMs < this.#timeMs) {
       const what = `${timeMs} at index ${index}, after ${this.#timeMs} at ${this.#index}`;

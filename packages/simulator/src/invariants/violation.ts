@@ -1,6 +1,6 @@
 import type { ClientPromise } from '../oracle/history.ts';
 
-/** The names of what must always hold; those of clients' histories are the oracle's. */
+/** The names of all invariants. Those about client histories come from the oracle. */
 export type InvariantName =
   | ClientPromise
   | 'electionSafety'
@@ -27,7 +27,7 @@ export type InvariantName =
   /** An invariant of a user's state machine: see machine/. */
   | `stateMachine.${string}`;
 
-/** Something that must always hold does not. */
+/** Thrown when an invariant is violated. */
 export class Violation extends Error {
   readonly invariant: InvariantName;
 

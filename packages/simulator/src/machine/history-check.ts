@@ -9,22 +9,21 @@ import { withGlobalsOf } from './own-globals.ts';
 import { checkRealTime } from './real-time.ts';
 import { copyOf, describe, isSame } from './values.ts';
 
-/** Somebody who is given everything once more, in the order of the log. */
+/** An implementation that executes the whole log again, in order. */
 interface Replay {
   readonly who: string;
   readonly violation: 'stateMachine.results' | 'stateMachine.model';
   readonly apply: (logged: LoggedCommand) => unknown;
-  /** Absent: it answers no queries. */
+  /** Undefined if it does not answer queries. */
   readonly query: ((query: unknown) => unknown) | undefined;
-  /** Whether two outcomes are the same to it. */
+  /** Compares two outcomes. */
   readonly isSame: (a: MachineOutcome, b: MachineOutcome) => boolean;
 }
 
 /**
- * Judges all that clients were told. The log says in which order commands took effect, and at which
- * index a query was answered: executed once more in that order, by a state machine of its own and
- * by the model, everything has to come to the same, and the order must not contradict what clients
- * saw of time. A history for which there is such an order is linearizable.
+ * Verifies the clients' history. The log gives the order of the commands and the index at which
+ * each query was answered. Replaying that order on a fresh state machine and on the model must give
+ * the same results, and the order must respect real time. Such a history is linearizable.
  */
 export function checkHistory<
   Command,
@@ -38,10 +37,10 @@ export function checkHistory<
   operations: readonly MachineOperation[],
 ): void {
   checkRealTime(log, operations);
-  // A clock and a chance of its own: whoever looks at them comes to something else.
+  // Use a different clock and random source, so that any dependence on them shows.
   const globals = { wallMs: () => 0, random: new RandomSource(0, 'once more') };
   withGlobalsOf(globals, () => {
-    replay(againBy(test.stateMachine()), log, operations);
+    replay(replayOn(test.stateMachine()), log, operations);
     const model = test.model?.();
     if (model === undefined) return;
     const askedAs = (logged: LoggedCommand): Asked | undefined =>
@@ -51,7 +50,7 @@ export function checkHistory<
       violation: 'stateMachine.model',
       apply: (logged) => {
         const asked = askedAs(logged);
-        // As the client proposed it: what the codec loses shows.
+        // Use the command as proposed, so that anything the codec loses shows.
         const command = asked?.kind === 'command' ? copyOf(asked.command) : undefined;
         return model.apply(command as Command, logged.context);
       },
@@ -62,10 +61,10 @@ export function checkHistory<
   });
 }
 
-function againBy<Query>(machine: StateMachine<unknown, unknown, Query>): Replay {
+function replayOn<Query>(machine: StateMachine<unknown, unknown, Query>): Replay {
   const { codec } = machine;
   return {
-    who: 'once more, in order, by a new state machine',
+    who: 'in a replay on a new state machine',
     violation: 'stateMachine.results',
     apply: ({ encoded, context }) =>
       machine.apply(codec === undefined ? encoded : codec.decode(encoded), context),
@@ -103,7 +102,7 @@ interface AnsweredRead {
   readonly appliedIndex: number;
 }
 
-/** In the order of the states that they were answered from. */
+/** Returns the answered reads, sorted by the index at which they were answered. */
 function answeredReads(operations: readonly MachineOperation[]): readonly AnsweredRead[] {
   const reads: AnsweredRead[] = [];
   for (const operation of operations) {
@@ -122,7 +121,7 @@ function checkAnswer(by: Replay, { operation, query, answer, appliedIndex }: Ans
   throw new Violation(
     by.violation,
     `operation ${operation.number}, the query ${describe(query)}, was answered ${describe(answer)} by node ` +
-      `${operation.nodeId} behind index ${appliedIndex}, and ${describe(expected)} ${by.who}`,
+      `${operation.nodeId} at index ${appliedIndex}, and ${describe(expected)} ${by.who}`,
   );
 }
 

@@ -7,9 +7,7 @@ import { MachineLog } from './machine-log.ts';
 import type { MachineTest } from './machine-options.ts';
 import { MachineService } from './machine-service.ts';
 
-/**
- * A user's state machine as what is replicated, and a workload as those who use it. For one run.
- */
+/** Wraps a user's state machine and workload as the application of one run. */
 export function machineApplication<
   Command,
   Result,

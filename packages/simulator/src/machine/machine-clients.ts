@@ -11,28 +11,28 @@ import { frameOperation } from './operation-frame.ts';
 import { Operations, type Asked } from './operations.ts';
 import { copyOf } from './values.ts';
 
-/** A client has no more than this under way. */
-const UNDER_WAY_MAX = 8;
-/** What it asks for at once. */
+/** Maximum requests in flight per client. */
+const IN_FLIGHT_MAX = 8;
+/** Maximum requests in one burst. */
 const BURST_MAX = 4;
-/** How often a client turns to another node. */
+/** Probability that a client switches to another node. */
 const MOVES = 0.1;
-/** How often a command is for the term of its node alone, where that leads. */
+/** Probability that a command sent to the leader is restricted to its current term. */
 const IN_TERM = 0.2;
-/** How often a read that may be anything is stale, or rests on a lease where there are leases. */
+/** Probabilities that an unspecified read is stale, or is a lease read if leases are enabled. */
 const STALE = 0.1;
 const LEASE = 0.5;
 
-/** One program that uses the cluster, through one node at a time. */
+/** A client, which uses one node at a time. */
 interface Client {
   readonly number: number;
   readonly random: RandomSource;
   node: SimulatedNode;
   steps: number;
-  underWay: number;
+  inFlight: number;
 }
 
-/** Clients that do what a workload says, and what they were told. */
+/** Clients that run a workload and record the responses. */
 export class MachineClients<
   Command,
   Result,
@@ -62,7 +62,7 @@ export class MachineClients<
     this.#codec = test.stateMachine().codec;
     this.#clients = Array.from({ length: stage.settings.clients }, (_, i) => {
       const random = stage.random.fork(`client ${i + 1}`);
-      return { number: i + 1, random, node: random.pick(stage.nodes), steps: 0, underWay: 0 };
+      return { number: i + 1, random, node: random.pick(stage.nodes), steps: 0, inFlight: 0 };
     });
   }
 
@@ -74,7 +74,7 @@ export class MachineClients<
     for (const client of this.#clients) this.#actLater(client);
   }
 
-  /** Each does one thing more; what it asked for before is answered by then, or never. */
+  /** Stops the workload after one final operation per client. */
   finish(): void {
     this.#isStopped = true;
     for (const client of this.#clients) this.#act(client);
@@ -93,7 +93,7 @@ export class MachineClients<
   press(node: SimulatedNode, count: number): void {
     const clients = this.#clients.filter((client) => client.node === node);
     for (const client of clients) {
-      for (let i = 0; i < count && client.underWay < UNDER_WAY_MAX; i++) this.#act(client);
+      for (let i = 0; i < count && client.inFlight < IN_FLIGHT_MAX; i++) this.#act(client);
     }
   }
 
@@ -102,7 +102,7 @@ export class MachineClients<
     world.after(client.random.exponential(settings.actIntervalMs), () => {
       if (this.#isStopped) return;
       const steps = client.random.between(1, BURST_MAX);
-      for (let i = 0; i < steps && client.underWay < UNDER_WAY_MAX; i++) this.#act(client);
+      for (let i = 0; i < steps && client.inFlight < IN_FLIGHT_MAX; i++) this.#act(client);
       this.#actLater(client);
     });
   }
@@ -128,15 +128,15 @@ export class MachineClients<
 
   #ask(client: Client, nodeId: number, service: MachineService<Query>, asked: Asked): void {
     const operation = this.#operations.begin(client.number, nodeId, asked);
-    client.underWay += 1;
+    client.inFlight += 1;
     const waiter = {
       resolve: (value: unknown) => {
-        client.underWay -= 1;
+        client.inFlight -= 1;
         this.#operations.done(operation, copyOf(value), service.appliedIndex);
         this.#checkMonotonic(nodeId, service.appliedIndex);
       },
       reject: (error: Error) => {
-        client.underWay -= 1;
+        client.inFlight -= 1;
         this.#operations.failed(operation, error);
       },
     };
@@ -151,12 +151,12 @@ export class MachineClients<
     service.propose(frameOperation(operation.number, encoded), onlyInTerm, waiter);
   }
 
-  /** Also across a restart, and also for stale reads. */
+  /** Answers must not go back in time, even across a restart or for stale reads. */
   #checkMonotonic(nodeId: number, appliedIndex: number): void {
     const before = this.#answeredAt.get(nodeId) ?? 0;
     this.#answeredAt.set(nodeId, appliedIndex);
     if (appliedIndex >= before) return;
-    const what = `node ${nodeId} answered at index ${appliedIndex}, after it had at ${before}`;
+    const what = `node ${nodeId} answered at index ${appliedIndex}, after answering at ${before}`;
     throw new Violation('stateMachine.realTime', what);
   }
 

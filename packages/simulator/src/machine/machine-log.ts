@@ -3,31 +3,28 @@ import type { LogIndex, NodeId } from '@bellwether/raft';
 import { Violation } from '../invariants/violation.ts';
 import { describe, isSame } from './values.ts';
 
-/** What became of a command. */
+/** The outcome of a command. */
 export type MachineOutcome =
   | { readonly kind: 'done'; readonly result: unknown }
   | { readonly kind: 'rejected'; readonly reason: string };
 
-/** A command that was ordered, and what it came to on the node that executed it first. */
+/** A committed command, and its outcome on the first node that executed it. */
 export interface LoggedCommand {
   readonly context: CommandContext;
-  /** The number of what a client asked for. */
+  /** The number of the client operation. */
   readonly operation: number;
-  /** As the codec wrote it. */
+  /** The command as encoded by the codec. */
   readonly encoded: Uint8Array;
   readonly outcome: MachineOutcome;
   readonly nodeId: NodeId;
 }
 
-/**
- * Everything that was ordered in a run, and what each command came to: the same wherever it is
- * executed.
- */
+/** All committed commands of a run. Each must have the same outcome on every node. */
 export class MachineLog {
   readonly #byIndex = new Map<LogIndex, LoggedCommand>();
   readonly #byOperation = new Map<number, LoggedCommand>();
 
-  /** A node has executed a command; `command` is for messages. */
+  /** Records that a node executed a command. `command` is used in error messages. */
   onApplied(logged: LoggedCommand, command: unknown): void {
     const { index } = logged.context;
     const known = this.#byIndex.get(index);
@@ -43,7 +40,7 @@ export class MachineLog {
     }
   }
 
-  /** Undefined when it was not executed anywhere yet. */
+  /** Returns undefined if the operation has not been executed on any node. */
   of(operation: number): LoggedCommand | undefined {
     return this.#byOperation.get(operation);
   }
@@ -54,7 +51,6 @@ export class MachineLog {
   }
 }
 
-/** For messages. */
 export function describeOutcome(outcome: MachineOutcome): string {
   return outcome.kind === 'done'
     ? `done with ${describe(outcome.result)}`

@@ -2,35 +2,35 @@ import type { CommandContext, ReadConsistency, StateMachine } from '@bellwether/
 import type { Fault } from '../nemesis/cluster.ts';
 import type { RandomSource } from '../random.ts';
 
-/** What a client does next. */
+/** A client's next operation. */
 export type WorkloadStep<Command, Query> =
   | { readonly command: Command }
   | {
       readonly query: Query;
-      /** As chance has it when absent: linearizable, as a rule. */
+      /** If omitted, it is chosen at random, and is usually linearizable. */
       readonly consistency?: ReadConsistency;
     };
 
-/** What a workload may go by: equal for equal seeds. */
+/** The inputs of a workload, which are determined by the seed. */
 export interface WorkloadContext {
   readonly random: RandomSource;
-  /** The client that acts, from 1. */
+  /** The number of the acting client, from 1. */
   readonly client: number;
-  /** How much it did before. */
+  /** The number of this step for the client, from 1. */
   readonly step: number;
 }
 
 /**
- * What the state machine should do, as simple as can be: a second implementation, which is given
- * the same commands in the same order. It throws a CommandRejected where the state machine should.
+ * A reference implementation, as simple as possible, that receives the same commands in the same
+ * order. It must throw CommandRejected wherever the state machine should.
  */
 export interface MachineModel<Command, Result, Query, Answer> {
   apply(command: Command, context: CommandContext): Result;
-  /** Absent: answers are compared with the state machine alone. */
+  /** If omitted, answers are compared only with a replay of the state machine. */
   query?(query: Query): Answer;
 }
 
-/** A state machine, those who use it, and what has to hold. */
+/** A state machine with its workload and invariants. */
 export interface MachineTest<
   Command,
   Result,
@@ -38,36 +38,28 @@ export interface MachineTest<
   Answer,
   Machine extends StateMachine<Command, Result, Query, Answer>,
 > {
-  /** A new one, without any state: each start of each node gets its own. */
+  /** Creates an empty state machine. Called on each start of each node. */
   readonly stateMachine: () => Machine & StateMachine<Command, Result, Query, Answer>;
-  /**
-   * What a client does next. Chance comes from the context alone, so that a seed can be replayed.
-   */
+  /** Returns a client's next operation. Use only the context's `random`, so that seeds replay. */
   readonly workload: (context: WorkloadContext) => WorkloadStep<Command, Query>;
-  /** What it should do; each run gets its own. */
+  /** Creates the reference implementation. Called once per run. */
   readonly model?: () => MachineModel<Command, Result, Query, Answer>;
-  /**
-   * What holds in every state: false, or what it throws, breaks it. Looked at after every batch of
-   * commands.
-   */
+  /** Checks run after every batch of commands. A check fails if it returns false or throws. */
   readonly invariants?: Readonly<Record<string, (machine: Machine) => unknown>>;
 }
 
-/** How much of it is run. */
+/** Options that control the simulated runs. */
 export interface MachineRunOptions {
-  /** So many, from 1; or these. 100 when absent. */
+  /** A number of seeds, starting at 1, or a list of seeds. Default: 100. */
   readonly seeds?: number | readonly number[];
-  /** Nodes that vote; 3 when absent. */
+  /** Number of voters. Default: 3. */
   readonly nodes?: number;
-  /** Length of the phase with faults, in ms of virtual time; 3,000 when absent. */
+  /** Length of the fault phase, in ms of virtual time. Default: 3,000. */
   readonly safetyMs?: number;
-  /** Kinds of fault; all when absent. */
+  /** The enabled kinds of fault. Default: all. */
   readonly faults?: readonly Fault[];
-  /**
-   * A run that failed before, as its error named it. BELLWETHER_REPLAY in the environment when
-   * absent.
-   */
+  /** The replay string from a failure. Default: the environment variable BELLWETHER_REPLAY. */
   readonly replay?: string;
-  /** Gets every line of what happens. */
+  /** Receives every line of the event log. */
   readonly onLine?: (line: string) => void;
 }

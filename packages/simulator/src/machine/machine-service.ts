@@ -12,7 +12,7 @@ interface MachineServiceOptions<Query> {
   readonly consensus: Consensus;
   readonly create: () => StateMachine<unknown, unknown, Query>;
   readonly log: MachineLog;
-  /** Looks at the state after every batch of commands; throws where it is wrong. */
+  /** Checks the state after every batch of commands, and throws if it is wrong. */
   readonly checkState: (machine: StateMachine<unknown, unknown, Query>) => void;
 }
 
@@ -45,18 +45,18 @@ export class MachineService<Query>
     return `${this.appliedIndex}:${this.#observed.digest()}`;
   }
 
-  /** Whoever waited on this node hears no more. */
+  /** Rejects the requests that are pending on this node. */
   onProcessEnded(): void {
     this.end(new ClusterError('STOPPED', 'the process has ended'));
   }
 
   override onCommitted(batch: CommittedBatch): void {
     super.onCommitted(batch);
-    this.#observed.look(this.#checkState);
+    this.#observed.check(this.#checkState);
   }
 }
 
-/** What was found within the state machine comes out as what it was. */
+/** Rethrows a Violation from inside the state machine as is, and wraps any other error. */
 function rethrow(error: Error): never {
   if (error.cause instanceof Violation) throw error.cause;
   const violation = new Violation('stateMachine.threw', error.message);

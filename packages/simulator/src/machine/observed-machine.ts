@@ -9,7 +9,7 @@ import { chunksOf, digestOf, restoreInto } from './snapshots.ts';
 import { SlowSnapshot } from './slow-snapshot.ts';
 import { copyOf } from './values.ts';
 
-/** Whatever its commands are: only its own codec knows. */
+/** A state machine with any command type, which only its codec knows. */
 type AnyMachine<Query> = StateMachine<unknown, unknown, Query>;
 
 interface ObservedOptions<Query> {
@@ -19,12 +19,12 @@ interface ObservedOptions<Query> {
   readonly log: MachineLog;
 }
 
-/** One query in so many is looked at for what it changes. */
+/** One in this many queries is checked for side effects. */
 const QUERIES_PER_CHECK = 8;
 
 /**
- * A user's state machine on one node. Every call into it is made with the clock and the chance of
- * that node, and what can be checked without the others is checked here.
+ * Wraps a user's state machine on one node. Every call runs with that node's clock and random
+ * source, and the checks that need no other node are done here.
  */
 export class ObservedMachine<Query> implements StateMachine<Uint8Array, unknown, Query> {
   readonly #machine: AnyMachine<Query>;
@@ -37,8 +37,8 @@ export class ObservedMachine<Query> implements StateMachine<Uint8Array, unknown,
     this.#machine = this.#create();
   }
 
-  /** Somebody else looks at its state. */
-  look(check: (machine: AnyMachine<Query>) => void): void {
+  /** Runs a check on the state. */
+  check(check: (machine: AnyMachine<Query>) => void): void {
     this.#within(() => check(this.#machine));
   }
 
@@ -68,17 +68,16 @@ export class ObservedMachine<Query> implements StateMachine<Uint8Array, unknown,
 
   query(query: Query): unknown {
     this.#queries += 1;
-    const isLookedAt = this.#queries % QUERIES_PER_CHECK === 0;
-    const before = isLookedAt ? this.digest() : '';
+    const isChecked = this.#queries % QUERIES_PER_CHECK === 0;
+    const before = isChecked ? this.digest() : '';
     const answer = this.#within(() => copyOf(this.#machine.query?.(query)));
-    if (!isLookedAt || this.digest() === before) return answer;
+    if (!isChecked || this.digest() === before) return answer;
     throw new Violation('stateMachine.query', 'query() has changed the state');
   }
 
   /**
-   * Two snapshots of the same moment: one is taken at once, the other a chunk at a time, with a
-   * command between one and the next, and both have to be the same. Whatever is restored from them
-   * has to be in the same state.
+   * Takes two snapshots of the same moment, which must be equal: one at once, and one a chunk at a
+   * time between commands. Restoring them must also reproduce the state.
    */
   snapshot(): Iterable<Uint8Array> {
     const atOnce = this.#within(() => chunksOf(this.#machine));
@@ -109,8 +108,7 @@ export class ObservedMachine<Query> implements StateMachine<Uint8Array, unknown,
     this.#within(() => restoreInto(other, chunks));
     if (this.#within(() => digestOf(other)) === this.digest()) return;
     const what =
-      'a state machine that was restored from a snapshot is in another state (as digest() says, or a ' +
-      'snapshot of it)';
+      'restoring a snapshot gives a different state (by digest(), or by its own snapshot)';
     throw new Violation('stateMachine.restore', what);
   }
 

@@ -1,6 +1,6 @@
 /*
- * A command in the simulator's log: operation u32 | the bytes of the codec. The number names what a client
- * asked for, which is how the client's view and the log's are brought together.
+ * A command in the simulator's log: operation u32 | the codec's bytes. The operation number links
+ * the entry to the client's request.
  */
 const HEADER_BYTES = 4;
 

@@ -8,13 +8,13 @@ export type Asked =
   | { readonly kind: 'command'; readonly command: unknown }
   | { readonly kind: 'query'; readonly query: unknown; readonly consistency: ReadConsistency };
 
-/** What a client was told. */
+/** The response that a client received. */
 export type OperationOutcome =
   | { readonly kind: 'pending' | 'indeterminate' }
   | {
       readonly kind: 'done';
       readonly value: unknown;
-      /** The newest that was applied where it was answered. */
+      /** The applied index of the node that answered. */
       readonly appliedIndex: LogIndex;
       readonly endedMs: number;
     }
@@ -25,9 +25,9 @@ export type OperationOutcome =
       readonly endedMs: number;
     };
 
-/** What a client asked for, and what it was told. */
+/** A client's request and its response. */
 export interface MachineOperation {
-  /** From 1, in the order of asking. */
+  /** From 1, in request order. */
   readonly number: number;
   readonly client: number;
   readonly nodeId: NodeId;
@@ -36,7 +36,7 @@ export interface MachineOperation {
   outcome: OperationOutcome;
 }
 
-/** Everything that clients asked for. */
+/** The history of all client operations. */
 export class Operations {
   readonly all: MachineOperation[] = [];
   readonly #pending = new Set<MachineOperation>();

@@ -18,26 +18,23 @@ const OPTIONS: KnownOptions<Options> = {
   onLine: true,
 };
 
-/**
- * Throws ClusterError BAD_OPTIONS for a simulation that can't be: it would run for ever, or test
- * nothing.
- */
+/** Throws ClusterError BAD_OPTIONS for options that would run forever or test nothing. */
 export function checkOptions(options: object): void {
-  const mistake = mistakeInOptions(options, OPTIONS) ?? mistakeInValues(options);
-  if (mistake !== undefined) throw new ClusterError('BAD_OPTIONS', mistake);
+  const problem = mistakeInOptions(options, OPTIONS) ?? findInvalidValue(options);
+  if (problem !== undefined) throw new ClusterError('BAD_OPTIONS', problem);
 }
 
-function mistakeInValues(options: Partial<Options>): string | undefined {
+function findInvalidValue(options: Partial<Options>): string | undefined {
   const { stateMachine, workload, seeds = 1, nodes = 1, safetyMs = 1 } = options;
   if (typeof stateMachine !== 'function') {
-    return `stateMachine is ${kindOf(stateMachine)}: it must be a function that makes a new one`;
+    return `stateMachine is ${kindOf(stateMachine)}: expected a function that creates a state machine`;
   }
   if (typeof workload !== 'function') {
-    return `workload is ${kindOf(workload)}: it must be a function that says what a client does next`;
+    return `workload is ${kindOf(workload)}: expected a function that returns a client's next operation`;
   }
   if (![seeds].flat().every(Number.isSafeInteger) || seeds === 0) {
-    return 'seeds must be how many, from 1, or a list of whole numbers';
+    return 'seeds must be a count of at least 1, or a list of whole numbers';
   }
   if (!Number.isInteger(nodes)) return `nodes is ${nodes}: it must be a whole number`;
-  return Number.isFinite(safetyMs) ? undefined : 'safetyMs is Infinity: a simulation has an end';
+  return Number.isFinite(safetyMs) ? undefined : 'safetyMs is Infinity: it must be finite';
 }

@@ -1,8 +1,8 @@
 import type { RandomSource } from '../random.ts';
 
-/** What a node has of its own: its clock and its chance. */
+/** A node's own clock and random source. */
 export interface NodeGlobals {
-  /** Since 1970, as this machine's clock has it. */
+  /** The machine's wall-clock time in ms since the Unix epoch. */
   readonly wallMs: () => number;
   readonly random: RandomSource;
 }
@@ -10,9 +10,8 @@ export interface NodeGlobals {
 const RealDate = Date;
 
 /**
- * Runs a state machine's code with the clock and the chance of its node: what it should not look at
- * is different on every node, as it would be in earnest, and the same again when a seed is
- * replayed.
+ * Runs state machine code with its node's `Date`, `performance.now` and `Math.random`. As in
+ * production, they differ between nodes; but they are the same when a seed is replayed.
  */
 export function withGlobalsOf<T>({ wallMs, random }: NodeGlobals, work: () => T): T {
   const { performance, Date: date } = globalThis;

@@ -4,7 +4,7 @@ import type { MachineLog } from './machine-log.ts';
 import type { MachineOperation } from './operations.ts';
 import { isSame } from './values.ts';
 
-/** What is known of when an operation took effect: at an index of the log, between two moments. */
+/** The log index at which an operation took effect, and the time of its response. */
 interface Effect {
   readonly operation: MachineOperation;
   readonly index: LogIndex;
@@ -12,8 +12,8 @@ interface Effect {
 }
 
 /**
- * What was answered has happened, what failed has not, and whatever was answered before something
- * else was asked for took effect before it.
+ * Checks that acknowledged operations were executed and failed ones were not, and that an operation
+ * acknowledged before another was invoked also took effect before it.
  */
 export function checkRealTime(log: MachineLog, operations: readonly MachineOperation[]): void {
   const effects: Effect[] = [];
@@ -24,7 +24,7 @@ export function checkRealTime(log: MachineLog, operations: readonly MachineOpera
   const byEnd = effects.toSorted((a, b) => a.endedMs - b.endedMs);
   let ended = 0;
   let newest: Effect | undefined;
-  // In the order of asking.
+  // The effects are in invocation order.
   for (const effect of effects) {
     const { operation, index } = effect;
     for (; byEnd[ended] !== undefined && byEnd[ended]!.endedMs < operation.invokedMs; ended++) {
@@ -36,12 +36,12 @@ export function checkRealTime(log: MachineLog, operations: readonly MachineOpera
     throw new Violation(
       'stateMachine.realTime',
       `operation ${operation.number} took effect at index ${index}, but operation ` +
-        `${newest.operation.number} had been answered at index ${newest.index} before it was asked for`,
+        `${newest.operation.number} had been answered at index ${newest.index} before it was invoked`,
     );
   }
 }
 
-/** Undefined for what says nothing about time. */
+/** Returns undefined for an operation that does not constrain the order. */
 function effectOf(log: MachineLog, operation: MachineOperation): Effect | undefined {
   const { asked, outcome, number } = operation;
   if (outcome.kind !== 'done' && outcome.kind !== 'failed') return undefined;
@@ -54,14 +54,15 @@ function effectOf(log: MachineLog, operation: MachineOperation): Effect | undefi
   const isRejected = outcome.kind === 'failed' && outcome.code === 'COMMAND_REJECTED';
   if (outcome.kind === 'failed' && !isRejected) {
     if (logged === undefined) return undefined;
-    throw wrongOutcome(operation, `failed (${outcome.code}), and was executed all the same`);
+    throw wrongOutcome(operation, `failed (${outcome.code}), but was executed`);
   }
-  if (logged === undefined) throw wrongOutcome(operation, 'was answered, and executed nowhere');
-  const told =
+  if (logged === undefined) throw wrongOutcome(operation, 'was answered, but never executed');
+  const received =
     outcome.kind === 'done'
       ? { kind: 'done', result: outcome.value }
       : { kind: 'rejected', reason: outcome.reason };
-  if (!isSame(told, logged.outcome)) throw wrongOutcome(operation, 'was told what did not happen');
+  if (!isSame(received, logged.outcome))
+    throw wrongOutcome(operation, 'received a result that differs from its execution');
   return { operation, index: logged.context.index, endedMs };
 }
 

@@ -1,9 +1,9 @@
 /*
- * What a run is done again by, on one line: seed/nodes/length of the phase with
- * faults/clients/strikes. What is not fixed is left empty; no strikes at all are `none`.
+ * A replay string has the form seed/nodes/safetyMs/clients/strikes. Unspecified parts are empty,
+ * and an empty list of strikes is `none`.
  */
 
-/** A run that can be done again. */
+/** The parameters that reproduce a run. */
 export interface ReplayedRun {
   readonly seed: number;
   readonly nodes: number | undefined;
@@ -17,14 +17,14 @@ export function encodeReplay({ seed, nodes, safetyMs, clients, strikes }: Replay
   return [seed, nodes, safetyMs, clients, list].map((part) => part ?? '').join('/');
 }
 
-/** @throws Error when it is not what a failure named */
+/** @throws Error if the text is not a valid replay string */
 export function decodeReplay(text: string): ReplayedRun {
   const parts = text.split('/');
   const [seed, nodes, safetyMs, clients] = parts.map(countIn);
   const list = parts[4] ?? '';
   const strikes = list === 'none' ? [] : list.split(',').map(countIn);
   if (seed === undefined || Number.isNaN(seed) || parts.length !== 5) {
-    throw new Error(`replay: '${text}' is not what a failed run named`);
+    throw new Error(`replay: '${text}' is not a valid replay string`);
   }
   const isGiven = list !== '';
   return { seed, nodes, safetyMs, clients, strikes: isGiven ? (strikes as number[]) : undefined };

@@ -13,15 +13,15 @@ const NODES = 3;
 const SAFETY_MS = 3_000;
 const REPLAY_VARIABLE = 'BELLWETHER_REPLAY';
 
-/** What runs that all went well amounted to, so that a test can see that something happened. */
+/** Totals of the successful runs, so that a test can assert that something happened. */
 export interface SimulationReport {
   readonly seeds: number;
-  /** What clients asked for, commands and queries. */
+  /** Client commands and queries, by outcome. */
   readonly operations: OperationCounts;
-  /** Commands that were executed. */
+  /** Number of executed commands. */
   readonly commands: number;
   readonly elections: number;
-  /** How often each kind of fault struck. */
+  /** Number of injections of each kind of fault. */
   readonly faults: Readonly<Record<string, number>>;
   readonly virtualMs: number;
   /** Equal for equal runs. */
@@ -29,14 +29,14 @@ export interface SimulationReport {
 }
 
 /**
- * Runs a state machine on simulated clusters, one for each seed, with nodes that die and stand
- * still, networks that break and disks that fail, while clients do what the workload says.
- * Everything follows from the seed. Checked all along: every command comes to the same on every
- * node and when it is executed once more; snapshots are of one moment, and bring back the state;
- * queries change nothing; invariants hold; what clients are told is linearizable, and as the model
- * says.
+ * Runs a state machine on one simulated cluster per seed, with node crashes and pauses, network
+ * faults and disk failures, while clients run the workload. The seed determines everything.
  *
- * @throws SimulationError with what went wrong, and how to see it again, made as small as can be
+ * It checks that every command has the same result on every node and on replay, that snapshots are
+ * consistent and restore the state, that queries have no side effects, that the invariants hold,
+ * and that the clients' history is linearizable and matches the model.
+ *
+ * @throws SimulationError with the failure and a minimized way to reproduce it
  * @throws ClusterError BAD_OPTIONS
  */
 export function simulate<

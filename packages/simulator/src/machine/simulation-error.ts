@@ -4,18 +4,18 @@ import { encodeReplay } from './replay.ts';
 
 const LINES_SHOWN = 25;
 
-/** A run in which something did not hold. Its message says what, and how to see it again. */
+/** A failed simulation. The message describes the failure and how to reproduce it. */
 export class SimulationError extends Error {
   readonly seed: number;
-  /** Which check found it, for instance `stateMachine.results`. */
+  /** The check that failed, such as `stateMachine.results`. */
   readonly check: string;
-  /** For `simulate({ ..., replay })`, or BELLWETHER_REPLAY in the environment. */
+  /** Pass this to `simulate({ ..., replay })`, or set it as BELLWETHER_REPLAY. */
   readonly replay: string;
 
   /**
-   * @param found the run in which it was found
-   * @param smaller one that fails in the same way
-   * @param searched runs that it took to find the smaller one
+   * @param found the run that first failed
+   * @param smaller a smaller run that fails in the same way
+   * @param searched the number of runs that the search took
    */
   constructor(found: SimulationResult, smaller: SimulationResult, searched: number) {
     const { failure, seed, nodes, safetyMs, clients, strikes } = smaller;

@@ -1,9 +1,7 @@
 import { Violation } from '../invariants/violation.ts';
 import { isSame } from './values.ts';
 
-/**
- * A snapshot that is pulled as slowly as can be, beside one of the same moment that is all there.
- */
+/** Reads a snapshot one chunk at a time, and compares it with a complete one of the same moment. */
 export class SlowSnapshot {
   readonly #chunks: Iterator<Uint8Array>;
   readonly #expected: readonly Uint8Array[];
@@ -16,7 +14,7 @@ export class SlowSnapshot {
     this.pull();
   }
 
-  /** The next chunk, after something may have changed. */
+  /** Reads and checks the next chunk. Call it after the state may have changed. */
   pull(): void {
     if (this.#isOver) return;
     const next = this.#chunks.next();
@@ -26,8 +24,8 @@ export class SlowSnapshot {
     this.#pulled += 1;
     if (isSame(toBuffer(chunk), toBuffer(expected))) return;
     const what =
-      `chunk ${this.#pulled} of a snapshot is not what it was when the snapshot was begun: commands that ` +
-      'were applied meanwhile show in it';
+      `chunk ${this.#pulled} of a snapshot differs from the state when the snapshot began: ` +
+      'it includes commands that were applied later';
     throw new Violation('stateMachine.snapshot', what);
   }
 }

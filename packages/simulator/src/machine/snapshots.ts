@@ -3,19 +3,19 @@ import type { StateMachine } from '@bellwether/cluster';
 
 type Snapshots = Pick<StateMachine, 'snapshot' | 'restore' | 'digest'>;
 
-/** All of a snapshot, as it is now. */
+/** Takes a complete snapshot. */
 export function chunksOf(machine: Snapshots): readonly Uint8Array[] {
   return Array.from(machine.snapshot(), (chunk) => chunk.slice());
 }
 
-/** Brings a machine to the state of a snapshot. */
+/** Restores a snapshot into a machine. */
 export function restoreInto(machine: Snapshots, chunks: readonly Uint8Array[]): void {
   const sink = machine.restore();
   for (const chunk of chunks) sink.write(chunk.slice());
   sink.end();
 }
 
-/** Equal where states are: as the machine says itself, or by the bytes of a snapshot. */
+/** Returns the machine's own digest, or else a hash of its snapshot. */
 export function digestOf(machine: Snapshots): string {
   if (machine.digest !== undefined) return machine.digest();
   const hash = createHash('sha1');

@@ -2,18 +2,18 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 
 const CHARACTERS_MAX = 300;
 
-/** Whether two values are built alike. */
+/** Deep equality. */
 export function isSame(a: unknown, b: unknown): boolean {
   return isDeepStrictEqual(a, b);
 }
 
-/** A value on one line, for messages. */
+/** Formats a value on one line, for messages. */
 export function describe(value: unknown): string {
   const text = inspect(value, { depth: 6, breakLength: Infinity, maxArrayLength: 30 });
   return text.length <= CHARACTERS_MAX ? text : `${text.slice(0, CHARACTERS_MAX)}...`;
 }
 
-/** A value as it is now, whatever becomes of it; what can't be copied is taken as it is. */
+/** Returns a deep copy, or the value itself if it cannot be cloned. */
 export function copyOf<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
   try {

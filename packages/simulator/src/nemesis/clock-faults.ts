@@ -1,6 +1,6 @@
 import type { Fault } from './cluster.ts';
 
-/** Ticks that come too fast or too slow. Nothing but timing may depend on them. */
+/** Makes a clock run fast or slow. Only timing may depend on it. */
 const clockRate: Fault = {
   name: 'clockRate',
   weight: 1,
@@ -12,7 +12,7 @@ const clockRate: Fault = {
   },
 };
 
-/** A wall clock that is set, forwards or backwards. */
+/** Sets a wall clock forwards or backwards. */
 const wallClock: Fault = {
   name: 'wallClock',
   weight: 1,

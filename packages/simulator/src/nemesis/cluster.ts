@@ -4,15 +4,15 @@ import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
 import type { World } from '../world.ts';
 
-/** What faults are done to. */
+/** The cluster that faults are injected into. */
 export interface Victim {
-  /** Breaks something between clients and nodes; false where there is nothing to break. */
+  /** Injects a fault between clients and nodes. Returns false if there is nothing to break. */
   readonly disturbClients: () => boolean;
-  /** Those who use the node ask for so much at once. */
+  /** Makes the node's clients send a burst of `count` requests. */
   readonly press: (node: SimulatedNode, count: number) => void;
-  /** Clients lose their connections to the node. */
+  /** Breaks the node's client connections. */
   readonly evict: (node: SimulatedNode) => void;
-  /** Everything is being mended: nothing may be broken any more. */
+  /** Returns true once healing has begun, after which nothing may be broken. */
   readonly isOver: () => boolean;
   readonly world: World;
   readonly network: Network;
@@ -20,36 +20,36 @@ export interface Victim {
   readonly random: RandomSource;
   /** Any number of nodes may lose data. */
   readonly hasDisasters?: boolean | undefined;
-  /** How fast nodes' clocks may run: the fault's own range when absent. */
+  /** The range of clock rates. Default: the fault's own. */
   readonly clockRates?: { readonly min: number; readonly max: number };
 }
 
-/** A kind of fault. Everything that it breaks it also mends, after a while. */
+/** A kind of fault. It must heal whatever it breaks after a while. */
 export interface Fault {
   readonly name: string;
-  /** How often it is chosen, compared with the others. */
+  /** Relative probability of being chosen. */
   readonly weight: number;
-  /** Returns false when there is nothing to break at the moment. */
+  /** Injects the fault. Returns false if there is nothing to break at the moment. */
   strike(victim: Victim): boolean;
 }
 
 export const runningNodes = ({ nodes }: Victim): SimulatedNode[] =>
   nodes.filter((node) => node.process !== undefined);
 
-/** Who leads the newest term, as far as anybody does. */
+/** Returns the leader with the highest term, if there is one. */
 export function leaderOf(victim: Victim): SimulatedNode | undefined {
   const termOf = (node: SimulatedNode): number => node.process?.driver.core.term ?? 0;
   const leaders = runningNodes(victim).filter((node) => roleOf(node) === 'leader');
   return leaders.toSorted((a, b) => termOf(b) - termOf(a))[0];
 }
 
-/** Whether the node takes `leader` for its leader. */
+/** Returns true if the node regards `leader` as its leader. */
 export const follows = (node: SimulatedNode, leader: SimulatedNode): boolean =>
   node.process?.driver.core.leaderId === leader.id;
 
 const roleOf = (node: SimulatedNode): Role | undefined => node.process?.driver.core.role;
 
-/** A node that runs, with a preference for the one that leads. */
+/** Picks a running node, with a bias towards the leader. */
 export function pickRunning(victim: Victim): SimulatedNode | undefined {
   const running = runningNodes(victim);
   const leaders = running.filter((node) => roleOf(node) === 'leader');

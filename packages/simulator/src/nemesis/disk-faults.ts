@@ -3,15 +3,15 @@ import { GOOD_DISK } from '../node/disk.ts';
 import type { Fault } from './cluster.ts';
 import { pickRunning } from './cluster.ts';
 import { crash } from './process-faults.ts';
-import { later, pressOn, snapshotOf } from './steps.ts';
+import { later, sendBursts, snapshotOf } from './steps.ts';
 
 const SLOW_MS_MAX = 1500;
 const STUCK_MS_MAX = 3000;
 const FULL_MS_MAX = 1000;
 const FAILING_MS_MAX = 500;
-const AMBUSH_MS = 2000;
+const TRIGGER_MS = 2000;
 
-/** Each of them happens now and then. */
+/** The operations that occur regularly in a run. */
 const OPERATIONS: readonly DiskOperation[] = [
   'create',
   'write',
@@ -40,8 +40,8 @@ const slowDisk: Fault = {
 };
 
 /**
- * What the disk holds after that is anybody's guess: the node has to end, unless it does without.
- * Its next process may still find in the page cache what never got to the disk.
+ * After a failed operation the disk's contents are unknown, so the node must exit unless it can do
+ * without it. Its next process may still find data in the page cache that never reached the disk.
  */
 const failingDisk: Fault = {
   name: 'failingDisk',
@@ -52,14 +52,14 @@ const failingDisk: Fault = {
     world.note(`${id} disk fails in the next ${kind}`);
     disk.failNext(kind);
     world.after(random.range(50, FAILING_MS_MAX), () => {
-      disk.mend();
+      disk.repair();
       if (random.chance(0.3)) disk.fileSystem.dropCaches();
     });
     return true;
   },
 };
 
-/** The power goes in the midst of an operation of a certain kind, and there is reason for one. */
+/** Cuts the power during the next operation of one kind, and generates load to provoke one. */
 const powerInOperation: Fault = {
   name: 'powerInOperation',
   weight: 2,
@@ -68,21 +68,21 @@ const powerInOperation: Fault = {
     const node = random.pick(nodes);
     const kind = random.pick(OPERATIONS);
     world.note(`power: waits for the next ${kind} of ${node.id}`);
-    node.disk.lieInWait(kind, () =>
+    node.disk.onNextOperation(kind, () =>
       world.soon(() => {
         if (node.process === undefined || isOver()) return;
         world.note(`${node.id} in the midst of a ${kind}`);
         crash(victim, node, 'power');
       }),
     );
-    pressOn(victim, node, random.between(1, 6), random.range(1, 30));
+    sendBursts(victim, node, random.between(1, 6), random.range(1, 30));
     later(victim, random.range(5, 200), () => snapshotOf(node));
-    world.after(AMBUSH_MS, () => node.disk.giveUpWaiting());
+    world.after(TRIGGER_MS, () => node.disk.cancelOnNextOperation());
     return true;
   },
 };
 
-/** A flush that seems never to end. */
+/** Makes a flush take seconds. */
 const stuckDisk: Fault = {
   name: 'stuckDisk',
   weight: 1,
@@ -101,7 +101,7 @@ const stuckDisk: Fault = {
   },
 };
 
-/** Nothing new can be written for a while: the node waits, and can't start before there is room. */
+/** Fills the disk for a while. The node waits, and cannot start until there is room. */
 const fullDisk: Fault = {
   name: 'fullDisk',
   weight: 1,

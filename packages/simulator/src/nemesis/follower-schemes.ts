@@ -3,12 +3,11 @@ import { GOOD_DISK } from '../node/disk.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import { leaderOf, type Fault, type Victim } from './cluster.ts';
 import { crash } from './process-faults.ts';
-import { againstLeader, later, pressOn, snapshotOf } from './steps.ts';
+import { againstLeader, later, sendBursts, snapshotOf } from './steps.ts';
 
 /**
- * The leader does not hear what a follower has on its disk, the follower not how much is committed,
- * the others are slow to commit it; the leader takes a snapshot meanwhile, and lets go of the
- * entries.
+ * The leader misses a follower's acknowledgements, the follower misses the commit index, and the
+ * other nodes are slow. Meanwhile the leader takes a snapshot and compacts the entries.
  */
 const answersLost = againstLeader('answersLost', (victim, leader, follower) => {
   const { world, random, network, nodes } = victim;
@@ -24,14 +23,14 @@ const answersLost = againstLeader('answersLost', (victim, leader, follower) => {
   const snapshotMs = deafMs + random.range(0, 40);
   back.quality = quality;
   if (random.chance(0.5)) for (const { disk } of others) disk.speed = slow;
-  pressOn(victim, leader, times, intervalMs);
+  sendBursts(victim, leader, times, intervalMs);
   if (random.chance(0.5)) later(victim, deafMs, () => there.cut());
   later(victim, snapshotMs, () => snapshotOf(leader));
   later(victim, snapshotMs + random.range(0, 40), () => snapshotOf(leader));
   world.after(snapshotMs + random.range(0, 120), () => {
     there.heal();
     if (random.chance(0.7)) network.reset(follower.id, leader.id);
-    pressOn(victim, leader, random.between(0, 2), intervalMs);
+    sendBursts(victim, leader, random.between(0, 2), intervalMs);
   });
   world.after(snapshotMs + random.range(0, 250), () => {
     if (back.quality === quality) back.quality = GOOD_LINK;
@@ -39,14 +38,14 @@ const answersLost = againstLeader('answersLost', (victim, leader, follower) => {
   });
 });
 
-/** A node is away until it needs a snapshot, and is disturbed again while it gets one. */
+/** Keeps a node down until it needs a snapshot, and disturbs it again while it receives one. */
 const fallenBehind = againstLeader('fallenBehind', (victim, leader, follower) => {
   const { world, random } = victim;
   const times = random.between(1, 5);
   const intervalMs = random.range(5, 40);
   const goneMs = times * intervalMs;
   follower.crash(random.pick(['kill', 'power']));
-  pressOn(victim, leader, times, intervalMs);
+  sendBursts(victim, leader, times, intervalMs);
   later(victim, goneMs + random.range(0, 40), () => {
     const newest = leaderOf(victim);
     if (newest !== undefined) snapshotOf(newest);
@@ -65,10 +64,7 @@ function disturb(victim: Victim, node: SimulatedNode): void {
   else if (how !== 'nothing') crash(victim, node, how);
 }
 
-/**
- * Clients leave a node whose word does not get through to the leader, and what they asked for comes
- * late.
- */
+/** Clients leave a node that cannot reach the leader, so their earlier requests arrive late. */
 const movedOn = againstLeader('movedOn', (victim, leader, follower) => {
   const { world, random, network } = victim;
   const link = network.link(follower.id, leader.id);
@@ -79,8 +75,8 @@ const movedOn = againstLeader('movedOn', (victim, leader, follower) => {
 });
 
 /**
- * A follower asks for a read, is restarted before it is answered, and asks again: the answer to the
- * first question is on its way, and there is news since.
+ * A follower requests a read, restarts before the reply, and requests another. The first reply is
+ * still in flight, and is stale by then.
  */
 const askedTwice = againstLeader('askedTwice', (victim, leader, follower) => {
   const { world, random, network } = victim;
@@ -94,9 +90,9 @@ const askedTwice = againstLeader('askedTwice', (victim, leader, follower) => {
   });
   later(victim, random.range(201, 210), () => {
     restart(follower);
-    pressOn(victim, leader, random.between(1, 3), random.range(1, 10));
+    sendBursts(victim, leader, random.between(1, 3), random.range(1, 10));
   });
-  later(victim, random.range(220, 270), () => pressOn(victim, follower, 3, random.range(1, 10)));
+  later(victim, random.range(220, 270), () => sendBursts(victim, follower, 3, random.range(1, 10)));
   world.after(random.range(220, 500), () => {
     for (const link of links) if (link.quality === quality) link.quality = GOOD_LINK;
   });

@@ -9,15 +9,15 @@ import {
   healAll,
   later,
   linksOf,
-  PATIENCE_MS,
-  pressOn,
+  WAIT_MS_MAX,
+  sendBursts,
   transferTo,
   whenever,
 } from './steps.ts';
 
 /**
- * A leader is cut off while much is asked of it, and is back with its long log when another leads,
- * or when that one was lost too.
+ * Isolates a leader under load, and reconnects it with its long uncommitted log after a new leader
+ * was elected, and sometimes lost too.
  */
 const usurped = againstLeader('usurped', (victim, leader) => {
   const { world, random } = victim;
@@ -26,7 +26,7 @@ const usurped = againstLeader('usurped', (victim, leader) => {
   later(victim, random.range(0, 10), () => {
     for (const link of links) link.cut();
     if (random.chance(0.3)) slowDown(victim, leader, random.range(100, 600));
-    pressOn(victim, leader, random.between(1, 4), random.range(1, 40));
+    sendBursts(victim, leader, random.between(1, 4), random.range(1, 40));
   });
   const successor = (): SimulatedNode | undefined => {
     const newest = leaderOf(victim);
@@ -36,7 +36,7 @@ const usurped = againstLeader('usurped', (victim, leader) => {
     const node = successor();
     const how = random.pick(['kill', 'power', 'pressed'] as const);
     if (node !== undefined && how !== 'pressed') crash(victim, node, how);
-    if (node !== undefined && how === 'pressed') pressOn(victim, node, 4, random.range(5, 40));
+    if (node !== undefined && how === 'pressed') sendBursts(victim, node, 4, random.range(5, 40));
     later(victim, how === 'pressed' ? random.range(0, 100) : 0, () => {
       healAll(links);
       if (random.chance(0.5)) makeLossy(victim, links);
@@ -44,10 +44,10 @@ const usurped = againstLeader('usurped', (victim, leader) => {
   };
   const isReplaced = (): boolean => successor() !== undefined;
   whenever(victim, isReplaced, () => later(victim, random.range(0, 60), comeBack));
-  world.after(2 * PATIENCE_MS, () => healAll(links));
+  world.after(2 * WAIT_MS_MAX, () => healAll(links));
 });
 
-/** What it is asked for now is still on its way to its disk when it learns that another leads. */
+/** Slows the disk, so that entries are still being flushed when the node learns of a new leader. */
 function slowDown({ world }: Victim, { disk }: SimulatedNode, flushMsMax: number): void {
   disk.speed = { flushMsMin: flushMsMax / 2, flushMsMax };
   world.after(flushMsMax, () => {
@@ -55,7 +55,7 @@ function slowDown({ world }: Victim, { disk }: SimulatedNode, flushMsMax: number
   });
 }
 
-/** For a short while much of what goes over the links is lost. */
+/** Drops many of the links' messages for a short time. */
 function makeLossy({ world, random }: Victim, links: readonly Link[]): void {
   const quality = { ...GOOD_LINK, loss: random.range(0.2, 0.6) };
   for (const link of links) link.quality = quality;
@@ -64,9 +64,7 @@ function makeLossy({ world, random }: Victim, links: readonly Link[]): void {
   });
 }
 
-/**
- * What is on its way to a leader arrives when another has led in between and the first leads again.
- */
+/** Delays messages to a leader until it has lost and regained the leadership. */
 const thereAndBack = againstLeader('thereAndBack', (victim, leader, follower) => {
   const { world, random, network } = victim;
   const others = network.nodeIds.filter((id) => id !== leader.id && id !== follower.id);
@@ -85,13 +83,10 @@ const thereAndBack = againstLeader('thereAndBack', (victim, leader, follower) =>
     transferTo(victim, deputyId);
     whenever(victim, leads(deputyId), () => later(victim, random.range(1, 60), bringBack));
   });
-  world.after(2 * PATIENCE_MS, () => link.heal());
+  world.after(2 * WAIT_MS_MAX, () => link.heal());
 });
 
-/**
- * The members are changed, the leader is lost in the midst of it, and the next is asked for others
- * again.
- */
+/** Loses the leader during a membership change, and then requests further changes. */
 export const changedUnderFire = againstLeader('changedUnderFire', (victim, leader, follower) => {
   const { world, random } = victim;
   const links = linksOf(victim, random.chance(0.6) ? leader.id : follower.id);
@@ -104,7 +99,7 @@ export const changedUnderFire = againstLeader('changedUnderFire', (victim, leade
     else for (const link of links) link.cut();
   });
   for (let again = random.between(0, 3); again > 0; again--) changeAgain(victim, leader);
-  world.after(random.range(30, PATIENCE_MS), () => healAll(links));
+  world.after(random.range(30, WAIT_MS_MAX), () => healAll(links));
 });
 
 function changeAgain(victim: Victim, leader: SimulatedNode): void {

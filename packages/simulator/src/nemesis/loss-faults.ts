@@ -5,15 +5,15 @@ import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
 import { leaderOf, type Fault, type Victim } from './cluster.ts';
 import { crash } from './process-faults.ts';
-import { later, pressOn } from './steps.ts';
+import { later, sendBursts } from './steps.ts';
 
 const SECTOR_BYTES = 512;
-/** The newest segment is written to, and the next one is prepared. */
+/** The current segment and the preallocated next one. */
 const SEGMENTS_IN_USE = 2;
 const REPLACED_MS_MAX = 400;
 const CUT_MS_MAX = 1500;
 
-/** Only a minority of the nodes ever loses data, unless the run is one of disasters. */
+/** Only a minority of the nodes ever loses data, except in a disaster run. */
 function maySpoil({ nodes, hasDisasters }: Victim, node: SimulatedNode): boolean {
   const spoiled = nodes.filter(({ disk }) => disk === node.disk || disk.isSpoiled || disk.isUnused);
   return hasDisasters === true || node.disk.isSpoiled || 2 * spoiled.length < nodes.length;
@@ -24,7 +24,7 @@ function pickSpoilable(victim: Victim): SimulatedNode | undefined {
   return nodes.length === 0 ? undefined : victim.random.pick(nodes);
 }
 
-/** Damages a file of a node's, of those that it must be able to notice. */
+/** Creates a fault that corrupts one of the files in which a node must detect corruption. */
 const rot = (name: string, damage: (place: Rot) => void): Fault => ({
   name,
   weight: 2,
@@ -56,8 +56,8 @@ interface Rot {
 }
 
 /**
- * A snapshot, or a segment of the log that is full: damage at the log's end can't be told from a
- * write that the power cut tore.
+ * Picks a snapshot or a full log segment. Corruption at the end of the log cannot be distinguished
+ * from a torn write.
  */
 function fileThatMayRot(fileSystem: FaultyFileSystem, random: RandomSource): string | undefined {
   const names = fileSystem.list(DATA_DIRECTORY);
@@ -71,7 +71,7 @@ const bitFlip = rot('bitFlip', ({ fileSystem, path, offset, random }) => {
   fileSystem.flipBit(path, offset, random.below(8));
 });
 
-/** What belonged elsewhere was written here. */
+/** Overwrites a sector with the contents of another. */
 const misdirectedWrite = rot('misdirectedWrite', ({ fileSystem, path, offset, length, random }) => {
   const to = offset - (offset % SECTOR_BYTES);
   const from = random.below(length);
@@ -79,12 +79,12 @@ const misdirectedWrite = rot('misdirectedWrite', ({ fileSystem, path, offset, le
   fileSystem.overwrite(path, to, elsewhere.subarray(0, Math.min(SECTOR_BYTES, length - to)));
 });
 
-/** Can't be read any more. */
+/** Makes a sector unreadable. */
 const latentSectorError = rot('latentSectorError', ({ fileSystem, path, offset }) => {
   fileSystem.makeUnreadable(path, offset);
 });
 
-/** The last trace of a cluster is left: a second history is the subject of disasters/. */
+/** Never wipes the last trace of the cluster; disasters/ covers a second history. */
 function wipe(victim: Victim, node: SimulatedNode): boolean {
   const others = victim.nodes.filter((other) => other !== node);
   const isNamed = ({ disk }: SimulatedNode): boolean =>
@@ -106,7 +106,7 @@ const wipedDisk: Fault = {
   },
 };
 
-/** What a vote right after a wipe would lose: writes that only the leader and that node have. */
+/** Wipes a node that shares writes only with the leader. They are lost if it votes too soon. */
 const wipedWitness: Fault = {
   name: 'wipedWitness',
   weight: 2,
@@ -129,7 +129,7 @@ const wipedWitness: Fault = {
     };
     world.note(`${witness.id} is the witness of ${leader.id}`);
     cutFrom(behind);
-    pressOn(victim, leader, 3, 5);
+    sendBursts(victim, leader, 3, 5);
     later(victim, random.range(20, 60), () => {
       cutFrom([witness, ...others.slice(behind.length)]);
       if (maySpoil(victim, witness)) wipe(victim, witness);

@@ -7,7 +7,7 @@ import { pickRunning, runningNodes } from './cluster.ts';
 
 const RETRY_MS = 50;
 
-/** Asks through `process`, as an operator would, for other members than there are now. */
+/** Requests a membership change through `process`, as an operator would. */
 function change(
   { world }: Victim,
   process: SimulatedProcess,
@@ -29,7 +29,7 @@ function change(
   return true;
 }
 
-/** Some nodes vote, some learn, some have no part any more. */
+/** Assigns random roles: voter, learner or non-member. */
 const membership: Fault = {
   name: 'membership',
   weight: 1.5,
@@ -39,7 +39,7 @@ const membership: Fault = {
   },
 };
 
-/** Asks through the node that these vote and nobody learns. */
+/** Requests, through the node, a membership with these voters and no learners. */
 export function changeMembers(
   victim: Victim,
   { process }: SimulatedNode,
@@ -48,7 +48,7 @@ export function changeMembers(
   return process !== undefined && change(victim, process, voters);
 }
 
-/** Asks through the node that some vote, some learn, and the others leave. */
+/** Requests, through the node, a random membership. */
 export function changeMembersAtRandom(victim: Victim, { process }: SimulatedNode): boolean {
   if (process === undefined) return false;
   const { random, network } = victim;
@@ -60,7 +60,7 @@ export function changeMembersAtRandom(victim: Victim, { process }: SimulatedNode
 
 export const MEMBERSHIP_FAULTS: readonly Fault[] = [membership];
 
-/** Asks whoever leads, again and again, to let all nodes vote: the one asked may lead no more. */
+/** Keeps asking the current leader to make all nodes voters, since leaders may change meanwhile. */
 export function restoreMembership(victim: Victim): void {
   const { world, network } = victim;
   for (const { process } of runningNodes(victim)) {

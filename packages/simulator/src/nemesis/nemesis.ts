@@ -11,10 +11,7 @@ import { MEMBERSHIP_FAULTS, restoreMembership } from './membership-faults.ts';
 import { NETWORK_FAULTS } from './network-faults.ts';
 import { PAUSE_FAULTS, PROCESS_FAULTS } from './process-faults.ts';
 
-/**
- * Every kind of fault. Which of them a seed may have is a matter of what the cluster claims to
- * survive.
- */
+/** All kinds of fault. A seed uses only those that its cluster is meant to survive. */
 export const ALL_FAULTS: readonly Fault[] = [
   ...PROCESS_FAULTS,
   ...PAUSE_FAULTS,
@@ -27,21 +24,18 @@ export const ALL_FAULTS: readonly Fault[] = [
   ...FOLLOWER_SCHEMES,
 ];
 
-/**
- * Chance that a seed leaves a kind of fault out, so that others show undisturbed: some seeds have
- * few.
- */
+/** Possible probabilities of disabling each kind of fault, so that some seeds focus on a few. */
 const LEFT_OUT = [0.35, 0.35, 0.8];
 
 export interface NemesisOptions {
   readonly settings: ClusterSettings;
-  /** Kinds that may strike; all when absent. */
+  /** The enabled kinds of fault. Default: all. */
   readonly faults?: readonly Fault[] | undefined;
-  /** Numbers of those strikes that happen, the first is 1; all when absent. */
+  /** The numbers, from 1, of the injections to perform. Default: all. */
   readonly strikes?: readonly number[] | undefined;
 }
 
-/** Strikes at random times with faults of random kinds, and mends everything in the end. */
+/** Injects random faults at random times, and finally heals everything. */
 export class Nemesis {
   readonly #victim: Victim;
   readonly #intervalMs: number;
@@ -57,7 +51,7 @@ export class Nemesis {
     this.#intervalMs = options.settings.faultIntervalMs;
     this.#strikes = options.strikes === undefined ? undefined : new Set(options.strikes);
     const { faults = ALL_FAULTS } = options;
-    // A caller that names faults wants to see those.
+    // If the caller selected faults, keep them all.
     const leftOut = faults.length < ALL_FAULTS.length ? 0 : victim.random.pick(LEFT_OUT);
     this.#faults = faults
       .filter(
@@ -68,12 +62,12 @@ export class Nemesis {
       .filter((fault) => isSurvived(fault, options.settings, victim));
   }
 
-  /** How often each kind struck. */
+  /** Number of injections of each kind. */
   get counts(): ReadonlyMap<string, number> {
     return this.#counts;
   }
 
-  /** Numbers of the strikes that found something to break. */
+  /** The numbers of the injections that had an effect. */
   get struck(): readonly number[] {
     return this.#struck;
   }
@@ -86,7 +80,7 @@ export class Nemesis {
     });
   }
 
-  /** No more faults; what is broken is mended, who is down is started. */
+  /** Stops injecting faults, heals everything, and starts the nodes that are down. */
   healAll(): void {
     this.#isStopped = true;
     const { world, network, nodes } = this.#victim;
@@ -98,8 +92,8 @@ export class Nemesis {
     for (const node of nodes) {
       node.disk.speed = GOOD_DISK;
       node.disk.empty();
-      node.disk.mend();
-      node.disk.giveUpWaiting();
+      node.disk.repair();
+      node.disk.cancelOnNextOperation();
       node.clock.rate = 1;
       node.process?.consensus.resume();
       node.process?.service.resume();
@@ -108,7 +102,7 @@ export class Nemesis {
     restoreMembership(this.#victim);
   }
 
-  /** Each strike has random numbers of its own: leaving one out does not change the others. */
+  /** Each injection has its own random stream, so that skipping one does not change the others. */
   #strike(): void {
     this.#number += 1;
     const number = this.#number;
@@ -128,7 +122,7 @@ function pickFault(faults: readonly Fault[], at: number): Fault | undefined {
 }
 
 /**
- * Leases need clocks that run. After a change of members, the nodes that lose data may be a majority
+ * Leases need correct clocks. After a membership change, the nodes that lose data may be a majority
  * of the voters.
  */
 function isSurvived(

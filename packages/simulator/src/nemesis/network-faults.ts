@@ -8,7 +8,7 @@ import { pickRunning } from './cluster.ts';
 const CUT_MS_MAX = 1200;
 const BAD_LINK_MS_MAX = 1500;
 
-/** Cuts the links, and heals them after a while; connections may break as well, or hang. */
+/** Cuts the links and heals them after a while. Their connections are reset or left hanging. */
 function cut(victim: Victim, links: readonly Link[], name: string): void {
   const { world, network, random } = victim;
   const names = links.map(({ from, to }) => `${from}>${to}`).join(' ');
@@ -26,7 +26,7 @@ function linksBetween({ network }: Victim, side: readonly NodeId[]): Link[] {
   return [...network.links()].filter(({ from, to }) => isHere(from) !== isHere(to));
 }
 
-/** Two sides that don't hear each other. */
+/** Splits the nodes into two sides. */
 const partition: Fault = {
   name: 'partition',
   weight: 3,
@@ -49,7 +49,7 @@ const isolate: Fault = {
   },
 };
 
-/** Messages get there, answers don't come back. */
+/** Cuts links to or from one node, in one direction only. */
 const oneWay: Fault = {
   name: 'oneWay',
   weight: 3,
@@ -65,7 +65,7 @@ const oneWay: Fault = {
   },
 };
 
-/** Every node hears somebody, only one hears all. */
+/** Splits the nodes into two sides, with one node that reaches both. */
 const bridge: Fault = {
   name: 'bridge',
   weight: 1,
@@ -80,7 +80,7 @@ const bridge: Fault = {
   },
 };
 
-/** One direction between two nodes takes nothing for a while; then everything comes at once. */
+/** Blocks one direction of a link for a while, and then delivers everything at once. */
 const clog: Fault = {
   name: 'clog',
   weight: 2,
@@ -137,13 +137,13 @@ const lossyLinks = badLinks('lossyLinks', 3, ({ random }) => ({
   lateMsMax: random.pick([5, 60, 400]),
 }));
 
-/** One kind of message never gets through: those that would have to follow it do. */
+/** Drops all messages of one type, while later messages get through. */
 const oneKindLost = badLinks('oneKindLost', 2, ({ random }) => ({
   ...GOOD_LINK,
   lost: random.pick(LOSSY_TYPES),
 }));
 
-/** What lies between clients and nodes breaks as well. */
+/** Injects a fault between clients and nodes. */
 const clients: Fault = {
   name: 'clients',
   weight: 2,

@@ -6,12 +6,12 @@ import { later } from './steps.ts';
 
 const DOWN_MS_MAX = 900;
 const PAUSE_MS_MAX = 700;
-/** Chance that a node's service is slow to come back. */
+/** Probability that a restarted node's service starts slowly. */
 const SLOW_START = 0.25;
-/** Chance that a node comes back at once, before its peers have noticed. */
+/** Probability that a node restarts before its peers have noticed. */
 const QUICK_RESTART = 0.3;
 
-/** The node comes back after a while, perhaps with a service that is slow to begin. */
+/** Crashes a node and restarts it after a while. */
 export function crash(victim: Victim, node: SimulatedNode, how: 'kill' | 'power'): void {
   const { world, random } = victim;
   node.crash(how);
@@ -23,7 +23,7 @@ export function crash(victim: Victim, node: SimulatedNode, how: 'kill' | 'power'
   });
 }
 
-/** A service that takes its time to restore a large state, while the node may already lead. */
+/** Simulates a slow restore of a large state, during which the node may already be the leader. */
 function pauseService({ world, random }: Victim, node: SimulatedNode): void {
   const service = node.process?.service;
   world.note(`${node.id} starts slowly`);
@@ -41,7 +41,7 @@ const crashOne = (how: 'kill' | 'power'): Fault => ({
   },
 });
 
-/** All at once, as when a rack loses its power. */
+/** Cuts the power to all nodes at once. */
 const crashAll: Fault = {
   name: 'powerAll',
   weight: 0.5,
@@ -52,7 +52,7 @@ const crashAll: Fault = {
   },
 };
 
-/** A stopped process, or one thread that is busy with something else. */
+/** Pauses a whole process, or one of its threads. */
 const pause: Fault = {
   name: 'pause',
   weight: 3,
@@ -63,7 +63,7 @@ const pause: Fault = {
     const threads = victim.random.pick([both, both, [process.consensus], [process.service]]);
     victim.world.note(`${process.id.nodeId} pauses ${threads.length} threads`);
     for (const thread of threads) thread.pause();
-    // Healing resumes it too, and a pause behind that is somebody else's.
+    // Skip this after healing, which has resumed it; a later pause is not ours to end.
     later(victim, victim.random.range(5, PAUSE_MS_MAX), () => {
       victim.world.note(`${process.id.nodeId} resumes`);
       for (const thread of threads) thread.resume();
@@ -96,7 +96,7 @@ const snapshot: Fault = {
   },
 };
 
-/** One after the other; `prepare` may change something of the node before it is started again. */
+/** Restarts the nodes one by one; `prepare` may change a node before its restart. */
 const restartInTurn = (
   name: string,
   prepareOf: (victim: Victim) => (node: SimulatedNode) => void,
@@ -122,7 +122,7 @@ const restartInTurn = (
 
 const rollingRestart = restartInTurn('rollingRestart', () => () => undefined);
 
-/** As an operator updates a cluster, or goes back, perhaps not with all nodes. */
+/** A rolling upgrade or rollback, of all nodes or only some. */
 const update = restartInTurn('update', ({ random }) => {
   const edition = random.pick([NEXT_EDITION, NEXT_EDITION, THIS_EDITION]);
   const share = random.pick([0.5, 1]);

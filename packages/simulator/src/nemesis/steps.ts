@@ -1,7 +1,6 @@
 /*
- * What schemes are made of: faults that aim at a weak moment, with several strokes one after the
- * other, each of them one of those that also strike at random. What they lead to by chance takes
- * thousands of seeds.
+ * Building blocks for schemes: sequences of ordinary faults aimed at a vulnerable moment, which
+ * random faults would take thousands of seeds to hit.
  */
 import type { NodeId } from '@bellwether/raft';
 import type { Link } from '../network/link.ts';
@@ -9,29 +8,28 @@ import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { Fault, Victim } from './cluster.ts';
 import { follows, leaderOf, runningNodes } from './cluster.ts';
 
-/** How often it is looked whether what is waited for has come about. */
-const LOOK_MS = 4;
-/** Within which it should. */
-export const PATIENCE_MS = 1_500;
+const POLL_MS = 4;
+/** Maximum time that a scheme waits for a condition. */
+export const WAIT_MS_MAX = 1_500;
 
-/** Does what comes next unless everything is being mended by then. */
+/** Runs `action` after a delay, unless healing has begun. */
 export function later({ world, isOver }: Victim, delayMs: number, action: () => void): void {
   world.after(delayMs, () => {
     if (!isOver()) action();
   });
 }
 
-/** Does what comes next as soon as `isSo`, or when that takes too long. */
-export function whenever(victim: Victim, isSo: () => boolean, action: () => void): void {
-  const untilMs = victim.world.nowMs + PATIENCE_MS;
-  const look = (): void => {
-    if (isSo() || victim.world.nowMs >= untilMs) action();
-    else later(victim, LOOK_MS, look);
+/** Runs `action` when the condition holds or the wait times out. */
+export function whenever(victim: Victim, condition: () => boolean, action: () => void): void {
+  const untilMs = victim.world.nowMs + WAIT_MS_MAX;
+  const check = (): void => {
+    if (condition() || victim.world.nowMs >= untilMs) action();
+    else later(victim, POLL_MS, check);
   };
-  look();
+  check();
 }
 
-/** All that go to the node or come from it. */
+/** Returns all links to and from the node. */
 export const linksOf = ({ network }: Victim, nodeId: NodeId): Link[] =>
   [...network.links()].filter(({ from, to }) => from === nodeId || to === nodeId);
 
@@ -39,8 +37,8 @@ export function healAll(links: readonly Link[]): void {
   for (const link of links) link.heal();
 }
 
-/** Clients ask for a lot through `node`, several times. */
-export function pressOn(
+/** Sends several bursts of requests through `node`. */
+export function sendBursts(
   victim: Victim,
   node: SimulatedNode,
   times: number,
@@ -56,13 +54,13 @@ export function snapshotOf({ process }: SimulatedNode): void {
   process?.consensus.run(() => process.driver.snapshots.begin());
 }
 
-/** Whoever leads is asked to hand over. */
+/** Asks the current leader to transfer leadership. */
 export function transferTo(victim: Victim, target: NodeId): void {
   const process = leaderOf(victim)?.process;
   process?.service.run(() => process.host.transferLeadership(target));
 }
 
-/** `strike` gets the leader of now, and one that follows it. */
+/** Creates a fault whose `strike` receives the current leader and one of its followers. */
 export const againstLeader = (
   name: string,
   strike: (victim: Victim, leader: SimulatedNode, follower: SimulatedNode) => void,

@@ -1,17 +1,17 @@
 import type { SimulatedThread } from '../thread.ts';
 import type { Pipe } from './pipe.ts';
 
-/** One side of a connection, as its process holds it. */
+/** One process's end of a connection. */
 export class ConnectionEnd {
   readonly peerId: number;
   readonly thread: SimulatedThread;
-  /** To the other side. */
+  /** The pipe to the other end. */
   readonly pipe: Pipe;
   #other: ConnectionEnd | undefined;
   #isOpen = true;
-  /** The handshake is done on this side: messages are taken. */
+  /** True once this end has completed the handshake and accepts messages. */
   isAttached = false;
-  /** The process hears that its connection is gone; not called for what it closed itself. */
+  /** Called when the connection is lost, but not if this end closed it. */
   onLost: () => void = () => {};
 
   constructor(peerId: number, thread: SimulatedThread, pipe: Pipe) {
@@ -37,50 +37,48 @@ export class ConnectionEnd {
   }
 
   /**
-   * Delivers without regard to the order, `delayMs` from now: the core's messages only. What
-   * overtakes the handshake is lost: nobody may be heard over a connection that is not there yet.
+   * Delivers out of order after `delayMs`; only for the core's messages. A message that overtakes
+   * the handshake is dropped, because the connection does not exist yet.
    */
-  deliverAside(deliver: () => void, delayMs: number): void {
+  deliverUnordered(deliver: () => void, delayMs: number): void {
     const other = this.#other;
     other?.thread.post(delayMs, () => {
       if (other.isAttached) other.handle(deliver);
     });
   }
 
-  /** What arrived is only handled by a side that is still open when its thread comes to it. */
+  /** Handles a delivery only if this end is still open when its thread gets to it. */
   handle(deliver: () => void): void {
     if (this.#isOpen) deliver();
   }
 
-  /** Closes this side; the other's kernel is told, behind everything that was sent. */
+  /** Closes this end. The peer is notified after everything already sent. */
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    this.tellOther();
+    this.notifyPeer();
   }
 
-  /** The process or its machine is gone, and nobody is told (yet). */
+  /** Closes this end without notifying the peer, because the process or machine is gone. */
   abandon(): void {
     this.#isOpen = false;
   }
 
-  /** The other kernel learns that this side is closed. */
-  tellOther(): void {
+  /** Notifies the peer's kernel that this end is closed. */
+  notifyPeer(): void {
     const other = this.#other;
     if (other !== undefined) this.pipe.send(() => other.lose());
   }
 
-  /**
-   * Its process closes this side for what it has read: nothing that arrived behind that is handled.
-   */
+  /** Closes this end because of bad input. Anything that arrived later is dropped. */
   breakOff(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    this.tellOther();
+    this.notifyPeer();
     this.thread.run(() => this.onLost());
   }
 
-  /** The connection broke as seen from this side. */
+  /** Reports to this end that the connection broke. */
   lose(): void {
     this.thread.run(() => {
       if (!this.#isOpen) return;

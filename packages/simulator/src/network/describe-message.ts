@@ -1,6 +1,6 @@
 import type { PeerMessage } from '@bellwether/cluster/internal';
 
-/** What the transport may lose, double or delay on its own: all that is repeated by those who say it. */
+/** The messages that the transport may drop, duplicate or delay, because senders repeat them. */
 export const LOSSY_TYPES = [
   'RequestPreVote',
   'RequestPreVoteResponse',
@@ -24,7 +24,7 @@ export function isLossy({ type }: PeerMessage): boolean {
   return (LOSSY_TYPES as readonly string[]).includes(type);
 }
 
-/** For the event log. */
+/** Formats a message for the event log. */
 export function describeMessage(message: PeerMessage): string {
   const way = `${message.from}>${message.to}`;
   switch (message.type) {

@@ -10,22 +10,22 @@ import type { NodeId } from '@bellwether/raft';
 import type { RandomSource } from '../random.ts';
 import { written } from './frame-codec.ts';
 
-/** A build, as its peers notice it. */
+/** A build, as seen by its peers. */
 export interface Edition {
   readonly name: string;
   readonly protocol: PeerProtocol;
-  /** It says what this build does not know: more fields, other messages. */
+  /** `more` means that it sends fields and messages that this build does not know. */
   readonly says: 'whatIsKnown' | 'more';
 }
 
-/** What these sources are. */
+/** The current build. */
 export const THIS_EDITION: Edition = {
   name: 'this build',
   protocol: PEER_PROTOCOL,
   says: 'whatIsKnown',
 };
 
-/** The next release, as docs/internals/membership.md allows it to be. */
+/** The next release, with every change that docs/internals/membership.md allows. */
 export const NEXT_EDITION: Edition = {
   name: 'the next build',
   protocol: { version: PEER_PROTOCOL.version + 1, oldest: PEER_PROTOCOL.oldest },
@@ -35,31 +35,27 @@ export const NEXT_EDITION: Edition = {
 const MORE_FIELDS = 0.5;
 const MORE_MESSAGES = 0.02;
 const MORE_BYTES_MAX = 24;
-/** Types of message that no build has yet. */
+/** Message types that no build uses yet. */
 const UNKNOWN_TYPES = { from: 200, to: 255 } as const;
-/** What services say to each other begins with a number; a negative one that nobody knows. */
+/** Service messages start with a number; this is an unassigned negative one. */
 const UNKNOWN_SERVICE_KIND = -1000;
 
-/**
- * Whether one of this edition and one of the other can talk: as their production code decides it.
- */
-export function understandEachOther(one: Edition, other: Edition): boolean {
+/** Checks with the production handshake code whether two editions are compatible. */
+export function areCompatible(one: Edition, other: Edition): boolean {
   const hello = { clusterId: 'simulated', from: 1, to: 2, offer: undefined };
   const called = written((writer) => writeHello(writer, { ...hello, protocol: one.protocol }));
   return readHello(called, other.protocol).kind === 'hello';
 }
 
-/** What a newer build adds behind the fields that are known. */
-export function moreFields(random: RandomSource): (writer: ByteWriter) => void {
+/** Appends the unknown fields that a newer build might add. */
+export function unknownFields(random: RandomSource): (writer: ByteWriter) => void {
   const isThere = random.chance(MORE_FIELDS);
   const bytes = isThere ? noise(random) : new Uint8Array(0);
   return (writer) => writer.raw(bytes);
 }
 
-/**
- * Now and then a newer build says something else: the body of a frame, or a message of its service.
- */
-export function somethingElse(
+/** Occasionally returns an unknown frame body or service message, as a newer build might send. */
+export function unknownMessage(
   random: RandomSource,
   from: NodeId,
   to: NodeId,

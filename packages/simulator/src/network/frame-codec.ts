@@ -9,14 +9,14 @@ import {
 
 const scratch = new ByteWriter();
 
-/** What `write` writes, in bytes of its own. */
+/** Returns a copy of the bytes that `write` produces. */
 export function written(write: (writer: ByteWriter) => void): Uint8Array {
   scratch.reset();
   write(scratch);
   return new Uint8Array(scratch.view());
 }
 
-/** The message as it goes over the wire; `addFields` writes what only newer builds know. */
+/** Encodes a message for the wire. `addFields` appends the fields of a newer build. */
 export function encodeFrame(
   message: PeerMessage,
   addFields: (writer: ByteWriter) => void = () => undefined,
@@ -32,10 +32,10 @@ export function frameOf(writeBody: (writer: ByteWriter) => void): Uint8Array {
 }
 
 /**
- * What the receiver makes of it: a copy of its own, since processes share no memory.
+ * Decodes a copy of the frame, since processes share no memory.
  *
- * @returns undefined for what only newer builds know
- * @throws ClusterError PEER_PROTOCOL when the frame was damaged on its way
+ * @returns undefined for a message that only newer builds know
+ * @throws ClusterError PEER_PROTOCOL if the frame is corrupt
  */
 export function decodeFrame(frame: Uint8Array, from: number, to: number): PeerMessage | undefined {
   let message: PeerMessage | undefined;

@@ -1,19 +1,19 @@
 import type { RandomSource } from '../random.ts';
 import type { LossyType } from './describe-message.ts';
 
-/** What may happen to messages on the way from one node to another. Times in ms. */
+/** The latency and faults of a link. Times in ms. */
 export interface LinkQuality {
   readonly latencyMsMin: number;
   readonly latencyMsMax: number;
-  /** Probabilities per message, and only for messages whose loss is the core's business. */
+  /** Probabilities per message. They apply only to messages whose loss the core must handle. */
   readonly loss: number;
-  /** None of this kind gets through. */
+  /** All messages of this type are dropped. */
   readonly lost?: LossyType;
   readonly duplication: number;
   readonly reordering: number;
-  /** Probability, per message, that a bit of it is turned over. */
+  /** Probability per message of a flipped bit. */
   readonly damage: number;
-  /** Longest time by which a reordered or doubled message comes late. */
+  /** Maximum extra delay of a reordered or duplicated message. */
   readonly lateMsMax: number;
 }
 
@@ -40,8 +40,8 @@ export class Link {
   readonly #waiting = new Set<() => void>();
 
   /**
-   * @param nowMs time of the world
-   * @param distanceMs one-way latency besides that of its quality
+   * @param nowMs returns the virtual time
+   * @param distanceMs one-way latency in addition to that of its quality
    */
   constructor(from: number, to: number, random: RandomSource, nowMs = () => 0, distanceMs = 0) {
     this.#distanceMs = distanceMs;
@@ -60,17 +60,17 @@ export class Link {
     this.#quality = quality;
   }
 
-  /** When something was last wrong with it; Infinity: it is now. */
+  /** The last time that the link was faulty; Infinity if it is now. */
   get disturbedMs(): number {
     return this.#isCut || this.#quality !== GOOD_LINK ? Infinity : this.#disturbedMs;
   }
 
-  /** Something is wrong with what goes over it at this moment. */
+  /** Records a fault at the current time. */
   disturb(): void {
     this.#disturbedMs = this.#nowMs();
   }
 
-  /** Nothing gets through: what is sent waits at the sender's kernel. */
+  /** While a link is cut, sent data waits in the sender's kernel. */
   get isCut(): boolean {
     return this.#isCut;
   }

@@ -6,7 +6,7 @@ import { Link } from './link.ts';
 import type { SimulatedTransport } from './simulated-transport.ts';
 import type { SnapshotTransfer } from './snapshot-transfer.ts';
 
-/** What befell messages, for the summary. */
+/** Message statistics for the summary. */
 export interface TrafficCounts {
   sent: number;
   lost: number;
@@ -15,7 +15,7 @@ export interface TrafficCounts {
   damaged: number;
   resets: number;
   snapshots: number;
-  /** What only newer builds know. */
+  /** Messages that only newer builds know. */
   unknown: number;
 }
 
@@ -35,7 +35,7 @@ export class Network {
   };
   readonly #links = new Map<NodeId, Map<NodeId, Link>>();
   readonly #transports = new Map<NodeId, SimulatedTransport>();
-  /** Connections whose machine lost its power: their peers learn of it when it answers again. */
+  /** Connections of machines that lost power. Their peers find out when the machine is back. */
   readonly #orphans = new Map<NodeId, ConnectionEnd[]>();
   readonly #transfers = new Set<SnapshotTransfer>();
 
@@ -76,10 +76,10 @@ export class Network {
     return this.#transports.get(nodeId);
   }
 
-  /** A process is up: its kernel answers for it, also to connections of a run before. */
+  /** Registers a started process. Its kernel now resets the connections of its previous run. */
   onProcessStarted(nodeId: NodeId, transport: SimulatedTransport): void {
     this.#transports.set(nodeId, transport);
-    for (const end of this.#orphans.get(nodeId) ?? []) end.tellOther();
+    for (const end of this.#orphans.get(nodeId) ?? []) end.notifyPeer();
     this.#orphans.delete(nodeId);
   }
 
@@ -91,10 +91,10 @@ export class Network {
     for (const transfer of Array.from(this.#transfers)) transfer.onProcessEnded(nodeId);
     // A process may end before it listens, with the connections of the one before still orphaned.
     if (how === 'power') this.#orphans.set(nodeId, [...(this.#orphans.get(nodeId) ?? []), ...ends]);
-    else for (const end of ends) end.tellOther();
+    else for (const end of ends) end.notifyPeer();
   }
 
-  /** Breaks the connections between two nodes; each side hears of it at its own time. */
+  /** Resets the connections between two nodes. Each side notices after its own delay. */
   reset(a: NodeId, b: NodeId): void {
     this.counts.resets += 1;
     this.link(a, b).disturb();

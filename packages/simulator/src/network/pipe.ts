@@ -1,12 +1,12 @@
 import type { World } from '../world.ts';
 import type { Link } from './link.ts';
 
-/** Longest time until a kernel sends again what a healed link had swallowed. */
+/** Maximum time until a kernel retransmits after a link has healed. */
 const RETRANSMISSION_MS_MAX = 200;
 
 /**
- * One direction of one connection: everything arrives in the order in which it was sent. While the
- * link is cut it waits at the sender, as the kernel's buffer does, and comes late.
+ * One direction of a connection, which delivers in order. While the link is cut, data waits at the
+ * sender, as in a kernel's buffer.
  */
 export class Pipe {
   readonly link: Link;

@@ -13,23 +13,23 @@ import type { SimulatedThread } from '../thread.ts';
 import { ConnectionEnd } from './connection.ts';
 import { describeMessage, isLossy } from './describe-message.ts';
 import type { Edition } from './edition.ts';
-import { moreFields, somethingElse, understandEachOther } from './edition.ts';
+import { unknownFields, unknownMessage, areCompatible } from './edition.ts';
 import { decodeFrame, encodeFrame, frameOf } from './frame-codec.ts';
 import type { Network } from './network.ts';
 import { Pipe } from './pipe.ts';
 import { SnapshotTransfer } from './snapshot-transfer.ts';
 
-/** How long a kernel tries to connect to a peer that does not answer. */
+/** Range of the connect timeout for a peer that does not answer. */
 const DIAL_MS_MIN = 200;
 const DIAL_MS_MAX = 1000;
-/** A frame begins with its length. */
+/** Size of a frame's length prefix. */
 const LENGTH_BYTES = 4;
-/** Within this time a process hears that a connection was reset. */
+/** Maximum time until a process notices a connection reset. */
 const RESET_MS_MAX = 50;
 
 /**
- * The production transport's promises over simulated links: one connection for each pair of nodes,
- * dialled by the one with the higher id and kept up with growing pauses; in order while it lasts.
+ * Simulates the production transport: one ordered connection per pair of nodes, dialled by the node
+ * with the higher id and re-established with backoff.
  */
 export class SimulatedTransport implements Transport {
   readonly nodeId: NodeId;
@@ -40,9 +40,7 @@ export class SimulatedTransport implements Transport {
   readonly #network: Network;
   readonly #random: RandomSource;
   readonly #ends = new Map<NodeId, ConnectionEnd>();
-  /**
-   * What goes out with the next flush, each over the connection that there was when it was said.
-   */
+  /** Messages for the next flush, each bound to the connection that existed when it was sent. */
   #queue: { readonly message: PeerMessage; readonly end: ConnectionEnd }[] = [];
   #isClosed = false;
 
@@ -61,7 +59,7 @@ export class SimulatedTransport implements Transport {
     this.handler = handler;
   }
 
-  /** Accepts and dials from now on. */
+  /** Starts accepting and dialling. */
   listen(): void {
     this.#network.onProcessStarted(this.nodeId, this);
     for (const peer of this.#network.nodeIds) {
@@ -69,10 +67,10 @@ export class SimulatedTransport implements Transport {
     }
   }
 
-  /** Everybody may talk to everybody here: who is a member is the core's business. */
+  /** All nodes may connect here; the core checks membership. */
   setPeers(): void {}
 
-  /** Dropped where there is no connection: one that comes before the flush must not carry it. */
+  /** Drops the message if there is no connection, even if one is made before the flush. */
   send(message: PeerMessage): void {
     const end = this.#ends.get(message.to);
     if (end !== undefined) this.#queue.push({ message, end });
@@ -110,7 +108,7 @@ export class SimulatedTransport implements Transport {
     this.#ends.clear();
   }
 
-  /** The process is gone: its ends of all connections, for its kernel to deal with. */
+  /** Abandons all connections of an ended process, and returns them for its kernel to close. */
   abandonAll(): ConnectionEnd[] {
     this.#isClosed = true;
     const ends = [...this.#ends.values()];
@@ -118,7 +116,7 @@ export class SimulatedTransport implements Transport {
     return ends;
   }
 
-  /** The connection to `peer` breaks; this side hears of it soon. */
+  /** Breaks the connection to `peer`. This side notices after a short delay. */
   breakConnection(peer: NodeId): void {
     const end = this.#ends.get(peer);
     if (end === undefined) return;
@@ -126,11 +124,11 @@ export class SimulatedTransport implements Transport {
     this.#network.world.after(delayMs, () => {
       if (!end.isOpen) return;
       end.lose();
-      end.tellOther();
+      end.notifyPeer();
     });
   }
 
-  /** The side that was dialled goes on over `end`. */
+  /** Adopts an established connection, replacing any older one to that peer. */
   attach(end: ConnectionEnd, claim: string | undefined, onLost: () => void): void {
     const peer = end.peerId;
     const older = this.#ends.get(peer);
@@ -159,17 +157,17 @@ export class SimulatedTransport implements Transport {
   #transmit(message: PeerMessage, end: ConnectionEnd): void {
     this.#network.counts.sent += 1;
     const isNewer = this.edition.says === 'more';
-    if (isNewer) this.#saySomethingElse(end);
-    const frame = encodeFrame(message, isNewer ? moreFields(this.#random) : undefined);
+    if (isNewer) this.#sendUnknownMessage(end);
+    const frame = encodeFrame(message, isNewer ? unknownFields(this.#random) : undefined);
     this.#maybeDamage(frame, end);
     const toPeer = (): void => this.#network.transportOf(message.to)?.onFrame(frame, this.nodeId);
     if (isLossy(message)) this.#sendLossy(message, end, toPeer);
     else end.send(toPeer);
   }
 
-  #saySomethingElse(end: ConnectionEnd): void {
+  #sendUnknownMessage(end: ConnectionEnd): void {
     const to = end.peerId;
-    const something = somethingElse(this.#random, this.nodeId, to);
+    const something = unknownMessage(this.#random, this.nodeId, to);
     if (something === undefined) return;
     this.#network.counts.unknown += 1;
     const isBody = something instanceof Uint8Array;
@@ -177,7 +175,7 @@ export class SimulatedTransport implements Transport {
     end.send(() => this.#network.transportOf(to)?.onFrame(frame, this.nodeId));
   }
 
-  /** A frame arrives from `from`. A damaged one ends the connection, as in production. */
+  /** Handles a frame. A corrupt one closes the connection, as in production. */
   onFrame(frame: Uint8Array, from: NodeId): void {
     const { world, counts } = this.#network;
     let message: PeerMessage | undefined;
@@ -196,7 +194,7 @@ export class SimulatedTransport implements Transport {
   }
 
   /**
-   * What the network's own checksums don't find. A wrong length would only make a receiver wait.
+   * Flips a bit that TCP's checksum misses. Spares the length, which would only stall the reader.
    */
   #maybeDamage(frame: Uint8Array, { pipe }: ConnectionEnd): void {
     const { random, quality } = pipe.link;
@@ -215,11 +213,11 @@ export class SimulatedTransport implements Transport {
     }
     if (duplication > 0 && !link.isCut && link.random.chance(duplication)) {
       counts.doubled += 1;
-      end.deliverAside(deliver, link.random.range(0, lateMsMax));
+      end.deliverUnordered(deliver, link.random.range(0, lateMsMax));
     }
     if (reordering > 0 && !link.isCut && link.random.chance(reordering)) {
       counts.reordered += 1;
-      return end.deliverAside(deliver, link.latencyMs() + link.random.range(0, lateMsMax));
+      return end.deliverUnordered(deliver, link.latencyMs() + link.random.range(0, lateMsMax));
     }
     end.send(deliver);
   }
@@ -242,7 +240,7 @@ export class SimulatedTransport implements Transport {
     this.thread.post(failsAfterMs + withJitterMs, () => this.#dial(peer, nextMs));
   }
 
-  /** The hello goes over, the answer comes back; either may be too late. */
+  /** Simulates the handshake, which may time out in either direction. */
   #connect(peer: NodeId, target: SimulatedTransport, pauseMs: number): void {
     const { world } = this.#network;
     const there = new Pipe(world, this.#network.link(this.nodeId, peer));
@@ -261,7 +259,7 @@ export class SimulatedTransport implements Transport {
     this.thread.post(LIMITS.handshakeMsMax, fail);
     const hello = this.histories?.claim();
     own.send(() => {
-      if (target.isGone || !understandEachOther(this.edition, target.edition)) return other.close();
+      if (target.isGone || !areCompatible(this.edition, target.edition)) return other.close();
       const answer = target.histories?.claim();
       const isRefused = target.histories?.refusalOf(this.nodeId, hello) !== undefined;
       other.send(() => {
@@ -272,7 +270,7 @@ export class SimulatedTransport implements Transport {
       });
       if (!isRefused) target.attach(other, hello, () => {});
     });
-    // A process that dies before it answers: its kernel says so when the hello arrives.
+    // If the target dies before it answers, its kernel resets the connection.
     there.send(() => {
       if (target.thread.isDead) own.lose();
     });

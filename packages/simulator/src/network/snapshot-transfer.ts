@@ -10,9 +10,7 @@ interface Task {
   readonly onDone: (outcome: 'installed' | 'failed') => void;
 }
 
-/**
- * A snapshot on a connection of its own: one chunk after the other, each when the last one arrived.
- */
+/** Streams a snapshot over its own connection, sending a chunk for each acknowledged one. */
 export class SnapshotTransfer {
   readonly #network: Network;
   readonly #sender: SimulatedThread;
@@ -21,7 +19,7 @@ export class SnapshotTransfer {
   readonly #back: Pipe;
   #receiver: SimulatedThread | undefined;
   #sink: SnapshotSink | undefined;
-  /** The sink has been told to commit: the receiver goes on without the sender. */
+  /** True once the last chunk was sent; the receiver then finishes without the sender. */
   #isAllSent = false;
   #isComplete = false;
   #isBroken = false;
@@ -58,7 +56,7 @@ export class SnapshotTransfer {
     });
   }
 
-  /** The connection breaks; both sides hear of it. */
+  /** Breaks the connection and notifies both sides. */
   fail(): void {
     this.#isBroken = true;
     this.#sender.post(0, () => this.#endSender('failed'));
@@ -116,7 +114,7 @@ export class SnapshotTransfer {
     });
   }
 
-  /** Back to the sender, unless it has given up. */
+  /** Replies to the sender, unless it has given up. */
   #answer(work: () => void): void {
     this.#back.send(() => {
       this.#sender.run(() => {

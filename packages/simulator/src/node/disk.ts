@@ -3,13 +3,12 @@ import { type DiskOperation, FaultyFileSystem } from '@bellwether/storage/testin
 import type { RandomSource } from '../random.ts';
 import type { SimulatedThread } from '../thread.ts';
 
-/** How long a write takes until it is durable, in ms. */
+/** The range of flush times, in ms. */
 export interface DiskSpeed {
   readonly flushMsMin: number;
   readonly flushMsMax: number;
 }
 
-/** Where a node keeps its files. */
 export const DATA_DIRECTORY = '/data';
 
 export const GOOD_DISK: DiskSpeed = { flushMsMin: 0.1, flushMsMax: 2 };
@@ -23,22 +22,22 @@ export class SimulatedDisk {
   readonly #usualFlushMs: number;
   speed: DiskSpeed = GOOD_DISK;
   #disturbedMs = -Infinity;
-  /** The process that runs now: completions are handled there. */
+  /** The thread of the current process, which handles completions. */
   thread: SimulatedThread | undefined;
-  /** The next write of the log fails, or has failed: its process is expected to end. */
+  /** True if an injected failure is pending or has occurred; the process is expected to exit. */
   isFailing = false;
-  /** It has lost or damaged something that was durable, at some time. */
+  /** True if the disk has ever lost or corrupted durable data. */
   isSpoiled = false;
-  /** Its node has never stored a term on it. Peers cannot tell such a disk from a wiped one. */
+  /** True until its node stores a term on it. Peers cannot distinguish it from a wiped disk. */
   isUnused = true;
-  /** Some write may have failed for want of room. */
+  /** True if the disk has ever been full. */
   wasFull = false;
-  /** What to do in the next operation of a kind, if anything. */
-  #ambush: { readonly kind: DiskOperation; readonly spring: () => void } | undefined;
+  /** A callback for the next operation of one kind. */
+  #trigger: { readonly kind: DiskOperation; readonly callback: () => void } | undefined;
 
   /**
-   * @param nowMs time of the world
-   * @param usualFlushMs every flush takes between half of this and all of it, besides its `speed`
+   * @param nowMs returns the virtual time
+   * @param usualFlushMs every flush takes between half of this and all of it, plus its `speed`
    */
   constructor(random: RandomSource, nowMs: () => number, usualFlushMs = 0) {
     this.#usualFlushMs = usualFlushMs;
@@ -48,7 +47,7 @@ export class SimulatedDisk {
     this.fileSystem = this.#emptyFileSystem();
   }
 
-  /** An empty disk takes the place of this one. Its node is down. */
+  /** Replaces the disk with an empty one. Its node must be down. */
   wipe(): void {
     this.isSpoiled = true;
     this.isFailing = false;
@@ -63,19 +62,19 @@ export class SimulatedDisk {
     });
   }
 
-  /** When the disk was last full, or when its last slow write is or was durable. */
+  /** The last time that the disk was full, or the completion time of its last slow write. */
   get disturbedMs(): number {
     return this.fileSystem.isFull ? Infinity : this.#disturbedMs;
   }
 
-  /** Whether the disk is to blame for an error, given what was done to it. */
-  isToBlame(error: unknown): error is Error {
+  /** Returns true if the injected disk faults explain the error. */
+  explains(error: unknown): error is Error {
     if (error instanceof StorageError && error.code !== 'ioFailed') return this.isSpoiled;
-    const isOfDisk = error instanceof StorageError || isRefusalOfDisk(error);
+    const isOfDisk = error instanceof StorageError || isDiskError(error);
     return isOfDisk && (this.isFailing || this.isSpoiled || this.wasFull);
   }
 
-  /** No room for anything new, until it is emptied. */
+  /** Makes the disk full until `empty` is called. */
   fill(): void {
     this.wasFull = true;
     this.fileSystem.isFull = true;
@@ -86,39 +85,39 @@ export class SimulatedDisk {
     this.fileSystem.isFull = false;
   }
 
-  /** The next operation of this kind is reported as failed, whatever became of it. */
+  /** Makes the next operation of this kind report a failure, whether or not it took effect. */
   failNext(kind: DiskOperation): void {
     if (this.isFailing) return;
     this.isFailing = true;
     this.fileSystem.failNext(kind, 'EIO');
   }
 
-  /** Nothing fails any more that has not failed yet. */
-  mend(): void {
+  /** Cancels the failures that have not occurred yet. */
+  repair(): void {
     if (this.fileSystem.cancelFailures() > 0) this.isFailing = false;
   }
 
-  /** Calls `spring` in the next operation of this kind: what it does is not flushed yet. */
-  lieInWait(kind: DiskOperation, spring: () => void): void {
-    this.#ambush = { kind, spring };
+  /** Calls `callback` during the next operation of this kind, before it is flushed. */
+  onNextOperation(kind: DiskOperation, callback: () => void): void {
+    this.#trigger = { kind, callback };
   }
 
-  /** What was to be done in an operation that has not come is not done. */
-  giveUpWaiting(): void {
-    this.#ambush = undefined;
+  /** Cancels a pending `onNextOperation`. */
+  cancelOnNextOperation(): void {
+    this.#trigger = undefined;
   }
 
-  /** What was not flushed is lost or torn. */
+  /** Loses or tears everything that was not flushed. */
   losePower(): void {
     this.isFailing = false;
     this.fileSystem.crash();
   }
 
   #onOperation(kind: DiskOperation): void {
-    const ambush = this.#ambush;
-    if (ambush?.kind !== kind) return;
-    this.#ambush = undefined;
-    ambush.spring();
+    const trigger = this.#trigger;
+    if (trigger?.kind !== kind) return;
+    this.#trigger = undefined;
+    trigger.callback();
   }
 
   #flushMs(): number {
@@ -131,8 +130,8 @@ export class SimulatedDisk {
   }
 }
 
-/** What the disk's own functions throw: the code of any other error has nothing to do with it. */
-function isRefusalOfDisk(error: unknown): boolean {
+/** Returns true for the errors that the simulated disk throws. */
+function isDiskError(error: unknown): boolean {
   if (!(error instanceof Error) || !('code' in error)) return false;
   return error.code === 'ENOSPC' || error.code === 'EIO';
 }

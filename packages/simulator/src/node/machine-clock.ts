@@ -1,29 +1,28 @@
 import type { World } from '../world.ts';
 
-/** Wall clocks start here, ms since 1970. */
+/** Initial wall-clock time, in ms since the Unix epoch. */
 const EPOCH_MS = 1_700_000_000_000;
 
-/** A machine's clocks: how fast they run, and how far the wall clock is off. */
+/** A machine's clocks, with their rate and the wall clock's offset. */
 export class MachineClock {
   readonly #world: World;
   #rate = 1;
-  /** The monotonic clock showed `#baseMs` when the rate was set, at `#sinceMs` of the world. */
+  /** The monotonic clock showed `#baseMs` when the rate was set, at virtual time `#sinceMs`. */
   #baseMs = 0;
   #sinceMs = 0;
   #disturbedMs = -Infinity;
-  /** By how much the wall clock was set forwards or backwards. */
   wallOffsetMs = 0;
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** 1: as fast as real time. */
+  /** 1 for a correct clock. */
   get rate(): number {
     return this.#rate;
   }
 
-  /** When it was last set to another rate; Infinity: it runs too fast or too slow now. */
+  /** The time of the last rate change; Infinity if the rate is wrong now. */
   get disturbedMs(): number {
     return this.#rate === 1 ? this.#disturbedMs : Infinity;
   }

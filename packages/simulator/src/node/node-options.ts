@@ -8,7 +8,7 @@ import type { Network } from '../network/network.ts';
 import type { World } from '../world.ts';
 import type { Observer } from './observer.ts';
 
-/** What tests put between a node and its world, to see a broken one caught. */
+/** Wrappers that let tests break a node's components, to check that the bug is caught. */
 export interface Experiments {
   readonly log?: (log: LogStore) => LogStore;
   readonly fileSystem?: (fileSystem: FileSystem) => FileSystem;
@@ -19,13 +19,13 @@ export interface NodeOptions {
   readonly world: World;
   readonly network: Network;
   readonly config: RaftConfig;
-  /** With which it begins. */
+  /** The initial build. */
   readonly edition: Edition;
   readonly tickMs: number;
   readonly storageLimits: Partial<StorageLimits>;
   readonly retention: LogRetention;
   readonly hasZones?: boolean | undefined;
-  /** Whose answers empty nodes need for a bootstrap, asked at each start; a majority's when absent. */
+  /** The nodes that must respond for a bootstrap; evaluated at each start. Default: a majority. */
   readonly firstElection?: () => 'majority' | 'all';
   readonly observer: Observer;
   readonly experiments: Experiments;

@@ -6,7 +6,7 @@ import type {
 } from '@bellwether/cluster/internal';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 
-/** Passes everything on, and shows each message to the invariants as it leaves. */
+/** Wraps a transport, and shows each outgoing message to the invariants. */
 export class ObservedTransport implements Transport {
   readonly #transport: Transport;
   readonly #onSend: (message: PeerMessage) => void;

@@ -3,13 +3,13 @@ import type { EntryKind, LogIndex, NodeId, RequestId, Term } from '@bellwether/r
 import type { Log } from '@bellwether/storage';
 import type { SimulatedService } from '../application.ts';
 
-/** Names one run of one node. */
+/** Identifies one incarnation of a node. */
 export interface ProcessId {
   readonly nodeId: NodeId;
   readonly incarnation: number;
 }
 
-/** One entry as a service thread got it. */
+/** An entry as delivered to a service thread. */
 export interface AppliedEntry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -23,19 +23,19 @@ export interface AppliedEntry {
   readonly payload: Uint8Array;
 }
 
-/** Is told everything that invariants are about, as it happens. */
+/** Receives all events that the invariants need. */
 export interface Observer {
   onStarted(process: ProcessId, log: Log): void;
   onEnded(process: ProcessId): void;
-  /** After everything that ran on a node. */
+  /** Called after every event on a node. */
   onEvent(process: ProcessId, driver: ConsensusDriver): void;
-  /** Its service asks for another leader, or for other members. */
-  onWished(): void;
+  /** Called when a service requests a leadership transfer or membership change. */
+  onChangeRequested(): void;
   onSend(process: ProcessId, driver: ConsensusDriver, message: PeerMessage): void;
   onProposed(process: ProcessId, sequence: number, payload: Uint8Array): void;
-  /** The consensus thread gives its commands up to `sequence` up; the service hears of it soon. */
+  /** The consensus thread abandons its commands up to `sequence`; the service is notified soon. */
   onGivenUp(process: ProcessId, sequence: number): void;
-  /** The service hears that nobody knows what became of its commands up to `sequence`. */
+  /** The service is notified that its commands up to `sequence` have an unknown outcome. */
   onOutcomesUnknown(process: ProcessId, sequence: number): void;
   onApplied(process: ProcessId, entry: AppliedEntry): void;
   onRestored(process: ProcessId, appliedIndex: LogIndex): void;

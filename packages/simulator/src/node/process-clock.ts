@@ -3,10 +3,10 @@ import type { RandomSource } from '../random.ts';
 import type { SimulatedThread } from '../thread.ts';
 import type { MachineClock } from './machine-clock.ts';
 
-/** Longest time between an input and the work that it causes: other inputs may come in between. */
+/** Maximum delay between an input and the work that it causes. Other inputs may come in between. */
 const TURN_MS_MAX = 0.1;
 
-/** The clock and timers of one process' consensus thread. */
+/** The clock and timers of a process's consensus thread. */
 export class ProcessClock implements Clock {
   readonly #thread: SimulatedThread;
   readonly #machine: MachineClock;
@@ -31,9 +31,7 @@ export class ProcessClock implements Clock {
     this.#thread.post(delayMs / this.#machine.rate, action);
   }
 
-  /**
-   * As an event loop does it: all that was asked for runs in the next turn, what it asks for later.
-   */
+  /** As in an event loop, all queued actions run in the next turn, and those they queue later. */
   soon(action: () => void): void {
     this.#soon.push(action);
     if (this.#soon.length > 1) return;

@@ -23,8 +23,8 @@ export interface HostOptions {
 }
 
 /**
- * The service thread of a simulated node: the service itself, and the production client of the
- * consensus thread over a simulated channel. Shows the invariants what passes.
+ * The service thread of a simulated node: the service, and the production consensus client over a
+ * simulated channel. Reports the traffic to the invariants.
  */
 export class ServiceHost implements Consensus {
   readonly service: SimulatedService;
@@ -33,12 +33,12 @@ export class ServiceHost implements Consensus {
   readonly #client: ConsensusClient;
   #driver: ConsensusDriver | undefined;
   #sequence = 0;
-  /** Own commands up to here have come back, or never may. */
+  /** Local commands up to here have been applied or abandoned. */
   #ownSeen = 0;
   #readsWaiting = 0;
   #appliedIndex: LogIndex = 0;
   #leadership: Leadership | undefined;
-  /** The incarnations of the entries that are on their way to the service, batch by batch. */
+  /** The incarnations of the entries in flight to the service, per batch. */
   readonly #incarnations: (readonly number[])[] = [];
   readonly #buffers = new TravellingBuffers();
 
@@ -49,7 +49,7 @@ export class ServiceHost implements Consensus {
       ...options,
       thread: place.thread,
       onAsked: (message) => this.#onAsked(message),
-      onTold: (message, handle) => this.#onTold(message, handle),
+      onDelivered: (message, handle) => this.#onDelivered(message, handle),
       every: (intervalMs, action) => place.every(intervalMs, action),
     });
     const { nodeId, incarnation } = process;
@@ -76,7 +76,7 @@ export class ServiceHost implements Consensus {
     return this.#options.process.nodeId;
   }
 
-  /** Commands proposed here of which nothing has been heard. */
+  /** Number of local commands without an outcome. */
   get pendingCommands(): number {
     return this.#sequence - this.#ownSeen;
   }
@@ -109,7 +109,7 @@ export class ServiceHost implements Consensus {
     this.#driver = driver;
   }
 
-  // --- what a service asks for ---
+  // --- called by the service ---
 
   propose(payload: Uint8Array): number {
     const { process, observer } = this.#options;
@@ -138,12 +138,12 @@ export class ServiceHost implements Consensus {
   }
 
   changeMembers(change: MembersChange): RequestId {
-    this.#options.observer.onWished();
+    this.#options.observer.onChangeRequested();
     return this.#client.changeMembers(change);
   }
 
   transferLeadership(target?: NodeId, whenUnfit?: 'answer' | 'wait'): RequestId {
-    this.#options.observer.onWished();
+    this.#options.observer.onChangeRequested();
     return this.#client.transferLeadership(target, whenUnfit);
   }
 
@@ -151,7 +151,7 @@ export class ServiceHost implements Consensus {
     return Promise.reject(new Error('a simulated node is stopped by its world'));
   }
 
-  // --- what the driver asks for ---
+  // --- called by the driver ---
 
   /** The driver's port: every call crosses to the service thread. */
   port(): ServicePort {
@@ -181,7 +181,7 @@ export class ServiceHost implements Consensus {
     this.#driver.onRequest(message);
   }
 
-  #onTold(message: ToService, handle: () => void): void {
+  #onDelivered(message: ToService, handle: () => void): void {
     const { process, observer } = this.#options;
     switch (message.type) {
       case 'committed':
@@ -218,7 +218,7 @@ export class ServiceHost implements Consensus {
     }
     this.#appliedIndex = batch.index;
     handle();
-    // It is used again: code that has kept a view of it shall see that.
+    // Poison the buffer, which is reused, to expose code that kept a view of it.
     bytes.fill(0xdb);
     observer.onState(process, this.#appliedIndex, this.service);
   }

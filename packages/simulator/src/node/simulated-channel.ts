@@ -11,14 +11,14 @@ export interface ChannelOptions {
   readonly thread: SimulatedThread;
   readonly toConsensus: ThreadHop;
   readonly toService: ThreadHop;
-  /** On the consensus thread. */
+  /** Called on the consensus thread. */
   readonly onAsked: (message: ToConsensus) => void;
-  /** On the service thread, around what it is told: `handle` hands it over. */
-  readonly onTold: (message: ToService, handle: () => void) => void;
+  /** Called on the service thread for each message; `handle` delivers it. */
+  readonly onDelivered: (message: ToService, handle: () => void) => void;
   readonly every: (intervalMs: number, action: () => void) => () => void;
 }
 
-/** The way between the two threads of a process: a queue of events in each direction. */
+/** The channel between the two threads of a process: one queue in each direction. */
 export class SimulatedChannel implements ConsensusChannel {
   readonly #options: ChannelOptions;
   #handlers: ChannelHandlers | undefined;
@@ -42,8 +42,8 @@ export class SimulatedChannel implements ConsensusChannel {
     const copy = withoutSharedMemory(message);
     this.#options.toService.post(() => {
       const handlers = this.#handlers;
-      assert(handlers !== undefined, 'the service listens before it is told anything');
-      this.#options.onTold(copy, () => handlers.onMessage(copy));
+      assert(handlers !== undefined, 'the channel is open before the first message');
+      this.#options.onDelivered(copy, () => handlers.onMessage(copy));
     });
   }
 
@@ -60,9 +60,7 @@ export class SimulatedChannel implements ConsensusChannel {
   }
 }
 
-/**
- * What crosses between threads is copied, or handed over: nobody sees what the other does to it.
- */
+/** Copies a message's buffers, because threads do not share memory. */
 function withoutSharedMemory<T extends ToConsensus | ToService>(message: T): T {
   if ('bytes' in message) return { ...message, bytes: new Uint8Array(message.bytes) };
   if ('chunk' in message && message.chunk !== undefined) {

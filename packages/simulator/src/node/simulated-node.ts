@@ -1,9 +1,21 @@
-import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/internal';
-import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
-import { ConsensusDriver, identityStoreOf, silenceBoundsFor } from '@bellwether/cluster/internal';
+import {
+  type ConnectingDriver,
+  ConsensusDriver,
+  type DriverOptions,
+  identityStoreOf,
+  silenceBoundsFor,
+  type Transport,
+  type TransportHandler,
+} from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
-import type { LogStore, LogStoreOptions, OpenedLog } from '@bellwether/storage';
-import { openLogForRepair, Scrubber, StorageError } from '@bellwether/storage';
+import {
+  type LogStore,
+  type LogStoreOptions,
+  type OpenedLog,
+  openLogForRepair,
+  Scrubber,
+  StorageError,
+} from '@bellwether/storage';
 import type { ServicePlace } from '../application.ts';
 import { assert } from '../assert.ts';
 import { ProcessGroups } from '../groups/process-groups.ts';
@@ -17,15 +29,14 @@ import type { Observer, ProcessId } from './observer.ts';
 import { ObservedTransport } from './observed-transport.ts';
 import { MachineClock } from './machine-clock.ts';
 import { ProcessClock } from './process-clock.ts';
-import { repeat } from './repeat.ts';
 import { ServiceHost } from './service-host.ts';
 
 const CLUSTER_ID = 'simulated';
-/** Longest way from one thread of a process to the other. */
+/** Maximum latency between the threads of a process. */
 const HOP_MS_MAX = 0.15;
-/** After which a process that ended by itself is started again. */
+/** Delay before a process that exited is restarted. */
 const RESTART_MS = 30;
-/** After which nobody starts it any more: it runs into damage on its disk. */
+/** Number of exits due to disk corruption after which a node is not restarted. */
 const DAMAGES_MAX = 5;
 /** Mostly the same, so that a dead voter often has a standby. */
 const ZONES = ['a', 'a', 'a', 'b'];
@@ -35,7 +46,7 @@ const SCRUB = { intervalMs: 2_000, bytesPerSecond: 4 * 1024 * 1024 };
 
 export type { Experiments, NodeOptions } from './node-options.ts';
 
-/** One run of a node: everything in it is lost when it ends. */
+/** One incarnation of a node. All of its state is lost when it ends. */
 export interface SimulatedProcess {
   readonly id: ProcessId;
   readonly consensus: SimulatedThread;
@@ -48,7 +59,7 @@ export interface SimulatedProcess {
 
 type Threads = Pick<SimulatedProcess, 'id' | 'consensus' | 'service'>;
 
-/** A machine with its disk and clocks, and the process that runs on it now, if one does. */
+/** A machine with its disk and clocks, and its current process, if any. */
 export class SimulatedNode {
   readonly id: NodeId;
   readonly disk: SimulatedDisk;
@@ -60,9 +71,9 @@ export class SimulatedNode {
   #process: SimulatedProcess | undefined;
   #refusal: Error | undefined;
   #fatal: Error | undefined;
-  /** How often damage on the disk ended it. */
+  /** Number of exits due to disk corruption. */
   #damages = 0;
-  /** When it was started or ended last. */
+  /** The time of its last start. */
   #disturbedMs = 0;
 
   constructor(options: NodeOptions) {
@@ -81,12 +92,12 @@ export class SimulatedNode {
     return this.#process;
   }
 
-  /** Why it does not start any more: its disk holds what can't be trusted. */
+  /** The error for which it refuses to start, if its disk cannot be trusted. */
   get refusal(): Error | undefined {
     return this.#refusal;
   }
 
-  /** When something was last wrong with it; Infinity: it is now. */
+  /** The last time that the node was faulty; Infinity if it is now. */
   get disturbedMs(): number {
     const { disk, clock } = this;
     if (this.#process === undefined) return Infinity;
@@ -96,7 +107,7 @@ export class SimulatedNode {
     return Math.max(this.#disturbedMs, ...parts);
   }
 
-  /** Does nothing for a node that has refused its disk. Without room on the disk it is tried again. */
+  /** Does nothing if the node has refused its disk. Retries later if the disk is full. */
   start(): void {
     assert(this.#process === undefined, 'a node runs once');
     if (this.#refusal !== undefined) return;
@@ -136,7 +147,7 @@ export class SimulatedNode {
     this.#runInAnyOrder(consensus, [listen, begin]);
   }
 
-  /** Each step of a start-up takes its own time, while ticks, peers and the service go on. */
+  /** Gives each start-up step a random delay, while ticks, peers and the service keep running. */
   #runInAnyOrder(thread: SimulatedThread, steps: readonly (() => void)[]): void {
     const { world } = this.#options;
     const { startStepMsMax } = world.conditions;
@@ -151,7 +162,7 @@ export class SimulatedNode {
     }
   }
 
-  /** The process ends (kill -9), or the machine loses its power and with it what was not flushed. */
+  /** Kills the process (kill -9), or cuts the power, which also loses unflushed data. */
   crash(how: 'kill' | 'power'): void {
     const process = this.#process;
     assert(process !== undefined, 'only a node that runs can crash');
@@ -177,12 +188,12 @@ export class SimulatedNode {
     this.#damages = 0;
   }
 
-  /** A disk that fails ends the process, as it should; somebody starts it again. */
+  /** Handles the expected exit after a disk failure, and schedules a restart. */
   #onFatal(id: ProcessId, error: unknown): void {
     const { world } = this.#options;
-    // Every group that waited for a shared flush tells of its failure.
+    // Every group that waited for a shared flush reports the same failure.
     if (error === this.#fatal) return;
-    if (!this.disk.isToBlame(error)) throw error;
+    if (!this.disk.explains(error)) throw error;
     this.#fatal = error;
     world.note(`${id.nodeId} can't go on: ${error.message}`);
     this.#noteDamage(error);
@@ -193,7 +204,7 @@ export class SimulatedNode {
     this.#startLater();
   }
 
-  /** A node that finds damage at every start is not restarted for ever. */
+  /** A node that finds corruption at every start is not restarted forever. */
   #noteDamage(error: Error): void {
     if (!(error instanceof StorageError) || error.code === 'ioFailed') return;
     this.#damages += 1;
@@ -207,7 +218,7 @@ export class SimulatedNode {
   }
 
   #onNotStarted(error: unknown): void {
-    if (!this.disk.isToBlame(error)) throw error;
+    if (!this.disk.explains(error)) throw error;
     if (this.#process === undefined) this.disk.fileSystem.killProcess();
     else this.crash('kill');
     this.disk.thread = undefined;
@@ -236,7 +247,7 @@ export class SimulatedNode {
     };
   }
 
-  /** `id`: that of the process, or of one of its named groups. */
+  /** `id` identifies the process, or one of its named groups. */
   #createHost(threads: Threads, id: ProcessId, observer: Observer): ServiceHost {
     const { consensus, service } = threads;
     const { world, application } = this.#options;
@@ -337,4 +348,23 @@ export class SimulatedNode {
       },
     );
   }
+}
+
+/**
+ * A repeating timer. Like `setInterval`, it fires only once for the ticks missed during a pause.
+ */
+export function repeat(
+  thread: SimulatedThread,
+  intervalMs: () => number,
+  action: () => void,
+): () => void {
+  let isStopped = false;
+  const plan = (): void =>
+    thread.post(intervalMs(), () => {
+      if (isStopped) return;
+      action();
+      plan();
+    });
+  plan();
+  return () => (isStopped = true);
 }

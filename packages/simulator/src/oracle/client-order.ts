@@ -2,10 +2,7 @@ import type { HistoryRecord } from './history.ts';
 import { OracleError } from './history.ts';
 import type { Timelines } from './timelines.ts';
 
-/**
- * What a client is told never goes back: each reply comes from a state that is no older than that
- * of the one before, whichever server gave it.
- */
+/** Checks that a client's replies never go back in time, whichever server sends them. */
 export function checkReplyOrder(records: readonly HistoryRecord[]): void {
   const newest = new Map<number, number>();
   for (const record of records) {
@@ -21,9 +18,8 @@ export function checkReplyOrder(records: readonly HistoryRecord[]): void {
 }
 
 /**
- * What a client asks for is done in the order in which it asks, also what it was never answered: a
- * write that was lost with a connection has happened before anything that is asked for over the
- * next one, or never does.
+ * Checks that a client's operations take effect in request order, including unanswered ones. A
+ * write lost with a connection happens before any request on the next connection, or never.
  */
 export function checkEffectOrder(records: readonly HistoryRecord[], timelines: Timelines): void {
   const newest = new Map<number, number>();
@@ -36,17 +32,17 @@ export function checkEffectOrder(records: readonly HistoryRecord[], timelines: T
     const isLost = record.type === 'write' && record.outcome === 'indeterminate';
     if (zxid < before || (isLost && zxid === before)) {
       const what = isLost ? 'has an effect' : 'is answered';
-      const than = `although something that it did before was at ${before}`;
+      const than = `although an earlier operation was at ${before}`;
       throw new OracleError(
         'clientOrder',
-        `what client ${client} asks ${what} at ${zxid}, ${than}`,
+        `a request of client ${client} ${what} at ${zxid}, ${than}`,
       );
     }
     newest.set(client, zxid);
   }
 }
 
-/** The transaction of a write that was not answered, if anybody saw its effect. */
+/** Returns the zxid of an unanswered write, if any client observed its effect. */
 function lostAt(record: HistoryRecord, timelines: Timelines): number | undefined {
   if (record.type !== 'write' || record.outcome !== 'indeterminate') return undefined;
   for (const { value } of record.changes) {

@@ -1,11 +1,11 @@
 import type { HistoryRecord, ReadRecord } from './history.ts';
 import { OracleError } from './history.ts';
 
-/** What is known of how long a session was there, in zxids. */
+/** The known bounds of a session's lifetime, in zxids. */
 interface Life {
-  /** It was there at this one. */
+  /** The session was alive at this zxid. */
   aliveAt: number;
-  /** It was gone at this one. */
+  /** The session had ended by this zxid. */
   goneAt: number;
 }
 
@@ -15,7 +15,7 @@ interface Ephemeral {
   readonly createdAt: number;
 }
 
-/** An ephemeral is there exactly as long as its session is, unless it is deleted. */
+/** Checks that an ephemeral exists exactly as long as its session, unless it is deleted. */
 export function checkEphemerals(records: readonly HistoryRecord[]): void {
   const lives = livesOf(records);
   const { ephemerals, deleted } = ephemeralsIn(records);
@@ -34,7 +34,7 @@ function livesOf(records: readonly HistoryRecord[]): Map<number, Life> {
     if (session === 0) continue;
     const life = lives.get(session) ?? { aliveAt: session, goneAt: Infinity };
     lives.set(session, life);
-    // A client's older session was over when its younger one began.
+    // A client's previous session had ended when its next one began.
     const before = newest.get(client) ?? 0;
     const older = lives.get(before);
     if (before < session && older !== undefined) older.goneAt = Math.min(older.goneAt, session);
@@ -78,7 +78,7 @@ function checkOwner(
 ): void {
   const goneAt = lives.get(owner)?.goneAt ?? Infinity;
   if (owner === 0 || zxid < goneAt) return;
-  const what = `client ${client} sees ${path} at ${zxid}, whose session was over at ${goneAt}`;
+  const what = `client ${client} sees ${path} at ${zxid}, whose session ended at ${goneAt}`;
   throw new OracleError('ephemerals', what);
 }
 
@@ -99,6 +99,6 @@ function checkChildren(
     const aliveAt = lives.get(session)?.aliveAt ?? 0;
     if (deleted.has(path) || zxid < createdAt || zxid > aliveAt) continue;
     const what = `client ${client} does not see ${path} at ${zxid}, made at ${createdAt}`;
-    throw new OracleError('ephemerals', `${what}, whose session is there until ${aliveAt}`);
+    throw new OracleError('ephemerals', `${what}, whose session is alive until ${aliveAt}`);
   }
 }

@@ -1,19 +1,17 @@
 /*
- * What clients of a cluster asked, and what they were told, in a form that knows neither the
- * simulator nor any client: histories of real processes are judged by the same code.
+ * The history of client requests and responses. The format is independent of the simulator and of
+ * any client, so the same code checks histories of real processes.
  */
 
-/**
- * done: answered, perhaps with an error. failed: it never happened. indeterminate: nobody knows.
- */
+/** `done`: answered, perhaps with an error. `failed`: not executed. `indeterminate`: unknown. */
 export type Outcome = 'done' | 'failed' | 'indeterminate';
 
 interface Recorded {
-  /** Who asked. A client asks for one thing after the other, and may have many sessions in turn. */
+  /** The client. Its requests are ordered, and it may have several sessions in succession. */
   readonly client: number;
-  /** Its session then. */
+  /** The client's session at the time. */
   readonly session: number;
-  /** When it was asked, and when it was answered or given up, on one clock for all clients. */
+  /** Times of the request and of the response or abandonment, on one clock for all clients. */
   readonly invokedMs: number;
   readonly endedMs: number;
 }
@@ -21,14 +19,14 @@ interface Recorded {
 /** One part of a write; most writes have one, a multi has several. */
 export interface Change {
   readonly action: 'create' | 'set' | 'delete';
-  /** As it was asked for: of a sequential znode without its number. */
+  /** As requested; for a sequential znode, without its number. */
   readonly path: string;
-  /** Unique in the whole history, but for the parts of one multi; '' of a delete. */
+  /** Unique in the history, except among the parts of one multi; '' for a delete. */
   readonly value: string;
-  /** -1: whatever it is. */
+  /** -1 matches any version. */
   readonly expectedVersion: number;
   readonly kind: 'persistent' | 'ephemeral' | 'sequential';
-  /** What it made, when it is known: the znode's path, and its version. */
+  /** The resulting path and version, if known. */
   readonly made?: { readonly path: string; readonly version: number };
 }
 
@@ -36,17 +34,15 @@ export interface WriteRecord extends Recorded {
   readonly type: 'write';
   readonly changes: readonly Change[];
   readonly outcome: Outcome;
-  /** ZooKeeper's error code of what is done: 0 when it was applied. */
+  /** ZooKeeper's error code if the outcome is `done`; 0 if the write was applied. */
   readonly error: number;
-  /**
-   * The zxid of the reply: the transaction's own where something was applied; 0 when there is none.
-   */
+  /** The reply's zxid, which is the write's own if it was applied; 0 without a reply. */
   readonly zxid: number;
 }
 
 /** A znode as a reply showed it. */
 export interface SeenZnode {
-  /** undefined where a reply does not tell, as that of exists. */
+  /** Undefined if the reply has no data, as for exists. */
   readonly value: string | undefined;
   readonly version: number;
   readonly czxid: number;
@@ -58,15 +54,15 @@ export interface SeenZnode {
 export interface ReadRecord extends Recorded {
   readonly type: 'read';
   readonly path: string;
-  /** linearizable: behind a sync, asked for when that was. */
+  /** A `linearizable` read follows a sync, and counts as invoked when the sync was. */
   readonly guarantee: 'sequential' | 'linearizable';
-  /** State of the server that answered. */
+  /** The zxid of the server that answered. */
   readonly zxid: number;
-  /** undefined: it is not there, or only its children were asked for. */
+  /** Undefined if the znode does not exist, or only its children were requested. */
   readonly seen: SeenZnode | undefined;
-  /** Names, when they were asked for. */
+  /** The child names, if they were requested. */
   readonly children: readonly string[] | undefined;
-  /** What kind of watch it left. */
+  /** The kind of watch that the read set. */
   readonly watch: 'none' | 'data' | 'children';
 }
 
@@ -76,18 +72,18 @@ export interface EventRecord extends Recorded {
   readonly watch: 'data' | 'children';
 }
 
-/** closed: by its client, and answered. lost: its client was told that it is over. */
+/** `closed`: the client's close was acknowledged. `lost`: the server reported it as expired. */
 export interface SessionRecord extends Recorded {
   readonly type: 'session';
   readonly what: 'opened' | 'resumed' | 'closed' | 'lost';
-  /** The zxid of the reply; 0 when there is none. */
+  /** The reply's zxid; 0 without a reply. */
   readonly zxid: number;
 }
 
 /** In the order in which each client received them. */
 export type HistoryRecord = WriteRecord | ReadRecord | EventRecord | SessionRecord;
 
-/** A history that no correct cluster can have shown. */
+/** Thrown for a history that no correct cluster can produce. */
 export class OracleError extends Error {
   readonly promise: ClientPromise;
 
@@ -98,7 +94,7 @@ export class OracleError extends Error {
   }
 }
 
-/** What is promised to clients. */
+/** The guarantees to clients that the oracle checks. */
 export const PROMISES = [
   'clientOrder',
   'oneHistory',

@@ -1,5 +1,5 @@
 /**
- * Judges what clients of a cluster were told, simulated or real.
+ * Checks the client histories of simulated and real clusters.
  *
  * @packageDocumentation
  * @internal

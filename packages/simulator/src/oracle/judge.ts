@@ -9,9 +9,9 @@ import { Timelines } from './timelines.ts';
 import { checkWatches } from './watches.ts';
 
 /**
- * Holds what clients were told against everything that is promised to them.
+ * Checks a history against all client guarantees.
  *
- * @throws OracleError for the first promise that was broken
+ * @throws OracleError for the first violated guarantee
  */
 export function judge(records: readonly HistoryRecord[]): void {
   checkReplyOrder(records);

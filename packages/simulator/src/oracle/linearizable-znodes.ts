@@ -13,12 +13,12 @@ interface Sighting {
 }
 
 const NO_NODE = -101;
-/** In the place of values that nobody was ever shown. */
+/** Stands in for values that no client observed. */
 const UNSEEN = '?';
 
 /**
- * Writes, and reads behind a sync, of each znode are linearizable. Judged by what clients saw and
- * when, without the zxids: those are the cluster's own word.
+ * Checks that each znode's writes, and its reads after a sync, are linearizable. Uses only what
+ * clients saw and when, because the zxids come from the system under test.
  */
 export function checkLinearizable(records: readonly HistoryRecord[]): void {
   const byPath = new Map<string, ZnodeOperation[]>();
@@ -38,9 +38,8 @@ export function checkLinearizable(records: readonly HistoryRecord[]): void {
 }
 
 /**
- * Where a znode was never deleted, each version was made by one write: what is known of the others
- * tells which versions the unanswered ones can't have made. That keeps the search from losing its
- * way.
+ * If a znode was never deleted, each version comes from exactly one write, so unanswered writes
+ * cannot have produced the versions of known ones. This prunes the search.
  */
 function withoutTakenVersions(operations: readonly ZnodeOperation[]): readonly ZnodeOperation[] {
   if (operations.some(({ input }) => input.kind === 'delete')) return operations;
@@ -55,7 +54,7 @@ function withoutTakenVersions(operations: readonly ZnodeOperation[]): readonly Z
   });
 }
 
-/** The first time that somebody was shown a value, by path and value. */
+/** Returns the first observation of each value, by path and value. */
 function sightingsIn(records: readonly HistoryRecord[]): Map<string, Sighting> {
   const sightings = new Map<string, Sighting>();
   for (const record of records) {
@@ -73,12 +72,15 @@ function checkOne(path: string, operations: readonly ZnodeOperation[]): void {
   const result = checkLinearizability(znodeModel, operations);
   if (result.verdict === 'linearizable') return;
   if (result.verdict === 'undecided') {
-    throw new OracleError('linearizable', `${path}: too many orders of ${operations.length}`);
+    throw new OracleError(
+      'linearizable',
+      `${path}: too many orders of ${operations.length} operations`,
+    );
   }
   const last = result.longest.at(-1);
   const stuck = result.stuck.slice(0, 4).map(describe).join('; ');
-  const behind = last === undefined ? 'the beginning' : describe(last);
-  throw new OracleError('linearizable', `${path}: nothing fits behind ${behind}: ${stuck}`);
+  const previous = last === undefined ? 'the beginning' : describe(last);
+  throw new OracleError('linearizable', `${path}: no operation can follow ${previous}: ${stuck}`);
 }
 
 function addWrite(
@@ -88,17 +90,17 @@ function addWrite(
 ): void {
   const { changes, outcome, error } = record;
   if (outcome === 'failed') return;
-  // Nobody knows which part of a refused multi was to blame.
+  // It is unknown which part of a rejected multi failed.
   if (error !== 0 && changes.length > 1) return;
   for (const change of changes) {
-    // Ephemerals go with their sessions, and sequential znodes are each written once.
+    // Ephemerals vanish with their sessions, and sequential znodes are written only once.
     if (change.kind !== 'persistent' || isEphemeral(change)) continue;
     const sighting = sightings.get(`${change.path} ${change.value}`);
     add(change.path, writeOperation(record, change, sighting));
   }
 }
 
-/** A client that does not know how a write ended may find out by what others see. */
+/** The outcome of an indeterminate write may be inferred from what other clients read. */
 function writeOperation(
   { outcome, error, invokedMs, endedMs }: WriteRecord,
   change: Change,
@@ -119,7 +121,7 @@ function writeOperation(
   return { input: unseen, output: undefined, invokedMs, endedMs, label, isNarrow };
 }
 
-/** A delete does not say what it deletes; ephemerals have names of their own. */
+/** A delete does not record the znode's kind, so recognize ephemerals by their nested path. */
 const isEphemeral = ({ action, path }: Change): boolean =>
   action === 'delete' && path.lastIndexOf('/') > 0;
 

@@ -2,7 +2,7 @@ import type { HistoryRecord, ReadRecord } from './history.ts';
 import { OracleError } from './history.ts';
 import type { Timelines } from './timelines.ts';
 
-/** A read shows what the transactions up to its zxid have left, and nothing else. */
+/** Checks that each read reflects exactly the transactions up to its zxid. */
 export function checkReads(records: readonly HistoryRecord[], timelines: Timelines): void {
   for (const record of records) {
     if (record.type !== 'read') continue;
@@ -12,8 +12,8 @@ export function checkReads(records: readonly HistoryRecord[], timelines: Timelin
 }
 
 /**
- * A list of children names those that were there. Names that were given twice tell nothing, and
- * what becomes of ephemerals is judged beside their sessions.
+ * Checks a list of children. Names that were created more than once prove nothing, and the
+ * disappearance of ephemerals is checked with their sessions.
  */
 function checkChildren(
   { client, path: parent, zxid }: ReadRecord,
@@ -27,7 +27,7 @@ function checkChildren(
   };
   for (const timeline of timelines.childrenOf(parent)) {
     const [first] = timeline.moments;
-    if (first?.action !== 'create' || !timeline.isMadeOnce) continue;
+    if (first?.action !== 'create' || !timeline.isCreatedOnce) continue;
     const isListed = names.has(timeline.path.slice(parent.length + 1));
     const newest = timeline.at(zxid);
     if (isListed && newest === undefined) fail(`${timeline.path}, made at ${first.zxid}`);

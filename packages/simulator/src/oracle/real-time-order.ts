@@ -9,9 +9,9 @@ function isOrdered(record: HistoryRecord): record is Ordered {
 }
 
 /**
- * Transactions are ordered as they happened: what was asked for after a write was answered comes
- * behind it, and what is read behind a sync shows it. Over all znodes together, which is more than
- * linearizability of each by itself.
+ * Checks that zxids respect real time: a write or synced read invoked after a write was
+ * acknowledged is ordered after it. This spans all znodes, which is stronger than linearizability
+ * per znode.
  */
 export function checkRealTimeOrder(records: readonly HistoryRecord[]): void {
   const ordered = records.filter(isOrdered);
@@ -26,9 +26,9 @@ export function checkRealTimeOrder(records: readonly HistoryRecord[]): void {
       if (write.endedMs >= record.invokedMs) break;
       newest = Math.max(newest, write.zxid);
     }
-    const isBehind = record.type === 'write' ? record.zxid > newest : record.zxid >= newest;
-    if (isBehind) continue;
-    const what = `a ${record.type} at ${record.zxid} was asked for after ${newest} was answered`;
+    const isOrderedAfter = record.type === 'write' ? record.zxid > newest : record.zxid >= newest;
+    if (isOrderedAfter) continue;
+    const what = `a ${record.type} at ${record.zxid} was invoked after ${newest} was answered`;
     throw new OracleError('realTimeOrder', `client ${record.client}: ${what}`);
   }
 }

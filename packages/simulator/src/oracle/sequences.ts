@@ -6,7 +6,7 @@ interface Named {
   readonly name: string;
 }
 
-/** The names of sequential znodes are unique, and rise in the order of the transactions. */
+/** Checks that sequential names are unique and increase in transaction order. */
 export function checkSequences(records: readonly HistoryRecord[]): void {
   const byPrefix = new Map<string, Named[]>();
   for (const record of records) {

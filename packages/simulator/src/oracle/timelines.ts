@@ -5,44 +5,43 @@ import { OracleError } from './history.ts';
 export interface Moment {
   readonly zxid: number;
   readonly action: Change['action'];
-  /** undefined where nobody was told. */
+  /** Undefined if no client observed it. */
   value: string | undefined;
   version: number | undefined;
 }
 
-/** What is known to have happened to one znode, in the order of the transactions. */
+/** The known changes of one znode, in transaction order. */
 export class Timeline {
   readonly path: string;
   readonly #moments: Moment[] = [];
   readonly #byZxid = new Map<number, Moment>();
-  /** Somebody tried to delete it, and may have. */
+  /** True if a client's delete may have succeeded. */
   mayBeDeleted = false;
-  /** It goes with its session. */
   isEphemeral = false;
-  /** Somebody else may have made it as well. */
-  #makers = 0;
+  /** Number of attempts to create it. */
+  #createAttempts = 0;
   #isSorted = true;
 
   constructor(path: string) {
     this.path = path;
   }
 
-  /** Somebody tries to make it. */
-  onMaker(): void {
-    this.#makers += 1;
+  /** Records an attempt to create the znode. */
+  onCreateAttempt(): void {
+    this.#createAttempts += 1;
   }
 
-  /** Nobody but one ever tried to make it, or its name was given to it alone. */
-  get isMadeOnce(): boolean {
-    return this.#makers <= 1;
+  /** True if there was at most one attempt to create it. */
+  get isCreatedOnce(): boolean {
+    return this.#createAttempts <= 1;
   }
 
-  /** It may be gone although nobody is known to have deleted it. */
+  /** True if it may be gone without a known deletion. */
   get mayVanish(): boolean {
     return this.mayBeDeleted || this.isEphemeral;
   }
 
-  /** Adds what is news; what is known must be the same. */
+  /** Merges an observation, and throws if it contradicts an earlier one. */
   learn(moment: Moment): void {
     const known = this.#byZxid.get(moment.zxid);
     if (known === undefined) {
@@ -64,12 +63,12 @@ export class Timeline {
     known.version ??= moment.version;
   }
 
-  /** The newest one up to `zxid`. */
+  /** Returns the last change up to `zxid`. */
   at(zxid: number): Moment | undefined {
     return this.moments[this.#countUpTo(zxid) - 1];
   }
 
-  /** The first one behind `zxid`. */
+  /** Returns the first change after `zxid`. */
   after(zxid: number): Moment | undefined {
     return this.moments[this.#countUpTo(zxid)];
   }
@@ -99,15 +98,15 @@ const agree = <T>(a: T | undefined, b: T | undefined): boolean =>
 const describe = ({ action, value, version }: Moment): string =>
   `${action} ${value ?? '?'} version ${version ?? '?'}`;
 
-/** It was answered that it has changed nothing. */
+/** Returns true if the write is known to have had no effect. */
 const isRefused = ({ outcome, error }: WriteRecord): boolean =>
   outcome === 'failed' || (outcome === 'done' && error !== 0);
 
-/** Puts together what all clients were told. Throws where they were told different things. */
+/** Merges the observations of all clients. Throws if they contradict each other. */
 export class Timelines {
   readonly #byPath = new Map<string, Timeline>();
   readonly #childrenOf = new Map<string, Timeline[]>();
-  /** Where each value was written. */
+  /** The zxid at which each value was written. */
   readonly #zxidOfValue = new Map<string, number>();
   /** Values of writes that were refused. */
   readonly #refused = new Set<string>();
@@ -136,12 +135,12 @@ export class Timelines {
     return timeline;
   }
 
-  /** All that anybody named below `parent`. */
+  /** Returns the timelines of all known children of `parent`. */
   childrenOf(parent: string): readonly Timeline[] {
     return this.#childrenOf.get(parent) ?? [];
   }
 
-  /** The transaction that wrote `value`, if anybody saw it. */
+  /** Returns the zxid that wrote `value`, if any client observed it. */
   zxidOf(value: string): number | undefined {
     return this.#zxidOfValue.get(value);
   }
@@ -151,7 +150,7 @@ export class Timelines {
       if (action === 'delete' && outcome !== 'failed') this.of(path).mayBeDeleted = true;
       if (action !== 'create' || (kind === 'sequential' && made === undefined)) continue;
       const timeline = this.of(made?.path ?? path);
-      timeline.onMaker();
+      timeline.onCreateAttempt();
       if (kind === 'ephemeral') timeline.isEphemeral = true;
     }
     if (outcome !== 'done' || error !== 0) return;
@@ -177,7 +176,7 @@ export class Timelines {
     this.#learn(path, { zxid: mzxid, action: isNew ? 'create' : 'set', value, version });
   }
 
-  /** The parts of a multi happened together: a client that has seen one knows of the others. */
+  /** A multi is atomic, so observing one of its parts implies the others. */
   #learnIndirectly({ changes, outcome }: WriteRecord): void {
     if (outcome !== 'indeterminate' || changes.length < 2) return;
     const zxid = changes
@@ -195,7 +194,7 @@ export class Timelines {
     const { value, zxid } = moment;
     if (value === undefined) return;
     if (this.#refused.has(value)) {
-      const what = `${value} is there since ${zxid}, though it was answered that it was refused`;
+      const what = `${value} was written at ${zxid}, although the write was rejected`;
       throw new OracleError('refusedIsUndone', what);
     }
     const known = this.#zxidOfValue.get(value);

@@ -3,10 +3,10 @@ import { OracleError } from './history.ts';
 import type { Timelines } from './timelines.ts';
 
 interface Watch {
-  /** State that was shown when it was set. */
+  /** The zxid of the read that set the watch. */
   readonly since: number;
   readonly wasThere: boolean;
-  /** The change has to be told. */
+  /** True if a change must be reported. */
   isDemanded: boolean;
 }
 
@@ -14,8 +14,8 @@ interface Watch {
 type Outstanding = Map<string, Watch>;
 
 /**
- * A client that watches a znode hears of its change before anything that shows a state with the
- * change in it, also when the session moves to another server meanwhile; and hears of it once.
+ * Checks that a watch fires exactly once, and before any reply that reflects the change, even if
+ * the session moves to another server.
  */
 export function checkWatches(
   records: readonly HistoryRecord[],
@@ -45,14 +45,17 @@ function onRead(record: ReadRecord, outstanding: Outstanding): void {
   outstanding.set(key, { since: zxid, wasThere, isDemanded: true });
 }
 
-/** What came and went while the session had no connection can't be told from what never was. */
+/** A znode that was created and deleted while the session was disconnected leaves no trace. */
 function onResumed(outstanding: Outstanding): void {
   for (const watch of outstanding.values()) watch.isDemanded &&= watch.wasThere;
 }
 
 function onEvent({ client, watch, path }: EventRecord, outstanding: Outstanding): void {
   if (outstanding.delete(`${watch} ${path}`)) return;
-  throw new OracleError('watches', `client ${client} hears of ${path}, which it does not watch`);
+  throw new OracleError(
+    'watches',
+    `client ${client} got an event for ${path}, which it does not watch`,
+  );
 }
 
 function checkNotLate(
@@ -70,12 +73,12 @@ function checkNotLate(
         ? timelines.of(path).after(since)?.zxid
         : childChanges.get(path)?.find((change) => change > since);
     if (changedAt === undefined || changedAt > zxid) continue;
-    const what = `is answered from ${zxid} before it hears that ${path} changed at ${changedAt}`;
+    const what = `is answered from ${zxid} before the event that ${path} changed at ${changedAt}`;
     throw new OracleError('watches', `client ${client} ${what}`);
   }
 }
 
-/** When children of a znode are known to have come or gone, in rising order. */
+/** Returns, per znode, the sorted zxids of the known changes to its children. */
 function childChangesIn(records: readonly HistoryRecord[]): Map<string, number[]> {
   const changes = new Map<string, number[]>();
   for (const record of records) {

@@ -2,7 +2,7 @@ import type { Application, ServicePlace, SimulatedService } from '../application
 import { RegisterClients } from './register-clients.ts';
 import { Register } from './register.ts';
 
-/** The smallest thing that can be replicated: the consensus and nothing else. */
+/** A minimal application, which exercises only the consensus. */
 export function registerApplication(
   createService: (place: ServicePlace) => SimulatedService = () => new Register(),
 ): Application {

@@ -13,7 +13,7 @@ const PENDING_MAX = 150;
 const CLUSTER_PENDING_MAX = 450;
 const READS_PENDING_MAX = 40;
 
-/** Clients of every node that runs: bursts of commands, and reads. */
+/** Clients on every running node, which send bursts of commands, and reads. */
 export class RegisterClients implements Clients {
   readonly #world: World;
   readonly #settings: ClusterSettings;
@@ -47,7 +47,7 @@ export class RegisterClients implements Clients {
     }
   }
 
-  /** Every node that runs proposes and reads once more: what the liveness check waits for. */
+  /** Every running node proposes and reads once more, for the liveness check to wait for. */
   finish(): void {
     this.#isStopped = true;
     for (const node of this.#nodes) {

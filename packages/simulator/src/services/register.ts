@@ -8,8 +8,8 @@ const RECORDS_KEPT = 100;
 const RECORDS_PER_CHUNK = 12;
 
 /**
- * The smallest state machine that shows every mistake: an append-only register that remembers a
- * running hash of all it was ever given, in order, and the newest records themselves.
+ * A minimal state machine that exposes any replication error: an append-only register with a
+ * running hash of all commands, in order, and the most recent records.
  */
 export class Register implements SimulatedService {
   #appliedIndex: LogIndex = 0;
@@ -82,7 +82,7 @@ export class Register implements SimulatedService {
   }
 }
 
-/** Works on copies: what is applied meanwhile does not show. */
+/** Takes copies, so that later commands do not affect the snapshot. */
 function* chunksOf(
   count: number,
   hash: number,

@@ -6,24 +6,24 @@ import type { RandomSource } from '../random.ts';
 import type { SimulatedThread } from '../thread.ts';
 import type { World } from '../world.ts';
 
-/** Node's default: more than this unsent makes a socket ask for patience. */
+/** Node's default threshold, above which a socket signals backpressure. */
 const HIGH_WATER_BYTES = 16 * 1024;
-/** A frame begins with its length. */
+/** Size of a frame's length prefix. */
 const LENGTH_BYTES = 4;
-/** Chance that what a client sends arrives in two pieces. */
+/** Probability that a client's write arrives in two pieces. */
 const SPLIT = 0.1;
 
 export interface ConnectionPlace {
   readonly world: World;
   readonly there: Link;
   readonly back: Link;
-  /** The node's service runs there. */
+  /** The node's service thread. */
   readonly thread: SimulatedThread;
   readonly random: RandomSource;
   readonly clientAddress: string;
-  /** Whether a process, this one or a later one, runs on the machine: its kernel would answer. */
+  /** Returns true if any process runs on the machine, so that its kernel responds. */
   readonly isMachineUp: () => boolean;
-  /** The node takes something that the client of the session has sent. */
+  /** Called when the node reads data from a session's client. */
   readonly onHeard: (session: number) => void;
 }
 
@@ -35,7 +35,7 @@ export class ClientConnection {
   #isOpen = true;
   #session: number | undefined;
   onData: (bytes: Uint8Array) => void = () => undefined;
-  /** The other side, or something on the way, has ended it. */
+  /** Called when the server or the network closes the connection. */
   onLost: () => void = () => undefined;
 
   constructor(place: ConnectionPlace) {
@@ -48,7 +48,7 @@ export class ClientConnection {
     return this.#isOpen;
   }
 
-  /** The session that it serves; 0 before the client knows, and if it got none. */
+  /** The session id, or 0 if the client has not received one. */
   get session(): number {
     return this.#session ?? 0;
   }
@@ -67,7 +67,7 @@ export class ClientConnection {
     this.#there.send(() => this.socket.onClientGone());
   }
 
-  /** The node's end gave out `bytes`: first of all its answer to the greeting, in one piece. */
+  /** Receives bytes from the node. The first delivery is the complete connect response. */
   receive(bytes: Uint8Array): void {
     if (!this.#isOpen) return;
     this.#session ??= readConnectResponse(new JuteReader(bytes, LENGTH_BYTES)).sessionId;
@@ -89,7 +89,7 @@ export class ClientConnection {
 
 type Listener = (value?: unknown) => void;
 
-/** The node's side: what the server takes for a socket of Node.js. */
+/** The node's side of a connection, which stands in for a Node.js socket. */
 export class ServerSocket implements ClientSocket {
   readonly remoteAddress: string;
   readonly remotePort = 1;
@@ -99,7 +99,7 @@ export class ServerSocket implements ClientSocket {
   readonly #listeners = new Map<string, Listener[]>();
   readonly #unread: Buffer[] = [];
   #isPaused = false;
-  /** open: both ways; ended: nothing more is written; closed: gone. */
+  /** `ended` means that nothing more can be written. */
   #state: 'open' | 'ended' | 'closed' = 'open';
   #unsentBytes = 0;
   #needsDrain = false;
@@ -156,26 +156,26 @@ export class ServerSocket implements ClientSocket {
     if (text !== undefined) this.write(Buffer.from(text));
     if (this.#state !== 'open') return;
     this.#state = 'ended';
-    this.#tellClient();
+    this.#notifyClient();
   }
 
   destroy(): void {
     if (this.#state === 'closed') return;
     const wasOpen = this.#state === 'open';
     this.#close();
-    if (wasOpen) this.#tellClient();
+    if (wasOpen) this.#notifyClient();
   }
 
-  /** The process is gone; its kernel closes what it had open. */
+  /** The kernel closes the socket of a killed process. */
   onProcessKilled(): void {
-    if (this.#state === 'open') this.#tellClient();
+    if (this.#state === 'open') this.#notifyClient();
     this.#state = 'closed';
   }
 
-  /** Bytes of the client arrive at the machine. */
+  /** Called when the client's bytes arrive at the machine. */
   receive(bytes: Buffer): void {
     if (this.#place.thread.isDead) {
-      if (this.#place.isMachineUp()) this.#tellClient();
+      if (this.#place.isMachineUp()) this.#notifyClient();
       return;
     }
     this.#place.thread.run(() => {
@@ -189,7 +189,7 @@ export class ServerSocket implements ClientSocket {
     this.#place.thread.run(() => this.#close());
   }
 
-  #tellClient(): void {
+  #notifyClient(): void {
     this.#back.send(() => this.#client.lose());
   }
 
@@ -203,8 +203,8 @@ export class ServerSocket implements ClientSocket {
   }
 
   /**
-   * A server that has ended the connection throws away what still comes, which may be old: a client
-   * that went elsewhere leaves it behind on a link that was cut. Nobody has heard that.
+   * Data on a connection that the server has ended does not count as activity. It is discarded, and
+   * may be old data that a client left on a cut link.
    */
   #noteHeard(): void {
     const { session } = this.#client;

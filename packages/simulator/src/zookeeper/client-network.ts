@@ -14,7 +14,7 @@ interface Way {
   readonly back: Link;
 }
 
-/** The links between clients and nodes, and what can go wrong with them. */
+/** The links between clients and nodes, and their faults. */
 export class ClientNetwork {
   readonly #world: World;
   readonly #nodes: readonly SimulatedNode[];
@@ -23,7 +23,7 @@ export class ClientNetwork {
   readonly #open = new Set<ClientConnection>();
   readonly #onHeard: (session: number, nodeId: NodeId) => void;
 
-  /** @param onHeard a node has read something from the client of a session */
+  /** @param onHeard called when a node reads data from a session's client */
   constructor(
     world: World,
     nodes: readonly SimulatedNode[],
@@ -40,7 +40,7 @@ export class ClientNetwork {
     return this.#nodes.map(({ id }) => id);
   }
 
-  /** Connects; exactly one of the two is called, unless nobody answers at all. */
+  /** Connects, and calls one of the two callbacks, or neither if there is no response. */
   dial(
     client: number,
     nodeId: NodeId,
@@ -72,7 +72,7 @@ export class ClientNetwork {
     });
   }
 
-  /** Breaks a connection, or cuts some ways for a while. */
+  /** Breaks a connection, or cuts some links for a while. */
   disturb(random: RandomSource): void {
     if (random.chance(0.4)) return this.#breakOne(random);
     const ways = [...this.#ways.values()];

@@ -24,33 +24,33 @@ import type { ClientNetwork } from './client-network.ts';
 import { splitFrames } from './frames.ts';
 
 const NO_PASSWORD = new Uint8Array(PASSWORD_BYTES);
-/** Between two attempts to connect. */
+/** Maximum delay between connection attempts. */
 const RETRY_MS_MAX = 60;
-/** What a client does not wait for longer. */
+/** Connect timeout. */
 const CONNECT_MS_MAX = 400;
 
-/** What a client adds to its timeouts where commits are slow: a few of them, in whole ms. */
+/** Returns the margin of a few commit times that a client adds to its timeouts, in whole ms. */
 export function timeoutMarginMs(conditions: Conditions): number {
   return Math.floor(4 * commitMsOf(conditions));
 }
 
-/** One thing that a client asks for. */
+/** One client request. */
 export interface Request {
   readonly opCode: number;
   write(writer: JuteWriter): void;
-  /** `reader` stands behind the header; there is nothing more when the header has an error. */
+  /** `reader` is positioned after the header. An error reply has no body. */
   onReply(header: ReplyHeader, reader: JuteReader): void;
-  /** The connection was lost first: nobody knows what became of it. */
+  /** Called if the connection is lost before the reply, so that the outcome is unknown. */
   onLost(): void;
 }
 
-/** What a session tells the one who uses it. */
+/** Callbacks through which a session reports to its owner. */
 export interface SessionEvents {
   onOpened(sessionId: number, what: 'opened' | 'resumed'): void;
   onEvent(event: WatcherEvent): void;
-  /** The session is over; a new one follows. */
+  /** The session has expired; a new one follows. */
   onExpired(sessionId: number): void;
-  /** To be set again on a new connection. */
+  /** Returns the watches to restore on a new connection. */
   watches(): { data: readonly string[]; exist: readonly string[]; children: readonly string[] };
 }
 
@@ -62,7 +62,7 @@ export interface SessionPlace {
   readonly timeoutMs: number;
 }
 
-/** A ZooKeeper client as the real ones behave: one session, over one connection after the other. */
+/** Behaves like a real ZooKeeper client: it keeps one session across reconnects. */
 export class ClientSession {
   readonly #place: SessionPlace;
   readonly #events: SessionEvents;
@@ -70,7 +70,7 @@ export class ClientSession {
   #connection: ClientConnection | undefined;
   #isOpen = false;
   #isStopped = false;
-  /** Rises with every attempt: what belongs to an older one is not heard any more. */
+  /** Incremented for each attempt, so that callbacks of older ones are ignored. */
   #attempt = 0;
   #node: NodeId = 0;
   #sessionId = 0;
@@ -89,7 +89,7 @@ export class ClientSession {
     this.#timeoutMs = this.#wantedTimeoutMs;
   }
 
-  /** Requests are taken. */
+  /** True if requests can be submitted. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
@@ -111,7 +111,7 @@ export class ClientSession {
     this.#keepAlive();
   }
 
-  /** The client's program is gone, without a word; the kernel may still close its connection. */
+  /** Simulates a client crash. With `closed`, its kernel still closes the connection. */
   abandon(how: 'closed' | 'silent'): void {
     this.#isStopped = true;
     this.#attempt += 1;
@@ -121,12 +121,12 @@ export class ClientSession {
     this.#dropPending();
   }
 
-  /** The connection breaks; the client makes another one. */
+  /** Breaks the connection; the client then reconnects. */
   loseConnection(): void {
     this.#connection?.lose();
   }
 
-  /** To be called while it is open; at once, in the order of the calls. */
+  /** Sends a request immediately. The session must be open. */
   submit(request: Request): void {
     assert(this.#isOpen, 'requests are submitted to an open session');
     this.#xid += 1;
@@ -134,7 +134,7 @@ export class ClientSession {
     this.#send(this.#xid, request.opCode, (writer) => request.write(writer));
   }
 
-  /** The session was closed at the client's own wish: the next one is new. */
+  /** Forgets a session that the client has closed, so that the next one is new. */
   forget(): void {
     this.#sessionId = 0;
     this.#password = NO_PASSWORD;
@@ -275,9 +275,9 @@ export class ClientSession {
     this.#connection?.send(writer.view());
   }
 
-  // --- the connection's end ---
+  // --- disconnecting ---
 
-  /** Pings an idle server, and leaves one that is silent. */
+  /** Pings an idle server, and leaves an unresponsive one. */
   #keepAlive(): void {
     const { world } = this.#place;
     world.after(this.#timeoutMs / 6, () => {

@@ -1,14 +1,13 @@
 import type { CommittedBatch } from '@bellwether/cluster/internal';
 import { type Expiry, readExpiry } from 'bellwether/internal';
 
-/** The sessions that there are, by their ids. */
+/** The live sessions, by id. */
 type Sessions = ReadonlyMap<number, { readonly timeoutMs: number }>;
 
 /**
- * The batch as it is, for whoever applies it entry by entry, but for being seen: `onEnded` is told
- * of every session that is there before an expiry and not behind it. One batch may hold more that
- * is about the same session, such as an expiry that is void, or its client's own close: they have
- * not ended it.
+ * Wraps a batch that is applied entry by entry, and calls `onEnded` for each session that exists
+ * before an expiry entry but not after it. Other entries about the same session, such as a void
+ * expiry or the client's own close, are not reported.
  */
 export function watchExpiries(
   batch: CommittedBatch,

@@ -1,6 +1,6 @@
 const LENGTH_BYTES = 4;
 
-/** Cuts what arrives into frames. */
+/** Splits a byte stream into frames. */
 export function splitFrames(onFrame: (frame: Uint8Array) => void): (bytes: Uint8Array) => void {
   let rest = Buffer.alloc(0);
   return (bytes) => {

@@ -2,15 +2,15 @@ import type { Leadership } from '@bellwether/cluster';
 import { NO_NODE, type LogIndex, type NodeId, type Term } from '@bellwether/raft';
 import { type Expiry, SERVER_LIMITS } from 'bellwether/internal';
 import { Violation } from '../invariants/violation.ts';
-import type { Wellness } from '../invariants/stable-leader.ts';
+import type { Disturbances } from '../invariants/stable-leader.ts';
 import type { World } from '../world.ts';
 
-/** A node has told its leader by then, if both are well: its clock may be slow. */
-const TOLD_MS = 2.5 * SERVER_LIMITS.sessionTickMs;
-/** Sums of fractions are this exact. */
+/** Time within which a healthy node reports activity to its leader, allowing for a slow clock. */
+const REPORT_MS = 2.5 * SERVER_LIMITS.sessionTickMs;
+/** Tolerance for floating-point sums. */
 const ROUNDING_MS = 0.001;
 
-/** What is looked at of a node. */
+/** The parts of a node that the check needs. */
 export interface KeepingNode {
   readonly id: NodeId;
   readonly clock: { nowMs(): number };
@@ -33,62 +33,61 @@ interface Contact {
   readonly term: Term;
 }
 
-/** A client was heard by a node that could tell a leader. */
-interface Sign extends Contact {
+/** Client activity on a node that was in contact with a leader. */
+interface Activity extends Contact {
   readonly sessionId: number;
   readonly nodeId: NodeId;
-  /** The node's process, which knows of it. */
+  /** The process that observed it. */
   readonly process: object;
-  /** By the clock of the leader's machine. */
+  /** On the clock of the leader's machine. */
   readonly clockMs: number;
 }
 
-/** An end of a session that somebody asked for, because its time seemed to be over. */
+/** A node's decision to expire a session. */
 interface Decision {
   readonly clockMs: number;
   readonly leadership: Leadership;
-  /** The newest of which the leader had been told by then. */
-  readonly sign: Sign | undefined;
+  /** The last activity that had been reported to the leader by then. */
+  readonly activity: Activity | undefined;
 }
 
 /**
- * A session ends by time only when its time is over. Judged from above, by where its client was
- * heard: who expires it leads the term in which that comes into the log, and, by the clock of its
- * machine, neither has it led for less than the session's time-out, nor was the client heard within
- * it, by this node or by one that has had the time to tell it. Whatever befalls the two and the way
- * between them, and were it the loss of what was told: as soon as all are well again, the leader is
- * told within TOLD_MS and the time that a message travels.
+ * Checks that a session never expires early. The node that expires it must be the leader of the
+ * term in which the expiry is logged. On that node's clock, it must have led for a full session
+ * timeout, and no node that had time to report can have heard from the client within the timeout.
+ * Reports may be lost during faults, but once both nodes and their link are healthy again, the
+ * leader must know within REPORT_MS plus the message latency.
  */
 export class KeptSessions {
   readonly #world: World;
   readonly #nodes: readonly KeepingNode[];
-  readonly #wellness: Wellness;
-  /** The newest sign of life of each session that leaders have been told. */
-  readonly #signs = new Map<number, Sign>();
+  readonly #disturbances: Disturbances;
+  /** The last activity of each session that must have been reported to a leader. */
+  readonly #activities = new Map<number, Activity>();
   readonly #decisions = new Map<string, Decision>();
-  /** When each leader began to serve, by its machine's clock. */
+  /** The time at which each leader began to serve, on its machine's clock. */
   readonly #begins = new Map<string, number>();
   readonly #judged = new Set<number>();
-  /** How many sessions were ended. */
+  /** Number of expired sessions. */
   expired = 0;
 
   constructor(place: {
     readonly world: World;
     readonly nodes: readonly KeepingNode[];
-    readonly wellness: Wellness;
+    readonly disturbances: Disturbances;
   }) {
     this.#world = place.world;
     this.#nodes = place.nodes;
-    this.#wellness = place.wellness;
+    this.#disturbances = place.disturbances;
   }
 
-  /** Something came from the session's client, and `nodeId` has taken it. */
+  /** Records that `nodeId` has read data from the session's client. */
   onHeard(sessionId: number, nodeId: NodeId): void {
     const contact = this.#contactOf(nodeId);
     const process = this.#nodeOf(nodeId).process?.id;
     if (contact === undefined || process === undefined) return;
     const clockMs = this.#clockMs(contact.leader);
-    this.#awaitTold({ ...contact, sessionId, nodeId, process, clockMs });
+    this.#awaitReported({ ...contact, sessionId, nodeId, process, clockMs });
   }
 
   onLeadership(nodeId: NodeId, { role, term, isServing }: Leadership): void {
@@ -97,14 +96,14 @@ export class KeptSessions {
     this.#begins.set(key, this.#clockMs(nodeId));
   }
 
-  /** A node asks for the end of a session. */
+  /** Records that a node proposes to expire a session. */
   onDecided(nodeId: NodeId, expiry: Expiry, leadership: Leadership): void {
     const clockMs = this.#clockMs(nodeId);
-    const sign = this.#signs.get(expiry.sessionId);
-    this.#decisions.set(keyOf(nodeId, expiry), { clockMs, leadership, sign });
+    const activity = this.#activities.get(expiry.sessionId);
+    this.#decisions.set(keyOf(nodeId, expiry), { clockMs, leadership, activity });
   }
 
-  /** That of `origin` has come into the log at `index`, in `term`, and has ended the session. */
+  /** Checks an expiry from `origin` that was logged at `index` in `term` and ended the session. */
   onExpired(
     expiry: Expiry,
     entry: { readonly index: LogIndex; readonly term: Term; readonly origin: NodeId },
@@ -119,45 +118,43 @@ export class KeptSessions {
     const decision = this.#decisions.get(keyOf(origin, expiry));
     const leadership = decision?.leadership;
     if (decision === undefined || leadership?.role !== 'leader' || leadership.term !== term) {
-      const as = `${leadership?.role ?? 'nobody'} of term ${leadership?.term ?? 0}`;
+      const as = `${leadership?.role ?? 'unknown role'} of term ${leadership?.term ?? 0}`;
       throw new Violation('sessionKept', `${what}, which decided it as ${as}, in term ${term}`);
     }
     const ledMs = decision.clockMs - (this.#begins.get(`${origin} ${term}`) ?? -Infinity);
     if (ledMs < timeoutMs - ROUNDING_MS) {
       throw new Violation('sessionKept', `${what}, which had led for ${ledMs.toFixed(0)} ms`);
     }
-    const { sign } = decision;
-    if (sign === undefined || sign.leader !== origin || sign.term !== term) return;
-    const silentMs = decision.clockMs - sign.clockMs;
+    const { activity } = decision;
+    if (activity === undefined || activity.leader !== origin || activity.term !== term) return;
+    const silentMs = decision.clockMs - activity.clockMs;
     if (silentMs >= timeoutMs - ROUNDING_MS) return;
     const heard = `though its client was heard ${silentMs.toFixed(0)} ms before`;
     throw new Violation('sessionKept', `${what}, ${heard}`);
   }
 
-  /**
-   * Looks every TOLD_MS, until a time has gone by in which nothing kept the node from telling the
-   * leader.
-   */
-  #awaitTold(sign: Sign): void {
-    const { nodeId, leader, term } = sign;
+  /** Waits for a full REPORT_MS period in which nothing prevented the node from reporting. */
+  #awaitReported(activity: Activity): void {
+    const { nodeId, leader, term } = activity;
     const sinceMs = this.#world.nowMs;
     const wasInContact = this.#contactOf(nodeId)?.leader === leader;
-    this.#world.after(TOLD_MS + this.#world.conditions.roundTripMs / 2, () => {
+    this.#world.after(REPORT_MS + this.#world.conditions.roundTripMs / 2, () => {
       const { process } = this.#nodeOf(nodeId);
-      // With a process goes what it has heard; another leader, or another term, begins anew.
-      if (process?.id !== sign.process || process.driver.core.term !== term) return;
+      // A restart forgets the activity, and a new leader or term restarts the timeouts.
+      if (process?.id !== activity.process || process.driver.core.term !== term) return;
       if (!this.#leads(leader, term)) return;
       const isInContact = wasInContact && this.#contactOf(nodeId)?.leader === leader;
-      if (isInContact && this.#wereWellSince(sinceMs, nodeId, leader)) this.#onTold(sign);
-      else this.#awaitTold(sign);
+      if (isInContact && this.#wereHealthySince(sinceMs, nodeId, leader))
+        this.#onReported(activity);
+      else this.#awaitReported(activity);
     });
   }
 
-  #onTold(sign: Sign): void {
-    const known = this.#signs.get(sign.sessionId);
-    if (known !== undefined && known.term > sign.term) return;
-    if (known?.term === sign.term && known.clockMs > sign.clockMs) return;
-    this.#signs.set(sign.sessionId, sign);
+  #onReported(activity: Activity): void {
+    const known = this.#activities.get(activity.sessionId);
+    if (known !== undefined && known.term > activity.term) return;
+    if (known?.term === activity.term && known.clockMs > activity.clockMs) return;
+    this.#activities.set(activity.sessionId, activity);
   }
 
   #contactOf(nodeId: NodeId): Contact | undefined {
@@ -178,10 +175,10 @@ export class KeptSessions {
     return this.#nodeOf(nodeId).process?.driver.transport.isConnected(leader) === true;
   }
 
-  #wereWellSince(sinceMs: number, nodeId: NodeId, leader: NodeId): boolean {
-    const wellness = this.#wellness;
-    const times = [wellness.nodeDisturbedMs(nodeId), wellness.nodeDisturbedMs(leader)];
-    if (nodeId !== leader) times.push(wellness.linkDisturbedMs(nodeId, leader));
+  #wereHealthySince(sinceMs: number, nodeId: NodeId, leader: NodeId): boolean {
+    const disturbances = this.#disturbances;
+    const times = [disturbances.nodeDisturbedMs(nodeId), disturbances.nodeDisturbedMs(leader)];
+    if (nodeId !== leader) times.push(disturbances.linkDisturbedMs(nodeId, leader));
     return times.every((atMs) => atMs < sinceMs);
   }
 

@@ -9,7 +9,7 @@ import type { World } from '../world.ts';
 
 type Part<T> = Omit<T, 'client' | 'endedMs'>;
 
-/** Writes down what one client hears, in the order in which it hears it. */
+/** Records one client's responses and events in the order received. */
 export class Recorder {
   readonly #world: World;
   readonly #records: HistoryRecord[];
@@ -42,7 +42,7 @@ export class Recorder {
     this.#world.note(`client ${this.#client} reads ${path}: ${what} @${zxid}`);
   }
 
-  /** A read that was not answered did nothing. */
+  /** An unanswered read has no effect. */
   readLost(): void {
     this.counts.failed += 1;
   }

@@ -11,11 +11,11 @@ import { Recorder } from './recorder.ts';
 import { SESSION_TIMEOUT_MS } from './zookeeper-service.ts';
 import * as requests from './znode-requests.ts';
 
-/** Requests that a client has on their way at most. */
+/** Maximum requests in flight per client. */
 const PENDING_MAX = 24;
-/** Chance that a part of a multi demands a version, or that something is there, which may not be so. */
+/** Probability that a part of a multi has a precondition that may fail. */
 const DEMANDING = 0.5;
-/** Ephemerals that a client keeps at most. */
+/** Maximum ephemerals per client. */
 const EPHEMERALS_MAX = 4;
 
 /** Paths that all clients share. */
@@ -33,13 +33,13 @@ export interface ClientPlace {
   readonly records: HistoryRecord[];
   readonly client: number;
   readonly intervalMs: number;
-  /** What the servers promise of a read without a sync. */
+  /** The servers' guarantee for a read without a sync. */
   readonly reads: ReadGuarantee;
 }
 
 type WatchKind = 'data' | 'exist' | 'children';
 
-/** One program that uses the cluster: it does a little of everything, through whichever node it finds. */
+/** A client that issues a random mix of operations through any reachable node. */
 export class SimulatedClient {
   readonly id: number;
   readonly recorder: Recorder;
@@ -51,7 +51,7 @@ export class SimulatedClient {
   #ephemerals: string[] = [];
   #values = 0;
   #isStopped = false;
-  /** Answers that the last round waits for; undefined before it has begun. */
+  /** Replies outstanding in the final round; undefined until it begins. */
   #answersLeft: number | undefined;
   #isFinishing = false;
 
@@ -77,7 +77,7 @@ export class SimulatedClient {
     return this.#session.sessionId;
   }
 
-  /** To which node it is connected; 0 while it is to none. */
+  /** The connected node, or 0. */
   get nodeId(): NodeId {
     return this.#session.isOpen ? this.#session.nodeId : 0;
   }
@@ -87,31 +87,30 @@ export class SimulatedClient {
     this.#repeat();
   }
 
-  /** It asks for so much at once. */
+  /** Sends a burst of `count` operations. */
   press(count: number): void {
     if (this.#isStopped) return;
     for (let i = 0; i < count; i++) this.#act();
   }
 
-  /** Its connection breaks. */
   loseConnection(): void {
     this.#session.loseConnection();
   }
 
-  /** The program is gone. Its session has to end by itself. */
+  /** Simulates a client crash, after which its session must expire. */
   abandon(): void {
     this.#isStopped = true;
     this.#session.abandon(this.#random.pick(['closed', 'silent']));
   }
 
-  /** No more of its own accord: reads everything once more. */
+  /** Stops the workload and reads everything once more. */
   finish(): void {
     this.#isStopped = true;
     this.#isFinishing = true;
     this.#tryLastRound();
   }
 
-  /** What it still waits for; undefined when it has all. */
+  /** Describes what the client still waits for, if anything. */
   whatIsStuck(): string | undefined {
     if (!this.#isFinishing || this.#answersLeft === 0) return undefined;
     const { sessionId, nodeId, isOpen, pending } = this.#session;
@@ -119,7 +118,7 @@ export class SimulatedClient {
     return `client ${this.id} ${state}, session ${sessionId}, node ${nodeId}`;
   }
 
-  // --- its own accord ---
+  // --- workload ---
 
   #repeat(): void {
     this.#place.world.after(this.#random.exponential(this.#place.intervalMs), () => {
@@ -152,14 +151,14 @@ export class SimulatedClient {
     this.#write([this.#change('set', this.#random.pick(SHARED.registers))]);
   }
 
-  /** With the version that it has seen last, which may be outdated. */
+  /** Uses the last version seen, which may be outdated. */
   #compareAndSet(): void {
     const path = this.#random.pick(SHARED.registers);
     const expectedVersion = this.#versions.get(path) ?? 0;
     this.#write([{ ...this.#change('set', path), expectedVersion }]);
   }
 
-  /** All or nothing: the second part may be refused. */
+  /** Sends a multi whose second part may fail. */
   #changeTwo(): void {
     const [a, b] = this.#random.shuffled(SHARED.registers) as [string, string];
     const first = this.#change('set', a);
@@ -182,10 +181,10 @@ export class SimulatedClient {
     this.#write([{ ...this.#change('create', `${SHARED.queue}/n-`), kind: 'sequential' }]);
   }
 
-  /** Takes the first of the queue, if the list that it is shown says that there is one. */
+  /** Lists the queue and deletes its first item, if any. */
   #dequeue(): void {
     const { queue } = SHARED;
-    const request = requests.childrenRequest(this.#asking(), queue, 'none', (names) => {
+    const request = requests.childrenRequest(this.#origin(), queue, 'none', (names) => {
       const [first] = names.toSorted();
       if (first === undefined || !this.#session.isOpen) return;
       const path = `${queue}/${first}`;
@@ -212,12 +211,12 @@ export class SimulatedClient {
     const onAnswered = (): void => {
       if (leavesWatch) this.#watches.set(ephemerals, 'children');
     };
-    this.#submit(requests.childrenRequest(this.#asking(), ephemerals, watch, onAnswered));
+    this.#submit(requests.childrenRequest(this.#origin(), ephemerals, watch, onAnswered));
   }
 
   #watchFlag(): void {
     const path = this.#random.pick(SHARED.flags);
-    const request = requests.existsRequest(this.#asking(), path, (seen) => {
+    const request = requests.existsRequest(this.#origin(), path, (seen) => {
       this.#watches.set(path, seen === undefined ? 'exist' : 'data');
     });
     this.#submit(request);
@@ -229,12 +228,12 @@ export class SimulatedClient {
       this.#forgetSession();
       if (this.#session.sessionId === sessionId) this.#session.forget();
     };
-    this.#submit(requests.closeRequest(this.#asking(), onClosed));
+    this.#submit(requests.closeRequest(this.#origin(), onClosed));
   }
 
-  // --- asking ---
+  // --- requests ---
 
-  #asking(): requests.Asking {
+  #origin(): requests.RequestOrigin {
     const { recorder } = this;
     return { recorder, session: this.#session.sessionId, invokedMs: recorder.nowMs };
   }
@@ -245,13 +244,13 @@ export class SimulatedClient {
   }
 
   #write(changes: readonly Change[]): void {
-    this.#submit(requests.writeRequest(this.#asking(), changes));
+    this.#submit(requests.writeRequest(this.#origin(), changes));
   }
 
-  #read(path: string, guarantee: 'sequential' | 'linearizable', asking = this.#asking()): void {
+  #read(path: string, guarantee: 'sequential' | 'linearizable', origin = this.#origin()): void {
     const leavesWatch = !this.#watches.has(path) && this.#random.chance(0.3);
     this.#submit(
-      requests.readRequest(asking, { path, guarantee, leavesWatch }, (seen) => {
+      requests.readRequest(origin, { path, guarantee, leavesWatch }, (seen) => {
         if (seen !== undefined) this.#versions.set(path, seen.version);
         if (leavesWatch && seen !== undefined) this.#watches.set(path, 'data');
         if (this.#answersLeft !== undefined) this.#answersLeft -= 1;
@@ -260,16 +259,16 @@ export class SimulatedClient {
   }
 
   #readLinearizably(path: string): void {
-    const asking = this.#asking();
+    const origin = this.#origin();
     this.#submit(requests.syncRequest(path));
-    this.#read(path, 'linearizable', asking);
+    this.#read(path, 'linearizable', origin);
   }
 
   #submit(request: Request): void {
     if (this.#session.isOpen) this.#session.submit(request);
   }
 
-  // --- the last round ---
+  // --- final round ---
 
   #tryLastRound(): void {
     if (this.#answersLeft === 0) return;
@@ -282,7 +281,7 @@ export class SimulatedClient {
     this.#place.world.after(100, () => this.#tryLastRound());
   }
 
-  // --- what it is told ---
+  // --- responses and events ---
 
   #noteSession(session: number, what: 'opened' | 'resumed'): void {
     const invokedMs = this.recorder.nowMs;

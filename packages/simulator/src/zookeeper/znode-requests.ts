@@ -1,4 +1,4 @@
-/* The requests of simulated clients: written to the wire, read back, and recorded. */
+/* Encodes the requests of simulated clients, and decodes and records the replies. */
 import {
   CreateMode,
   ErrorCode,
@@ -28,8 +28,8 @@ import type { Change, ReadRecord, SeenZnode } from '../oracle/history.ts';
 import type { Request } from './client-session.ts';
 import type { Recorder } from './recorder.ts';
 
-/** Who asks, and since when. */
-export interface Asking {
+/** The origin and start time of a request. */
+export interface RequestOrigin {
   readonly recorder: Recorder;
   readonly session: number;
   readonly invokedMs: number;
@@ -38,7 +38,7 @@ export interface Asking {
 const bytesOf = (value: string): Uint8Array => Buffer.from(value, 'latin1');
 const textOf = (data: Uint8Array | null): string => Buffer.from(data ?? []).toString('latin1');
 
-/** Errors of the server, not of the request: it was not executed. */
+/** Errors that mean that the request was not executed. */
 const NOT_EXECUTED: ReadonlySet<number> = new Set([
   ErrorCode.sessionExpired,
   ErrorCode.sessionMoved,
@@ -80,8 +80,8 @@ function writeOne(writer: JuteWriter, change: Change): void {
 }
 
 /** A write of one change, or a multi of several. */
-export function writeRequest(asking: Asking, changes: readonly Change[]): Request {
-  const { recorder, session, invokedMs } = asking;
+export function writeRequest(origin: RequestOrigin, changes: readonly Change[]): Request {
+  const { recorder, session, invokedMs } = origin;
   const [first] = changes;
   if (first === undefined) throw new Error('a write changes something');
   const isMulti = changes.length > 1;
@@ -141,13 +141,13 @@ function seenZnode(value: string | undefined, stat: Stat): SeenZnode {
   return { value, version, czxid, mzxid, owner };
 }
 
-/** Data and Stat of a znode. `onAnswered` hears whether a watch was left, and on what. */
+/** Reads a znode's data and Stat. `onAnswered` receives the znode, if it exists. */
 export function readRequest(
-  asking: Asking,
+  origin: RequestOrigin,
   reading: Reading,
   onAnswered: (seen: SeenZnode | undefined) => void,
 ): Request {
-  const { recorder, session, invokedMs } = asking;
+  const { recorder, session, invokedMs } = origin;
   const { path, guarantee, leavesWatch } = reading;
   return {
     opCode: OpCode.getData,
@@ -166,13 +166,13 @@ export function readRequest(
   };
 }
 
-/** Whether there is such a znode, with a watch that hears of its creation too. */
+/** Checks whether a znode exists, and sets a watch either way. */
 export function existsRequest(
-  asking: Asking,
+  origin: RequestOrigin,
   path: string,
   onAnswered: (seen: SeenZnode | undefined) => void,
 ): Request {
-  const { recorder } = asking;
+  const { recorder } = origin;
   return {
     opCode: OpCode.exists,
     write: (writer) => writeExistsRequest(writer, { path, watch: true }),
@@ -181,20 +181,20 @@ export function existsRequest(
       if (error !== ErrorCode.ok && error !== ErrorCode.noNode) return recorder.readLost();
       const stat = error === ErrorCode.ok ? readExistsResponse(reader).stat : undefined;
       const seen = stat && seenZnode(undefined, stat);
-      recorder.read(readOf(asking, path, zxid, { seen, children: undefined, watch: 'data' }));
+      recorder.read(readOf(origin, path, zxid, { seen, children: undefined, watch: 'data' }));
       onAnswered(seen);
     },
   };
 }
 
-/** Names of the children, with a watch or without. */
+/** Lists the children, optionally setting a watch. */
 export function childrenRequest(
-  asking: Asking,
+  origin: RequestOrigin,
   path: string,
   watch: 'children' | 'none',
   onAnswered: (names: readonly string[]) => void,
 ): Request {
-  const { recorder } = asking;
+  const { recorder } = origin;
   return {
     opCode: OpCode.getChildren2,
     write: (writer) => writeGetChildren2Request(writer, { path, watch: watch !== 'none' }),
@@ -202,14 +202,14 @@ export function childrenRequest(
     onReply: ({ error, zxid }, reader) => {
       if (error !== ErrorCode.ok) return recorder.readLost();
       const { children } = readGetChildren2Response(reader);
-      recorder.read(readOf(asking, path, zxid, { seen: undefined, children, watch }));
+      recorder.read(readOf(origin, path, zxid, { seen: undefined, children, watch }));
       onAnswered(children);
     },
   };
 }
 
 function readOf(
-  { session, invokedMs }: Asking,
+  { session, invokedMs }: RequestOrigin,
   path: string,
   zxid: number,
   what: Pick<ReadRecord, 'seen' | 'children' | 'watch'>,
@@ -218,7 +218,7 @@ function readOf(
   return { type: 'read', session, invokedMs, path, guarantee, zxid, ...what };
 }
 
-/** Brings the server up to date; the read behind it is linearizable. */
+/** Brings the server up to date, so that the following read is linearizable. */
 export function syncRequest(path: string): Request {
   return {
     opCode: OpCode.sync,
@@ -229,8 +229,8 @@ export function syncRequest(path: string): Request {
 }
 
 /** Ends the session. */
-export function closeRequest(asking: Asking, onClosed: () => void): Request {
-  const { recorder, session, invokedMs } = asking;
+export function closeRequest(origin: RequestOrigin, onClosed: () => void): Request {
+  const { recorder, session, invokedMs } = origin;
   const base = { type: 'session', session, invokedMs } as const;
   return {
     opCode: OpCode.closeSession,

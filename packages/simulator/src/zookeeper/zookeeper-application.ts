@@ -5,12 +5,12 @@ import { KeptSessions } from './kept-sessions.ts';
 import { ZookeeperClients } from './zookeeper-clients.ts';
 import { ZookeeperService } from './zookeeper-service.ts';
 
-/** The whole node: sessions, znodes and watches, used by clients that move between the nodes. */
+/** The complete server, with sessions, znodes and watches, and clients that move between nodes. */
 export function zookeeperApplication(): Application {
   return wholeNode('zookeeper', 'sequential');
 }
 
-/** The same with `reads: linearizable`: reads are held to that without a sync. */
+/** The same with `reads: linearizable`, so reads must be linearizable without a sync. */
 export function linearizableApplication(): Application {
   return wholeNode('linearizable', 'linearizable');
 }
@@ -20,7 +20,7 @@ function wholeNode(name: string, reads: ReadGuarantee): Application {
   return {
     name,
     createService: (place, consensus) => {
-      assert(sessions !== undefined, 'the stage is set before anybody enters it');
+      assert(sessions !== undefined, 'the clients are created before the services');
       assert(consensus !== undefined, 'a service is made with its consensus');
       return new ZookeeperService(place, consensus, sessions, reads);
     },

@@ -2,28 +2,27 @@ import type { NodeId } from '@bellwether/raft';
 import type { ReadGuarantee } from 'bellwether/internal';
 import type { Clients, OperationCounts, Stage } from '../application.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { HistoryRecord } from '../oracle/history.ts';
-import { OracleError } from '../oracle/history.ts';
+import { type HistoryRecord, OracleError } from '../oracle/history.ts';
 import { judge } from '../oracle/judge.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
 import { slowdownOf } from '../settings.ts';
 import { ClientNetwork } from './client-network.ts';
-import { Founder } from './founder.ts';
+import { SetupClient } from './setup-client.ts';
 import type { KeptSessions } from './kept-sessions.ts';
 import { SimulatedClient } from './simulated-client.ts';
 import { ZookeeperService } from './zookeeper-service.ts';
 
-/** How often a client's program vanishes and another one begins. */
+/** Mean interval at which a client crashes and a new one starts. */
 const REPLACE_MS = 1_500;
 
-/** Programs that use the cluster as ZooKeeper's clients do, and what they were told. */
+/** The ZooKeeper clients of a run, and their history. */
 export class ZookeeperClients implements Clients {
   readonly #stage: Stage;
   readonly #random: RandomSource;
   readonly #network: ClientNetwork;
   readonly #records: HistoryRecord[] = [];
-  readonly #founder: Founder;
+  readonly #setupClient: SetupClient;
   #clients: SimulatedClient[] = [];
   readonly #gone: SimulatedClient[] = [];
   readonly #count: number;
@@ -39,7 +38,7 @@ export class ZookeeperClients implements Clients {
     const { world, nodes } = stage;
     const onHeard = (session: number, node: NodeId): void => kept.onHeard(session, node);
     this.#network = new ClientNetwork(world, nodes, stage.random.fork('network'), onHeard);
-    this.#founder = new Founder({
+    this.#setupClient = new SetupClient({
       world,
       network: this.#network,
       records: this.#records,
@@ -57,9 +56,9 @@ export class ZookeeperClients implements Clients {
     return counts;
   }
 
-  /** The znodes that all share are made first, by a client of their own. */
+  /** A separate client first creates the shared znodes. */
   start(): void {
-    this.#founder.start(() => {
+    this.#setupClient.start(() => {
       while (this.#clients.length < this.#count) this.#add();
       if (this.#isFinishing) for (const client of this.#clients) client.finish();
       else this.#replaceNow();
@@ -86,7 +85,7 @@ export class ZookeeperClients implements Clients {
   }
 
   whatIsStuck(): readonly string[] {
-    if (!this.#founder.isDone) return ['the first client, which makes what the others share'];
+    if (!this.#setupClient.isDone) return ['the first client, which creates the shared znodes'];
     const waiting = this.#clients.map((client) => client.whatIsStuck());
     return [...waiting, ...this.#gone.map((client) => this.#leftBehind(client))].filter(
       (text) => text !== undefined,
@@ -136,7 +135,7 @@ export class ZookeeperClients implements Clients {
     });
   }
 
-  /** A session whose client is gone has to end. */
+  /** Describes a crashed client's session that has not expired yet. */
   #leftBehind({ id, sessionId }: SimulatedClient): string | undefined {
     for (const { process } of this.#stage.nodes) {
       const service = process?.host.service;

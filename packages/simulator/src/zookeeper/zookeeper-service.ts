@@ -22,12 +22,12 @@ import { timeoutMarginMs } from './client-session.ts';
 import { watchExpiries } from './expiry-watch.ts';
 import type { KeptSessions } from './kept-sessions.ts';
 
-/** Sessions end within a run. */
+/** Short enough for sessions to expire within a run. */
 export const SESSION_TIMEOUT_MS = { min: 400, max: 2_000 } as const;
 const CONTAINER_CHECK_MS = 300;
 const SNAPSHOT_CHUNK_BYTES_MAX = [200, 1_000, 10_000] as const;
 
-/** The production service of a node, with simulated clocks, timers, clients and chance. */
+/** The production server, with simulated clocks, timers, clients and randomness. */
 export class ZookeeperService implements SimulatedService {
   readonly server: ZookeeperServer;
   readonly #sockets = new Set<ServerSocket>();
@@ -60,14 +60,14 @@ export class ZookeeperService implements SimulatedService {
     });
   }
 
-  /** A client has connected; to be called on the service thread. */
+  /** Accepts a client connection. Call on the service thread. */
   accept(socket: ServerSocket): void {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket));
     this.server.accept(socket);
   }
 
-  /** The consensus as it is, but for what is noted of its use. */
+  /** Proxies the consensus, to record proposed expiries. */
   #asked(consensus: Consensus, name: string | symbol): unknown {
     const value: unknown = Reflect.get(consensus, name);
     if (typeof value !== 'function') return value;
@@ -120,7 +120,7 @@ export class ZookeeperService implements SimulatedService {
     this.server.onTransferOutcome(requestId, outcome);
   }
 
-  /** In many chunks, so that much is changed between them. */
+  /** Uses small chunks, so that many changes happen between them. */
   beginSnapshot(): Iterator<Uint8Array> {
     return this.server.coordinator.snapshot(this.#random.pick(SNAPSHOT_CHUNK_BYTES_MAX), 'lent');
   }
@@ -172,7 +172,7 @@ function settingsOf({ nodeId, members: ids, conditions }: ServicePlace): ServerC
   });
 }
 
-/** Only what is wrong, for the event log. */
+/** Writes only warnings and errors to the event log. */
 function silentLogger(place: ServicePlace): Logger {
   const note = (message: string): void => place.note(`server: ${message}`);
   const logger: Logger = {

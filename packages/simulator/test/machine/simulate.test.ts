@@ -42,7 +42,7 @@ it.each([
   [{ seeds: ['1'] }, 'seeds must be how many, from 1'],
   [{ safetyMs: Infinity }, 'a simulation has an end'],
   [{ nodes: 2.5 }, 'nodes is 2.5: it must be a whole number'],
-  [{ stateMachine: new Ledger() }, 'it must be a function that makes a new one'],
+  [{ stateMachine: new Ledger() }, 'expected a function that creates a state machine'],
   [{ workload: undefined }, 'workload is undefined'],
 ])('what can’t be is refused: %o', (given, sentence) => {
   const attempt = (): unknown => simulate({ ...testOf(), ...given } as ReturnType<typeof testOf>);

@@ -64,7 +64,7 @@ async function main(): Promise<number> {
   const again = `--nodes ${nodes} --clients ${clients} --safety-ms ${safetyMs}`;
   const [steps, faults] = [new Map<string, number>(), new Map<string, number>()];
   const sums = { runs: 0, failed: 0, sessions: 0, refused: 0, events: 0 };
-  let toldMs = performance.now();
+  let reportedMs = performance.now();
   for (let seed = first; seed < end; seed++) {
     if (performance.now() > untilMs) break;
     const onLine = values.log ? { onLine: say } : {};
@@ -79,8 +79,8 @@ async function main(): Promise<number> {
       sums.failed++;
       describeFailure(run, again);
     }
-    if (performance.now() - toldMs < PROGRESS_INTERVAL_MS) continue;
-    toldMs = performance.now();
+    if (performance.now() - reportedMs < PROGRESS_INTERVAL_MS) continue;
+    reportedMs = performance.now();
     say(`${sums.runs} runs, ${sums.failed} failed`);
   }
   const { runs, failed, sessions, refused, events } = sums;

@@ -8,7 +8,7 @@ import { Network } from '../../src/network/network.ts';
 import { SimulatedNode } from '../../src/node/simulated-node.ts';
 import { RandomSource } from '../../src/random.ts';
 import { drawConfig, drawSettings } from '../../src/settings.ts';
-import { wellnessOf } from '../../src/wellness.ts';
+import { disturbancesOf } from '../../src/disturbances.ts';
 import { World } from '../../src/world.ts';
 import { ClientNetwork } from '../../src/zookeeper/client-network.ts';
 import { KeptSessions } from '../../src/zookeeper/kept-sessions.ts';
@@ -21,7 +21,7 @@ const PAUSE_MS = 120;
 /** Between two faults, on average: seldom enough that recipes get something done. */
 const FAULT_INTERVAL_MS = 250;
 /** Virtual time between two looks at whether somebody is stuck. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** A holder trusts that clocks run this nearly alike: docs/guides/recipes.md. */
 const CLOCK_RATES = { min: 0.98, max: 1.02 };
 /** Longest that a client stands still: some sessions end meanwhile. */
@@ -87,8 +87,8 @@ class RecipeSimulation {
     const settings = { ...drawn, faultIntervalMs: FAULT_INTERVAL_MS };
     const configOf = drawConfig(this.#random.fork('config'), settings);
     const network = new Network(world, settings.nodeIds);
-    const wellness = wellnessOf(world, network, () => this.#nodes);
-    this.#invariants = new Invariants(wellness);
+    const disturbances = disturbancesOf(world, network, () => this.#nodes);
+    this.#invariants = new Invariants(disturbances);
     const { tickMs, storageLimits, retention } = settings;
     this.#nodes = settings.nodeIds.map(
       (id) =>
@@ -108,7 +108,7 @@ class RecipeSimulation {
           },
         }),
     );
-    this.#sessions = new KeptSessions({ world, nodes: this.#nodes, wellness });
+    this.#sessions = new KeptSessions({ world, nodes: this.#nodes, disturbances });
     this.#servers = settings.nodeIds.map((id) => `node${id}:1`).join(',');
     const clientRandom = this.#random.fork('client network');
     this.#clientNetwork = new ClientNetwork(world, this.#nodes, clientRandom, (session, node) =>
@@ -196,7 +196,7 @@ class RecipeSimulation {
       );
     const untilMs = this.#world.nowMs + LIVENESS_MS;
     while (isStuck().length > 0 && this.#world.nowMs < untilMs) {
-      const nextMs = this.#world.nowMs + LOOK_MS;
+      const nextMs = this.#world.nowMs + POLL_MS;
       await this.#runUntil(() => this.#world.nowMs >= nextMs);
     }
     return isStuck();

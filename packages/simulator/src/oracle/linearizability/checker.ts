@@ -1,30 +1,30 @@
 /*
- * Is there an order of the operations, each between being asked for and being answered, in which
- * every answer is right? Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with the
- * memory of Lowe, "Testing for Linearizability" (2017): what was linearized, as a set, together
- * with the state that it led to, is tried only once.
+ * Searches for an order of the operations, each between its invocation and its response, in which
+ * every response is correct. Follows Wing and Gong, "Testing and Verifying Concurrent Objects"
+ * (1993), with the memoization of Lowe, "Testing for Linearizability" (2017): each pair of a
+ * linearized set and its resulting state is tried only once.
  */
 import type { Model, Operation, Verdict } from './model.ts';
 
-/** Orders are given up after so many steps. */
+/** The search gives up after this many steps. */
 const STEPS_MAX = 5_000_000;
 
 interface Node<I, O> {
-  /** undefined in the head. */
+  /** Undefined for the list head. */
   readonly operation: Operation<I, O> | undefined;
   /** Number of the operation. */
   readonly number: number;
   readonly kind: 'head' | 'call' | 'return';
   previous: Node<I, O> | undefined;
   next: Node<I, O> | undefined;
-  /** The answer to a call that has one. */
+  /** The return node of a call that has one. */
   answer: Node<I, O> | undefined;
 }
 
 interface Choice<S, I, O> {
   readonly call: Node<I, O>;
   readonly stateBefore: S;
-  /** It changed nothing, so no order is lost by having it here. */
+  /** True if it left the state unchanged, so that no alternative order needs to be tried. */
   readonly isFree: boolean;
 }
 
@@ -46,7 +46,7 @@ class Search<S, I, O> {
   readonly #seen = new Set<string>();
   /** One bit for each operation that is linearized. */
   readonly #done: Uint8Array;
-  /** How many of each label are linearized: always those that were asked for first. */
+  /** Number of linearized operations per label; always the earliest ones. */
   readonly #doneOfLabel = new Map<string, number>();
   readonly #placeInLabel = new Map<number, number>();
   #answersLeft: number;
@@ -65,7 +65,7 @@ class Search<S, I, O> {
 
   run(): Verdict<I, O> {
     let state = this.#model.initial;
-    this.#takeWhatChangesNothing(state);
+    this.#linearizeNoOps(state);
     let node = this.#head.next;
     for (let steps = 0; this.#answersLeft > 0; steps++) {
       if (steps > this.#stepsMax) return { verdict: 'undecided' };
@@ -77,7 +77,7 @@ class Search<S, I, O> {
         }
         this.#linearize({ call: node, stateBefore: state, isFree: false });
         state = after.state;
-        this.#takeWhatChangesNothing(state);
+        this.#linearizeNoOps(state);
         node = this.#head.next;
         continue;
       }
@@ -92,17 +92,15 @@ class Search<S, I, O> {
     return { verdict: 'linearizable' };
   }
 
-  /**
-   * Answers that are right here and now and leave the state as it is: reads, and what was refused.
-   */
-  #takeWhatChangesNothing(state: S): void {
+  /** Linearizes all operations that are valid now and change nothing: reads and rejected writes. */
+  #linearizeNoOps(state: S): void {
     const key = this.#model.keyOf(state);
     for (let node = this.#head.next; node?.kind === 'call'; node = node.next) {
       const { input, output } = node.operation as Operation<I, O>;
       if (output === undefined) continue;
       const after = this.#model.step(state, input, output);
       if (after === undefined || this.#model.keyOf(after) !== key) continue;
-      this.#turnBit(node.number);
+      this.#flipBit(node.number);
       this.#linearize({ call: node, stateBefore: state, isFree: true });
     }
   }
@@ -115,7 +113,7 @@ class Search<S, I, O> {
     if (call.answer !== undefined) unlink(call.answer);
   }
 
-  /** Undoes what was chosen last, and what it made free. */
+  /** Undoes the last real choice, and the free ones that followed it. */
   #takeBack(): Choice<S, I, O> | undefined {
     for (;;) {
       const choice = this.#choices.pop();
@@ -123,22 +121,22 @@ class Search<S, I, O> {
       const { call } = choice;
       if (call.answer !== undefined) relink(call.answer);
       relink(call);
-      this.#turnBit(call.number);
+      this.#flipBit(call.number);
       this.#take(call, -1);
       if (!choice.isFree) return choice;
     }
   }
 
-  /** Linearizes the call next, if that is possible and leads to something new. */
+  /** Tries to linearize the call next. Fails if that is invalid or has been tried before. */
   #try(call: Node<I, O>, state: S): { readonly state: S } | undefined {
     const operation = call.operation as Operation<I, O>;
     if (!this.#isFirstOfLabel(call)) return undefined;
     const after = this.#model.step(state, operation.input, operation.output);
-    if (after === undefined || this.#isOutdoneBefore(operation, state, after)) return undefined;
-    this.#turnBit(call.number);
+    if (after === undefined || this.#isDominated(operation, state, after)) return undefined;
+    this.#flipBit(call.number);
     const key = `${Buffer.from(this.#done).toString('latin1')}|${this.#model.keyOf(after)}`;
     if (this.#seen.has(key)) {
-      this.#turnBit(call.number);
+      this.#flipBit(call.number);
       return undefined;
     }
     this.#seen.add(key);
@@ -152,8 +150,8 @@ class Search<S, I, O> {
     this.#doneOfLabel.set(label, (this.#doneOfLabel.get(label) ?? 0) + count);
   }
 
-  /** Another indeterminate operation does the same now, and could do it at fewer other times. */
-  #isOutdoneBefore({ label, isNarrow }: Operation<I, O>, state: S, after: S): boolean {
+  /** Returns true if a narrower indeterminate operation has the same effect now. */
+  #isDominated({ label, isNarrow }: Operation<I, O>, state: S, after: S): boolean {
     if (label === undefined || isNarrow === true) return false;
     const key = this.#model.keyOf(after);
     for (let node = this.#head.next; node?.kind === 'call'; node = node.next) {
@@ -181,8 +179,7 @@ class Search<S, I, O> {
     });
   }
 
-  /** Turns the bit over. */
-  #turnBit(number: number): void {
+  #flipBit(number: number): void {
     this.#done[number >>> 3] = (this.#done[number >>> 3] as number) ^ (1 << (number & 7));
   }
 
@@ -197,9 +194,7 @@ class Search<S, I, O> {
   }
 }
 
-/**
- * Calls and answers in the order of time; at the same time calls come first, so that both overlap.
- */
+/** Links calls and returns in time order. On a tie calls come first, so the operations overlap. */
 function listOf<I, O>(operations: readonly Operation<I, O>[]): Node<I, O> {
   const links = { previous: undefined, next: undefined, answer: undefined };
   const nodes = operations.flatMap((operation, number) => {

@@ -1,46 +1,44 @@
-/** Something that was asked for and, perhaps, answered. */
+/** An invocation and, if there was one, its response. */
 export interface Operation<I, O> {
   readonly input: I;
   /**
-   * undefined: indeterminate. It may have happened at any time after it was asked for, or not at
-   * all.
+   * Undefined if indeterminate: it may have happened at any time after its invocation, or never.
    */
   readonly output: O | undefined;
   readonly invokedMs: number;
-  /** When it was answered; of no meaning when it was not. */
+  /** The response time; meaningless without a response. */
   readonly endedMs: number;
   /**
-   * Indeterminate operations with the same label do the same as far as anybody can tell: it does
-   * not matter which of them happened, so only the one that was asked for first is tried. Without
-   * it, many unanswered writes take for ever.
+   * Indeterminate operations with the same label are interchangeable, so only the earliest is
+   * tried. Without this, many unanswered writes make the search exponential.
    */
   readonly label?: string | undefined;
   /**
-   * It has an effect in fewer states than others that lead to the same state: where it has, it is
-   * preferred, because the others are as good later.
+   * True if it applies in fewer states than other operations with the same effect. It is then
+   * preferred, because the others remain usable later.
    */
   readonly isNarrow?: boolean | undefined;
 }
 
-/** What the object does when operations come one after the other. */
+/** The sequential specification of an object. */
 export interface Model<S, I, O> {
   readonly initial: S;
   /**
-   * The state afterwards; undefined when `input` can't be answered with `output` in `state`. With
-   * an unknown output, what it does if it happens then.
+   * Returns the next state, or undefined if `input` cannot yield `output` in `state`. For an
+   * unknown output, returns the state if the operation takes effect now.
    */
   step(state: S, input: I, output: O | undefined): S | undefined;
-  /** Equal where states are. */
+  /** Returns equal keys for equal states. */
   keyOf(state: S): string;
 }
 
 export type Verdict<I, O> =
   | { readonly verdict: 'linearizable' }
-  /** The longest order that could be found, and the operations that no order puts behind it. */
+  /** The longest valid order found, and the operations that cannot follow it. */
   | {
       readonly verdict: 'notLinearizable';
       readonly longest: readonly Operation<I, O>[];
       readonly stuck: readonly Operation<I, O>[];
     }
-  /** Too many orders were tried. */
+  /** The search exceeded its step limit. */
   | { readonly verdict: 'undecided' };

@@ -16,23 +16,23 @@ export type ZnodeInput =
       readonly kind: 'set';
       readonly value: string;
       readonly expectedVersion: number;
-      /** Versions that other writes are known to have made, so that this one did not. */
+      /** Versions that other writes are known to have produced. */
       readonly notVersions?: ReadonlySet<number>;
     }
   | { readonly kind: 'delete'; readonly expectedVersion: number }
   | { readonly kind: 'read' };
 
 export interface ZnodeOutput {
-  /** ZooKeeper's code; 0: done. */
+  /** ZooKeeper's error code; 0 for success. */
   readonly error: number;
-  /** Afterwards; undefined where the answer does not tell. */
+  /** The resulting version; undefined if the response omits it. */
   readonly version?: number | undefined;
   readonly value?: string | undefined;
 }
 
 const ABSENT: ZnodeState = { isThere: false, value: '', version: 0 };
 
-/** One znode, as long as nobody but these operations changes it. */
+/** The model of one znode that only these operations change. */
 export const znodeModel: Model<ZnodeState, ZnodeInput, ZnodeOutput> = {
   initial: ABSENT,
   keyOf: ({ isThere, value, version }) => (isThere ? `${version} ${value}` : ''),
@@ -59,7 +59,7 @@ function errorOf(state: ZnodeState, input: ZnodeInput): number {
   return input.expectedVersion === state.version ? 0 : BAD_VERSION;
 }
 
-/** What a request does that is not refused. */
+/** Returns the state after a successful request. */
 function effectOf(state: ZnodeState, input: ZnodeInput): ZnodeState {
   switch (input.kind) {
     case 'create':

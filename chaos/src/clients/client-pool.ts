@@ -14,94 +14,94 @@ import {
   SESSION_MS_MIN,
 } from '../limits.ts';
 import { ChaosClient } from './chaos-client.ts';
-import { ForeignAsker } from './foreign-asker.ts';
-import { OwnAsker } from './own-asker.ts';
+import { ThirdPartyAdapter } from './third-party-adapter.ts';
+import { OwnAdapter } from './own-adapter.ts';
 import type { Paths } from './paths.ts';
 
-const FOUNDER = 1;
-const FOUNDING_MS_MAX = 20_000;
+const SETUP_CLIENT = 1;
+const SETUP_MS_MAX = 20_000;
 const RETRY_MS = 50;
 
-export interface CrowdOptions {
+export interface ClientPoolOptions {
   readonly targets: readonly Target[];
   readonly paths: Paths;
   readonly history: History;
   readonly random: RandomSource;
 }
 
-/** All clients of one round: some vanish, others come, each with whatever library is its turn. */
-export class Crowd {
-  readonly #options: CrowdOptions;
+/** All clients of one round. Some crash and are replaced by new ones that use the same library. */
+export class ClientPool {
+  readonly #options: ClientPoolOptions;
   readonly #random: RandomSource;
   readonly #servers: string;
   #clients: ChaosClient[] = [];
   readonly #gone: ChaosClient[] = [];
-  #newest = FOUNDER;
+  #newest = SETUP_CLIENT;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: CrowdOptions) {
+  constructor(options: ClientPoolOptions) {
     this.#options = options;
     this.#random = options.random;
     this.#servers = options.targets.map(({ host, port }) => `${host}:${port}`).join(',');
   }
 
-  /** Makes the znodes that all share, then begins. */
+  /** Creates the shared znodes, then starts the clients. */
   async start(): Promise<void> {
-    await this.#found();
+    await this.#createSharedZnodes();
     for (let i = 0; i < OWN_CLIENTS; i++) this.#add('own');
     for (let i = 0; i < FOREIGN_CLIENTS; i++) this.#add('foreign');
     this.#replaceSoon();
   }
 
-  /** No programs come or go any more. */
+  /** Stops replacing clients. */
   settle(): void {
     clearTimeout(this.#timer);
   }
 
-  /** See ChaosClient.finish. Empty when all have what they waited for. */
+  /** See ChaosClient.finish. Returns an empty list when all clients are done. */
   finish(): readonly string[] {
     return this.#clients.map((client) => client.finish()).filter((text) => text !== undefined);
   }
 
-  /** What the libraries said that they must not, or that the servers did not say. */
+  /** Lists unexpected library errors, and acknowledged writes that no server confirmed. */
   problems(): readonly string[] {
     const acknowledged = new Set<string>();
     for (const record of this.#options.history.records) {
       if (record.type !== 'write' || record.outcome !== 'done' || record.error !== 0) continue;
       for (const { value } of record.changes) acknowledged.add(value);
     }
-    return [...this.#clients, ...this.#gone].flatMap(({ id, asker }) => {
-      const unfounded = [...asker.acknowledged].filter(
+    return [...this.#clients, ...this.#gone].flatMap(({ id, adapter }) => {
+      const unfounded = [...adapter.acknowledged].filter(
         (value) => value !== '' && !acknowledged.has(value),
       );
-      const who = `client ${id} (${asker.kind})`;
+      const who = `client ${id} (${adapter.kind})`;
       return [
-        ...asker.problems.map((problem) => `${who}: ${problem}`),
-        ...unfounded.map((value) => `${who} says that ${value} was written, no server does`),
+        ...adapter.problems.map((problem) => `${who}: ${problem}`),
+        ...unfounded.map((value) => `${who} says that ${value} was written, but no server confirmed it`),
       ];
     });
   }
 
-  /** Ends all sessions that are not over. */
+  /** Closes all open sessions. */
   async end(): Promise<void> {
     this.settle();
-    await Promise.all(this.#clients.map(({ asker }) => asker.end()));
+    await Promise.all(this.#clients.map(({ adapter }) => adapter.end()));
   }
 
-  /** At once, and whatever becomes of the sessions. */
+  /** Abandons all clients immediately. */
   drop(): void {
     this.settle();
     for (const client of this.#clients) client.abandon();
   }
 
-  async #found(): Promise<void> {
+  async #createSharedZnodes(): Promise<void> {
     const { paths, history, random } = this.#options;
-    const recorder = new ClientRecorder(history, FOUNDER);
+    const recorder = new ClientRecorder(history, SETUP_CLIENT);
     const runtime = new RecordedRuntime(recorder, () => random.next());
     const client = new Client(this.#servers, { runtime });
-    const untilMs = performance.now() + FOUNDING_MS_MAX;
+    const untilMs = performance.now() + SETUP_MS_MAX;
     for (const path of [...paths.registers, paths.queue, paths.ephemerals]) {
-      // Each attempt writes another value, since one whose answer was lost may have happened.
+      // Each attempt writes a different value, since one whose reply was lost may have succeeded.
       for (let attempt = 1; ; attempt += 1) {
         try {
           await client.create(path, `${path} ${attempt}`);
@@ -123,17 +123,17 @@ export class Crowd {
     const random = this.#random.fork(`client ${id}`);
     const recorder = new ClientRecorder(history, id);
     const sessionTimeoutMs = random.between(SESSION_MS_MIN, SESSION_MS_MAX);
-    const dice = random.fork('library');
-    const asker =
+    const draws = random.fork('library');
+    const adapter =
       kind === 'foreign'
-        ? new ForeignAsker(recorder, { targets: dice.shuffled(targets), sessionTimeoutMs })
-        : new OwnAsker(recorder, {
+        ? new ThirdPartyAdapter(recorder, { targets: draws.shuffled(targets), sessionTimeoutMs })
+        : new OwnAdapter(recorder, {
             servers: this.#servers,
             keys: targets[0]?.keys,
             sessionTimeoutMs,
-            random: () => dice.next(),
+            random: () => draws.next(),
           });
-    const client = new ChaosClient(id, asker, { paths, random, intervalMs: ACT_INTERVAL_MS });
+    const client = new ChaosClient(id, adapter, { paths, random, intervalMs: ACT_INTERVAL_MS });
     this.#clients.push(client);
     client.start();
   }
@@ -144,7 +144,7 @@ export class Crowd {
       this.#clients = this.#clients.filter((client) => client !== leaving);
       this.#gone.push(leaving);
       leaving.abandon();
-      this.#add(leaving.asker.canWatch ? 'own' : 'foreign');
+      this.#add(leaving.adapter.canWatch ? 'own' : 'foreign');
       this.#replaceSoon();
     }, this.#random.exponential(REPLACE_MS));
   }

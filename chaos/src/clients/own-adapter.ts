@@ -3,12 +3,12 @@ import type { Change } from '@bellwether/simulator/oracle';
 import type { ClientRecorder } from '../wire/client-recorder.ts';
 import { RecordedRuntime } from '../wire/recorded-runtime.ts';
 import type { ClientKeys } from '../wire/target.ts';
-import type { Asker } from './asker.ts';
+import type { ClientAdapter } from './client-adapter.ts';
 
-/** Errors that say that somebody does not keep to the protocol, or that nobody knows. */
+/** Error codes that indicate a bug rather than a fault. */
 const NEVER = ['protocolViolation', 'unknown', 'tooMany', 'badArguments'] as const;
 
-export interface OwnAskerOptions {
+export interface OwnAdapterOptions {
   /** host:port,host:port,... */
   readonly servers: string;
   readonly keys: ClientKeys | undefined;
@@ -17,18 +17,18 @@ export interface OwnAskerOptions {
   readonly random: () => number;
 }
 
-/** Our own client. */
-export class OwnAsker implements Asker {
+/** Drives @bellwether/client. */
+export class OwnAdapter implements ClientAdapter {
   readonly kind = '@bellwether/client';
   readonly canWatch = true;
   readonly acknowledged = new Set<string>();
   readonly problems: string[] = [];
   readonly #recorder: ClientRecorder;
-  readonly #options: OwnAskerOptions;
+  readonly #options: OwnAdapterOptions;
   #runtime: RecordedRuntime;
   #client: Client;
 
-  constructor(recorder: ClientRecorder, options: OwnAskerOptions) {
+  constructor(recorder: ClientRecorder, options: OwnAdapterOptions) {
     this.#recorder = recorder;
     this.#options = options;
     this.#runtime = new RecordedRuntime(recorder, options.random, options.keys);
@@ -113,14 +113,14 @@ export class OwnAsker implements Asker {
   #writeAll(changes: readonly Change[]): Promise<unknown> {
     let transaction = this.#client.multi();
     for (const { action, path, value, expectedVersion: version } of changes) {
-      if (action !== 'set') throw new Error('transactions of the workload set znodes');
-      // Its type grows with every part; nobody looks at the results.
+      if (action !== 'set') throw new Error("the workload's transactions contain only sets");
+      // The type grows with each operation, and the results are unused.
       transaction = transaction.setData(path, value, { version }) as unknown as typeof transaction;
     }
     return transaction.commit();
   }
 
-  /** What the library says; what the servers said the recorder knows. */
+  /** Tracks the library's result. The recorder has the servers' actual replies. */
   #expect<T>(answer: Promise<T>, onDone: (result: T) => void = () => undefined): void {
     answer.then(onDone).catch((error: unknown) => {
       if (!isClientError(error) || isClientError(error, ...NEVER))

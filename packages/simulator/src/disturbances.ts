@@ -1,15 +1,15 @@
 import type { NodeId } from '@bellwether/raft';
-import type { Wellness } from './invariants/stable-leader.ts';
+import type { Disturbances } from './invariants/stable-leader.ts';
 import type { Network } from './network/network.ts';
 import type { SimulatedNode } from './node/simulated-node.ts';
 import type { World } from './world.ts';
 
-/** Since when nodes and links of a world have not been disturbed; `nodes` may be made later. */
-export function wellnessOf(
+/** Reports when each node and link was last disturbed. `nodes` is evaluated lazily. */
+export function disturbancesOf(
   world: World,
   network: Network,
   nodes: () => readonly SimulatedNode[],
-): Wellness {
+): Disturbances {
   const nodeOf = (nodeId: NodeId): SimulatedNode | undefined =>
     nodes().find(({ id }) => id === nodeId);
   return {

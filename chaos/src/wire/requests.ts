@@ -1,4 +1,4 @@
-/* Requests as they are on the wire, in the terms in which histories are written. */
+/* Converts wire requests to the terms of a history. */
 import {
   CreateMode,
   OpCode,
@@ -16,8 +16,8 @@ import {
 } from '@bellwether/protocol';
 import type { Change } from '@bellwether/simulator/oracle';
 
-/** What a client asks for. */
-export type Asked =
+/** A decoded client request. */
+export type DecodedRequest =
   | { readonly kind: 'write'; readonly opCode: number; readonly changes: readonly Change[] }
   | {
       readonly kind: 'read';
@@ -28,7 +28,7 @@ export type Asked =
     }
   | { readonly kind: 'sync'; readonly path: string }
   | { readonly kind: 'close' }
-  /** Nothing of which histories tell. */
+  /** A request that is not recorded. */
   | { readonly kind: 'other' };
 
 /** The text of a znode's data. */
@@ -36,8 +36,8 @@ export function textOf(data: Uint8Array | null): string {
   return Buffer.from(data ?? []).toString('utf8');
 }
 
-/** @param reader stands behind the header */
-export function readAsked(opCode: number, reader: JuteReader): Asked {
+/** @param reader positioned after the header */
+export function decodeRequest(opCode: number, reader: JuteReader): DecodedRequest {
   switch (opCode) {
     case OpCode.create:
     case OpCode.create2:
@@ -78,7 +78,7 @@ function changeOf(operation: MultiOperation): Change {
     case OpCode.delete:
       return deleteChange(operation.request);
     default:
-      throw new Error(`histories know of no operation ${operation.opCode} in a multi`);
+      throw new Error(`histories do not support operation ${operation.opCode} in a multi`);
   }
 }
 
@@ -95,7 +95,7 @@ function kindOf(flags: number): Change['kind'] {
     case CreateMode.persistentSequential:
       return 'sequential';
     default:
-      throw new Error(`histories know of no znode with the flags ${flags}`);
+      throw new Error(`histories do not support the create flags ${flags}`);
   }
 }
 

@@ -1,4 +1,4 @@
-/* What operators do, at a bad time. */
+/* Operator actions at a bad time. */
 import { removeMember, replaceMember } from '../nodes/members.ts';
 import { PORTS } from '../nodes/node-config.ts';
 import { NOTHING_TO_HEAL, type Begin } from './scene.ts';
@@ -16,9 +16,9 @@ export const members: Begin = async ({ cluster, node, isOver }) => {
   // A removal without an answer may still happen, so the node counts until the round is over.
   let isBack = false;
   cluster.harmed.add(node, () => !isBack && !isOver());
-  const excuseOver = node.excuse();
+  const endExpectation = node.expectExit();
   const isRemoved = await removeMember(cluster, node);
   if (isRemoved && !isOver()) isBack = await replaceMember(cluster, node);
-  excuseOver();
+  endExpectation();
   return NOTHING_TO_HEAL;
 };

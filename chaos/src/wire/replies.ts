@@ -1,4 +1,4 @@
-/* Replies as they are on the wire, in the terms in which histories are written. */
+/* Converts wire replies to history records. */
 import {
   ErrorCode,
   OpCode,
@@ -14,12 +14,12 @@ import {
   type Stat,
 } from '@bellwether/protocol';
 import type { Change, ReadRecord, SeenZnode, WriteRecord } from '@bellwether/simulator/oracle';
-import { textOf, type Asked } from './asked.ts';
+import { textOf, type DecodedRequest } from './requests.ts';
 
-type Read = Extract<Asked, { kind: 'read' }>;
-type Write = Extract<Asked, { kind: 'write' }>;
+type Read = Extract<DecodedRequest, { kind: 'read' }>;
+type Write = Extract<DecodedRequest, { kind: 'write' }>;
 
-/** Errors of the server, not of the request: it was not executed. */
+/** Errors that mean that the request was not executed. */
 const NOT_EXECUTED: ReadonlySet<number> = new Set([
   ErrorCode.sessionExpired,
   ErrorCode.sessionMoved,
@@ -27,7 +27,7 @@ const NOT_EXECUTED: ReadonlySet<number> = new Set([
   ErrorCode.marshallingError,
 ]);
 
-/** What became of a write. @param reader stands behind the header */
+/** Decodes the outcome of a write. `reader` is positioned after the header. */
 export function outcomeOf(
   { opCode, changes }: Write,
   error: number,
@@ -80,9 +80,9 @@ function multiOutcome(
 }
 
 /**
- * What a read has shown; undefined when it has shown nothing.
+ * Decodes the result of a read, or returns undefined if it failed.
  *
- * @param reader stands behind the header
+ * @param reader positioned after the header
  */
 export function shownBy(
   { of, opCode, leavesWatch }: Read,

@@ -1,31 +1,29 @@
 import type { Change } from '@bellwether/simulator/oracle';
 
-/**
- * A client library as the workload drives it. What is answered goes to the recorder by another way.
- */
-export interface Asker {
+/** Adapts a client library to the workload. The recorder captures the replies separately. */
+export interface ClientAdapter {
   readonly kind: string;
-  /** There is a connection: requests go out at once. */
+  /** True while connected, so that requests are sent immediately. */
   readonly isOpen: boolean;
-  /** Asked for, and neither answered nor failed. */
+  /** Number of requests without an outcome. */
   readonly pending: number;
-  /** Whether it can leave watches. */
+  /** True if the library supports watches. */
   readonly canWatch: boolean;
-  /** Values of writes that the library says were done. */
+  /** The values of the writes that the library reported as successful. */
   readonly acknowledged: ReadonlySet<string>;
-  /** What a library must never say, in words. */
+  /** Errors that the library should never report. */
   readonly problems: readonly string[];
   /** One change, or several in a transaction. */
   write(changes: readonly Change[]): void;
   read(path: string, watch: 'watch' | 'none', onRead: (version: number) => void): void;
-  /** A read behind a sync. */
+  /** Reads after a sync. */
   readNewest(path: string, onRead: (version: number) => void): void;
   exists(path: string): void;
   list(path: string, watch: 'watch' | 'none'): void;
   /** Ends the session; a new one follows. */
   renew(): void;
-  /** The program vanishes, without a word to the servers. */
+  /** Simulates a client crash, without closing the session. */
   abandon(how: 'closed' | 'silent'): void;
-  /** Ends the session, and everything else. */
+  /** Closes the session and the client. */
   end(): Promise<void>;
 }

@@ -7,12 +7,12 @@ import { Recorder } from './recorder.ts';
 import { SHARED } from './simulated-client.ts';
 import { writeRequest } from './znode-requests.ts';
 
-const FOUNDER = 1;
+const SETUP_CLIENT = 1;
 const TIMEOUT_MS = 2_000;
 const RETRY_MS = 20;
 
-/** The first client: makes the znodes that the others share, however often it has to ask. */
-export class Founder {
+/** The first client, which creates the shared znodes and retries until they exist. */
+export class SetupClient {
   readonly #world: World;
   readonly #session: ClientSession;
   readonly #recorder: Recorder;
@@ -28,9 +28,9 @@ export class Founder {
     readonly records: HistoryRecord[];
   }) {
     this.#world = place.world;
-    this.#recorder = new Recorder(place.world, place.records, FOUNDER);
+    this.#recorder = new Recorder(place.world, place.records, SETUP_CLIENT);
     this.#session = new ClientSession(
-      { ...place, client: FOUNDER, timeoutMs: TIMEOUT_MS },
+      { ...place, client: SETUP_CLIENT, timeoutMs: TIMEOUT_MS },
       {
         onOpened: () => undefined,
         onEvent: () => undefined,
@@ -61,10 +61,10 @@ export class Founder {
     else this.#world.after(RETRY_MS, () => this.#next());
   }
 
-  /** What is there already is as good. */
+  /** A znode that already exists counts as created. */
   #create(path: string): void {
     const recorder = this.#recorder;
-    const asking = { recorder, session: this.#session.sessionId, invokedMs: this.#world.nowMs };
+    const origin = { recorder, session: this.#session.sessionId, invokedMs: this.#world.nowMs };
     const change = {
       action: 'create',
       path,
@@ -72,7 +72,7 @@ export class Founder {
       expectedVersion: -1,
     } as const;
     const changes: readonly Change[] = [{ ...change, kind: 'persistent' }];
-    const request = writeRequest(asking, changes);
+    const request = writeRequest(origin, changes);
     const again = (): void => this.#world.after(RETRY_MS, () => this.#next());
     this.#session.submit({
       ...request,

@@ -3,38 +3,37 @@ import zookeeper, { type Client } from 'node-zookeeper-client';
 import type { ClientRecorder } from '../wire/client-recorder.ts';
 import { Relay } from '../wire/relay.ts';
 import type { Target } from '../wire/target.ts';
-import type { Asker } from './asker.ts';
+import type { ClientAdapter } from './client-adapter.ts';
 
-export interface ForeignAskerOptions {
+export interface ThirdPartyAdapterOptions {
   readonly targets: readonly Target[];
   readonly sessionTimeoutMs: number;
 }
 
-/** ZooKeeper's clients leave a server that was silent for so much of the session's time-out. */
+/** ZooKeeper's clients leave a server after this share of the session timeout without data. */
 const SILENT_SHARE = 2 / 3;
 const SPIN_DELAY_MS = 200;
 const CLOSE_MS_MAX = 2_000;
 
 /**
- * A client that other people wrote, node-zookeeper-client, behind a relay that lets the recorder
- * listen in. It leaves no watches: what it was told of them and what the relay saw could differ
- * when a connection ends.
+ * Drives the third-party node-zookeeper-client through a recording relay. It sets no watches,
+ * because when a connection ends, the library and the relay may have seen different events.
  */
-export class ForeignAsker implements Asker {
+export class ThirdPartyAdapter implements ClientAdapter {
   readonly kind = 'node-zookeeper-client';
   readonly canWatch = false;
   readonly acknowledged = new Set<string>();
   readonly problems: readonly string[] = [];
   readonly #recorder: ClientRecorder;
-  readonly #options: ForeignAskerOptions;
+  readonly #options: ThirdPartyAdapterOptions;
   #client: Client | undefined;
-  /** This client's own relay: a client that was given up can't come back by it. */
+  /** Each client has its own relay, so that an abandoned one cannot reconnect. */
   #relay: Relay | undefined;
-  /** Requests of this client alone: what it had not sent when it was given up is never answered. */
+  /** Counted per client, because the unsent requests of an abandoned one are never answered. */
   #unanswered = { count: 0 };
   #isOver = false;
 
-  constructor(recorder: ClientRecorder, options: ForeignAskerOptions) {
+  constructor(recorder: ClientRecorder, options: ThirdPartyAdapterOptions) {
     this.#recorder = recorder;
     this.#options = options;
     void this.#connect();
@@ -104,7 +103,7 @@ export class ForeignAsker implements Asker {
     const client = zookeeper.createClient(servers.join(','), {
       sessionTimeout: this.#options.sessionTimeoutMs,
       spinDelay: SPIN_DELAY_MS,
-      // What was repeated after a connection was lost could happen twice.
+      // A retry after a connection loss could apply a write twice.
       retries: 0,
     });
     this.#client = client;
@@ -115,7 +114,7 @@ export class ForeignAsker implements Asker {
     client.connect();
   }
 
-  /** Resolves when the server has answered, or will not. */
+  /** Resolves when the server has replied, or after a timeout. */
   async #closeClient(): Promise<void> {
     const client = this.#client;
     this.#client = undefined;
@@ -151,7 +150,7 @@ export class ForeignAsker implements Asker {
     }
   }
 
-  /** A callback for one request; errors are the recorder's business. */
+  /** Returns a callback for one request. Errors are left to the recorder. */
   #answer<T extends readonly unknown[]>(
     onDone: (...result: T) => void = () => undefined,
   ): (error: Error | null, ...result: T) => void {
