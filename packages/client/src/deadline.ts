@@ -1,5 +1,5 @@
 import type { CallOptions } from '@bellwether/basics';
-import { addAbortListener, removeAbortListener } from './abort-listeners.ts';
+import { whenAborted } from './abort-listeners.ts';
 import { ClientError, isClientError } from './errors.ts';
 import { checkOptions } from './arguments.ts';
 import { REQUEST_OPTIONS } from './options.ts';
@@ -79,14 +79,14 @@ async function withTimeoutSignal<T>(
     const message = `timed out after ${timeoutMs} ms`;
     controller.abort(new ClientError('operationTimeout', { message }));
   };
-  addAbortListener(outer, onOuterAbort);
+  const stopListening = whenAborted(outer, onOuterAbort);
   const limitMs = timeoutMs ?? Infinity;
   const timer = limitMs === Infinity ? undefined : runtime.setTimer(onTime, limitMs);
   try {
     return await work(controller.signal);
   } finally {
     cleared(runtime, timer);
-    removeAbortListener(outer, onOuterAbort);
+    stopListening();
   }
 }
 
@@ -98,9 +98,9 @@ function orAborted<T>(
   return new Promise<T>((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason as Error);
     if (signal.aborted) return onAbort();
-    addAbortListener(signal, onAbort);
+    const stopListening = whenAborted(signal, onAbort);
     const onDone = (result: T): void => {
-      removeAbortListener(signal, onAbort);
+      stopListening();
       if (signal.aborted) discard(result);
       else resolve(result);
     };

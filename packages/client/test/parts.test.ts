@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { addAbortListener, removeAbortListener } from '../src/abort-listeners.ts';
+import { whenAborted } from '../src/abort-listeners.ts';
 import { digestAcl } from '../src/acls.ts';
 import { Chroot, joinPath, nameOf, parentOf } from '../src/paths.ts';
 import {
@@ -192,11 +192,11 @@ it('one signal may be shared by many, and calls each that still listens', () => 
   let called = 0;
   const count = (): void => void called++;
   const removed = (): void => void (called += 100);
-  addAbortListener(controller.signal, count);
-  addAbortListener(controller.signal, removed);
-  removeAbortListener(controller.signal, removed);
+  whenAborted(controller.signal, count);
+  const stopListening = whenAborted(controller.signal, removed);
+  stopListening();
   controller.abort();
-  addAbortListener(controller.signal, count);
-  addAbortListener(undefined, count);
+  whenAborted(controller.signal, count);
+  whenAborted(undefined, count);
   expect(called).toBe(2);
 });

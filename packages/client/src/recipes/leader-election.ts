@@ -1,5 +1,5 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
-import { addAbortListener, removeAbortListener } from '../abort-listeners.ts';
+import { whenAborted } from '../abort-listeners.ts';
 import type { Client } from '../client.ts';
 import { callSafely } from '../call-safely.ts';
 import { isClientError } from '../errors.ts';
@@ -150,7 +150,7 @@ export class LeaderElection {
   async #lead(leadership: Hold, work: LeaderWork, signal?: AbortSignal): Promise<void> {
     // Its rejection is reported below.
     const resign = (): void => void leadership.release().catch(() => undefined);
-    addAbortListener(signal, resign);
+    const stopListening = whenAborted(signal, resign);
     try {
       await workWith(leadership, work);
     } catch (error) {
@@ -158,7 +158,7 @@ export class LeaderElection {
       if (leadership.loss === undefined) throw error;
       callSafely(() => this.#client.emit('problem', error as Error));
     } finally {
-      removeAbortListener(signal, resign);
+      stopListening();
     }
   }
 
@@ -166,13 +166,13 @@ export class LeaderElection {
     const campaign = new AbortController();
     const end = (): void => campaign.abort(signal.reason);
     this.#campaigns.add(campaign);
-    addAbortListener(signal, end);
+    const stopListening = whenAborted(signal, end);
     try {
       const leadership = await acquire(this.#client, this.#waitQueue, { signal: campaign.signal });
       this.#leadership = leadership;
       return leadership;
     } finally {
-      removeAbortListener(signal, end);
+      stopListening();
       this.#campaigns.delete(campaign);
     }
   }

@@ -1,5 +1,5 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
-import { addAbortListener } from '../abort-listeners.ts';
+import { whenAborted } from '../abort-listeners.ts';
 import type { Client } from '../client.ts';
 import { ClientError } from '../errors.ts';
 import { checkOptions } from '../arguments.ts';
@@ -160,7 +160,7 @@ export class PriorityQueue {
   /** Waits for an item at the head of the consumer queue. Undefined if that position is lost. */
   async #takeNext(turn: Hold, signal: AbortSignal): Promise<QueueItem | undefined> {
     const alarm = new Alarm();
-    addAbortListener(turn.signal, alarm.ring);
+    whenAborted(turn.signal, alarm.ring);
     try {
       while (!turn.signal.aborted) {
         const check = (): Promise<QueueItem | undefined> => this.#items.takeFirst(alarm.watch);

@@ -1,4 +1,4 @@
-import { addAbortListener, removeAbortListener } from '../abort-listeners.ts';
+import { whenAborted } from '../abort-listeners.ts';
 import type { JuteReader, JuteWriter } from '@bellwether/protocol';
 import { ClientError, codeOf, type ClientErrorCode } from '../errors.ts';
 import type { Chroot } from '../paths.ts';
@@ -74,8 +74,7 @@ export class Request<Query, Result> implements SessionRequest {
   readonly #subject: RequestSubject<Query, Result>;
   readonly #resolve: (result: Result) => void;
   readonly #reject: (error: Error) => void;
-  readonly #signal: AbortSignal | undefined;
-  #onAbort: (() => void) | undefined;
+  readonly #stopListening: (() => void) | undefined;
 
   constructor(
     subject: RequestSubject<Query, Result>,
@@ -88,10 +87,8 @@ export class Request<Query, Result> implements SessionRequest {
     this.deadlineMs = deadlineMs;
     this.#resolve = resolve;
     this.#reject = reject;
-    this.#signal = signal;
     if (signal === undefined) return;
-    this.#onAbort = () => this.failWith('aborted', signal.reason);
-    addAbortListener(signal, this.#onAbort);
+    this.#stopListening = whenAborted(signal, () => this.failWith('aborted', signal.reason));
   }
 
   get isRead(): boolean {
@@ -160,7 +157,7 @@ export class Request<Query, Result> implements SessionRequest {
 
   #settle(): void {
     this.isSettled = true;
-    if (this.#onAbort !== undefined) removeAbortListener(this.#signal, this.#onAbort);
+    this.#stopListening?.();
   }
 }
 

@@ -1,5 +1,5 @@
 import { ErrorCode, WatchEventType, type WatcherEvent } from '@bellwether/protocol';
-import { addAbortListener, removeAbortListener } from '../abort-listeners.ts';
+import { whenAborted } from '../abort-listeners.ts';
 import { ClientError } from '../errors.ts';
 import { callSafely } from '../call-safely.ts';
 import { parentOf, type Chroot } from '../paths.ts';
@@ -187,13 +187,12 @@ export class WatchRegistry {
     let watches = this.#oneShot[kind].get(path);
     if (watches === undefined) this.#oneShot[kind].set(path, (watches = new Map()));
     if (watches.has(onWatch)) return;
-    const takeBack = (): void => this.#takeBack(kind, path, onWatch);
-    watches.set(onWatch, () => removeAbortListener(signal, takeBack));
+    const cancel = (): void => this.#cancel(kind, path, onWatch);
+    watches.set(onWatch, whenAborted(signal, cancel));
     this.#count++;
-    addAbortListener(signal, takeBack);
   }
 
-  #takeBack(kind: OneShotKind, path: string, onWatch: OnWatch): void {
+  #cancel(kind: OneShotKind, path: string, onWatch: OnWatch): void {
     const watches = this.#oneShot[kind].get(path);
     if (watches?.delete(onWatch) !== true) return;
     this.#count--;

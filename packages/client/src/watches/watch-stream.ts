@@ -1,4 +1,4 @@
-import { addAbortListener, removeAbortListener } from '../abort-listeners.ts';
+import { whenAborted } from '../abort-listeners.ts';
 import { ClientError, isClientError } from '../errors.ts';
 import type { WatchEndEvent, WatchEvent } from './events.ts';
 import type { PersistentWatch } from './registry.ts';
@@ -35,7 +35,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
   readonly ready: Promise<void>;
   readonly #ports: WatchStreamPorts;
   readonly #watch: PersistentWatch;
-  readonly #onAbort = (): void => this.#end(undefined);
+  #stopListening: (() => void) | undefined;
   #events: WatchEvent[] = [];
   #waiting: Waiting[] = [];
   #isOver = false;
@@ -84,7 +84,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
   async #start(): Promise<void> {
     const { signal } = this.#ports;
     if (signal?.aborted === true) return this.#end(undefined);
-    addAbortListener(signal, this.#onAbort);
+    this.#stopListening = whenAborted(signal, () => this.#end(undefined));
     try {
       await this.#setUp();
       // The stream was closed in the meantime.
@@ -127,7 +127,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
   #end(error: Error | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    removeAbortListener(this.#ports.signal, this.#onAbort);
+    this.#stopListening?.();
     this.#ports.stop(this.#watch);
     const [first, ...others] = this.#waiting;
     this.#waiting = [];

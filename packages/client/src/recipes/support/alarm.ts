@@ -1,4 +1,4 @@
-import { addAbortListener, removeAbortListener } from '../../abort-listeners.ts';
+import { whenAborted } from '../../abort-listeners.ts';
 import type { WatchOptions } from '../../watching-client.ts';
 import { LazySignal } from './lazy-signal.ts';
 
@@ -38,12 +38,12 @@ export class Alarm {
     if (!this.#isRung && signal?.aborted !== true) {
       await new Promise<void>((resolve) => {
         const wake = (): void => {
-          removeAbortListener(signal, wake);
+          stopListening();
           this.#wake = undefined;
           resolve();
         };
         this.#wake = wake;
-        addAbortListener(signal, wake);
+        const stopListening = whenAborted(signal, wake);
       });
     }
     this.#isRung = false;

@@ -1,4 +1,4 @@
-import { addAbortListener, removeAbortListener } from '../../abort-listeners.ts';
+import { whenAborted } from '../../abort-listeners.ts';
 import type { Client } from '../../client.ts';
 import { isClientError } from '../../errors.ts';
 import { throwIfAborted } from '../../deadline.ts';
@@ -23,15 +23,17 @@ export function pause(
   delayMs: number = PAUSE_MS * (0.5 + client.runtime.random()),
 ): Promise<void> {
   return new Promise((resolve) => {
+    // `end` may be called before `whenAborted` returns.
+    let stopListening = (): void => undefined;
     const end = (): void => {
       client.runtime.clearTimer(timer);
-      removeAbortListener(signal, end);
+      stopListening();
       client.off('closed', end);
       resolve();
     };
     const timer = client.runtime.setTimer(end, delayMs);
     client.on('closed', end);
-    addAbortListener(signal, end);
+    stopListening = whenAborted(signal, end);
   });
 }
 
