@@ -39,7 +39,7 @@ const listOf = (names: readonly FaultName[]): string =>
 export const USAGE = `Runs real nodes and clients in separate networks, injects real faults, and checks the
 clients' history against the guarantees. Requires Linux and root.
 
-usage: npm run proof:chaos -- [options]
+usage: npm run proof -- chaos [options]
   --minutes N       duration; the current round is always finished (default 10)
   --round SECONDS   length of each round's fault phase (default ${FAULTS_MS / 1_000})
   --seed N          seed for environments, faults and workload (default: random)

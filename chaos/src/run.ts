@@ -144,7 +144,7 @@ async function runClusters(run: Run): Promise<boolean> {
 async function prove(options: ChaosOptions): Promise<number> {
   const reason = whyNoNetworks();
   if (reason !== undefined) {
-    say(`proof:chaos is skipped: ${reason}`);
+    say(`the chaos proof is skipped: ${reason}`);
     return EXIT.impossible;
   }
   if (findCli(options) === undefined) installPackage();
@@ -189,9 +189,7 @@ try {
   process.exit(await main());
 } catch (error) {
   const isUsage = error instanceof UsageError;
-  process.stderr.write(
-    `proof:chaos: ${isUsage ? error.message : String((error as Error).stack)}\n`,
-  );
+  process.stderr.write(`chaos: ${isUsage ? error.message : String((error as Error).stack)}\n`);
   if (isUsage) process.stderr.write('--help shows the options\n');
   process.exit(isUsage ? EXIT.usage : EXIT.found);
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { FAULT_NAMES } from '../src/nemesis/fault-names.ts';
 import { parseOptions, USAGE, UsageError } from '../src/options.ts';
 
-describe('the options of proof:chaos', () => {
+describe('the options of the chaos proof', () => {
   it('are ten minutes of everything on three nodes when nothing is said', () => {
     expect(parseOptions([])).toMatchObject({
       minutes: 10,

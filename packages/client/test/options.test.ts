@@ -19,7 +19,7 @@ describe('an option that does not exist', () => {
     const acl = [{ perms: 31, scheme: 'auth', id: '' }];
     const error = await failure(client['create']!('/secret', 'x', { acl }));
     expect(error.code).toBe('badArguments');
-    expect(error.message).toBe('there is no option "acl": did you mean "acls"?');
+    expect(error.message).toBe('unknown option "acl": did you mean "acls"?');
     const misplaced = await failure(client['create']!('/secret', { acls: acl }));
     expect(misplaced.message).toMatch(/^the data is an object/);
     expect((await failure(client['setData']!('/a'))).message).toMatch(/^the data is undefined/);
@@ -52,7 +52,7 @@ describe('an option that does not exist', () => {
     const call = (options: unknown): Promise<string> =>
       failure(client[name]!(...args, options)).then(({ code, message }) => `${code}: ${message}`);
     expect(await call({ timeout: 5 })).toBe(
-      'badArguments: there is no option "timeout": did you mean "timeoutMs"?',
+      'badArguments: unknown option "timeout": did you mean "timeoutMs"?',
     );
     expect(await call({ timeoutMs: NaN })).toMatch(/^badArguments: timeoutMs is NaN/);
     expect(await call({ signal: new AbortController() })).toMatch(
@@ -111,7 +111,7 @@ describe('an option that does not exist', () => {
     const client = await connect();
     const Recipe = RECIPES[name] as unknown as new (...args: readonly unknown[]) => unknown;
     const attempt = (): unknown => new Recipe(client, '/r', ...args, { nane: 1 });
-    expect(attempt).toThrow('there is no option "nane"');
+    expect(attempt).toThrow('unknown option "nane"');
     expect(attempt).toThrow(expect.objectContaining({ code: 'badArguments' }));
     expect(one.received).toEqual([]);
   });
@@ -144,7 +144,7 @@ describe('options of a client', () => {
     [{ auth: 'ann:secret' }, 'auth is a string, not a list'],
     [{ auth: [{ scheme: 'digest', credentials: 'ann:secret' }] }, 'no option "credentials"'],
     [{ auth: [{ scheme: 'digest' }] }, 'a credential must be like'],
-    [{ sasl: { user: 'ann', password: 'secret' } }, 'there is no option "user"'],
+    [{ sasl: { user: 'ann', password: 'secret' } }, 'unknown option "user"'],
   ])('%j are refused, without what is secret', (options, sentence) => {
     const attempt = (): Client => make('one', options as ClientOptions);
     expect(attempt).toThrow(sentence);

@@ -11,7 +11,7 @@ import { Ensemble } from './ensemble.ts';
 import { SYSTEMS, titleOf } from './systems.ts';
 
 /*
- * The soak (`npm run soak:recipes`) in small: servers are killed and frozen and clients cut off,
+ * The soak (`npm run proof -- soak`) in small: servers are killed and frozen and clients cut off,
  * for some seconds. Longer, and with ZooKeeper's servers too: CLIENT_FAULTS_MS=60000.
  */
 

@@ -5,7 +5,7 @@ import { findFreePorts } from '@bellwether/testbed';
 import { TestServer } from './ensemble.ts';
 import { SYSTEMS } from './systems.ts';
 
-/** Why there is no server of Bellwether here, in words. */
+/** Why there not a Bellwether server here, in words. */
 export const { missing: whyNoServer } = SYSTEMS[0]!;
 
 /** A server of Bellwether on its own, whose data go with it. */

@@ -1,4 +1,4 @@
-// `npm run soak:recipes`: faults for as long as one wants, and then a verdict.
+// `npm run proof -- soak`: faults for as long as one wants, and then a verdict.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../src/client.ts';
 import { Ensemble } from '../servers/ensemble.ts';
@@ -227,7 +227,7 @@ async function main(): Promise<number> {
   say(
     `${system.name}, ${SERVERS} servers; ${clients} clients in ${workers} processes; ${minutes} min`,
   );
-  say(`again: npm run soak:recipes -- --seed ${seed} --minutes ${minutes} --clients ${clients}`);
+  say(`again: npm run proof -- soak --seed ${seed} --minutes ${minutes} --clients ${clients}`);
   const ensemble = await Ensemble.start(system, SERVERS);
   const soak = new Soak(options, ensemble);
   try {

@@ -3,7 +3,7 @@ import { SYSTEMS, type System } from '../servers/systems.ts';
 
 export const USAGE = `Kills and freezes servers and clients while clients play every recipe, and judges what they did.
 
-usage: npm run soak:recipes -- [options]
+usage: npm run proof -- soak [options]
   --minutes N     length of the time with faults (default 4)
   --clients N     clients, each of which plays every recipe (default 20)
   --workers N     processes that they are in (default 4)

@@ -22,5 +22,5 @@ export const FLAGS = [
 export function setup(): void {
   if (CHROMIUM !== undefined) return;
   console.log('\nskipped: Chromium was not found. Install it with: apt-get install chromium');
-  console.log('         or set its path: CHROMIUM=/path/to/chrome npm run test:browser\n');
+  console.log('         or set its path: CHROMIUM=/path/to/chrome npm run proof -- browser\n');
 }

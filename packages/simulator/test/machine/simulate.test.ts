@@ -37,7 +37,7 @@ describe('a state machine without a mistake', () => {
 });
 
 it.each([
-  [{ seed: 5 }, 'there is no option "seed": did you mean "seeds"?'],
+  [{ seed: 5 }, 'unknown option "seed": did you mean "seeds"?'],
   [{ seeds: 0 }, 'seeds must be how many, from 1'],
   [{ seeds: ['1'] }, 'seeds must be how many, from 1'],
   [{ safetyMs: Infinity }, 'a simulation has an end'],

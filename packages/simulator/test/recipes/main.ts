@@ -1,10 +1,10 @@
-// `npm run simulate:recipes`: many seeds, one after the other.
+// `npm run simulate -- recipes`: many seeds, one after the other.
 import { parseArgs } from 'node:util';
 import { simulateRecipes, type RecipeRun } from './recipe-simulation.ts';
 
 const USAGE = `Runs the client's recipes in the simulator, one seed after the other.
 
-usage: npm run simulate:recipes -- [options]
+usage: npm run simulate -- recipes [options]
   --seed N        the first seed (default 1); the only one, unless --seeds says how many
   --seeds N       how many (default 1)
   --minutes N     no more are begun after that
@@ -27,7 +27,7 @@ function list(counts: ReadonlyMap<string, number>): string {
 }
 
 function describeFailure({ seed, wrong, recent }: RecipeRun, again: string): void {
-  say(`seed ${seed} failed; again: npm run simulate:recipes -- --seed ${seed} ${again}`);
+  say(`seed ${seed} failed; again: npm run simulate -- recipes --seed ${seed} ${again}`);
   for (const line of recent) say(`  ${line}`);
   for (const what of wrong) say(`WRONG ${what}`);
 }

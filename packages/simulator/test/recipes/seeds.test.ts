@@ -12,7 +12,7 @@ it(
     let sessions = 0;
     for (const seed of SEEDS) {
       const run = await simulateRecipes({ seed, clients: 3, safetyMs: 2_000 });
-      const replay = `npm run simulate:recipes -- --seed ${seed} --clients 3 --safety-ms 2000`;
+      const replay = `npm run simulate -- recipes --seed ${seed} --clients 3 --safety-ms 2000`;
       expect(run.wrong, [replay, ...run.recent].join('\n')).toEqual([]);
       for (const [role, count] of run.steps) steps.set(role, (steps.get(role) ?? 0) + count);
       sessions += run.sessions;
