@@ -4,7 +4,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
-import { CONSTANT_BINDINGS, FETCHED_BUILTINS, plainMembers } from './faster-code.mjs';
 
 /** `new URL('./x.js', import.meta.url)`: a program that is started, or a file that is read. */
 const FILE_BESIDE = /new URL\('([^']+)', import\.meta\.url\)/g;
@@ -39,10 +38,9 @@ export async function bundleCommand(packages) {
   const programs = [...ofNode, join(channel, 'consensus-thread.js'), join(home, 'dist', 'cli.js')];
   const directory = join(home, 'bundle');
   const beside = filesBeside(programs, home, directory);
-  const faster = [plainMembers(packages), CONSTANT_BINDINGS, FETCHED_BUILTINS];
   rmSync(directory, { recursive: true, force: true });
   for (const input of programs) {
-    const plugins = [beside, ...(ofNode.includes(input) ? faster : []), ONE_BYTE_TEXT];
+    const plugins = [beside, ONE_BYTE_TEXT];
     const bundle = await rolldown({ input, platform: 'node', plugins, logLevel: 'warn' });
     // V8 keeps the text in memory, comments too.
     await bundle.write({

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
-import { dirname, join, resolve, sep } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { directoriesIn, type ImportedModule, importsOf, readJson, sourcesBelow } from './files.ts';
 import { checkInstallation } from './installation.ts';
 
@@ -39,6 +39,24 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
   testbed: [],
   dashboard: ['basics', 'raft', 'storage', 'cluster', 'simulator', 'client'],
 };
+
+/** The folders of packages/bellwether/src, lowest first. Each imports only those before it. */
+const LAYERS: readonly string[] = [
+  'common',
+  'tls',
+  'remote',
+  'node',
+  'zookeeper',
+  'config',
+  'tools',
+  'serve',
+  'testing',
+  'cli',
+];
+
+/** These layers work without ZooKeeper's protocol, and so import none of its packages. */
+const PROTOCOL_NEUTRAL: ReadonlySet<string> = new Set(['common', 'tls', 'node']);
+const ZOOKEEPER_PACKAGES = ['protocol', 'coordination', 'client', 'zookeeper-files'];
 
 /** The tests of every package may import these, and the sources of none. */
 const FOR_TESTS: ReadonlySet<string> = new Set(['testbed']);
@@ -104,7 +122,7 @@ function checkPackage(checked: Package, packages: readonly Package[]): readonly 
   const imports = [...importsIn(checked, 'src'), ...importsIn(checked, 'test')];
   return [
     ...imports.flatMap((imported) => {
-      const problem = checkImport(imported, checked, packages);
+      const problem = checkImport(imported, checked, packages) ?? checkLayer(imported, checked);
       return problem === undefined
         ? []
         : [`${imported.file}:${imported.line}: "${imported.specifier}" ${problem}`];
@@ -143,6 +161,26 @@ function checkRelative({ file, part, specifier }: Import, checked: Package): str
   if (target.startsWith(join(checked.directory, 'dist') + sep))
     return 'is built: import the source';
   return undefined;
+}
+
+function checkLayer({ file, part, specifier }: Import, checked: Package): string | undefined {
+  if (checked.id !== 'bellwether' || part !== 'src') return undefined;
+  const layerOf = (path: string): string =>
+    relative(join(checked.directory, 'src'), dirname(path)).split(sep)[0] ?? '';
+  const from = layerOf(file);
+  // The entry points lie above all layers.
+  if (from === '') return undefined;
+  if (!LAYERS.includes(from)) return `is imported in ${from}/, which is not in LAYERS`;
+  if (!specifier.startsWith('.')) {
+    const isZookeeper = ZOOKEEPER_PACKAGES.some((id) => isOf(specifier, `@bellwether/${id}`));
+    const isForbidden = isZookeeper && PROTOCOL_NEUTRAL.has(from);
+    return isForbidden ? `is part of ZooKeeper's protocol: ${from}/ must not import it` : undefined;
+  }
+  const to = layerOf(resolve(dirname(file), specifier));
+  const isBelow = LAYERS.slice(0, LAYERS.indexOf(from) + 1).includes(to);
+  return isBelow
+    ? undefined
+    : `is in a higher layer: ${from}/ must not import ${to || 'an entry point'}`;
 }
 
 function checkBuiltin({ part }: Import, { id }: Package): string | undefined {

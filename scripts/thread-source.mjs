@@ -5,7 +5,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
-import { CONSTANT_BINDINGS, FETCHED_BUILTINS } from './faster-code.mjs';
 
 /** The file name in the thread's stack traces. */
 const NAME = 'bellwether-consensus-thread.js';
@@ -38,13 +37,16 @@ async function threadSource(packages) {
     cwd: packages,
     input: join(packages, 'cluster', 'dist', 'channel', 'consensus-thread.js'),
     platform: 'node',
-    plugins: [CONSTANT_BINDINGS, FETCHED_BUILTINS],
     logLevel: 'warn',
   });
-  const { output } = await bundle.generate({ comments: false, codeSplitting: false });
-  const body = output[0].code.replace(/^export \{\s*\};$/m, '');
-  // A script has no top-level await, and is not strict unless it says so.
-  const source = `'use strict';(async () => {${body}})();\n//# sourceURL=${NAME}\n`;
+  const { output } = await bundle.generate({
+    format: 'cjs',
+    comments: false,
+    codeSplitting: false,
+  });
+  // The thread imports only built-in modules. It has no `require` under --input-type=module.
+  const program = `((require) => {'use strict';${output[0].code}\n})(process.getBuiltinModule);`;
+  const source = `${program}\n//# sourceURL=${NAME}\n`;
   parseAst(source, { sourceType: 'script' });
   if (source.includes('import.meta')) throw new Error('the consensus thread uses import.meta');
   return source;

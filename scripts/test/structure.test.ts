@@ -205,3 +205,35 @@ export * from "./c.ts"; // from './no.ts'
     ]);
   });
 });
+
+describe('the layers of the package bellwether', () => {
+  const problemsOf = (file: string, specifier: string): readonly string[] =>
+    checkStructure(
+      repositoryWith({
+        'packages/bellwether/package.json': {
+          name: 'bellwether',
+          dependencies: { '@bellwether/protocol': '1' },
+        },
+        'packages/bellwether/src/tsconfig.json': {},
+        [`packages/bellwether/src/${file}`]: `import '${specifier}';\n`,
+      }),
+    );
+
+  test.each([
+    ['node/a.ts', './http/b.ts'],
+    ['node/http/a.ts', '../../common/b.ts'],
+    ['zookeeper/a.ts', '@bellwether/protocol'],
+    ['index.ts', './cli/a.ts'],
+  ])('allow %s to import %s', (file, specifier) => {
+    expect(problemsOf(file, specifier)).toEqual([]);
+  });
+
+  test.each([
+    ['node/http/a.ts', '../../zookeeper/b.ts', 'node/ must not import zookeeper'],
+    ['cli/a.ts', '../index.ts', 'cli/ must not import an entry point'],
+    ['node/a.ts', '@bellwether/protocol', "is part of ZooKeeper's protocol"],
+    ['misc/a.ts', '../common/b.ts', 'misc/, which is not in LAYERS'],
+  ])('forbid %s to import %s', (file, specifier, reason) => {
+    expect(problemsOf(file, specifier)).toEqual([expect.stringContaining(reason)]);
+  });
+});

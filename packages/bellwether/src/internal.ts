@@ -10,5 +10,7 @@ export { encodeExpiry, readExpiry, type Expiry } from './zookeeper/sessions/expi
 export { SERVER_LIMITS } from './zookeeper/limits.ts';
 export { completeConfig, type GivenConfig } from './config/complete-config.ts';
 export type { ReadGuarantee, ServerConfig } from './zookeeper/server-config.ts';
-export { ZookeeperServer } from './zookeeper/zookeeper-server.ts';
+export { NODE_LIMITS } from './node/limits.ts';
+export type { Replica } from './node/replica.ts';
+export { zookeeperReplica, type ZookeeperServer } from './zookeeper/zookeeper-server.ts';
 export type { ZookeeperServerOptions } from './zookeeper/zookeeper-server-options.ts';

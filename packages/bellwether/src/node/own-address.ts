@@ -10,7 +10,7 @@ import type { NodeConfig } from './node-config.ts';
  * Where a node asks itself how it is, and the others after it: by TLS where clients come by TLS
  * alone.
  */
-export function ownPlace({ address, port }: AddressInfo, config: NodeConfig): Server {
+export function ownAddress({ address, port }: AddressInfo, config: NodeConfig): Server {
   // A node that listens on every address is reached at its own.
   const host = /^(0\.0\.0\.0|::)$/.test(address) ? 'localhost' : address;
   const files = config.client.port === undefined ? config.security?.clients?.files : undefined;
@@ -26,11 +26,11 @@ export function ownPlace({ address, port }: AddressInfo, config: NodeConfig): Se
 }
 
 /** The same from the settings alone, without a listening socket. */
-export function configuredPlace(config: NodeConfig): Server {
+export function configuredAddress(config: NodeConfig): Server {
   const { client, security } = config;
   const listen = client.port === undefined ? security?.clients?.listen : client;
   const { address = 'localhost', port = 0 } = listen ?? {};
-  return ownPlace({ address, family: 'IPv4', port }, config);
+  return ownAddress({ address, family: 'IPv4', port }, config);
 }
 
 /** With the keys that clients see. They need not have the name by which a node calls itself. */

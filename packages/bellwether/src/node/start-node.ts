@@ -1,289 +1,201 @@
-import { randomBytes } from 'node:crypto';
-import { realTime } from '@bellwether/basics';
-import { isClusterError } from '@bellwether/cluster';
+import type { AddressInfo } from 'node:net';
 import type { ConsensusClient } from '@bellwether/cluster/internal';
-import { lastZxid, seedPathHashes } from '@bellwether/coordination';
-import type { LogIndex, Role, Term } from '@bellwether/raft';
-import { EXIT_FATAL } from '../common/exit-codes.ts';
-import { createLogger, type Logger } from '../common/log/logger.ts';
+import { assert } from '../common/assert.ts';
+import type { Logger } from '../common/log/logger.ts';
 import { NodeSecurity } from '../tls/node-security.ts';
-import type { TlsListener } from '../tls/tls-listener.ts';
-import { AuditLog } from '../zookeeper/audit/audit-log.ts';
-import { Dashboard } from '../zookeeper/dashboard/dashboard.ts';
-import type { AcceptClient } from '../zookeeper/dashboard/inner-client.ts';
-import { SERVER_LIMITS } from '../zookeeper/limits.ts';
-import type { ServerConfig } from '../zookeeper/server-config.ts';
-import { StartingPorts } from '../zookeeper/starting-ports.ts';
-import type { ZookeeperServerOptions } from '../zookeeper/zookeeper-server-options.ts';
-import type { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
 import { AdminServer } from './admin/admin-server.ts';
-import { controlOf, leaderIdOf } from './admin/transfer-command.ts';
 import { BackupSchedule } from './backups/backup-schedule.ts';
-import { type Reports, withDiscovered } from './discovery/discover.ts';
-import { UnnamedServer } from './groups/default-group.ts';
+import { withDiscovered } from './discovery/discover.ts';
+import { StartupPorts } from './discovery/startup-ports.ts';
 import { NodeGroups } from './groups/node-groups.ts';
-import { sayLastWords } from './log/zookeeper-lines.ts';
-import { MetricsServer } from './metrics/metrics-endpoint.ts';
-import type { AdminConfig } from './node-config.ts';
+import { HttpListener } from './http/http-listener.ts';
+import { listenWithRetry } from './listen-retry.ts';
+import { MetricsServer } from './metrics/metrics-server.ts';
+import type { NodeConfig } from './node-config.ts';
 import { consensusOf } from './node-consensus.ts';
-import { ownPlace } from './own-address.ts';
-import { Condition } from './probes/condition.ts';
-import { HealthServer } from './probes/probe-routes.ts';
-import { onceFree, SYSTEM } from './system.ts';
+import { NodeCondition } from './probes/node-condition.ts';
+import { probeListener } from './probes/probe-routes.ts';
+import type { ProtocolService } from './protocol-service.ts';
+import type { NodeExtension, Protocol } from './protocol.ts';
+import { type NodeFacts, Replica } from './replica.ts';
+import { SYSTEM } from './system.ts';
 
-/** What a node says of itself to whoever runs it (`bellwether dev`, the log). */
-export interface ServerStatus {
-  readonly role: Role;
-  readonly term: Term;
-  /** As people call it; while no leader is known 0, or -1 where a server has that number. */
-  readonly leaderId: number;
-  /** The leader's first entry of this term is applied here: requests are answered. */
-  readonly isServing: boolean;
-  readonly appliedIndex: LogIndex;
-  /** What clients call that entry: ahead of it after a restore. */
-  readonly zxid?: number;
-  /** Open sessions of the whole cluster, as applied here. */
-  readonly sessions: number;
+export interface NodeOptions<S extends ProtocolService> {
+  readonly config: NodeConfig;
+  readonly protocol: Protocol<S>;
+  readonly log: Logger;
+  /** Where the consensus runs: in a child process or in a worker thread. */
+  readonly consensusAs: 'process' | 'thread';
+  /** For a caller that reports on the node while it starts. */
+  readonly condition?: NodeCondition;
+  /** The node cannot continue. Its clients are disconnected when this returns. */
+  readonly onFatal: (error: Error) => void;
 }
 
-export interface SocketAddress {
-  readonly address: string;
-  readonly port: number;
-}
-
-export interface RunningServer {
-  /** Where clients are accepted; the port is the real one when the settings said 0. */
-  readonly clientAddress: SocketAddress;
-  /** Where they are accepted by TLS alone; undefined: nowhere. */
-  readonly secureAddress: SocketAddress | undefined;
-  /** Where the admin server listens; undefined when there is none. */
-  readonly adminAddress: SocketAddress | undefined;
-  /** Where machines ask how it is; undefined when they can't. */
-  readonly healthAddress: SocketAddress | undefined;
-  /** Whether it is alive and of use to clients. */
-  readonly condition: Condition;
-  /** As of now. */
-  status(): ServerStatus;
-  /** Calls `onChange` after every change of role, term, leader or `isServing`. */
-  onLeadership(onChange: () => void): void;
+export interface RunningNode<S extends ProtocolService = ProtocolService> {
+  readonly defaultGroup: Replica<S>;
+  readonly groups: NodeGroups<S>;
+  /** The bound addresses: a configured port 0 is replaced by the real one. */
+  readonly clientAddress: AddressInfo;
+  readonly adminAddress: AddressInfo | undefined;
+  readonly healthAddress: AddressInfo | undefined;
+  readonly metricsAddress: AddressInfo | undefined;
   /**
-   * Has another node lead first, if this one does. Then answers what is in flight, closes the
-   * connections (sessions stay), flushes, and closes the data directory.
+   * Transfers leadership if this node has it, answers the requests in flight, disconnects the
+   * clients, and closes the data directory.
    */
   stop(): Promise<void>;
 }
 
 /**
- * Starts one node: consensus, state machine, client port.
+ * Starts a node that serves a protocol.
  *
- * @param consensusAs a process of its own, or a thread of this one
- * @param condition for a caller that reports on the node while it starts
- * @throws when a port is taken or the data directory cannot be opened
+ * @throws when a port is in use or the data directory cannot be opened
  */
-export async function startServer(
-  given: ServerConfig,
-  consensusAs: 'process' | 'thread' = 'thread',
-  condition = new Condition(),
-): Promise<RunningServer> {
-  const log = createLogger(given.log, 'server');
-  const node = { nodeId: given.nodeId };
-  const health = given.health && new HealthServer({ condition, node, log });
-  const healthAddress = await onceFree(() => given.health && health?.listen(given.health));
-  const ports = new StartingPorts(given, condition, log);
+export async function startNode<S extends ProtocolService>(
+  options: NodeOptions<S>,
+): Promise<RunningNode<S>> {
+  const { config: given, protocol, log, condition = new NodeCondition() } = options;
+  // The probes answer first, so that a long start is not mistaken for a dead node.
+  const health = given.health && probeListener(given.health, given.nodeId, condition, log);
+  await listenWithRetry(() => health?.listen());
+  const ports = new StartupPorts(protocol.discovery, condition);
   try {
     const config = await withDiscovered(given, { log, condition, ports });
-    return await startParts(config, consensusAs, { log, condition, ports, health, healthAddress });
+    const node = new Node({ ...options, config, condition }, health);
+    await node.start(ports);
+    return node;
   } catch (error) {
-    health?.close();
-    await ports.close();
+    await Promise.all([health?.close(), ports.close()]);
     throw error;
   }
 }
 
-/** The parts that answer before the node has its members and its data. */
-interface EarlyParts extends Reports {
-  readonly health: HealthServer | undefined;
-  readonly healthAddress: SocketAddress | undefined;
-}
-
-async function startParts(
-  config: ServerConfig,
-  consensusAs: 'process' | 'thread',
-  { log, condition, ports, health, healthAddress }: EarlyParts,
-): Promise<RunningServer> {
-  const audit = config.audit && new AuditLog(config.audit, config.nodeId, log);
-  const security = config.security && new NodeSecurity(config.security, log);
-  const { consensus, ...shared } = consensusOf(
-    config,
-    consensusAs,
-    security?.peers,
-    condition.onEvent,
-  );
-  seedPathHashes(randomBytes(4).readInt32LE());
-  const options: ZookeeperServerOptions = {
-    consensus,
-    settings: config,
-    log,
-    audit,
-    door: security?.clients,
-    ...SYSTEM,
-    onFatal: (error) => {
-      sayLastWords(log, error, config);
-      if (!isClusterError(error) || error.code !== 'CONSENSUS_FAILED') process.exit(EXIT_FATAL);
-      service.abandon();
-      groups.abandon();
-      realTime.setTimeout(() => process.exit(EXIT_FATAL), SERVER_LIMITS.abandonedMs);
-    },
-  };
-  const service = new UnnamedServer(options);
-  const groups = new NodeGroups({ ...shared, consensus, options, unnamed: service });
-  if (security !== undefined) {
-    security.onPeersRenewed = (material) => consensus.renewCertificates(material);
-  }
-  condition.observe(service);
-  health?.observe(service);
-  await consensus.start(service);
-  const { inspection } = service;
-  if (security !== undefined) inspection.certificates = () => security.certificates;
-  const admin = config.admin && adminOf(config.admin, service, groups, options, security?.admin);
-  const metrics = config.metrics && new MetricsServer(config.metrics, inspection, log);
-  try {
-    const adminAddress = await onceFree(() => admin?.listen());
-    await onceFree(() => metrics?.listen());
-    await ports.close();
-    const clientAddress = await onceFree(() => service.listen());
-    service.inspection.clientPlace = ownPlace(clientAddress, config);
-    groups.start(clientAddress);
-    const schedule = scheduleOf(service, groups, options);
-    condition.onStarted();
-    audit?.onStarted('success');
-    const addresses = { clientAddress, adminAddress, healthAddress };
-    const helpers = { admin, health, metrics, security, audit, groups, schedule };
-    return new RunningNode({ consensus, service, condition, helpers, addresses, log });
-  } catch (error) {
-    audit?.onStarted('failure');
-    // The consensus runs already; left alone it would tell of a service that is gone.
-    condition.onStopping();
-    await consensus.stop();
-    throw error;
-  }
-}
-
-function adminOf(
-  config: AdminConfig,
-  service: ZookeeperServer,
-  groups: NodeGroups,
-  { log, audit }: ZookeeperServerOptions,
-  door: TlsListener | undefined,
-): AdminServer {
-  const control = controlOf(service);
-  const { inspection, backups } = service;
-  const accept: AcceptClient = (socket, proved) => service.accept(socket, proved);
-  const dashboard = new Dashboard({ inspection, control, accept, log, audit });
-  return new AdminServer({
-    config,
-    inspection,
-    control,
-    backups,
-    log,
-    audit,
-    door,
-    dashboard,
-    groups,
-  });
-}
-
-function scheduleOf(
-  service: UnnamedServer,
-  groups: NodeGroups,
-  options: ZookeeperServerOptions,
-): BackupSchedule | undefined {
-  const { backups } = options.settings;
-  if (backups === undefined) return undefined;
-  const schedule = new BackupSchedule(backups, {
-    ...options,
-    save: (file) => groups.backups.save(file),
-  });
-  service.onScheduleMessage = (from, bytes) => schedule.onMessage(from, bytes);
-  service.inspection.scheduledBackups = () => schedule.status;
-  return schedule;
-}
-
-/** What runs beside the service, where the settings ask for it. */
-interface Helpers {
-  readonly groups: NodeGroups;
-  readonly schedule: BackupSchedule | undefined;
-  readonly admin: AdminServer | undefined;
-  readonly health: HealthServer | undefined;
-  readonly metrics: MetricsServer | undefined;
-  readonly security: NodeSecurity | undefined;
-  readonly audit: AuditLog | undefined;
-}
-
-type Addresses = Pick<RunningServer, 'clientAddress' | 'adminAddress' | 'healthAddress'>;
-
-class RunningNode implements RunningServer {
-  readonly clientAddress: SocketAddress;
-  readonly adminAddress: SocketAddress | undefined;
-  readonly healthAddress: SocketAddress | undefined;
-  readonly condition: Condition;
+class Node<S extends ProtocolService> implements RunningNode<S> {
+  readonly defaultGroup: Replica<S>;
+  readonly groups: NodeGroups<S>;
+  readonly #condition: NodeCondition;
   readonly #consensus: ConsensusClient;
-  readonly #service: ZookeeperServer;
-  readonly #helpers: Helpers;
-  readonly #log: Logger;
+  readonly #extension: NodeExtension<S>;
+  readonly #security: NodeSecurity | undefined;
+  readonly #health: HttpListener | undefined;
+  #admin: AdminServer<S> | undefined;
+  #metrics: MetricsServer | undefined;
+  #schedule: BackupSchedule | undefined;
+  #clientAddress: AddressInfo | undefined;
 
-  constructor(parts: {
-    readonly consensus: ConsensusClient;
-    readonly service: ZookeeperServer;
-    readonly condition: Condition;
-    readonly helpers: Helpers;
-    readonly addresses: Addresses;
-    readonly log: Logger;
-  }) {
-    const { clientAddress, adminAddress, healthAddress } = parts.addresses;
-    this.clientAddress = clientAddress;
-    this.adminAddress = adminAddress;
-    this.healthAddress = healthAddress;
-    this.condition = parts.condition;
-    this.#consensus = parts.consensus;
-    this.#service = parts.service;
-    this.#helpers = parts.helpers;
-    this.#log = parts.log;
-  }
-
-  get secureAddress(): SocketAddress | undefined {
-    return this.#service.secureAddress;
-  }
-
-  status(): ServerStatus {
-    const { coordinator } = this.#service;
-    return {
-      ...this.#service.leadership,
-      leaderId: leaderIdOf(this.#service),
-      appliedIndex: coordinator.lastAppliedIndex,
-      zxid: lastZxid(coordinator),
-      sessions: coordinator.sessions.size,
+  constructor(options: Required<NodeOptions<S>>, health: HttpListener | undefined) {
+    const { config, protocol, log, condition } = options;
+    const security =
+      config.security &&
+      new NodeSecurity(config.security, log, (keys) => this.#consensus.renewCertificates(keys));
+    const shared = consensusOf(config, options.consensusAs, security?.peers, condition.onEvent);
+    const createService = (replica: Replica): S =>
+      protocol.createService(replica, security?.clients);
+    const onFatal = (error: Error): void => {
+      options.onFatal(error);
+      this.defaultGroup.abandon();
+      this.groups.abandon();
     };
+    const { consensus } = shared;
+    const node = this.#facts();
+    this.#condition = condition;
+    this.#consensus = consensus;
+    this.#security = security;
+    this.#health = health;
+    this.defaultGroup = new Replica(
+      { ...SYSTEM, consensus, settings: config, log, node, onFatal },
+      createService,
+    );
+    this.groups = new NodeGroups({ ...shared, defaultGroup: this.defaultGroup, createService });
+    this.#extension = protocol.extend(this.defaultGroup, this.groups);
+    condition.observe(this.defaultGroup);
   }
 
-  onLeadership(onChange: () => void): void {
-    this.#service.onLeadershipChange = onChange;
+  get clientAddress(): AddressInfo {
+    assert(this.#clientAddress !== undefined, 'the node has started');
+    return this.#clientAddress;
+  }
+
+  get adminAddress(): AddressInfo | undefined {
+    return this.#admin?.address;
+  }
+
+  get healthAddress(): AddressInfo | undefined {
+    return this.#health?.address;
+  }
+
+  get metricsAddress(): AddressInfo | undefined {
+    return this.#metrics?.address;
+  }
+
+  async start(ports: StartupPorts): Promise<void> {
+    await this.#consensus.start(this.defaultGroup);
+    try {
+      await this.#openHttpPorts();
+      await ports.close();
+      this.#clientAddress = await listenWithRetry(() => this.defaultGroup.listen());
+      this.groups.start(this.#clientAddress);
+      this.#schedule = this.#startSchedule();
+      this.#condition.onStarted();
+      this.#extension.onStarted?.('success');
+    } catch (error) {
+      this.#extension.onStarted?.('failure');
+      this.#condition.onStopping();
+      this.defaultGroup.abandon();
+      await this.#closeHelpers();
+      await this.#consensus.stop();
+      throw error;
+    }
   }
 
   async stop(): Promise<void> {
-    const { security, health, metrics, admin, audit, groups, schedule } = this.#helpers;
-    // So that no balancer sends anybody more while the clients that are here leave.
-    this.condition.onStopping();
-    const saved = schedule?.stop();
-    const outcome = await this.#service.handOver();
-    if (outcome !== 'not leading') this.#log.event('handedOver', `leadership: ${outcome}`);
-    await groups.stop();
-    security?.close();
-    metrics?.close();
-    await admin?.close();
-    await this.#service.close();
+    // First, so that load balancers send no new clients while the connected ones leave.
+    this.#condition.onStopping();
+    const saved = this.#schedule?.stop();
+    const outcome = await this.defaultGroup.handOver();
+    if (outcome !== 'not leading') {
+      this.defaultGroup.options.log.event('handedOver', `leadership: ${outcome}`);
+    }
+    await this.groups.stop();
+    await this.#closeHelpers();
+    await this.defaultGroup.close();
     await this.#consensus.stop();
-    await Promise.all([saved, audit?.close()]);
-    health?.close();
+    await Promise.all([saved, this.#extension.close?.()]);
+    await this.#health?.close();
+  }
+
+  #facts(): NodeFacts {
+    return {
+      certificates: () => this.#security?.certificates ?? [],
+      adminAddress: () => this.#admin?.reportedAddress,
+      groups: () => this.groups.figures(),
+      backups: () => this.#schedule?.status,
+    };
+  }
+
+  async #openHttpPorts(): Promise<void> {
+    const { defaultGroup, groups } = this;
+    const { admin, metrics } = defaultGroup.settings;
+    const { commands = [], createPages, metricsText } = this.#extension;
+    const parts = { defaultGroup, groups, commands, tls: this.#security?.admin };
+    this.#admin = admin && new AdminServer(admin, { ...parts, pages: createPages?.() });
+    this.#metrics = metrics && new MetricsServer(metrics, defaultGroup, metricsText);
+    await listenWithRetry(() => this.#admin?.listen());
+    await listenWithRetry(() => this.#metrics?.listen());
+  }
+
+  #startSchedule(): BackupSchedule | undefined {
+    const { options, messages } = this.defaultGroup;
+    const { backups } = options.settings;
+    if (backups === undefined) return undefined;
+    const { saveBackup: save } = this.#extension;
+    assert(save !== undefined, 'the protocol supports scheduled backups');
+    return new BackupSchedule(backups, { ...options, messages, save });
+  }
+
+  async #closeHelpers(): Promise<void> {
+    this.#security?.close();
+    await Promise.all([this.#metrics?.close(), this.#admin?.close()]);
   }
 }

@@ -4,9 +4,10 @@ import { createLogger } from '../common/log/logger.ts';
 import { completeConfig } from '../config/complete-config.ts';
 import { consensusLines } from '../node/log/consensus-lines.ts';
 import { consensusOptionsOf } from '../node/node-consensus.ts';
+import { Replica } from '../node/replica.ts';
 import { SYSTEM } from '../node/system.ts';
 import type { ServerConfig } from '../zookeeper/server-config.ts';
-import { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
+import { zookeeperReplica, ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
 import type { ClientPort } from './client-port.ts';
 import type { NodePlan, RunningNode } from './ensemble.ts';
 import { LOOPBACK } from './ports.ts';
@@ -25,7 +26,7 @@ export class ServerNode implements RunningNode {
   readonly id: number;
   readonly #port: ClientPort;
   readonly #consensus: ConsensusClient;
-  readonly #service: ZookeeperServer;
+  readonly #replica: Replica<ZookeeperServer>;
 
   private constructor(plan: NodePlan, { ports, onLog }: ServerNodeOptions) {
     const { id, partitionTable } = plan;
@@ -36,7 +37,7 @@ export class ServerNode implements RunningNode {
     this.id = id;
     this.#port = ports[id - 1]!;
     this.#consensus = new ConsensusClient(options, consensusLines(log, id));
-    this.#service = new ZookeeperServer({
+    this.#replica = zookeeperReplica({
       ...SYSTEM,
       consensus: this.#consensus,
       settings,
@@ -51,13 +52,13 @@ export class ServerNode implements RunningNode {
   static async start(plan: NodePlan, options: ServerNodeOptions): Promise<ServerNode> {
     const node = new ServerNode(plan, options);
     try {
-      await node.#consensus.start(node.#service);
-      await node.#service.listen();
+      await node.#consensus.start(node.#replica);
+      await node.#replica.listen();
     } catch (error) {
       await node.stop();
       throw error;
     }
-    node.#port.accept = (socket) => node.#service.accept(socket);
+    node.#port.accept = (socket) => node.#replica.service.accept(socket);
     return node;
   }
 
@@ -67,26 +68,26 @@ export class ServerNode implements RunningNode {
 
   /** Not serving until `srvr` and the other reports, which lag a little, say so too. */
   get leadership(): Leadership {
-    const { leadership, inspection } = this.#service;
-    return { ...leadership, isServing: leadership.isServing && inspection.mode !== undefined };
+    const { leadership, mode } = this.#replica;
+    return { ...leadership, isServing: leadership.isServing && mode !== undefined };
   }
 
   get appliedIndex(): number {
-    return this.#service.coordinator.lastAppliedIndex;
+    return this.#replica.service.coordinator.lastAppliedIndex;
   }
 
   hasSession(sessionId: number): boolean {
-    return this.#service.coordinator.sessions.has(sessionId);
+    return this.#replica.service.coordinator.sessions.has(sessionId);
   }
 
   /** Proposes the end of the session. */
   closeSession(sessionId: number): void {
-    this.#service.inspection.closeSession(sessionId);
+    this.#replica.service.inspection.closeSession(sessionId);
   }
 
   /** Closes the connections of one session, or all of them. */
   dropConnections(sessionId: number | undefined): void {
-    for (const connection of this.#service.inspection.connections()) {
+    for (const connection of this.#replica.service.inspection.connections()) {
       const ids = [connection.sessionId, connection.greeting?.sessionId];
       if (sessionId === undefined || ids.includes(sessionId)) connection.destroy();
     }
@@ -99,7 +100,7 @@ export class ServerNode implements RunningNode {
 
   #abandon(): void {
     this.#port.accept = undefined;
-    this.#service.abandon();
+    this.#replica.abandon();
   }
 }
 

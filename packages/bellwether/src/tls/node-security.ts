@@ -17,20 +17,22 @@ export class NodeSecurity {
   readonly admin: TlsListener | undefined;
   /** The peer settings at startup. */
   readonly peers: PeerTls | undefined;
-  /** Called when the peer keys have been renewed. */
-  onPeersRenewed: (material: KeyMaterial) => void = () => undefined;
   readonly #log: Logger;
   readonly #keys: RenewedKeys[] = [];
   readonly #endWatch: () => void;
 
   /** @throws KeyFileError when the files can't be used */
-  constructor({ clients, peers, admin }: SecurityConfig, log: Logger) {
+  constructor(
+    { clients, peers, admin }: SecurityConfig,
+    log: Logger,
+    onPeersRenewed: (material: KeyMaterial) => void = () => undefined,
+  ) {
     this.#log = log;
     this.clients = clients && this.#listener('clients', clients);
     this.admin = admin && this.#listener('the admin server', admin);
     if (peers !== undefined) {
       const { files, ...how } = peers;
-      const keys = this.#open('peers', files, (material) => this.onPeersRenewed(material));
+      const keys = this.#open('peers', files, onPeersRenewed);
       this.peers = { ...how, material: keys.material };
     }
     this.#endWatch = logExpiry(() => this.certificates, log);

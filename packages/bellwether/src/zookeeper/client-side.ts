@@ -4,6 +4,8 @@ import type { Coordinator } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
 import { assert } from '../common/assert.ts';
 import type { Logger } from '../common/log/logger.ts';
+import { NODE_LIMITS } from '../node/limits.ts';
+import { Replica } from '../node/replica.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { ClientSocket } from './connections/client-socket.ts';
 import type { ConnectionEvents } from './connections/connection-events.ts';
@@ -52,8 +54,7 @@ export interface ClientSideParts {
   readonly contact: LeaderContact;
   readonly readOnly: ReadOnlyMode;
   readonly inspection: Inspection;
-  /** Whether this node takes part in the cluster, as far as it knows. */
-  readonly isMember: () => boolean;
+  readonly replica: Replica;
 }
 
 /** Takes what connections tell, and brings it to those who deal with it. */
@@ -243,8 +244,8 @@ export class ClientSide implements ConnectionEvents {
    * that very removal, hears first what came of it.
    */
   #sendAwayFromStranger(): void {
-    const { connections, isMember, log, nowMs } = this.#parts;
-    if (isMember()) this.#strangerSinceMs = undefined;
+    const { connections, replica, log, nowMs } = this.#parts;
+    if (replica.status?.isMember ?? true) this.#strangerSinceMs = undefined;
     else this.#strangerSinceMs ??= nowMs();
     if (this.#strangerSinceMs === undefined || connections.size === 0) return;
     const isPatient = nowMs() - this.#strangerSinceMs < SERVER_LIMITS.farewellMsMax;
@@ -269,7 +270,7 @@ export class ClientSide implements ConnectionEvents {
     if (lostMs < SERVER_LIMITS.contactLostMsMin) return;
     const outOfTouch = connections.all().filter((connection) => {
       const { state, isReadOnly, sessionTimeoutMs } = connection;
-      if (state === 'handshake') return lostMs >= SERVER_LIMITS.readOnlyAfterMs;
+      if (state === 'handshake') return lostMs >= NODE_LIMITS.isolatedAfterMs;
       if (state !== 'open' || isReadOnly) return false;
       const allowedMs = Math.max(SERVER_LIMITS.contactLostMsMin, sessionTimeoutMs / 2);
       return contact.lostForMs(connection.openedMs) >= allowedMs;
@@ -286,7 +287,7 @@ export class ClientSide implements ConnectionEvents {
    * next leader decides; at the latest it expires.
    */
   #letGo(): void {
-    if (!this.#parts.readOnly.isAlone) return;
+    if (!this.#parts.replica.isIsolated) return;
     for (const connection of this.#parts.connections.all()) {
       if (connection.isLeaving) connection.end();
     }
@@ -295,8 +296,8 @@ export class ClientSide implements ConnectionEvents {
   /** Those who have waited for a leader all along are shown what is here, or sent elsewhere. */
   #tickAlone(): void {
     const { readOnly, connections, order, handshake, nowMs } = this.#parts;
-    readOnly.cutSilent();
-    if (!readOnly.isAlone) return;
+    readOnly.closeTimedOut();
+    if (!this.#parts.replica.isIsolated) return;
     this.#stats.beginTurn(nowMs());
     for (const connection of connections.all()) {
       const { state, greeting } = connection;

@@ -1,8 +1,7 @@
 import { type CommittedBatch, membersInEntry } from '@bellwether/cluster/internal';
 import type { Coordinator } from '@bellwether/coordination';
 import { assert } from '../common/assert.ts';
-import { isOfCatalogue } from '../node/groups/catalogue-format.ts';
-import type { KnownMembers } from '../node/members/known-members.ts';
+import { Replica } from '../node/replica.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { Connection } from './connections/connection.ts';
@@ -23,10 +22,9 @@ export class EntryApplier {
   readonly #handshake: SessionHandshake;
   readonly #connections: ClientConnections;
   readonly #stats: ServerStats;
-  readonly #members: KnownMembers;
+  readonly #replica: Replica;
   readonly #upkeep: SessionUpkeep;
   readonly #audit: AuditLog | undefined;
-  readonly #applyToCatalogue: ((entry: CommittedBatch) => void) | undefined;
   readonly #onLost = (request: WaitingRequest): void => this.#lose(request);
   #applying: Connection | undefined;
 
@@ -37,10 +35,9 @@ export class EntryApplier {
     readonly handshake: SessionHandshake;
     readonly connections: ClientConnections;
     readonly stats: ServerStats;
-    readonly members: KnownMembers;
+    readonly replica: Replica;
     readonly upkeep: SessionUpkeep;
     readonly audit: AuditLog | undefined;
-    readonly applyToCatalogue: ((entry: CommittedBatch) => void) | undefined;
   }) {
     this.#coordinator = options.coordinator;
     this.#own = options.own;
@@ -48,10 +45,9 @@ export class EntryApplier {
     this.#handshake = options.handshake;
     this.#connections = options.connections;
     this.#stats = options.stats;
-    this.#members = options.members;
+    this.#replica = options.replica;
     this.#upkeep = options.upkeep;
     this.#audit = options.audit;
-    this.#applyToCatalogue = options.applyToCatalogue;
   }
 
   /** Whose request is being applied just now: it hears of it by its reply. */
@@ -61,14 +57,10 @@ export class EntryApplier {
 
   /** The entry at which the batch stands. */
   apply(entry: CommittedBatch): void {
+    const isOfNode = this.#replica.applyNodeEntry(entry);
     if (entry.kind === 'membership') return this.#applyMembership(entry);
-    const payload =
-      entry.kind === 'command' ? withoutStaleExpiry(entry.payload, entry.term) : undefined;
+    const payload = isOfNode ? undefined : withoutStaleExpiry(entry.payload, entry.term);
     if (payload === undefined) return this.#coordinator.skip(entry.index);
-    if (isOfCatalogue(payload)) {
-      this.#applyToCatalogue?.(entry);
-      return this.#coordinator.skip(entry.index);
-    }
     this.#stats.commits++;
     this.#stats.proposalBytes.add(payload.length);
     this.#upkeep.onApplied(payload);
@@ -86,7 +78,6 @@ export class EntryApplier {
   #applyMembership({ index, payload }: CommittedBatch): void {
     const members = membersInEntry(payload);
     if (members === undefined) return this.#coordinator.skip(index);
-    this.#members.onDecided(members);
     const { version, timeMs } = members;
     const data = configurationOf(members);
     if (data === undefined) return this.#coordinator.skip(index);

@@ -81,13 +81,6 @@ export const SERVER_LIMITS = {
   /** Below it reading goes on. */
   pendingProposalBytesResume: 8 * MIB,
   /**
-   * Between two rounds of session upkeep: touched sessions go to the leader, it looks for expired
-   * ones.
-   */
-  sessionTickMs: 100,
-  /** How often it is looked how late the event loop is, while there is a port for metrics. */
-  loopDelayMs: 20,
-  /**
    * How often a node with clients asks the leader whether it is heard, and how many questions may
    * be under way. Without an answer for this long, or for half of its session's timeout if that is
    * more, a client is let go: somewhere else its session can be kept.
@@ -99,20 +92,8 @@ export const SERVER_LIMITS = {
   digestReportMs: 1_000,
   /** A connection that says nothing first, or does not take its last reply, is cut after this. */
   transientMsMax: 30_000,
-  /**
-   * A failover is over before that. A node that has known no leader for this long closes clients
-   * that leave, turns new ones away, and serves read-only clients, where that is allowed.
-   */
-  readOnlyAfterMs: 2_000,
   /** A node that was removed waits this long for the outcomes of its clients' reconfigs. */
   farewellMsMax: 2_000,
-  /**
-   * A service that lost its consensus ends so much later: to free a large memory keeps a processor
-   * busy, which the others may need to elect a leader, where they are on the same machine.
-   */
-  abandonedMs: 300,
-  /** A port that is taken may become free so soon, after a node that ended just now. */
-  portFreeMsMax: 1_000,
   /**
    * A node that stops waits this long for what is in flight, and for clients to take their replies.
    */

@@ -1,60 +1,34 @@
-import type { Consensus } from '@bellwether/cluster/internal';
-import { type Coordinator, isDigestReport, ReplicaWatch } from '@bellwether/coordination';
+import { type Coordinator, ReplicaWatch } from '@bellwether/coordination';
 import type { NodeId } from '@bellwether/raft';
-import type { Logger } from '../common/log/logger.ts';
 import { serverIdOf } from '../common/server-id.ts';
-import type { KnownMembers } from '../node/members/known-members.ts';
-import type { ServerStats } from './connections/server-stats.ts';
+import { MessageKind } from '../node/peer-messages.ts';
+import { Replica, type ReplicaOptions } from '../node/replica.ts';
+import { ServerStats } from './connections/server-stats.ts';
 import { SERVER_LIMITS } from './limits.ts';
 
 /**
- * Tells the other nodes what this node's state comes to, and compares it with theirs. A node that a
- * majority contradicts serves nothing until its state is rebuilt from theirs, or stops.
+ * Sends this node's state digest to its peers, and compares it with theirs. A node that a majority
+ * contradicts serves nothing until its state is rebuilt from theirs; without self-repair it stops.
  */
-export class ReplicaUpkeep {
+export class ReplicaCheck {
   readonly #watch: ReplicaWatch;
-  readonly #consensus: Consensus;
-  readonly #log: Logger;
+  readonly #options: ReplicaOptions;
   readonly #stats: ServerStats;
-  readonly #nowMs: () => number;
-  readonly #onFatal: (error: Error) => void;
   #reportedMs: number;
-  /** Where the replicas differed when that was reported last. */
+  /** The index of the last divergence that was logged. */
   #warnedIndex = 0;
   #isRebuilding = false;
 
-  constructor(
-    coordinator: Coordinator,
-    consensus: Consensus,
-    options: {
-      readonly members: KnownMembers;
-      readonly log: Logger;
-      readonly stats: ServerStats;
-      /** Monotonic. */
-      readonly nowMs: () => number;
-      readonly onFatal: (error: Error) => void;
-    },
-  ) {
-    const { members } = options;
+  constructor({ options, members, messages }: Replica, tree: Coordinator, stats: ServerStats) {
     const voters = (): NodeId[] =>
       members.configs.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    this.#watch = new ReplicaWatch(coordinator, voters);
-    this.#consensus = consensus;
-    this.#log = options.log;
-    this.#stats = options.stats;
-    this.#nowMs = options.nowMs;
-    this.#onFatal = options.onFatal;
+    this.#watch = new ReplicaWatch(tree, voters);
+    this.#options = options;
+    this.#stats = stats;
     this.#reportedMs = options.nowMs();
+    messages.on(MessageKind.digestReport, (from, message) => this.#watch.onReport(from, message));
   }
 
-  /** Takes another node's report; false when the message is something else. */
-  onMessage(from: NodeId, bytes: Uint8Array): boolean {
-    if (!isDigestReport(bytes)) return false;
-    this.#watch.onReport(from, bytes);
-    return true;
-  }
-
-  /** The state was replaced. */
   onRestore(): void {
     this.#watch.onRestore();
     this.#isRebuilding = false;
@@ -62,15 +36,16 @@ export class ReplicaUpkeep {
   }
 
   tick(): void {
-    const nowMs = this.#nowMs();
+    const nowMs = this.#options.nowMs();
     if (this.#isRebuilding || nowMs - this.#reportedMs < SERVER_LIMITS.digestReportMs) return;
     this.#reportedMs = nowMs;
     const report = this.#watch.report();
-    if (report !== undefined) this.#consensus.sendToPeers(report);
-    this.#judge();
+    if (report !== undefined) this.#options.consensus.sendToPeers(report);
+    this.#compare();
   }
 
-  #judge(): void {
+  #compare(): void {
+    const { consensus, log, onFatal } = this.#options;
     const divergence = this.#watch.judge();
     if (divergence === undefined) {
       this.#warnedIndex = 0;
@@ -81,22 +56,19 @@ export class ReplicaUpkeep {
     this.#warnedIndex = differsAt;
     this.#stats.digestMismatches++;
     const nodes = differing.map(serverIdOf).join(', ');
-    const where = `between entry ${sameAt} and entry ${differsAt}`;
-    this.#log.event('stateDiffers', 'the state of this node differs from that of others', {
-      nodes,
-      sameAt,
-      differsAt,
-    });
+    const fields = { nodes, sameAt, differsAt };
+    log.event('stateDiffers', 'the state of this node differs from that of others', fields);
     if (verdict === 'undecided') return;
-    const reason = `the state differs from that of nodes ${nodes}: they parted ${where}`;
-    this.#isRebuilding = this.#consensus.rebuild?.(reason, this.#watch.majorityAgainst()) === true;
+    const where = `between entry ${sameAt} and entry ${differsAt}`;
+    const reason = `the state differs from that of nodes ${nodes}: they diverged ${where}`;
+    this.#isRebuilding = consensus.rebuild?.(reason, this.#watch.majorityAgainst()) === true;
     if (this.#isRebuilding) return;
-    this.#onFatal(
+    onFatal(
       new Error(
-        `This node's state is not the one that nodes ${nodes} agree on: they parted ${where}. It ` +
-          'stops, so that nobody reads what was never written. Started again, it builds its state ' +
-          'from its snapshot and log; if it stops again, move its data directory away, so that it is ' +
-          'rebuilt from the others, and report it with that directory.',
+        `This node's state is not the one that nodes ${nodes} agree on: they diverged ${where}. ` +
+          'The node stops, so that no client reads wrong data. After a restart it rebuilds its ' +
+          'state from its snapshot and log. If it stops again, move its data directory away so ' +
+          'that it is rebuilt from the others, and report the problem with that directory.',
       ),
     );
   }

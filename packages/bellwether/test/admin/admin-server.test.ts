@@ -2,12 +2,11 @@ import { createHash } from 'node:crypto';
 import { request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ProgressStatus } from '@bellwether/raft';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { AdminServer } from '../../src/node/admin/admin-server.ts';
-import type { NodeControl } from '../../src/node/admin/transfer-command.ts';
-import { createLogger } from '../../src/common/log/logger.ts';
-import type { AdminConfig } from '../../src/node/node-config.ts';
 import type { HandOver } from '../../src/node/members/hand-over.ts';
+import type { AdminConfig } from '../../src/node/node-config.ts';
+import { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -38,19 +37,11 @@ const progress = (nodeId: number, change: Partial<ProgressStatus> = {}): Progres
 
 describe('the admin server', () => {
   let server: TestServer;
-  let admin: AdminServer;
+  let admin: AdminServer<ZookeeperServer>;
   let address: AddressInfo;
   let changes: AdminConfig['changes'] = 'local';
   let handedTo: (number | undefined)[] = [];
   let outcome: HandOver = 'handed over';
-  const control: NodeControl = {
-    transfer: (to) => {
-      handedTo.push(to);
-      return Promise.resolve(outcome);
-    },
-    shed: (percentage) => server.server.shed(percentage),
-    leaderId: 2,
-  };
   afterEach(async () => {
     changes = 'local';
     handedTo = [];
@@ -61,13 +52,10 @@ describe('the admin server', () => {
 
   async function start(settings: Parameters<typeof TestServer.start>[0] = {}): Promise<void> {
     server = await TestServer.start({ admin: { ...LOCAL, changes }, ...settings });
-    const log = createLogger({ level: 'error', format: 'text' }, 'admin');
-    admin = new AdminServer({
-      config: { ...LOCAL, changes },
-      inspection: server.server.inspection,
-      backups: server.server.backups,
-      control,
-      log,
+    admin = server.admin({ ...LOCAL, changes });
+    vi.spyOn(server.replica, 'handOver').mockImplementation((to) => {
+      handedTo.push(to);
+      return Promise.resolve(outcome);
     });
     address = await admin.listen();
   }
@@ -159,8 +147,9 @@ describe('the admin server', () => {
 
   it('tells how the whole cluster is, once the node can be asked itself', async () => {
     await start();
+    const starting = vi.spyOn(server.replica, 'clientAddress', 'get').mockReturnValue(undefined);
     expect((await ask('cluster')).body['error']).toBe('the node is starting');
-    server.server.inspection.clientPlace = { host: '127.0.0.1', port: server.port };
+    starting.mockRestore();
     const { status, body } = await ask('cluster');
     expect(status).toBe(200);
     expect(body).toMatchObject({ error: null, status: 'well', voters: 1, tolerance: 0 });
@@ -371,14 +360,7 @@ describe('the admin server', () => {
 
   it('names the port that it cannot have', async () => {
     await start();
-    const log = createLogger({ level: 'error', format: 'text' }, 'admin');
-    const second = new AdminServer({
-      config: { ...LOCAL, port: address.port },
-      inspection: server.server.inspection,
-      backups: server.server.backups,
-      control,
-      log,
-    });
+    const second = server.admin({ ...LOCAL, port: address.port });
     await expect(second.listen()).rejects.toMatchObject({ code: 'EADDRINUSE', port: address.port });
   });
 

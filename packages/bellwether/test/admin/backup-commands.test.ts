@@ -119,7 +119,7 @@ describe('the admin command restore', () => {
       restored_at_zxid: RESTORED_AT,
       sessions_ended: 1,
     });
-    await seen(() => server.server.connectionCount === 0);
+    await seen(() => server.server.load().connections === 0);
     const client = await server.client({ lastZxidSeen: SAMPLE_ZXID + 50 * 2 ** 32 });
     const replies = await Promise.all([
       client.create('/present'),
@@ -210,7 +210,7 @@ describe('a restore with another member', () => {
     const sent = vi.spyOn(server.consensus, 'sendTo');
     const answer = postRestore(url, BACKUP, query);
     await seen(() => sent.mock.calls.length > 0);
-    server.pass(BACKUP_LIMITS.rollCallMsMax);
+    server.pass(BACKUP_LIMITS.featureCheckMsMax);
     expect(await answer).toMatchObject({ status: 409, error: expect.stringContaining(why) });
     expect(server.consensus.proposed).toEqual([]);
   });
@@ -230,7 +230,7 @@ describe('a restore with another member', () => {
       answer.writeInt(-21);
       answer.writeRaw(question.subarray(4));
       for (const bytes of [heapMib * 2 ** 20, 2 ** 32]) answer.writeLong(bytes);
-      server.server.onMessage(node, answer.view());
+      server.replica.onMessage(node, answer.view());
     });
     expect(await postRestore(url, BACKUP)).toMatchObject({ status });
   });

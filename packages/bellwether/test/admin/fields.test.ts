@@ -3,9 +3,9 @@ import { fileURLToPath } from 'node:url';
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
 import { AdminServer } from '../../src/node/admin/admin-server.ts';
-import { createLogger } from '../../src/common/log/logger.ts';
+import { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer } from '../server/support/test-server.ts';
-import { COMPARED, shapeOf, type RecordedShapes, type Shape } from './fields.ts';
+import { COMPARED, type RecordedShapes, type Shape, shapeOf } from './fields.ts';
 
 const RECORDED = fileURLToPath(new URL('testdata/zookeeper-3.9.3.json', import.meta.url));
 const EPHEMERAL = 1;
@@ -68,7 +68,7 @@ function withoutTraffic(shape: Shape): Shape {
 describe('the answers of the admin server have the fields of ZooKeeper 3.9.3', () => {
   const recorded = JSON.parse(readFileSync(RECORDED, 'utf8')) as RecordedShapes;
   let server: TestServer;
-  let admin: AdminServer;
+  let admin: AdminServer<ZookeeperServer>;
   afterEach(async () => {
     await admin.close();
     await server.stop();
@@ -82,20 +82,8 @@ describe('the answers of the admin server have the fields of ZooKeeper 3.9.3', (
     await client.getData('/e', true);
     await client.getChildren('/', true);
     const config = { address: '127.0.0.1', port: 0, commandPath: '/commands' };
-    const control = {
-      shed: () => 0,
-      transfer: () => Promise.resolve('not leading' as const),
-      leaderId: 1,
-    };
-    const log = createLogger({ level: 'error', format: 'text' }, 'admin');
     const settings = { ...config, changes: 'local' as const };
-    admin = new AdminServer({
-      config: settings,
-      inspection: server.server.inspection,
-      backups: server.server.backups,
-      control,
-      log,
-    });
+    admin = server.admin(settings);
     const { port } = await admin.listen();
     for (const command of COMPARED) {
       const response = await fetch(`http://127.0.0.1:${port}/commands/${command}`);

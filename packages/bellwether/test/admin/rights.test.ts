@@ -1,14 +1,13 @@
 import { once } from 'node:events';
-import { request, type IncomingMessage } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Client } from '@bellwether/client';
 import { replacementOf } from '@bellwether/coordination';
-import { Permission, type Acl } from '@bellwether/protocol';
+import { type Acl, Permission } from '@bellwether/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { NodeCondition } from '../../src/node/probes/node-condition.ts';
+import { probeListener } from '../../src/node/probes/probe-routes.ts';
 import { askWord } from '../../src/remote/ask-word.ts';
-import { Condition } from '../../src/node/probes/condition.ts';
-import { HealthServer } from '../../src/node/probes/probe-routes.ts';
-import { MetricsServer } from '../../src/node/metrics/metrics-endpoint.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { loggedIn, Visitor } from '../dashboard/visitor.ts';
 import { beginRestore, postRestore, sampleBackup } from '../moving/backup-support.ts';
@@ -106,19 +105,16 @@ describe('the Host and Origin rule', () => {
 
   it('is the same on the admin, metrics and health ports', async () => {
     const { visitor } = await start({ address: '0.0.0.0' });
-    const { server, log } = visitor.server;
+    const condition = new NodeCondition();
+    condition.observe(visitor.server.replica);
     const place = { address: '127.0.0.1', port: 0 };
-    const metrics = new MetricsServer(
-      { ...place, prefix: '', process: 'included' },
-      server.inspection,
-      log,
-    );
-    const health = new HealthServer({ condition: new Condition(), node: server, log });
-    onTestFinished(() => [metrics, health].forEach((one) => one.close()));
+    const metrics = visitor.server.metrics({ ...place, prefix: '', process: 'included' });
+    const health = probeListener(place, 1, condition, visitor.server.log);
+    onTestFinished(async () => void (await Promise.all([metrics.close(), health.close()])));
     const routes = [
       [visitor.port, '/commands/monitor'],
       [(await metrics.listen()).port, '/metrics'],
-      [(await health.listen(place)).port, '/live'],
+      [(await health.listen()).port, '/live'],
     ] as const;
     for (const [headers, status] of [
       [{ Host: FOREIGN, 'User-Agent': 'Prometheus/3.0' }, 200],

@@ -1,8 +1,8 @@
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { runAdminCommand } from '../../src/zookeeper/admin/admin-commands.ts';
-import { TestServer } from '../server/support/test-server.ts';
+import { SERVER_COMMANDS } from '../../src/zookeeper/admin/server-commands.ts';
 import { exchange } from '../server/support/test-client.ts';
+import { TestServer } from '../server/support/test-server.ts';
 import { READING_RULES, ZABBIX_VALUES } from './reading-rules.ts';
 
 const progress = (nodeId: number): ProgressStatus => ({
@@ -45,7 +45,11 @@ describe.each(['standalone', 'leader'] as const)('a server that is %s', (role) =
 
   it('is read by Zabbix, which asks the admin server', () => {
     const ask = (name: string) =>
-      runAdminCommand(name, new URLSearchParams(), server.server.inspection).body;
+      SERVER_COMMANDS.find(({ names }) => names[0] === name)!.run(
+        server.server.inspection,
+        new URLSearchParams(),
+        undefined,
+      );
     const monitor = ask('monitor');
     expect(monitor['version']).toMatch(/^[0-9.]+/);
     expect(monitor['server_state']).toBe(role);

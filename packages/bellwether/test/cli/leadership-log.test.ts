@@ -9,7 +9,7 @@ function linesOf(use: (note: (role: Role, term: number, leaderId: number) => voi
   const log = new LeadershipLog(createLogger({ level: 'info', format: 'text' }, 'serve', sink));
   use((role, term, leaderId) => {
     const isServing = leaderId !== 0;
-    log.note({ role, term, leaderId, isServing, appliedIndex: 0, sessions: 0 });
+    log.note({ role, term, leaderId, isServing });
   });
   return lines.map((line) => line.replace(/^.*: leadership: | event=leadership\n$/g, ''));
 }

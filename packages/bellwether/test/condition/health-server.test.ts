@@ -1,25 +1,24 @@
 import type { PeerStatus } from '@bellwether/cluster';
-import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { Condition } from '../../src/node/probes/condition.ts';
-import { HealthServer } from '../../src/node/probes/probe-routes.ts';
-import type { Heartbeat } from '../../src/node/probes/heartbeat.ts';
-import { HEALTH_LIMITS } from '../../src/node/probes/limits.ts';
-import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { HEALTH_LIMITS, NODE_LIMITS } from '../../src/node/limits.ts';
+import { NodeCondition } from '../../src/node/probes/node-condition.ts';
+import { type Heartbeat, probeListener } from '../../src/node/probes/probe-routes.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 let node: TestServer;
-let condition: Condition;
+let condition: NodeCondition;
 let url: string;
 
 beforeEach(async () => {
   node = await TestServer.startLeaderless();
-  condition = new Condition(node.server);
-  const health = new HealthServer({ condition, node: node.server, log: node.log });
-  const { port } = await health.listen({ address: '127.0.0.1', port: 0 });
+  condition = new NodeCondition();
+  condition.observe(node.replica);
+  const health = probeListener({ address: '127.0.0.1', port: 0 }, 1, condition, node.log);
+  const { port } = await health.listen();
   url = `http://127.0.0.1:${port}`;
   onTestFinished(async () => {
     condition.onStopping();
-    health.close();
+    await health.close();
     await node.stop();
   });
 });
@@ -80,7 +79,7 @@ it('stays ready for as long as a failover may take, and no longer', async () => 
   node.consensus.lead();
   expect(await checks()).toBe('200 200 200 503 yes: it leads');
   node.consensus.follow(0);
-  node.nowMs += SERVER_LIMITS.readOnlyAfterMs - 1;
+  node.nowMs += NODE_LIMITS.isolatedAfterMs - 1;
   expect(await checks()).toBe('200 200 503 503 yes: its leader is being replaced');
   node.nowMs += 1;
   expect(await checks()).toBe('200 503 503 503 no: it has no leader');
@@ -91,30 +90,23 @@ it('is alive and not ready while a snapshot is restored', async () => {
   condition.onStarted();
   node.consensus.lead();
   const chunks = [...{ [Symbol.iterator]: () => node.server.coordinator.snapshot() }];
-  node.server.onRestoreBegin();
+  node.replica.onRestoreBegin();
   expect(await checks()).toBe('200 503 503 503 no: it is restoring a snapshot');
-  for (const chunk of chunks) node.server.onRestoreChunk(chunk);
-  node.server.onRestoreEnd(node.consensus.appliedIndex);
+  for (const chunk of chunks) node.replica.onRestoreChunk(chunk);
+  node.replica.onRestoreEnd(node.consensus.appliedIndex);
   expect(await checks()).toBe('200 200 200 503 yes: it leads');
 });
 
 it('is not alive once nothing was heard of its consensus for long', async () => {
   const { status } = node.consensus;
-  const { leadership, inspection } = node.server;
-  const stuck = new Condition({
-    leadership,
-    inspection: {
-      isRestoring: false,
-      isOutOfTouch: false,
-      status,
-      coordinator: inspection.coordinator,
-    },
-  });
+  vi.spyOn(node.replica, 'status', 'get').mockReturnValue(status);
+  const stuck = new NodeCondition();
+  stuck.observe(node.replica);
   onTestFinished(() => stuck.onStopping());
   stuck.onStarted();
-  for (let looks = 0; looks < HEALTH_LIMITS.silentLooksMax; looks++) stuck.look();
+  for (let looks = 0; looks < HEALTH_LIMITS.missedChecksMax; looks++) stuck.checkConsensus();
   expect(stuck.isAlive).toBe(true);
-  stuck.look();
+  stuck.checkConsensus();
   expect(stuck.isAlive).toBe(false);
 });
 

@@ -1,10 +1,10 @@
 import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Condition } from '../../src/node/probes/condition.ts';
-import { HEALTH_LIMITS } from '../../src/node/probes/limits.ts';
-import { Systemd } from '../../src/node/probes/systemd.ts';
 import { createLogger } from '../../src/common/log/logger.ts';
+import { HEALTH_LIMITS } from '../../src/node/limits.ts';
+import { NodeCondition } from '../../src/node/probes/node-condition.ts';
+import { Systemd } from '../../src/node/probes/systemd.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 it.runIf(process.platform === 'linux')(
@@ -18,7 +18,7 @@ it.runIf(process.platform === 'linux')(
     vi.stubEnv('PATH', `${home}:${process.env['PATH']}`);
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
-    const condition = new Condition();
+    const condition = new NodeCondition();
     const log = createLogger({ level: 'error', format: 'text' }, 'serve');
     const systemd = Systemd.connect(condition, log, {
       NOTIFY_SOCKET: 's',

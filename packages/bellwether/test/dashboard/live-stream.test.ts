@@ -61,12 +61,12 @@ describe('a change of leader, of which the status tells a moment later,', () => 
   it('is told to a page that was there, and to one that came in that moment', () => {
     const early = look();
     vi.advanceTimersByTime(DASHBOARD_LIMITS.nodeEveryMs);
-    server.server.inspection.onLeadership({ role: 'leader', isServing: true });
+    server.replica.onLeadership({ role: 'leader', term: 2, leaderId: 1, isServing: true });
     expectToldSoon(early, look());
   });
 
   it('is told to the first page, which came in that moment from the lost leader', () => {
-    server.server.inspection.onLeadership({ role: 'leader', isServing: true });
+    server.replica.onLeadership({ role: 'leader', term: 2, leaderId: 1, isServing: true });
     expectToldSoon(look());
   });
 });

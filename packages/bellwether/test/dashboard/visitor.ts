@@ -1,10 +1,12 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request, type RequestOptions } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { vi } from 'vitest';
 import { AdminServer } from '../../src/node/admin/admin-server.ts';
-import type { NodeControl } from '../../src/node/admin/transfer-command.ts';
-import { Dashboard } from '../../src/zookeeper/dashboard/dashboard.ts';
 import type { AdminConfig } from '../../src/node/node-config.ts';
+import { predictFor } from '../../src/tools/plan/predict.ts';
+import { Dashboard } from '../../src/zookeeper/dashboard/dashboard.ts';
+import { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer, type TestSettings } from '../server/support/test-server.ts';
 
 export interface Answer {
@@ -19,26 +21,17 @@ const CHANGE = { 'Content-Type': 'application/json', 'X-Bellwether-Change': 'yes
 export class Visitor {
   readonly server: TestServer;
   readonly handedTo: (number | undefined)[] = [];
-  readonly #admin: AdminServer;
+  readonly #admin: AdminServer<ZookeeperServer>;
   port = 0;
 
   private constructor(server: TestServer, config: AdminConfig) {
     this.server = server;
-    const { inspection, backups } = server.server;
-    const control: NodeControl = {
-      shed: () => 0,
-      transfer: (to) => {
-        this.handedTo.push(to);
-        return Promise.resolve('handed over');
-      },
-      leaderId: 1,
-    };
-    const parts = { inspection, control, log: server.log };
-    const dashboard = new Dashboard({
-      ...parts,
-      accept: (socket, proved) => server.server.accept(socket, proved),
+    vi.spyOn(server.replica, 'handOver').mockImplementation((to) => {
+      this.handedTo.push(to);
+      return Promise.resolve('handed over');
     });
-    this.#admin = new AdminServer({ ...parts, config, backups, dashboard });
+    const dashboard = new Dashboard(server.server, (node) => Promise.resolve(predictFor(node)));
+    this.#admin = server.admin(config, dashboard);
   }
 
   static async start(
@@ -56,7 +49,6 @@ export class Visitor {
     const server = await TestServer.start({ ...settings, admin: config });
     const visitor = new Visitor(server, config);
     visitor.port = (await visitor.#admin.listen()).port;
-    server.server.inspection.clientPlace = { host: '127.0.0.1', port: server.port };
     return visitor;
   }
 

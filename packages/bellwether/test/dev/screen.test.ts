@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import type { NodeReport } from '../../src/tools/dev/node-report.ts';
+import type { ChildReport } from '../../src/tools/dev/node-report.ts';
 import {
   changesBetween,
   isReady,
@@ -9,8 +9,8 @@ import {
 } from '../../src/tools/dev/cluster-view.ts';
 import { screenFor } from '../../src/tools/dev/screen.ts';
 
-function view(id: number, report?: Partial<NodeReport>): NodeView {
-  const full: NodeReport = {
+function view(id: number, report?: Partial<ChildReport>): NodeView {
+  const full: ChildReport = {
     type: 'report',
     clientAddress: { address: '127.0.0.1', port: 2180 + id },
     role: 'follower',

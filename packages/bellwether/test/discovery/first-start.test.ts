@@ -1,9 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  firstStart,
-  type Surroundings,
-  type Waiting,
-} from '../../src/node/discovery/first-start.ts';
+import { firstStart, type Surroundings, type Waiting } from '../../src/node/discovery/bootstrap.ts';
 import { numberInName } from '../../src/node/discovery/named-nodes.ts';
 import { waitingView } from '../../src/node/discovery/waiting-view.ts';
 import { configurationOf, viewOf } from '../health/support.ts';

@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ErrorCode } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
-import { COMMAND_NAMES } from '../../src/zookeeper/admin/admin-commands.ts';
+import { NODE_COMMANDS } from '../../src/node/admin/node-commands.ts';
+import { zookeeperCommands } from '../../src/zookeeper/admin/admin-commands.ts';
 import { ROOT } from './blocks.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -36,5 +37,6 @@ describe('docs/reference/errors.md', () => {
 it('docs/reference/admin-api.md has every command that the admin server lists', () => {
   const page = read('docs/reference/admin-api.md');
   const isListed = (name: string): boolean => new RegExp(`\`(?:GET |POST )?${name}\``).test(page);
-  expect(COMMAND_NAMES.filter((name) => !isListed(name))).toEqual([]);
+  const names = [...NODE_COMMANDS, ...zookeeperCommands(undefined)].map((one) => one.names[0]);
+  expect([...names, 'groups'].filter((name) => !isListed(name))).toEqual([]);
 });

@@ -104,11 +104,11 @@ export class ServerFuzz {
       server.pass(ROUND_MS);
       await bystander.lives();
     }
-    const { coordinator, connectionCount, inspection } = server.server;
-    const { outstandingRequests: outstanding } = inspection.report();
+    const { coordinator } = server.server;
+    const { connections, outstandingRequests: outstanding } = server.server.load();
     const found = {
       sessions: coordinator.sessions.size,
-      connections: connectionCount,
+      connections,
       watches: coordinator.watches.watchCount,
       outstanding,
     };

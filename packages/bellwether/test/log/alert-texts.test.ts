@@ -2,7 +2,7 @@ import type { Failover } from '@bellwether/cluster';
 import { afterEach, describe, expect, it } from 'vitest';
 import { completeConfig } from '../../src/config/complete-config.ts';
 import { consensusLines } from '../../src/node/log/consensus-lines.ts';
-import { sayElection, sayLastWords } from '../../src/node/log/zookeeper-lines.ts';
+import { logElection, logFatalError } from '../../src/node/log/zookeeper-lines.ts';
 import { createLogger, type Logger } from '../../src/common/log/logger.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
@@ -75,8 +75,8 @@ describe('the texts that alerts search for', () => {
   it('another node leads', () => {
     const failover = { newLeaderId: 2, oldLeaderId: 1, totalMs: 8.6, cause: 'silence' } as Failover;
     const messages = messagesOf((log) => {
-      sayElection(log, failover, [1, 2, 3], 2);
-      sayElection(log, failover, [1, 2, 3], 3);
+      logElection(log, failover, [1, 2, 3], 2);
+      logElection(log, failover, [1, 2, 3], 3);
     });
     expect(messages).toEqual([
       'LEADING - LEADER ELECTION TOOK - 9 MS',
@@ -90,7 +90,7 @@ describe('the texts that alerts search for', () => {
       code: 'ENOSPC',
       syscall: 'write',
     });
-    expect(messagesOf((log) => sayLastWords(log, error, config))).toEqual([
+    expect(messagesOf((log) => logFatalError(log, error, config))).toEqual([
       'Severe unrecoverable error, from thread : SyncThread:1. ' +
         'The node stops, because going on would not be safe',
     ]);

@@ -1,8 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { OWN_METRICS } from '../../src/node/metrics/node-metrics.ts';
-import { ZOOKEEPER_METRICS } from '../../src/zookeeper/metrics/zookeeper-metrics.ts';
+import { NODE_METRICS } from '../../src/node/metrics/node-metrics.ts';
+import {
+  SERVICE_METRICS,
+  ZOOKEEPER_METRICS,
+} from '../../src/zookeeper/metrics/zookeeper-metrics.ts';
 import { ROOT } from '../docs/blocks.ts';
 import names from './zookeeper-names.json' with { type: 'json' };
 
@@ -27,6 +30,6 @@ describe('what public boards and alerts for ZooKeeper ask for', () => {
 
 it('every metric is in the metrics reference', () => {
   const page = readFileSync(join(ROOT, 'docs', 'reference', 'metrics.md'), 'utf8');
-  const all = [...ZOOKEEPER_METRICS, ...OWN_METRICS].map(({ name }) => name);
+  const all = [...ZOOKEEPER_METRICS, ...NODE_METRICS, ...SERVICE_METRICS].map(({ name }) => name);
   expect(all.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });

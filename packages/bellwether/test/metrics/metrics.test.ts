@@ -1,6 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { METRICS_DEFAULT } from '../../src/config/defaults.ts';
-import { MetricsServer } from '../../src/node/metrics/metrics-endpoint.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 async function scrape(prefix = ''): Promise<string> {
@@ -10,7 +9,7 @@ async function scrape(prefix = ''): Promise<string> {
   await client.create('/a', 'x');
   await client.getData('/a');
   const config = { ...METRICS_DEFAULT, address: '127.0.0.1', port: 0, prefix };
-  const metrics = new MetricsServer(config, server.server.inspection, server.log);
+  const metrics = server.metrics(config);
   const { port } = await metrics.listen();
   onTestFinished(() => metrics.close());
   const response = await fetch(`http://127.0.0.1:${port}/metrics`);

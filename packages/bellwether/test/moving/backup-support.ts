@@ -1,9 +1,8 @@
-import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { once } from 'node:events';
+import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { SnapshotWriter, UNSAFE_ACL_ID, ZnodeRecord } from '@bellwether/zookeeper-files';
 import { onTestFinished } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
 import type { AdminConfig } from '../../src/node/node-config.ts';
 import { TestServer, type TestSettings } from '../server/support/test-server.ts';
 
@@ -37,13 +36,7 @@ export async function startWithAdmin(
   const place = { address: '127.0.0.1', port: 0, commandPath: '/commands' };
   const config: AdminConfig = { ...place, changes: 'local', ...admin };
   const server = await TestServer.start({ ...settings, admin: config });
-  const { inspection, backups } = server.server;
-  const control = {
-    shed: () => 0,
-    transfer: () => Promise.resolve('not leading' as const),
-    leaderId: 1,
-  };
-  const http = new AdminServer({ config, inspection, backups, control, log: server.log });
+  const http = server.admin(config);
   const { port } = await http.listen();
   onTestFinished(async () => {
     await http.close();

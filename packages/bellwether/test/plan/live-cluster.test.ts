@@ -3,8 +3,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { findFreePortsFrom } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
-import { createLogger } from '../../src/common/log/logger.ts';
 import { withLiveCluster } from '../../src/tools/plan/live-cluster.ts';
 import { assumedScenario } from '../../src/tools/plan/plan-scenario.ts';
 import { TestServer } from '../server/support/test-server.ts';
@@ -77,21 +75,9 @@ describe('the figures of a live cluster', () => {
 
   it('are those that a node gives', async () => {
     const server = await TestServer.start();
-    const log = createLogger({ level: 'error', format: 'text' }, 'admin');
     const place = { address: '127.0.0.1', port: 0, commandPath: '/commands' };
     const listen = { ...place, changes: 'nowhere' } as const;
-    const control = {
-      shed: () => 0,
-      transfer: () => Promise.resolve('not leading' as const),
-      leaderId: 1,
-    };
-    const admin = new AdminServer({
-      config: listen,
-      inspection: server.server.inspection,
-      backups: server.server.backups,
-      control,
-      log,
-    });
+    const admin = server.admin(listen);
     onTestFinished(async () => {
       await admin.close();
       await server.stop();

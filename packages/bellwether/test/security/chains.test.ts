@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { withNodeRules } from '@bellwether/basics';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { certificateDaysLeft } from '../../src/node/reports/node-report.ts';
 import { Authority } from '../../src/tls/authority.ts';
 import { loadKeys } from '../../src/tls/load-keys.ts';
 import { outcomeOf } from '../support/outcome.ts';
@@ -63,7 +64,7 @@ describe.skipIf(missing !== undefined)(`chains of real issuers ${missing ?? ''}`
     const { key, cert } = issuing.issue([HOST]);
     const bundle = cert + issuing.certificate + other.certify(root, EXPIRED);
     const server = await serverWith({ ca: root.certificate, key, cert: bundle });
-    expect(server.server.inspection.certificateDaysLeft).toBeGreaterThan(0);
+    expect(certificateDaysLeft(server.replica.report())).toBeGreaterThan(0);
   });
 
   it('work for commands that trust only the intermediate CA', async () => {

@@ -3,8 +3,8 @@ import { request } from 'node:https';
 import { connect as connectPlain } from 'node:net';
 import { connect } from 'node:tls';
 import { Client, type TlsOptions } from '@bellwether/client';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { certificateDaysLeft } from '../../src/node/reports/node-report.ts';
 import { Authority } from '../../src/tls/authority.ts';
 import type { ClientTlsConfig } from '../../src/tls/security-config.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
@@ -147,7 +147,7 @@ describe('a port for TLS', () => {
     await start();
     const before = await client(certificates.tlsFor('ann'));
     server.wallAheadMs = Date.now() - server.wallMs;
-    expect(server.server.inspection.certificateDaysLeft).toBe(DAYS - 1);
+    expect(certificateDaysLeft(server.replica.report())).toBe(DAYS - 1);
     const renewed = new Certificates();
     copyFileSync(renewed.node, certificates.node);
     copyFileSync(renewed.ca, certificates.ca);
@@ -178,14 +178,8 @@ describe('the admin server by TLS', () => {
       digest: { superUser: digestId(SUPER_PASSWORD, 'SHA1') },
       security: { admin: { files, callers: 'want', accept: 'tls' }, superSubject: 'CN=root' },
     });
-    const admin = new AdminServer({
-      config,
-      inspection: server.server.inspection,
-      backups: server.server.backups,
-      control: { shed: () => 0, transfer: () => Promise.resolve('handed over'), leaderId: 2 },
-      log: server.log,
-      door: server.security?.admin,
-    });
+    const admin = server.admin(config);
+    vi.spyOn(server.replica, 'handOver').mockResolvedValue('handed over');
     const { port } = await admin.listen();
     const ask = (tls: TlsOptions, headers: Record<string, string>): Promise<number | undefined> =>
       new Promise((resolve, reject) => {

@@ -3,10 +3,11 @@ import { basename, join } from 'node:path';
 import type { NodeStatus } from '@bellwether/cluster';
 import { RealFileSystem, writeIdentity } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { completeConfig } from '../../src/config/complete-config.ts';
-import { backupProblems } from '../../src/remote/cluster-check/backup-problems.ts';
 import type { Logger } from '../../src/common/log/logger.ts';
+import { completeConfig } from '../../src/config/complete-config.ts';
 import { BackupSchedule } from '../../src/node/backups/backup-schedule.ts';
+import { PeerMessages } from '../../src/node/peer-messages.ts';
+import { backupProblems } from '../../src/remote/cluster-check/backup-problems.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const EVERY_MS = 100_000;
@@ -17,6 +18,7 @@ class Nodes {
   readonly #root = scratchDirectory();
   readonly directory = join(this.#root, 'backups');
   readonly schedules = new Map<number, BackupSchedule>();
+  readonly #messages = new Map<number, PeerMessages>();
   readonly #ticks = new Map<number, () => void>();
   /** The node of each attempt. */
   readonly attempts: number[] = [];
@@ -39,6 +41,8 @@ class Nodes {
     if (!existsSync(dataDir)) mkdirSync(dataDir);
     writeIdentity(new RealFileSystem(), dataDir, { id: this.identity, origin: 'bootstrap' });
     const status = () => ({ leadership: { leaderId: this.leaderId, isServing: true } });
+    const messages = new PeerMessages();
+    this.#messages.set(nodeId, messages);
     const schedule = new BackupSchedule(
       { directory: this.directory, everyMs: EVERY_MS, keep: 2 },
       {
@@ -56,10 +60,12 @@ class Nodes {
             return status() as NodeStatus;
           },
           sendToPeers: (bytes) => {
-            for (const [id, peer] of this.schedules)
-              if (id !== nodeId) peer.onMessage(nodeId, bytes);
+            for (const id of this.schedules.keys()) {
+              if (id !== nodeId) this.#messages.get(id)!.dispatch(nodeId, bytes);
+            }
           },
         },
+        messages,
         save: (file) => this.#save(nodeId, file),
       },
     );

@@ -1,11 +1,8 @@
 import { askFourLetterWord } from '@bellwether/testbed';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
-import { controlOf } from '../../src/node/admin/transfer-command.ts';
-import { Condition } from '../../src/node/probes/condition.ts';
-import { HealthServer } from '../../src/node/probes/probe-routes.ts';
 import { METRICS_DEFAULT } from '../../src/config/defaults.ts';
-import { MetricsServer } from '../../src/node/metrics/metrics-endpoint.ts';
+import { NodeCondition } from '../../src/node/probes/node-condition.ts';
+import { probeListener } from '../../src/node/probes/probe-routes.ts';
 import { TestServer } from './support/test-server.ts';
 
 const PLACE = { address: '127.0.0.1', port: 0 };
@@ -28,31 +25,30 @@ function fail(): never {
 const LISTENERS: Readonly<Record<string, () => Promise<string>>> = {
   async metrics() {
     const config = { ...METRICS_DEFAULT, ...PLACE };
-    const metrics = new MetricsServer(config, node.server.inspection, node.log);
+    const metrics = node.metrics(config);
     onTestFinished(() => metrics.close());
     return `http://127.0.0.1:${(await metrics.listen()).port}/metrics`;
   },
   async admin() {
-    const { server, log } = node;
-    const { inspection, backups } = server;
     const config = { ...PLACE, commandPath: '/commands', changes: 'local' } as const;
-    const admin = new AdminServer({ config, inspection, backups, control: controlOf(server), log });
+    const admin = node.admin(config);
     onTestFinished(() => admin.close());
     return `http://127.0.0.1:${(await admin.listen()).port}/commands/monitor`;
   },
   async health() {
-    const condition = new Condition(node.server);
+    const condition = new NodeCondition();
+    condition.observe(node.replica);
     condition.onStarted();
     onTestFinished(() => condition.onStopping());
-    const health = new HealthServer({ condition, node: node.server, log: node.log });
+    const health = probeListener(PLACE, 1, condition, node.log);
     onTestFinished(() => health.close());
-    return `http://127.0.0.1:${(await health.listen(PLACE)).port}/heartbeat`;
+    return `http://127.0.0.1:${(await health.listen()).port}/heartbeat`;
   },
 };
 
 it.each(Object.keys(LISTENERS))('the %s port answers 500 while its report fails', async (name) => {
   const url = await LISTENERS[name]!();
-  const status = vi.spyOn(node.server.inspection, 'status', 'get').mockImplementation(fail);
+  const status = vi.spyOn(node.replica, 'report').mockImplementation(fail);
   const response = await fetch(url);
   expect([response.status, await response.text()]).toEqual([500, FAILED]);
   expect(node.lines.join('')).toMatch(/a report failed.*injected failure/s);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { doorOfGroup } from '../../src/node/groups/group-ports.ts';
+import { listenerOfGroup } from '../../src/node/groups/group-ports.ts';
 import type { ClientListenConfig } from '../../src/node/node-config.ts';
 import type { ServerConfig } from '../../src/zookeeper/server-config.ts';
 
 /** Of a node with TLS for clients at 10.0.0.1:2281. */
 function doorBeside(client: ClientListenConfig): unknown {
   const clients = { listen: { address: '10.0.0.1', port: 2281 }, otherPort: 'plain' };
-  const door = doorOfGroup({ client, security: { clients } } as ServerConfig, 2191);
+  const door = listenerOfGroup({ client, security: { clients } } as ServerConfig, 2191);
   return { port: door.client.port, ...door.security?.clients };
 }
 

@@ -7,7 +7,7 @@ describe('a hand-over', () => {
 
   it('is asked of the consensus, and ends in words when that answers', async () => {
     server = await TestServer.start();
-    const { consensus, server: service } = server;
+    const { consensus, replica: service } = server;
     const outcomes = [service.handOver(), service.handOver(2)];
     expect(consensus.transfers.map(({ target }) => target)).toEqual([undefined, 2]);
     const [first, second] = consensus.transfers.map(({ requestId }) => requestId);

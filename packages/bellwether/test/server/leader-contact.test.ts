@@ -1,8 +1,7 @@
 import { decodeTouchedSessions } from '@bellwether/coordination';
 import { JuteReader, JuteWriter } from '@bellwether/protocol';
-import { afterEach, describe, expect, it } from 'vitest';
-import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
-import { until } from '../../src/zookeeper/until.ts';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { NODE_LIMITS } from '../../src/node/limits.ts';
 import type { TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 
@@ -26,7 +25,7 @@ function answer(number: number): Uint8Array {
 
 async function leave(server: TestServer, client: TestClient): Promise<void> {
   client.socket.destroy();
-  await until(() => server.server.connectionCount === 0, 5_000);
+  await vi.waitUntil(() => server.server.load().connections === 0, { timeout: 5_000, interval: 1 });
 }
 
 describe('a node whose clients have sessions', () => {
@@ -63,8 +62,8 @@ describe('a node whose clients have sessions', () => {
     server.pass(1000);
     const early = newestQuestion(server.consensus.toLeader);
     server.pass(TIMEOUT_MS / 2 - 1100);
-    server.server.onMessage(2, answer(1e9));
-    server.server.onMessage(2, answer(early!));
+    server.replica.onMessage(2, answer(1e9));
+    server.replica.onMessage(2, answer(early!));
     server.pass(600);
     await client.ping();
     server.pass(TIMEOUT_MS / 2);
@@ -75,8 +74,8 @@ describe('a node whose clients have sessions', () => {
     server = await TestServer.startLeaderless();
     const client = server.stranger();
     const opening = client.connect({ timeoutMs: TIMEOUT_MS });
-    await until(() => server.consensus.proposed.length > 0, 5_000);
-    server.pass(SERVER_LIMITS.readOnlyAfterMs - 100);
+    await vi.waitUntil(() => server.consensus.proposed.length > 0, { timeout: 5_000, interval: 1 });
+    server.pass(NODE_LIMITS.isolatedAfterMs - 100);
     server.consensus.reachesLeader = false;
     server.consensus.follow(2);
     server.consensus.release();
@@ -154,7 +153,7 @@ describe('a node whose clients have sessions', () => {
 });
 
 describe('a newcomer at a node without a leader', () => {
-  const { readOnlyAfterMs } = SERVER_LIMITS;
+  const { isolatedAfterMs } = NODE_LIMITS;
   const isAsked = (): boolean => server.consensus.proposed.length > 0;
   let server: TestServer;
   afterEach(() => server.stop());
@@ -162,8 +161,8 @@ describe('a newcomer at a node without a leader', () => {
   it('waits for as long as an election may take', async () => {
     server = await TestServer.startLeaderless();
     const opening = server.stranger().connect();
-    await until(isAsked, 5_000);
-    server.pass(readOnlyAfterMs - 100);
+    await vi.waitUntil(isAsked, { timeout: 5_000, interval: 1 });
+    server.pass(isolatedAfterMs - 100);
     server.consensus.lead();
     server.consensus.release();
     expect((await opening).sessionId).toBeGreaterThan(0);
@@ -176,8 +175,11 @@ describe('a newcomer at a node without a leader', () => {
     server.consensus.hold();
     const before = server.consensus.proposed.length;
     const opening = server.stranger().connect();
-    await until(() => server.consensus.proposed.length > before, 5_000);
-    server.pass(readOnlyAfterMs);
+    await vi.waitUntil(() => server.consensus.proposed.length > before, {
+      timeout: 5_000,
+      interval: 1,
+    });
+    server.pass(isolatedAfterMs);
     await expect(opening).rejects.toThrow('closed');
     await expect(server.stranger().connect()).rejects.toThrow('closed');
     await expect(server.stranger().connect({ sessionId, passwd })).rejects.toThrow('closed');
@@ -194,8 +196,11 @@ describe('a newcomer at a node without a leader', () => {
     server.consensus.hold();
     const before = server.consensus.proposed.length;
     const opening = server.stranger().connect();
-    await until(() => server.consensus.proposed.length > before, 5_000);
-    server.pass(readOnlyAfterMs + 300);
+    await vi.waitUntil(() => server.consensus.proposed.length > before, {
+      timeout: 5_000,
+      interval: 1,
+    });
+    server.pass(isolatedAfterMs + 300);
     await expect(opening).rejects.toThrow('closed');
   });
 });

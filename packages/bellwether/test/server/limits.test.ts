@@ -69,7 +69,7 @@ describe('the limits of the server', () => {
     expect(server.server.stats.connectionsRejected).toBe(1);
     expect(server.lines.join('')).toContain('Too many connections from /127.0.0.1 - max is 2');
     await first.closeSession();
-    while (server.server.connectionCount > 1) await new Promise(setImmediate);
+    while (server.server.load().connections > 1) await new Promise(setImmediate);
     const again = await server.client();
     expect((await again.exists('/')).error).toBe(ErrorCode.ok);
   });
@@ -210,19 +210,19 @@ describe('requests that wait', () => {
     await one.create('/n');
     server.consensus.hold();
     const writes = Array.from({ length: 900 }, () => one.setData('/n', ''));
-    while (server.server.inspection.report().outstandingRequests < 900) {
+    while (server.server.load().outstandingRequests < 900) {
       await new Promise(setImmediate);
     }
     const more = Array.from({ length: 900 }, () => other.setData('/n', ''));
     while (server.server.stats.throttled === 0) await new Promise(setImmediate);
     // A client with no waiting request is served all the same.
     expect((await idle.exists('/n')).error).toBe(ErrorCode.ok);
-    expect(server.server.inspection.report().outstandingRequests).toBe(1_101);
+    expect(server.server.load().outstandingRequests).toBe(1_101);
     server.consensus.release();
     for (const reply of await Promise.all([...writes, ...more])) {
       expect(reply.error).toBe(ErrorCode.ok);
     }
-    expect(server.server.inspection.report().outstandingRequests).toBe(0);
+    expect(server.server.load().outstandingRequests).toBe(0);
   });
 
   it('of a client that left do not hold up the others', async () => {
@@ -234,9 +234,9 @@ describe('requests that wait', () => {
     const writes = Array.from({ length: 300 }, () => other.setData('/n', ''));
     while (server.server.stats.throttled === 0) await new Promise(setImmediate);
     await one.drop();
-    while (server.server.connectionCount > 1) await new Promise(setImmediate);
+    while (server.server.load().connections > 1) await new Promise(setImmediate);
     server.pass(100);
-    while (server.server.inspection.report().outstandingRequests < 300) {
+    while (server.server.load().outstandingRequests < 300) {
       await new Promise(setImmediate);
     }
     server.consensus.release();
@@ -324,7 +324,7 @@ describe('watches', () => {
     expect(unsentBytesMax).toBeGreaterThan(SERVER_LIMITS.outputPauseBytes);
     expect(unsentBytesMax).toBeLessThan(SERVER_LIMITS.outputBytesMax + 1024 * 1024);
     expect(server.server.stats.connectionsDropped).toBe(1);
-    expect(server.server.connectionCount).toBe(1);
+    expect(server.server.load().connections).toBe(1);
     // Those that were left were forgotten with their client.
     expect(server.server.coordinator.watches.watchCount).toBe(0);
   });

@@ -18,7 +18,7 @@ describe('linearizable reads', () => {
     let questions = 0;
     vi.spyOn(server.consensus, 'readIndex').mockImplementation(() => ++questions);
     const answer = (question: number, ahead = 0): void =>
-      server.server.onReadIndex(question, server.consensus.appliedIndex + ahead);
+      server.replica.onReadIndex(question, server.consensus.appliedIndex + ahead);
     return { reader, writer, answer, questions: () => questions };
   }
 

@@ -85,7 +85,7 @@ describe('a directory of very many children', () => {
     const connections = server.server.inspection.connections();
     while (!connections.some(({ isCongested }) => isCongested)) await new Promise(setImmediate);
     await reader.drop();
-    while (server.server.connectionCount > 1) await new Promise(setImmediate);
+    while (server.server.load().connections > 1) await new Promise(setImmediate);
     expect(connections.map(({ unsentBytes }) => unsentBytes)).toEqual([0, 0]);
     expect(namesIn(await client.getChildren('/dir'))).toHaveLength(COUNT);
   });

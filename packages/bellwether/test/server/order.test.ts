@@ -99,7 +99,7 @@ describe('the order of replies', () => {
     server.consensus.hold();
     const sync = client.sync('/');
     await client.ping();
-    server.server.onReadIndex(1, server.consensus.appliedIndex + 1);
+    server.replica.onReadIndex(1, server.consensus.appliedIndex + 1);
     await client.ping();
     expect(client.arrived).toHaveLength(2);
     server.consensus.commitForeign(new Uint8Array([99]), 2);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { expect, onTestFinished, test } from 'vitest';
-import { ownPlace } from '../../src/node/own-address.ts';
+import { ownAddress } from '../../src/node/own-address.ts';
 import { askWord } from '../../src/remote/ask-word.ts';
 import type { ServerConfig } from '../../src/zookeeper/server-config.ts';
 import { scratchDirectory } from '../support/scratch.ts';
@@ -12,7 +12,7 @@ import { scratchDirectory } from '../support/scratch.ts';
 test('a node with a port in clear asks itself there', () => {
   const config = { client: { port: 2181 } } as ServerConfig;
   const address = { address: '0.0.0.0', family: 'IPv4', port: 2181 };
-  expect(ownPlace(address, config)).toEqual({ host: 'localhost', port: 2181 });
+  expect(ownAddress(address, config)).toEqual({ host: 'localhost', port: 2181 });
 });
 
 test.skipIf(whyNoCertificates() !== undefined)(
@@ -36,7 +36,7 @@ test.skipIf(whyNoCertificates() !== undefined)(
       trustStore: { path: join(directory, 'ca.pem') },
     };
     const config = { client: {}, security: { clients: { files } } } as ServerConfig;
-    const place = ownPlace(server.address() as AddressInfo, config);
+    const place = ownAddress(server.address() as AddressInfo, config);
     expect(await askWord(place, 'srvr', 5_000)).toBe('heard srvr');
   },
 );

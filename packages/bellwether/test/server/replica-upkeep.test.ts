@@ -128,7 +128,7 @@ describe('nodes that compare their states', () => {
     const { appliedIndex } = donor.consensus;
     const { server } = nodes[2]!;
     server.onRestoreBegin();
-    const chunks = donor.server.beginSnapshot();
+    const chunks = donor.replica.beginSnapshot();
     for (let chunk = chunks.next(); chunk.done !== true; chunk = chunks.next()) {
       const bytes = Buffer.from(chunk.value);
       bytes[bytes.indexOf('/n') + 2 + 7]! ^= 1;

@@ -16,12 +16,12 @@ describe('restoring from a snapshot', () => {
   });
 
   function restore(): void {
-    behind.server.onRestoreBegin();
-    const chunks = ahead.server.beginSnapshot();
+    behind.replica.onRestoreBegin();
+    const chunks = ahead.replica.beginSnapshot();
     for (let chunk = chunks.next(); chunk.done !== true; chunk = chunks.next()) {
-      behind.server.onRestoreChunk(chunk.value);
+      behind.replica.onRestoreChunk(chunk.value);
     }
-    behind.server.onRestoreEnd(ahead.consensus.appliedIndex);
+    behind.replica.onRestoreEnd(ahead.consensus.appliedIndex);
     behind.consensus.appliedIndex = ahead.consensus.appliedIndex;
   }
 

@@ -1,7 +1,8 @@
-import type { Membership, ProgressStatus } from '@bellwether/raft';
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
+import type { Membership, ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
-import { modeOf, reportOf } from '../../src/zookeeper/reports/server-report.ts';
+import { modeOf } from '../../src/node/reports/node-report.ts';
+import { type ServerReport, serverReportOf } from '../../src/zookeeper/reports/server-report.ts';
 import { TestServer } from './support/test-server.ts';
 
 const THREE: Membership = { voters: [1, 2, 3], votersOutgoing: [], learners: [4] };
@@ -18,7 +19,7 @@ describe('the report', () => {
   async function reportFor(
     leadership: Leadership,
     raft: Partial<NodeStatus['raft']> = {},
-  ): Promise<ReturnType<typeof reportOf>> {
+  ): Promise<ServerReport> {
     server = await TestServer.start();
     const before = server.consensus.status;
     const status: NodeStatus = {
@@ -26,19 +27,9 @@ describe('the report', () => {
       leadership,
       raft: { ...before.raft, membership: THREE, ...raft },
     };
-    return reportOf({
-      coordinator: server.server.coordinator,
-      connections: 0,
-      localSessions: 0,
-      stats: server.server.stats,
-      status,
-      mode: modeOf(status),
-      failovers: undefined,
-      outstandingRequests: 0,
-      pendingSyncs: 5,
-      uptimeMs: 1,
-      leaderUptimeMs: 7,
-    });
+    const node = { ...server.replica.report(), status, mode: modeOf(status), leaderUptimeMs: 7 };
+    const { coordinator, stats } = server.server;
+    return serverReportOf(node, { coordinator, stats, localSessions: 0, pendingSyncs: 5 });
   }
 
   it('counts those that follow, those that keep up, and observers apart', async () => {

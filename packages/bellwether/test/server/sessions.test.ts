@@ -1,10 +1,13 @@
-import { decodeTouchedSessions, TouchedSessions } from '@bellwether/coordination';
-import { ErrorCode, OpCode, SpecialXid, WatchEventType } from '@bellwether/protocol';
-import { JuteWriter } from '@bellwether/protocol';
-import { encodeAttachSession, encodeRequestCommand, NO_IDENTITIES } from '@bellwether/coordination';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import {
+  decodeTouchedSessions,
+  encodeAttachSession,
+  encodeRequestCommand,
+  NO_IDENTITIES,
+  TouchedSessions,
+} from '@bellwether/coordination';
+import { ErrorCode, JuteWriter, OpCode, SpecialXid, WatchEventType } from '@bellwether/protocol';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encodeExpiry, readExpiry } from '../../src/zookeeper/sessions/expiry-command.ts';
-import { until } from '../../src/zookeeper/until.ts';
 import { dataOf, NO_PASSWORD } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 
@@ -70,7 +73,7 @@ describe('sessions', () => {
     const { proposed } = server.consensus;
     const before = proposed.length;
     const back = client.connect({ sessionId, passwd });
-    await until(() => proposed.length > before, 5_000);
+    await vi.waitUntil(() => proposed.length > before, { timeout: 5_000, interval: 1 });
     const late = old.create('/late', '');
     await expect(late).rejects.toThrow('closed');
     expect(proposed).toHaveLength(before + 1);
@@ -148,7 +151,7 @@ describe('sessions', () => {
     const touched = new TouchedSessions();
     touched.touch(sessionId);
     server.nowMs += 90;
-    server.server.onMessage(2, touched.drain()!);
+    server.replica.onMessage(2, touched.drain()!);
     server.nowMs += 10;
     server.pass(4_900);
     const { proposed } = server.consensus;

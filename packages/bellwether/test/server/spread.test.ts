@@ -24,7 +24,7 @@ function pass(seconds: number, answering = [2, 3]): number {
   answer.writeInt(-31);
   answer.writeInt(0);
   for (let i = 0; i < seconds; i++) {
-    for (const node of answering) server.server.onMessage(node, answer.view());
+    for (const node of answering) server.replica.onMessage(node, answer.view());
     server.pass(1_000);
   }
   return server.server.stats.clientsSpread;

@@ -1,11 +1,12 @@
-import { askFourLetterWord, findFreePorts } from '@bellwether/testbed';
 import { join } from 'node:path';
+import { askFourLetterWord, findFreePorts } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
-import { Condition } from '../../src/node/probes/condition.ts';
-import { loadConfig } from '../../src/config/load-config.ts';
-import { askServer } from '../../src/remote/server-answer.ts';
 import { createLogger } from '../../src/common/log/logger.ts';
-import { StartingPorts } from '../../src/zookeeper/starting-ports.ts';
+import { loadConfig } from '../../src/config/load-config.ts';
+import { StartupPorts } from '../../src/node/discovery/startup-ports.ts';
+import { NodeCondition } from '../../src/node/probes/node-condition.ts';
+import { askServer } from '../../src/remote/server-answer.ts';
+import { viewExchange } from '../../src/zookeeper/view-exchange.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 it('a slow start answers at the client port, and does not claim to have no cluster', async () => {
@@ -18,7 +19,10 @@ it('a slow start answers at the client port, and does not claim to have no clust
   };
   const directory = scratchDirectory({ 'node.yaml': JSON.stringify(settings) });
   const { config } = loadConfig(join(directory, 'node.yaml'));
-  const ports = new StartingPorts(config, new Condition(), createLogger(config.log, 'server'));
+  const ports = new StartupPorts(
+    viewExchange(config, createLogger(config.log, 'server')),
+    new NodeCondition(),
+  );
   onTestFinished(() => ports.close());
   const ask = (word: string) => askFourLetterWord(`127.0.0.1:${port}`, word);
 

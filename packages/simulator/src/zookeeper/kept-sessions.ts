@@ -1,12 +1,12 @@
 import type { Leadership } from '@bellwether/cluster';
 import { NO_NODE, type LogIndex, type NodeId, type Term } from '@bellwether/raft';
-import { type Expiry, SERVER_LIMITS } from 'bellwether/internal';
+import { type Expiry, NODE_LIMITS } from 'bellwether/internal';
 import { Violation } from '../invariants/violation.ts';
 import type { Disturbances } from '../invariants/stable-leader.ts';
 import type { World } from '../world.ts';
 
 /** Time within which a healthy node reports activity to its leader, allowing for a slow clock. */
-const REPORT_MS = 2.5 * SERVER_LIMITS.sessionTickMs;
+const REPORT_MS = 2.5 * NODE_LIMITS.tickMs;
 /** Tolerance for floating-point sums. */
 const ROUNDING_MS = 0.001;
 

@@ -13,7 +13,9 @@ import {
   type ServerConfig,
   readExpiry,
   type ReadGuarantee,
-  ZookeeperServer,
+  type Replica,
+  zookeeperReplica,
+  type ZookeeperServer,
 } from 'bellwether/internal';
 import type { RandomSource } from '../random.ts';
 import type { ServicePlace, SimulatedService } from '../application.ts';
@@ -30,6 +32,7 @@ const SNAPSHOT_CHUNK_BYTES_MAX = [200, 1_000, 10_000] as const;
 /** The production server, with simulated clocks, timers, clients and randomness. */
 export class ZookeeperService implements SimulatedService {
   readonly server: ZookeeperServer;
+  readonly #replica: Replica<ZookeeperServer>;
   readonly #sockets = new Set<ServerSocket>();
   readonly #random: RandomSource;
   readonly #nodeId: NodeId;
@@ -45,7 +48,7 @@ export class ZookeeperService implements SimulatedService {
     this.#random = place.random.fork('snapshots');
     this.#nodeId = place.nodeId;
     this.#kept = kept;
-    this.server = new ZookeeperServer({
+    this.#replica = zookeeperReplica({
       consensus: new Proxy(consensus, { get: (target, name) => this.#asked(target, name) }),
       settings: { ...settingsOf(place), reads },
       log: silentLogger(place),
@@ -58,6 +61,7 @@ export class ZookeeperService implements SimulatedService {
         throw error;
       },
     });
+    this.server = this.#replica.service;
   }
 
   /** Accepts a client connection. Call on the service thread. */
@@ -95,29 +99,29 @@ export class ZookeeperService implements SimulatedService {
   onCommitted(batch: CommittedBatch): void {
     const { sessions } = this.server.coordinator;
     const onEnded = this.#kept.onExpired.bind(this.#kept);
-    this.server.onCommitted(watchExpiries(batch, sessions, onEnded));
+    this.#replica.onCommitted(watchExpiries(batch, sessions, onEnded));
   }
 
   onLeadership(leadership: Leadership): void {
     this.#leadership = leadership;
-    this.server.onLeadership(leadership);
+    this.#replica.onLeadership(leadership);
     this.#kept.onLeadership(this.#nodeId, leadership);
   }
 
   onReadIndex(requestId: RequestId, index: LogIndex): void {
-    this.server.onReadIndex(requestId, index);
+    this.#replica.onReadIndex(requestId, index);
   }
 
   onMessage(from: NodeId, bytes: Uint8Array): void {
-    this.server.onMessage(from, bytes);
+    this.#replica.onMessage(from, bytes);
   }
 
   onMembersOutcome(requestId: RequestId, outcome: MembersOutcome): void {
-    this.server.onMembersOutcome(requestId, outcome);
+    this.#replica.onMembersOutcome(requestId, outcome);
   }
 
   onTransferOutcome(requestId: RequestId, outcome: TransferOutcome): void {
-    this.server.onTransferOutcome(requestId, outcome);
+    this.#replica.onTransferOutcome(requestId, outcome);
   }
 
   /** Uses small chunks, so that many changes happen between them. */
@@ -125,20 +129,20 @@ export class ZookeeperService implements SimulatedService {
     return this.server.coordinator.snapshot(this.#random.pick(SNAPSHOT_CHUNK_BYTES_MAX), 'lent');
   }
 
-  onOutcomesUnknown(): void {
-    this.server.onOutcomesUnknown();
+  onOutcomesUnknown(sequence: number): void {
+    this.#replica.onOutcomesUnknown(sequence);
   }
 
   onRestoreBegin(): void {
-    this.server.onRestoreBegin();
+    this.#replica.onRestoreBegin();
   }
 
   onRestoreChunk(chunk: Uint8Array): void {
-    this.server.onRestoreChunk(chunk);
+    this.#replica.onRestoreChunk(chunk);
   }
 
   onRestoreEnd(appliedIndex: LogIndex): void {
-    this.server.onRestoreEnd(appliedIndex);
+    this.#replica.onRestoreEnd(appliedIndex);
   }
 
   onFatal(error: Error): void {

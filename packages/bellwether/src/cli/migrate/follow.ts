@@ -5,7 +5,7 @@ import { EXIT_DONE } from '../../common/exit-codes.ts';
 import { createLogger } from '../../common/log/logger.ts';
 import { onStopSignals, outliveReaders } from '../../common/stop-signals.ts';
 import { loadConfig } from '../../config/load-config.ts';
-import type { RunningServer } from '../../node/start-node.ts';
+import type { RunningServer } from '../../serve/start-server.ts';
 import { LeaderDialer } from '../../tools/takeover/dial-leader.ts';
 import { FollowingNode } from '../../tools/takeover/following-node.ts';
 import { readOldServers } from '../../tools/takeover/old-servers.ts';
@@ -41,7 +41,7 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   );
   const oldPaths = options.zookeeperData ?? oldPathsBeside(config, options.config);
   let server: RunningServer | undefined;
-  const isServing = (): boolean => server?.status().isServing ?? false;
+  const isServing = (): boolean => server?.defaultGroup.leadership.isServing ?? false;
   // The data on disk is crash-safe.
   const leaveSignals = onStopSignals(() => process.exit(EXIT_DONE));
   const node = new FollowingNode({ link, servers, oldPaths, dialer, log, isServing });

@@ -14,9 +14,10 @@ import { ConfigFile, type LoadedConfig } from '../../config/config-file.ts';
 import { formatFinding } from '../../config/findings.ts';
 import { DiskWatch } from '../../node/log/disk-watch.ts';
 import { LeadershipLog } from '../../node/log/leadership-log.ts';
-import { Condition } from '../../node/probes/condition.ts';
+import { NodeCondition } from '../../node/probes/node-condition.ts';
 import { Systemd } from '../../node/probes/systemd.ts';
-import { type RunningServer, startServer } from '../../node/start-node.ts';
+import { leaderIdOf } from '../../node/reports/node-report.ts';
+import { type RunningServer, startServer } from '../../serve/start-server.ts';
 import { reportToParent } from '../../tools/dev/parent.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 
@@ -72,28 +73,28 @@ export async function runNode(
   const log = createLogger(config.log, 'serve');
   // Before anything starts: whoever stops us while we do must be heard.
   const stopReason = stopRequest(options.supervised, log);
-  const condition = new Condition();
+  const condition = new NodeCondition();
   const systemd = Systemd.connect(condition, log, process.env);
   const started = await Promise.race([stopReason, start(config, condition)]);
   if (typeof started === 'string') process.exit(0);
   options.onStarted?.(started);
 
-  const { clientAddress, secureAddress } = started;
+  const { clientAddress, defaultGroup } = started;
   const { address, port } = clientAddress;
-  const tlsPort = secureAddress?.port;
+  const tlsPort = defaultGroup.service.secureAddress?.port;
   const node = serverIdOf(config.nodeId);
   log.event('listening', 'listening for clients', { node, address, port, tlsPort });
   new DiskWatch(log).start([...new Set([config.dataDir, config.dataLogDir ?? config.dataDir])]);
   const report = options.supervised ? reportToParent(started) : undefined;
   const leadership = new LeadershipLog(log);
   const tell = (): void => {
-    leadership.note(started.status());
+    leadership.note({ ...defaultGroup.leadership, leaderId: leaderIdOf(defaultGroup.report()) });
     report?.();
   };
   const tellSoon = soonOnce(tell);
-  started.onLeadership(tellSoon);
+  defaultGroup.onLeadershipChange(tellSoon);
   // A node may have its leader before it has its port.
-  if (started.status().isServing) tellSoon();
+  if (defaultGroup.leadership.isServing) tellSoon();
   log.event('stopping', 'stopping', { because: await stopReason });
   systemd?.stop();
   await stopWithin(started, STOP_MS_MAX);
@@ -120,9 +121,9 @@ export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): voi
   for (const note of notes) log.event('settingsNote', formatFinding(note));
 }
 
-async function start(config: ServerConfig, condition: Condition): Promise<RunningServer> {
+async function start(config: ServerConfig, condition: NodeCondition): Promise<RunningServer> {
   try {
-    return await startServer(config, 'process', condition);
+    return await startServer(config, condition);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     const failure = new UserError(

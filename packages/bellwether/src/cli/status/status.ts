@@ -37,8 +37,8 @@ export async function showStatus(options: StatusOptions): Promise<number> {
 /** The node's address, with its own keys if it accepts only TLS. @throws ConfigError */
 async function serverOf(file: string): Promise<Server> {
   const { loadConfig } = await import('../../config/load-config.ts');
-  const { configuredPlace } = await import('../../node/own-address.ts');
-  return configuredPlace(loadConfig(file).config);
+  const { configuredAddress } = await import('../../node/own-address.ts');
+  return configuredAddress(loadConfig(file).config);
 }
 
 function show(answers: readonly Answer[]): void {

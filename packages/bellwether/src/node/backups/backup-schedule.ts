@@ -1,11 +1,10 @@
 import type { Consensus } from '@bellwether/cluster/internal';
-import { JuteReader, JuteWriter } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { serverIdOf } from '../../common/server-id.ts';
 import type { BackupStatus } from '../../remote/reports/node-view.ts';
-import type { ZookeeperServerOptions } from '../../zookeeper/zookeeper-server-options.ts';
 import type { BackupsConfig } from '../node-config.ts';
-import { MessageKind } from '../peer-messages.ts';
+import { jsonInMessage, jsonMessage, MessageKind, PeerMessages } from '../peer-messages.ts';
+import type { ReplicaOptions } from '../replica.ts';
 import { type BackupRecord, isDue, mergeRecords, statusOf } from './backup-record.ts';
 import { BackupStore } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
@@ -17,10 +16,11 @@ interface Announcement {
 }
 
 export interface ScheduleParts extends Pick<
-  ZookeeperServerOptions,
+  ReplicaOptions,
   'settings' | 'log' | 'nowMs' | 'wallMs' | 'every'
 > {
   readonly consensus: Pick<Consensus, 'nodeId' | 'status' | 'sendToPeers'>;
+  readonly messages: PeerMessages;
   /** Writes and verifies a backup of all groups, and leaves nothing behind if it fails. */
   readonly save: (file: string) => Promise<{ readonly bytes: number }>;
 }
@@ -50,6 +50,9 @@ export class BackupSchedule {
     this.#store = new BackupStore(config, parts.settings);
     this.#record = this.#store.loadRecord() ?? { sinceMs: this.#timeMs };
     this.#stopTicking = parts.every(SCHEDULE_LIMITS.tickMs, () => this.#tick());
+    parts.messages.on(MessageKind.backupRecord, (from, message) => {
+      this.#onAnnouncement(from, jsonInMessage(message) as Announcement);
+    });
   }
 
   get status(): BackupStatus {
@@ -63,14 +66,9 @@ export class BackupSchedule {
     return this.#store.saveRecord(this.#record);
   }
 
-  /** Returns false when the message is of another kind. */
-  onMessage(from: NodeId, bytes: Uint8Array): boolean {
-    const reader = new JuteReader(bytes);
-    if (bytes.length <= 4 || reader.readInt() !== MessageKind.backupRecord) return false;
-    const { record, state } = JSON.parse(reader.readPresentString()) as Announcement;
+  #onAnnouncement(from: NodeId, { record, state }: Announcement): void {
     this.#peers.set(from, { state, heardMs: this.#parts.nowMs() });
     this.#merge(record);
-    return true;
   }
 
   /** The cluster's time does not go back when the leader changes. */
@@ -142,10 +140,7 @@ export class BackupSchedule {
       record: this.#record,
       state: this.#isTaking ? 'taking' : idle,
     };
-    const writer = new JuteWriter();
-    writer.writeInt(MessageKind.backupRecord);
-    writer.writeString(JSON.stringify(announcement));
-    this.#parts.consensus.sendToPeers(writer.copy());
+    this.#parts.consensus.sendToPeers(jsonMessage(MessageKind.backupRecord, announcement));
     this.#announcedMs = this.#parts.nowMs();
   }
 }

@@ -2,17 +2,24 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
 import { z } from 'zod';
-import { serverIdOf } from '../../common/server-id.ts';
+import { isHost, PORT_MAX } from '../../common/addresses.ts';
+import { nodeIdOf, serverIdOf } from '../../common/server-id.ts';
 import { readSettingsFile } from '../../common/settings-file.ts';
-import { peerSchema } from '../../config/settings-schema.ts';
-import { memberOf } from '../../config/yaml/yaml-config.ts';
-import type { Beginning } from './first-start.ts';
+import type { Beginning } from './bootstrap.ts';
 
 /*
  * The founders of a cluster are not in its log, so every start needs the list of the first one. It is kept in the
  * data directory, as the settings `join` and `peers` would have it.
  */
 const FILE = 'discovered.json';
+const port = z.int().min(1).max(PORT_MAX);
+const peerSchema = z.object({
+  id: z.int().min(0).transform(nodeIdOf),
+  role: z.enum(['voter', 'learner']),
+  host: z.string().refine(isHost),
+  port,
+  clientPort: port.optional(),
+});
 const fileSchema = z.object({ join: z.boolean(), peers: z.array(peerSchema).min(1) });
 
 /**
@@ -26,7 +33,8 @@ export function readBeginning(dataDir: string): Beginning | undefined {
   const text = readSettingsFile(path);
   try {
     const kept = fileSchema.parse(JSON.parse(text));
-    return { start: kept.join ? 'joins' : 'founds', members: kept.peers.map(memberOf) };
+    const members = kept.peers.map((peer) => ({ ...peer, clientPort: peer.clientPort }));
+    return { start: kept.join ? 'joins' : 'founds', members };
   } catch (cause) {
     const advice = 'delete it while other members run, and the node asks them again';
     throw new Error(`${path} is damaged: ${advice}`, { cause });

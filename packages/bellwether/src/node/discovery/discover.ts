@@ -4,14 +4,12 @@ import { findDirectoryOwner, openNewestSnapshot, RealFileSystem } from '@bellwet
 import type { Logger } from '../../common/log/logger.ts';
 import { serverIdOf } from '../../common/server-id.ts';
 import { nameOf } from '../../remote/ask-word.ts';
-import { askServer, type ServerAnswer } from '../../remote/server-answer.ts';
-import type { ServerConfig } from '../../zookeeper/server-config.ts';
-import type { StartingPorts } from '../../zookeeper/starting-ports.ts';
-import type { DiscoveryConfig, MemberConfig } from '../node-config.ts';
-import { configuredPlace } from '../own-address.ts';
-import type { Condition } from '../probes/condition.ts';
-import { type Beginning, firstStart, type Surroundings, type Waiting } from './first-start.ts';
-import { namedNodes } from './named-nodes.ts';
+import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
+import { configuredAddress } from '../own-address.ts';
+import { NodeCondition } from '../probes/node-condition.ts';
+import { type Beginning, firstStart, type Surroundings, type Waiting } from './bootstrap.ts';
+import { type NamedNode, namedNodes } from './named-nodes.ts';
+import { StartupPorts, type ViewAnswer, type ViewExchange } from './startup-ports.ts';
 import { waitingView } from './waiting-view.ts';
 
 const AGAIN_MS = 500;
@@ -20,18 +18,15 @@ const ANSWER_MS_MAX = 3_000;
 /** Where a node reports what it waits for. */
 export interface Reports {
   readonly log: Logger;
-  readonly condition: Condition;
-  readonly ports: StartingPorts;
+  readonly condition: NodeCondition;
+  readonly ports: StartupPorts;
 }
 
 /**
  * The settings with the members that `discovery` leads to. At a node's first start this waits, and
  * reports for what, until it is clear whether the node founds a cluster or joins one.
  */
-export async function withDiscovered(
-  config: ServerConfig,
-  reports: Reports,
-): Promise<ServerConfig> {
+export async function withDiscovered(config: NodeConfig, reports: Reports): Promise<NodeConfig> {
   const { discovery, dataDir } = config;
   if (discovery === undefined) return config;
   const { readBeginning, writeBeginning } = await import('./bootstrap-file.ts');
@@ -46,7 +41,7 @@ export async function withDiscovered(
 }
 
 async function discover(
-  config: ServerConfig,
+  config: NodeConfig,
   discovery: DiscoveryConfig,
   { log, condition, ports }: Reports,
 ): Promise<Beginning> {
@@ -62,7 +57,7 @@ async function discover(
   };
   report({ waitsFor: `${discovery.name} is being looked up` });
   for (; ; await sleep(AGAIN_MS)) {
-    const next = await askOnce(config, { id, discovery, hasData, initialIndex });
+    const next = await askOnce(config, ports.exchange, { id, discovery, hasData, initialIndex });
     if ('start' in next) {
       condition.waitsFor = undefined;
       ports.view = undefined;
@@ -87,27 +82,28 @@ function checkDirectory(dataDir: string): boolean {
   return findDirectoryOwner(files, dataDir) !== undefined;
 }
 
-function initialIndexIn({ dataDir, clusterId }: ServerConfig): number | undefined {
+function initialIndexIn({ dataDir, clusterId }: NodeConfig): number | undefined {
   const reader = openNewestSnapshot(new RealFileSystem(), dataDir, clusterId);
   reader?.close();
   return reader?.metadata.membership.voters.length === 0 ? reader.metadata.index : undefined;
 }
 
 async function askOnce(
-  config: ServerConfig,
+  config: NodeConfig,
+  exchange: ViewExchange,
   own: Pick<Surroundings, 'id' | 'discovery' | 'hasData' | 'initialIndex'>,
 ): Promise<Beginning | Waiting> {
   const { id, discovery } = own;
-  const { port, tls } = configuredPlace(config);
+  const { port, tls } = configuredAddress(config);
   const named = await namedNodes(discovery.name, port).catch((error: Error) => error);
   if (named instanceof Error) return { waitsFor: named.message };
   const untilMs = performance.now() + ANSWER_MS_MAX;
   const others = named.filter((node) => node.id !== id);
   const answers = await Promise.all(
-    others.map((node) => askServer({ ...node, ...(tls && { tls }) }, untilMs)),
+    others.map((node) => exchange.ask({ ...node, ...(tls && { tls }) }, untilMs)),
   );
   const views = answers.flatMap(({ view }) => view ?? []);
-  const [unclear] = answers.flatMap((answer, at) => whyUnclear(answer, others[at]!.id) ?? []);
+  const [unclear] = answers.flatMap((answer, at) => whyUnclear(answer, others[at]!) ?? []);
   return firstStart({ ...own, named, views, unclear });
 }
 
@@ -115,12 +111,8 @@ async function askOnce(
  * Only a node's own answer shows what it has. A refused connection, a closed one and a timeout all
  * look the same for an empty node and for a stopped member with data.
  */
-function whyUnclear(answer: ServerAnswer, id: number): string | undefined {
-  const { server, view, failure, starting } = answer;
-  if (view?.node === id) return undefined;
-  const reason =
-    view === undefined
-      ? (failure?.reason ?? starting ?? 'it does not answer "view"')
-      : `node ${view.node} answers there`;
-  return `node ${id} at ${nameOf(server)} must answer before a cluster is founded: ${reason}`;
+function whyUnclear({ view, reason }: ViewAnswer, node: NamedNode): string | undefined {
+  if (view?.node === node.id) return undefined;
+  const why = view ? `node ${view.node} answers there` : (reason ?? 'it does not answer "view"');
+  return `node ${node.id} at ${nameOf(node)} must answer before a cluster is bootstrapped: ${why}`;
 }

@@ -1,6 +1,6 @@
 import { serverIdOf } from '../../common/server-id.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
-import { serverLine } from '../members/member-note.ts';
+import { memberLines } from '../members/member-note.ts';
 import type { MemberConfig } from '../node-config.ts';
 
 /**
@@ -14,7 +14,7 @@ export function waitingView(
   waitsFor: string,
   proposed: readonly MemberConfig[] = [],
 ): NodeView {
-  const lines = proposed.map((member) => serverLine(member, serverIdOf(member.id)));
+  const lines = memberLines(proposed);
   return {
     node: id,
     waitsFor,

@@ -40,3 +40,11 @@ export function withCatalogue(
       at < json.length ? { value: marked(json.subarray(at, (at += PIECE_BYTES))) } : tree.next(),
   };
 }
+
+/** Restores the catalogue from the unmarked chunks of a snapshot, if there are any. */
+export function restoreCatalogue(catalogue: Catalogue, pieces: readonly Uint8Array[]): void {
+  if (pieces.length === 0) return;
+  const sink = catalogue.restore();
+  sink.write(Buffer.concat(pieces));
+  sink.end();
+}

@@ -2,114 +2,113 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Member } from '@bellwether/cluster';
 import {
+  type CatalogueCommand,
   checkGroupName,
   checkGroupNodes,
   GROUP_LIMITS,
   type GroupRecord,
 } from '@bellwether/cluster/internal';
 import { Refusal } from '../../common/refusal.ts';
-import { withServerIds } from '../../common/server-id.ts';
-import { until } from '../../zookeeper/until.ts';
-import type { ZookeeperServerOptions } from '../../zookeeper/zookeeper-server-options.ts';
+import { serverIdOf, withServerIds } from '../../common/server-id.ts';
+import { FeatureCheck } from '../feature-check.ts';
+import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import type { GroupConfig } from '../node-config.ts';
-import type { UnnamedServer } from './default-group.ts';
-import { chooseOffset, type Door, doorsOf, serversOfGroup } from './group-ports.ts';
-import { SERVER_GROUP_LIMITS } from './limits.ts';
+import { Replica } from '../replica.ts';
+import { chooseOffset, endpointsOf, type MemberEndpoint, serversOfGroup } from './group-ports.ts';
+
+const { changeMsMax, featureCheckMsMax, retryMs } = SERVER_GROUP_LIMITS;
 
 /** Adds, moves and removes groups. Throws a Refusal, or a ClusterError for a bad name or nodes. */
 export class GroupChanges {
-  readonly #unnamed: UnnamedServer;
-  readonly #options: ZookeeperServerOptions;
+  readonly #defaultGroup: Replica;
+  readonly #featureCheck: FeatureCheck;
   readonly #own: AddressInfo;
 
-  /** @param own where this node accepts clients */
-  constructor(unnamed: UnnamedServer, options: ZookeeperServerOptions, own: AddressInfo) {
-    this.#unnamed = unnamed;
-    this.#options = options;
+  /** @param own this node's client address */
+  constructor(defaultGroup: Replica, featureCheck: FeatureCheck, own: AddressInfo) {
+    this.#defaultGroup = defaultGroup;
+    this.#featureCheck = featureCheck;
     this.#own = own;
   }
 
-  /** `port` is that at the node with the lowest client port. The same again changes nothing. */
-  async add(wish: GroupConfig): Promise<void> {
+  /** Idempotent. `port` is the group's port on the node with the lowest client port. */
+  async add(group: GroupConfig): Promise<void> {
     await this.#catchUp();
-    const ports = this.#doors.map(({ clientPort }) => clientPort);
-    const offset = wish.port && wish.port - Math.min(...ports);
-    if (isAsWished(await this.#create(wish, offset), wish, offset)) return;
-    throw new Refusal(
-      409,
-      `there is a group ${wish.name} already, with another port or other nodes`,
-    );
+    const ports = this.#endpoints.map(({ clientPort }) => clientPort);
+    const offset = group.port && group.port - Math.min(...ports);
+    if (matches(await this.#create(group, offset), group, offset)) return;
+    throw new Refusal(409, `group ${group.name} already exists, with another port or other nodes`);
   }
 
-  /** Resolves when it is decided; the group then moves by itself. */
+  /** Resolves when the move is committed; the replicas then move in the background. */
   async move({ name, nodes }: GroupConfig): Promise<void> {
     await this.#expect(name);
     checkGroupNodes(nodes, this.#members);
     const all = this.#members.map(({ id }) => id);
-    await this.#unnamed.catalogueLog.change({ type: 'move', name, nodes, all });
+    await this.#commit({ type: 'move', name, nodes, all });
   }
 
-  /** @param checkRights is called for a group that exists, and rejects to keep it */
+  /** @param checkRights called if the group exists; rejects to prevent the removal */
   async remove({ name }: GroupConfig, checkRights: () => Promise<void>): Promise<void> {
     await this.#expect(name);
     await checkRights();
-    await this.#unnamed.catalogueLog.change({ type: 'remove', name });
+    await this.#commit({ type: 'remove', name });
   }
 
-  /** Creates those that the settings name and the cluster has not. Never rejects. */
-  async addThoseOfSettings(isStopping: () => boolean): Promise<void> {
-    const left = new Set(this.#options.settings.groups);
+  /** Creates the configured groups that do not exist yet, with retries. Never rejects. */
+  async addConfigured(isStopping: () => boolean): Promise<void> {
+    const left = new Set(this.#defaultGroup.settings.groups);
     while (left.size > 0 && !isStopping()) {
-      for (const wish of left) if (await this.#addOfSettings(wish)) left.delete(wish);
-      await sleep(SERVER_GROUP_LIMITS.retryMs, undefined, { ref: false });
+      for (const group of left) if (await this.#tryAdd(group)) left.delete(group);
+      await sleep(retryMs, undefined, { ref: false });
     }
   }
 
   get #members(): readonly Member[] {
-    return this.#options.consensus.status.members?.members ?? [];
+    return this.#defaultGroup.options.consensus.status.members?.members ?? [];
   }
 
-  get #doors(): readonly Door[] {
-    return doorsOf(this.#options.consensus.status, this.#own.port);
+  get #endpoints(): readonly MemberEndpoint[] {
+    return endpointsOf(this.#defaultGroup.options.consensus.status, this.#own.port);
   }
 
   get #groups(): ReadonlyMap<string, GroupRecord> {
-    return this.#unnamed.catalogueLog.catalogue.groups;
+    return this.#defaultGroup.catalogue.state.groups;
   }
 
-  /** @returns whether the group is there */
-  async #addOfSettings(wish: GroupConfig): Promise<boolean> {
-    const { log } = this.#options;
-    const offset = wish.port && wish.port - this.#own.port;
+  /** @returns whether the group exists */
+  async #tryAdd(group: GroupConfig): Promise<boolean> {
+    const { log } = this.#defaultGroup.options;
+    const offset = group.port && group.port - this.#own.port;
     try {
-      if (isAsWished(await this.#create(wish, offset), wish, offset)) return true;
-      const text = `group ${wish.name} has another port or other nodes than the settings say`;
+      if (matches(await this.#create(group, offset), group, offset)) return true;
+      const text = `group ${group.name} has another port or other nodes than the configuration`;
       log.event('groupDiffers', text);
       return true;
     } catch (error) {
-      // Another node was faster, and the port that was found taken is the group's own.
-      if (this.#groups.has(wish.name)) return false;
+      // Another node was faster, and the port in use is the group's own.
+      if (this.#groups.has(group.name)) return false;
       const reason = withServerIds((error as Error).message);
-      log.event('groupNotAdded', `group ${wish.name} can't be added yet`, { reason });
+      log.event('groupNotAdded', `group ${group.name} cannot be added yet`, { reason });
       return false;
     }
   }
 
-  /** @returns the group of that name, whoever has created it */
+  /** @returns the group of that name, whichever node has created it */
   async #create({ name, nodes }: GroupConfig, offset: number | undefined): Promise<GroupRecord> {
     checkGroupName(name);
-    // Where two get the same port at once, the catalogue takes the first.
+    // If two new groups choose the same port, the catalogue accepts only the first.
     while (!this.#groups.has(name)) {
       if (this.#groups.size >= GROUP_LIMITS.groupsMax) {
         throw new Refusal(409, `a cluster has at most ${GROUP_LIMITS.groupsMax} groups`);
       }
       const members = this.#members;
       checkGroupNodes(nodes ?? members.map(({ id }) => id), members);
-      const use = { own: this.#own, members: this.#doors };
+      const use = { own: this.#own, members: this.#endpoints };
       const portOffset = await chooseOffset(offset, { ...use, groups: this.#groups.values() });
       const placed = { name, nodes, portOffset };
       const plan = { ...placed, founders: serversOfGroup(placed, members) };
-      await this.#unnamed.catalogueLog.change({ type: 'create', plan });
+      await this.#commit({ type: 'create', plan });
     }
     return this.#groups.get(name) as GroupRecord;
   }
@@ -121,15 +120,33 @@ export class GroupChanges {
   }
 
   async #catchUp(): Promise<void> {
-    const { catalogueLog, coordinator } = this.#unnamed;
-    const covers = catalogueLog.askHowFar();
-    const isCurrent = (): boolean => covers(coordinator.lastAppliedIndex);
-    await until(isCurrent, SERVER_GROUP_LIMITS.changeMsMax);
-    if (!isCurrent()) throw new Refusal(503, 'this node reaches no leader: nothing was changed');
+    const isCurrent = this.#defaultGroup.readBarrier('quorum');
+    if (await this.#defaultGroup.waits.until(isCurrent, changeMsMax)) return;
+    throw new Refusal(503, 'this node cannot reach a leader: nothing was changed');
+  }
+
+  /** Resolves when the command is applied here. */
+  async #commit(command: CatalogueCommand): Promise<void> {
+    const { catalogue, waits } = this.#defaultGroup;
+    if (catalogue.state.newest === 0) await this.#checkSupport();
+    if (await waits.until(catalogue.propose(command), changeMsMax)) return;
+    throw new Refusal(504, 'the change was not committed in time: it may still happen');
+  }
+
+  /** A release without groups would skip the entry, and leave it out of its snapshots. */
+  async #checkSupport(): Promise<void> {
+    this.#featureCheck.begin();
+    const unconfirmed = await this.#featureCheck.ask(featureCheckMsMax);
+    if (unconfirmed.length === 0) return;
+    const reasons = unconfirmed.map(({ nodeId, isConnected }) => {
+      const why = isConnected ? 'too old for groups, or hangs: upgrade it' : 'down: start it';
+      return `node ${serverIdOf(nodeId)} is ${why}`;
+    });
+    throw new Refusal(409, `the first group needs every member; ${reasons.join('; ')}`);
   }
 }
 
-function isAsWished(group: GroupRecord, wish: GroupConfig, offset: number | undefined): boolean {
-  const [has, wanted] = [group, wish].map(({ nodes }) => nodes?.toSorted((a, b) => a - b).join());
-  return has === wanted && (offset ?? group.portOffset) === group.portOffset;
+function matches(record: GroupRecord, group: GroupConfig, offset: number | undefined): boolean {
+  const [has, wanted] = [record, group].map(({ nodes }) => nodes?.toSorted((a, b) => a - b).join());
+  return has === wanted && (offset ?? record.portOffset) === record.portOffset;
 }

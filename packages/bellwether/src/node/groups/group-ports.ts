@@ -7,9 +7,9 @@ import type { Member, NodeStatus } from '@bellwether/cluster';
 import { type GroupPlan, membersOfGroup } from '@bellwether/cluster/internal';
 import { PORT_MAX } from '../../common/addresses.ts';
 import { Refusal } from '../../common/refusal.ts';
+import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import { consensusMemberOf, memberConfigOf } from '../members/member-note.ts';
 import type { MemberConfig, NodeConfig } from '../node-config.ts';
-import { SERVER_GROUP_LIMITS } from './limits.ts';
 
 type Placed = Omit<GroupPlan, 'founders'>;
 
@@ -23,17 +23,17 @@ export function serversOfGroup(group: Placed, members: readonly Member[]): Membe
 }
 
 /** A member with the port at which it accepts clients. */
-export type Door = MemberConfig & { readonly clientPort: number };
+export type MemberEndpoint = MemberConfig & { readonly clientPort: number };
 
 /** Members may name no client port, or a plain one where there is only TLS: they are taken to be like this node. */
-export function doorsOf({ members, raft }: NodeStatus, ownPort: number): Door[] {
+export function endpointsOf({ members, raft }: NodeStatus, ownPort: number): MemberEndpoint[] {
   const all = members?.members.map(memberConfigOf) ?? [];
   const named = all.find(({ id }) => id === raft.id)?.clientPort ?? ownPort;
   return all.map((one) => ({ ...one, clientPort: (one.clientPort ?? named) - named + ownPort }));
 }
 
 /** A group's one port takes what the node's ports take at that address; TLS where they differ. */
-export function doorOfGroup(
+export function listenerOfGroup(
   { client, security }: NodeConfig,
   port: number,
 ): Pick<NodeConfig, 'client' | 'security'> {
@@ -52,24 +52,26 @@ export function doorOfGroup(
 /** What a new group's port must keep clear of. */
 export interface PortsInUse {
   readonly own: { readonly address: string; readonly port: number };
-  readonly members: readonly Door[];
+  readonly members: readonly MemberEndpoint[];
   readonly groups: Iterable<Placed>;
 }
 
 /** `wanted` if it can be had, or the first that can when it is undefined. @throws Refusal */
 export async function chooseOffset(wanted: number | undefined, use: PortsInUse): Promise<number> {
   const { own, members, groups } = use;
-  const doors = members.map(({ host, clientPort }) => ({ host, port: clientPort }));
-  const holders = new Map([...members, ...doors].map((it) => [`${it.host} ${it.port}`, 'a node']));
+  const endpoints = members.map(({ host, clientPort }) => ({ host, port: clientPort }));
+  const holders = new Map(
+    [...members, ...endpoints].map((it) => [`${it.host} ${it.port}`, 'a node']),
+  );
   for (const { name, portOffset = 0 } of groups) {
-    for (const { host, port } of doors)
+    for (const { host, port } of endpoints)
       holders.set(`${host} ${port + portOffset}`, `group ${name}`);
   }
   const whyNot = async (offset: number): Promise<string | undefined> => {
-    for (const door of doors) {
-      const port = door.port + offset;
-      const holder = holders.get(`${door.host} ${port}`);
-      if (holder !== undefined) return `port ${port} of ${door.host} is that of ${holder}`;
+    for (const endpoint of endpoints) {
+      const port = endpoint.port + offset;
+      const holder = holders.get(`${endpoint.host} ${port}`);
+      if (holder !== undefined) return `port ${port} of ${endpoint.host} is that of ${holder}`;
       if (port < 1 || port > PORT_MAX) return `a node would have port ${port}, which there is not`;
     }
     return await whyTaken(own.address, own.port + offset);

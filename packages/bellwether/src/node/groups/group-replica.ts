@@ -1,101 +1,89 @@
 import { isClusterError } from '@bellwether/cluster';
-import type {
+import {
   ConsensusClient,
-  ConsensusOptions,
-  GroupRecord,
-  MakeConsensus,
+  type GroupRecord,
+  type MakeConsensus,
 } from '@bellwether/cluster/internal';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { ServerConfig } from '../../zookeeper/server-config.ts';
-import type { ZookeeperServerOptions } from '../../zookeeper/zookeeper-server-options.ts';
-import { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import { consensusLines } from '../log/consensus-lines.ts';
 import { memberConfigOf } from '../members/member-note.ts';
-import { ownPlace } from '../own-address.ts';
-import { doorOfGroup } from './group-ports.ts';
-import { SERVER_GROUP_LIMITS } from './limits.ts';
+import type { NodeConfig } from '../node-config.ts';
+import type { NodeConsensus } from '../node-consensus.ts';
+import type { ProtocolService } from '../protocol-service.ts';
+import { Replica } from '../replica.ts';
+import { listenerOfGroup } from './group-ports.ts';
 
-/** What a group takes over from its node. */
-export interface NodeParts {
-  readonly options: ZookeeperServerOptions;
-  readonly consensusOptions: ConsensusOptions;
-  readonly unnamed: ZookeeperServer;
+/** The parts of a node that its named groups share. */
+export interface NodeParts<S extends ProtocolService> extends NodeConsensus {
+  readonly defaultGroup: Replica<S>;
+  readonly createService: (replica: Replica) => S;
 }
 
-/** One named group on this node: a server like that of the node, with a tree and a port of its own. */
-export class GroupServer {
-  readonly service: ZookeeperServer;
-  readonly options: ZookeeperServerOptions;
-  /** Why it accepts no clients; undefined when it does. */
-  portTrouble: string | undefined;
+/** One named group on this node: a replica with its own consensus and client port. */
+export class GroupReplica<S extends ProtocolService = ProtocolService> {
+  readonly replica: Replica<S>;
+  /** The reason why it accepts no clients; undefined when it does. */
+  portError: string | undefined;
   readonly #consensus: ConsensusClient;
   #retry: NodeJS.Timeout | undefined;
   #listening: Promise<void> | undefined;
 
-  constructor(group: GroupRecord, port: number, node: NodeParts, consensusOf: MakeConsensus) {
-    const settings = settingsOf(group, port, node.options.settings);
-    const log = node.options.log.area(`group:${group.name}`);
-    const audit = node.options.audit?.ofGroup(group.name);
-    const lines = consensusLines(log, serverIdOf(settings.nodeId));
+  constructor(group: GroupRecord, port: number, parts: NodeParts<S>, consensusOf: MakeConsensus) {
+    const { options } = parts.defaultGroup;
+    const settings = settingsOf(group, port, options.settings);
+    const log = options.log.area(`group:${group.name}`);
     const onFatal = (error: Error): void => {
-      // The node has heard of that one itself.
+      // The default group reports a failure of the shared consensus process itself.
       if (isClusterError(error, 'CONSENSUS_FAILED')) return;
       error.message = `group ${group.name}: ${error.message}`;
-      node.options.onFatal(error);
+      options.onFatal(error);
     };
-    this.#consensus = consensusOf(node.consensusOptions, lines);
-    this.options = { ...node.options, consensus: this.#consensus, settings, log, audit, onFatal };
-    this.service = new ZookeeperServer(this.options);
-    this.service.onLeadershipChange = () => {
-      if (this.service.leadership.isServing) audit?.onServing();
-    };
-    const { adminPlace, certificates } = node.unnamed.inspection;
-    const path = settings.admin?.commandPath ?? '';
-    this.service.inspection.adminPlace = adminPlace && { ...adminPlace, path };
-    this.service.inspection.certificates = certificates;
+    const lines = consensusLines(log, serverIdOf(settings.nodeId));
+    const consensus = consensusOf(parts.consensusOptions, lines);
+    const { certificates, adminAddress } = options.node ?? {};
+    const own = { consensus, settings, log, onFatal, node: { certificates, adminAddress } };
+    this.#consensus = consensus;
+    this.replica = new Replica({ ...options, ...own }, parts.createService);
   }
 
-  /** Throws when its data can't be used. Without its port it still replicates and votes. */
+  /** Throws if its data is unusable. Without its port, it still replicates and votes. */
   async start(): Promise<void> {
-    await this.#consensus.start(this.service);
+    await this.#consensus.start(this.replica);
     await (this.#listening = this.#listen());
   }
 
   async stop(): Promise<void> {
     await this.#listening;
     clearTimeout(this.#retry);
-    await this.service.close();
+    await this.replica.close();
     await this.#consensus.stop();
   }
 
   async #listen(): Promise<void> {
-    const { log, settings } = this.options;
+    const { log } = this.replica.options;
     try {
-      const address = await this.service.listen();
-      this.service.inspection.clientPlace = ownPlace(address, settings);
-      this.portTrouble = undefined;
-      log.event('groupOpened', 'listening for clients', { port: address.port });
+      const { port } = await this.replica.listen();
+      this.portError = undefined;
+      log.event('groupOpened', 'listening for clients', { port });
     } catch (error) {
-      this.portTrouble = (error as Error).message;
-      log.event('groupPortTaken', 'no port for clients', { reason: this.portTrouble });
+      this.portError = (error as Error).message;
+      log.event('groupPortTaken', 'cannot open the client port', { reason: this.portError });
       const again = (): void => void (this.#listening = this.#listen());
       this.#retry = setTimeout(again, SERVER_GROUP_LIMITS.retryMs);
     }
   }
 }
 
-function settingsOf(group: GroupRecord, port: number, node: ServerConfig): ServerConfig {
+function settingsOf(group: GroupRecord, port: number, node: NodeConfig): NodeConfig {
   const { name, id, founders } = group;
   const { admin } = node;
   return {
     ...node,
-    ...doorOfGroup(node, port),
+    ...listenerOfGroup(node, port),
     groupName: name,
     groupId: id,
     members: founders.map(memberConfigOf),
     admin: admin && { ...admin, commandPath: `${admin.commandPath}/groups/${name}` },
-    linearizablePort: undefined,
-    // Its members follow those of the cluster.
-    reconfig: 'refused',
   };
 }

@@ -1,128 +1,128 @@
 import type { AddressInfo } from 'node:net';
-import {
-  type ConsensusClient,
-  type GroupChannels,
-  GroupKeeper,
-  type GroupRecord,
-  livesOn,
-} from '@bellwether/cluster/internal';
-import { ClusterBackups } from '../../zookeeper/backups/cluster-backups.ts';
-import { SERVER_LIMITS } from '../../zookeeper/limits.ts';
-import type { UnnamedServer } from './default-group.ts';
+import { GroupKeeper } from '@bellwether/cluster/internal';
+import { type GroupRecord, livesOn } from '@bellwether/cluster/internal';
+import { FeatureCheck } from '../feature-check.ts';
+import { MessageKind } from '../peer-messages.ts';
+import type { ProtocolService } from '../protocol-service.ts';
+import { Replica } from '../replica.ts';
+import type { GroupFigures } from '../reports/node-report.ts';
 import { GroupChanges } from './group-changes.ts';
 import { serversOfGroup } from './group-ports.ts';
-import { GroupServer, type NodeParts } from './group-replica.ts';
+import { GroupReplica, type NodeParts } from './group-replica.ts';
 import { figuresOf, type GroupReport, reportOf } from './group-report.ts';
 import { RemovalRights } from './removal-rights.ts';
 
-export interface NodeGroupsParts extends NodeParts {
-  readonly unnamed: UnnamedServer;
-  readonly consensus: ConsensusClient;
-  readonly channels: GroupChannels;
-}
-
-/** The named groups of a server: opens those that live on this node, and closes those that go. */
-export class NodeGroups {
-  /** Undefined until the node accepts clients. */
-  changes: GroupChanges | undefined;
+/** The named groups of a node: opens the replicas that the catalogue assigns to it. */
+export class NodeGroups<S extends ProtocolService = ProtocolService> {
+  readonly defaultGroup: Replica<S>;
   readonly removalRights: RemovalRights;
-  readonly backups: ClusterBackups;
-  readonly #parts: NodeGroupsParts;
-  readonly #keeper: GroupKeeper<GroupServer>;
-  readonly #servers = new Map<string, GroupServer>();
+  readonly #parts: NodeParts<S>;
+  readonly #keeper: GroupKeeper<GroupReplica<S>>;
+  readonly #open = new Map<string, GroupReplica<S>>();
+  readonly #featureCheck: FeatureCheck;
+  #changes: GroupChanges | undefined;
   #clientPort = 0;
-  #stopWaiting = (): void => {};
   #isStopping = false;
 
-  constructor(parts: NodeGroupsParts) {
-    const { catalogueLog } = parts.unnamed;
+  constructor(parts: NodeParts<S>) {
+    const { defaultGroup } = parts;
+    const { catalogue } = defaultGroup;
     this.#parts = parts;
-    this.removalRights = new RemovalRights(
-      parts.consensus,
-      (name) => this.#servers.get(name)?.service.backups,
-    );
-    this.backups = new ClusterBackups(parts, (name) => this.#servers.get(name));
-    parts.unnamed.onGroupsMessage = (from, bytes) =>
-      this.removalRights.onMessage(from, bytes) || this.backups.onMessage(from, bytes);
-    parts.unnamed.inspection.groups = () =>
-      [...catalogueLog.catalogue.groups.values()]
-        .filter((group) => livesOn(group, parts.consensus.nodeId))
-        .map(({ name }) => figuresOf(name, this.#servers.get(name)));
+    this.defaultGroup = defaultGroup;
+    this.removalRights = new RemovalRights(defaultGroup, (name) => this.replicaOf(name));
+    this.#featureCheck = new FeatureCheck(defaultGroup, {
+      question: MessageKind.groupsQuestion,
+      answer: MessageKind.groupsAnswer,
+    });
     this.#keeper = new GroupKeeper({
-      catalogue: catalogueLog.catalogue,
+      catalogue: catalogue.state,
       channels: parts.channels,
       unnamed: parts.consensus,
       membersOf: serversOfGroup,
-      propose: (command) => catalogueLog.propose(command),
+      propose: (command) => void catalogue.propose(command),
       onChange: (before, after) => this.#onChange(before, after),
     });
   }
 
-  /** The node accepts clients there. Its groups open when it has caught up with the cluster. */
+  /** All named groups of the cluster, by name. */
+  get records(): ReadonlyMap<string, GroupRecord> {
+    return this.defaultGroup.catalogue.state.groups;
+  }
+
+  /** Undefined until `start`. */
+  get changes(): GroupChanges | undefined {
+    return this.#changes;
+  }
+
+  /** Opens the groups once the node has caught up. @param address the node's client address */
   start(address: AddressInfo): void {
-    const { options, unnamed, channels } = this.#parts;
-    const changes = new GroupChanges(unnamed, options, address);
-    const isCurrent = unnamed.catalogueLog.askHowFar();
-    this.changes = changes;
+    const { defaultGroup } = this;
+    const changes = new GroupChanges(defaultGroup, this.#featureCheck, address);
+    const isCurrent = defaultGroup.readBarrier('quorum');
+    const placement = defaultGroup.settings.placement ?? 'spread';
+    this.#changes = changes;
     this.#clientPort = address.port;
-    channels.order({ type: 'placement', placement: options.settings.placement ?? 'spread' });
-    this.#stopWaiting = options.every(SERVER_LIMITS.sessionTickMs, () => {
-      if (!isCurrent(unnamed.coordinator.lastAppliedIndex)) return;
-      this.#stopWaiting();
+    this.#parts.channels.order({ type: 'placement', placement });
+    void defaultGroup.waits.until(isCurrent, Infinity).then(() => {
+      if (this.#isStopping) return;
       this.#keeper.begin();
-      void changes.addThoseOfSettings(() => this.#isStopping);
+      return changes.addConfigured(() => this.#isStopping);
     });
   }
 
-  /** Undefined unless the group is open here. */
-  serverOf(name: string): GroupServer | undefined {
-    return this.#servers.get(name);
+  /** Undefined unless the group is open on this node. */
+  replicaOf(name: string): Replica<S> | undefined {
+    return this.#open.get(name)?.replica;
   }
 
   /** All groups of the cluster, as this node sees them. */
   report(): readonly GroupReport[] {
-    const { unnamed, consensus } = this.#parts;
-    const node = { status: consensus.status, clientPort: this.#clientPort };
-    const groups = [...unnamed.catalogueLog.catalogue.groups.values()];
-    return groups.map((group) => reportOf(group, node, this.#servers.get(group.name)));
+    const node = { status: this.#parts.consensus.status, clientPort: this.#clientPort };
+    return [...this.records.values()].map((group) => {
+      return reportOf(group, node, this.#open.get(group.name));
+    });
   }
 
-  /** Others lead first. */
+  /** The groups that are assigned to this node. */
+  figures(): readonly GroupFigures[] {
+    return [...this.records.values()]
+      .filter((group) => livesOn(group, this.defaultGroup.settings.nodeId))
+      .map(({ name }) => figuresOf(name, this.#open.get(name)));
+  }
+
+  /** Transfers the leadership of each group, then closes them. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    this.#stopWaiting();
     await this.#keeper.leave();
     await this.#keeper.stop();
   }
 
-  /** Lets all clients go at once: there is no consensus any more. */
+  /** Disconnects all clients at once, because the consensus is gone. */
   abandon(): void {
-    for (const { service } of this.#servers.values()) service.abandon();
+    for (const { replica } of this.#open.values()) replica.abandon();
   }
 
   #onChange(before: GroupRecord | undefined, after: GroupRecord | undefined): void {
-    const { log, settings } = this.#parts.options;
+    const { log, settings } = this.defaultGroup.options;
     if (after !== undefined && livesOn(after, settings.nodeId)) {
-      if (this.#keeper.replicaOf(after) === undefined) this.#open(after);
-    } else if (before !== undefined && this.#servers.delete(before.name)) {
+      if (this.#keeper.replicaOf(after) === undefined) this.#openGroup(after);
+    } else if (before !== undefined && this.#open.delete(before.name)) {
       const why = after === undefined ? 'was removed' : 'has moved to other nodes';
       log.event('groupClosed', `group ${before.name} ${why}`);
     }
   }
 
-  #open(group: GroupRecord): void {
-    const { options, unnamed } = this.#parts;
+  #openGroup(group: GroupRecord): void {
     const port = this.#clientPort + (group.portOffset ?? 0);
     const opened = this.#keeper.open(group, async (consensusOf) => {
-      const server = new GroupServer(group, port, this.#parts, consensusOf);
-      await server.start();
-      const isWanted = unnamed.catalogueLog.catalogue.groups.get(group.name)?.id === group.id;
-      if (isWanted) this.#servers.set(group.name, server);
-      return server;
+      const replica = new GroupReplica(group, port, this.#parts, consensusOf);
+      await replica.start();
+      if (this.records.get(group.name)?.id === group.id) this.#open.set(group.name, replica);
+      return replica;
     });
     opened.catch((cause: Error) => {
       if (this.#isStopping) return;
-      options.onFatal(new Error(`group ${group.name}: ${cause.message}`, { cause }));
+      this.defaultGroup.onFatal(new Error(`group ${group.name}: ${cause.message}`, { cause }));
     });
   }
 }

@@ -1,17 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import type { Consensus } from '@bellwether/cluster/internal';
-import { type Identity, JuteReader, JuteWriter } from '@bellwether/protocol';
-import type { NodeId } from '@bellwether/raft';
+import type { Identity } from '../protocol-service.ts';
 import { Refusal } from '../../common/refusal.ts';
-import type { Backups } from '../../zookeeper/backups/backups.ts';
-import { until } from '../../zookeeper/until.ts';
-import { MessageKind } from '../peer-messages.ts';
-import { SERVER_GROUP_LIMITS } from './limits.ts';
+import { SERVER_GROUP_LIMITS } from '../limits.ts';
+import { jsonInMessage, jsonMessage, MessageKind } from '../peer-messages.ts';
+import { isSuperUser } from '../protocol-service.ts';
+import { Replica } from '../replica.ts';
 
-/*
- * Between services: an int for the kind, then JSON as a string. An older release reads both as
- * lists of no sessions, and does not answer.
- */
 interface Question {
   readonly id: string;
   readonly group: string;
@@ -20,29 +14,37 @@ interface Question {
 
 interface Answer {
   readonly id: string;
-  /** null: the caller may. */
+  /** null: the caller is allowed. */
   readonly refusal: string | null;
 }
 
 const FORBIDDEN = 403;
 
-/** Checks that a caller may destroy a group's tree, at this node or at one that has the group. */
+/** Checks that a caller may destroy a group's data, on this node or on one that has the group. */
 export class RemovalRights {
-  readonly #consensus: Consensus;
-  readonly #backupsOf: (group: string) => Backups | undefined;
+  readonly #defaultGroup: Replica;
+  readonly #replicaOf: (group: string) => Replica | undefined;
   /** By the id of each open question. */
   readonly #answers = new Map<string, Answer | undefined>();
 
-  /** @param backupsOf undefined for a group that is not open on this node */
-  constructor(consensus: Consensus, backupsOf: (group: string) => Backups | undefined) {
-    this.#consensus = consensus;
-    this.#backupsOf = backupsOf;
+  constructor(defaultGroup: Replica, replicaOf: (group: string) => Replica | undefined) {
+    const { messages, options } = defaultGroup;
+    this.#defaultGroup = defaultGroup;
+    this.#replicaOf = replicaOf;
+    messages.on(MessageKind.rightsAnswer, (_from, message) => {
+      this.#onAnswer(jsonInMessage(message) as Answer);
+    });
+    messages.on(MessageKind.rightsQuestion, (from, message) => {
+      this.#decide(jsonInMessage(message) as Question, (answer) => {
+        options.consensus.sendTo(from, jsonMessage(MessageKind.rightsAnswer, answer));
+      });
+    });
   }
 
   /** @throws Refusal */
   async check(group: string, identities: readonly Identity[]): Promise<void> {
-    // The super user needs no tree, and so can remove a group that has lost its majority.
-    if (identities.some(({ scheme }) => scheme === 'super')) return;
+    // A super user needs no check by the group, and so can remove one that has lost its majority.
+    if (isSuperUser({ identities })) return;
     const question = { id: randomUUID(), group, identities };
     const answer = await this.#ask(question).finally(() => this.#answers.delete(question.id));
     if (answer === undefined) {
@@ -52,55 +54,35 @@ export class RemovalRights {
     if (answer.refusal !== null) throw new Refusal(FORBIDDEN, `group ${group}: ${answer.refusal}`);
   }
 
-  /** false when the message is of another kind. */
-  onMessage(from: NodeId, bytes: Uint8Array): boolean {
-    const reader = new JuteReader(bytes);
-    const kind = bytes.length > 4 ? reader.readInt() : undefined;
-    if (kind !== MessageKind.rightsQuestion && kind !== MessageKind.rightsAnswer) return false;
-    const body: unknown = JSON.parse(reader.readString() ?? '');
-    if (kind === MessageKind.rightsAnswer) this.#onAnswer(body as Answer);
-    else {
-      this.#judge(body as Question, (answer) => {
-        this.#consensus.sendTo(from, messageOf(MessageKind.rightsAnswer, answer));
-      });
-    }
-    return true;
-  }
-
   /** Repeats the question: messages may be lost, and the group may still be opening. */
   async #ask(question: Question): Promise<Answer | undefined> {
     const { changeMsMax, retryMs } = SERVER_GROUP_LIMITS;
+    const { options, waits } = this.#defaultGroup;
     const answer = (): Answer | undefined => this.#answers.get(question.id);
     this.#answers.set(question.id, undefined);
     for (let waitedMs = 0; waitedMs < changeMsMax && answer() === undefined; waitedMs += retryMs) {
-      this.#judge(question, (own) => this.#onAnswer(own));
-      this.#consensus.sendToPeers(messageOf(MessageKind.rightsQuestion, question));
-      await until(() => answer() !== undefined, retryMs);
+      this.#decide(question, (own) => this.#onAnswer(own));
+      options.consensus.sendToPeers(jsonMessage(MessageKind.rightsQuestion, question));
+      await waits.until(() => answer() !== undefined, retryMs);
     }
     return answer();
   }
 
   #onAnswer(answer: Answer): void {
     if (this.#answers.has(answer.id)) this.#answers.set(answer.id, answer);
+    this.#defaultGroup.waits.check();
   }
 
-  /** Gives no verdict unless this node has the group, and a leader confirms that it is current. */
-  #judge({ id, group, identities }: Question, onVerdict: (answer: Answer) => void): void {
-    this.#backupsOf(group)
-      ?.checkMayDestroy(identities)
+  /** Gives no answer unless this node has the group, and a leader confirms that it is current. */
+  #decide({ id, group, identities }: Question, onAnswer: (answer: Answer) => void): void {
+    this.#replicaOf(group)
+      ?.service.access.checkMayDestroy(identities)
       .then(
-        () => onVerdict({ id, refusal: null }),
+        () => onAnswer({ id, refusal: null }),
         (error: unknown) => {
-          const isVerdict = error instanceof Refusal && error.httpStatus === FORBIDDEN;
-          if (isVerdict) onVerdict({ id, refusal: error.message });
+          const isDenied = error instanceof Refusal && error.httpStatus === FORBIDDEN;
+          if (isDenied) onAnswer({ id, refusal: error.message });
         },
       );
   }
-}
-
-function messageOf(kind: number, body: Question | Answer): Uint8Array {
-  const writer = new JuteWriter();
-  writer.writeInt(kind);
-  writer.writeString(JSON.stringify(body));
-  return writer.copy();
 }

@@ -6,29 +6,26 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import type { TLSSocket } from 'node:tls';
 import { CHANGE_HEADER } from '../../common/admin-headers.ts';
 import { Refusal } from '../../common/refusal.ts';
-import { isSecure } from '../../zookeeper/admin/caller.ts';
 import type { NodeConfig } from '../node-config.ts';
 
 /** Names below these cannot be registered. */
 const PRIVATE_NAME = /\.(localhost|localdomain|local|internal|test|lan|svc|home\.arpa)$/;
 
-/** The source of the names that a node knows as its own. */
+/** The source of the host names that a node knows as its own. */
 export interface NamedNode {
   readonly settings: NodeConfig;
-  readonly members: readonly { readonly host: string }[];
+  readonly members: { readonly configs: readonly { readonly host: string }[] };
 }
 
-export interface Route {
-  /**
-   * any: programs reach it under names that the node cannot know, such as a load balancer's.
-   * A page can imitate a program, so this is only for routes that it gains nothing from.
-   */
-  readonly names: 'known' | 'any';
-  /** The request's Origin is the dashboard of another node. */
-  readonly isFromOwnPage?: boolean;
-}
+/**
+ * - known: only the node's own host names.
+ * - any: programs may use other names too, such as a load balancer's. A page can imitate a
+ *   program, so this is only for routes from which a page gains nothing.
+ */
+export type HostRule = 'known' | 'any';
 
 /**
  * Why a request must not be answered; undefined if it may.
@@ -38,13 +35,13 @@ export interface Route {
 export function refusalOfOrigin(
   request: IncomingMessage,
   node: NamedNode | undefined,
-  { names, isFromOwnPage = false }: Route,
+  { hosts, isFromOwnPage }: { readonly hosts: HostRule; readonly isFromOwnPage: boolean },
 ): Refusal | undefined {
   const { host = '', origin } = request.headers;
   const name = nameIn(host);
   // Over TLS the certificate proves the name.
   const isProved = isSecure(request.socket) || isKnownName(name, node);
-  if (!isProved && (names === 'known' || isFromBrowser(request))) {
+  if (!isProved && (hosts === 'known' || isFromBrowser(request))) {
     return new Refusal(421, `"${name}" is not a name of this node: add it to admin.names`);
   }
   if (hasOtherOrigin(request) && !isFromOwnPage) {
@@ -59,16 +56,16 @@ export function refusalOfOrigin(
  * For a request that a link or an image must not trigger. It has to come from a program, from the
  * address bar, or from a page of this node.
  */
-export function refusalOfUnintended(request: IncomingMessage): Refusal | undefined {
+export function checkIntended(request: IncomingMessage): void {
   const { host, origin, referer = '', 'sec-fetch-site': site } = request.headers;
-  if (!isFromBrowser(request) || request.headers[CHANGE_HEADER] !== undefined) return undefined;
+  if (!isFromBrowser(request) || request.headers[CHANGE_HEADER] !== undefined) return;
   // Browsers send Sec-Fetch-Site only over HTTPS and to loopback.
   const page = origin ?? referer;
   const isOwn =
     site === undefined
       ? URL.canParse(page) && new URL(page).host === host
       : !isFromOtherSite(request);
-  return isOwn ? undefined : sentByPage();
+  if (!isOwn) throw sentByPage();
 }
 
 export function hasOtherOrigin({ headers: { host, origin } }: IncomingMessage): boolean {
@@ -91,7 +88,7 @@ function isFromBrowser({ headers }: IncomingMessage): boolean {
 function isKnownName(name: string, node: NamedNode | undefined): boolean {
   if (isIP(name) !== 0 || !name.includes('.') || PRIVATE_NAME.test(name)) return true;
   const { admin, health, metrics } = node?.settings ?? {};
-  const members = node?.members ?? [];
+  const members = node?.members.configs ?? [];
   const listening = [admin, health, metrics].map((port) => port?.address ?? '');
   const own = [hostname(), ...listening, ...(admin?.names ?? []), ...members.map((m) => m.host)];
   return own.some((one) => nameIn(one) === name);
@@ -104,4 +101,23 @@ export function nameIn(host: string): string {
     .replace(/^\[(.*)\]$/, '$1')
     .replace(/\.$/, '')
     .toLowerCase();
+}
+
+export function isSecure(socket: IncomingMessage['socket']): socket is TLSSocket {
+  return 'encrypted' in socket && socket.encrypted === true;
+}
+
+export function isLoopback(address: string): boolean {
+  return address === '::1' || /^(::ffff:)?127\./.test(address);
+}
+
+/** Whether a password in this request was safe from eavesdroppers. */
+export function isConfidential({ socket }: IncomingMessage): boolean {
+  return isSecure(socket) || isLoopback(socket.remoteAddress ?? '');
+}
+
+/** From this machine, and not through a proxy or under a DNS name that another party controls. */
+export function isLocal({ socket, headers: { host = '' } }: IncomingMessage): boolean {
+  const isLocalName = /^(localhost|[\d.]+|\[[\da-f:.]+\])(:\d+)?$/i.test(host);
+  return isLocalName && isLoopback(socket.remoteAddress ?? '');
 }

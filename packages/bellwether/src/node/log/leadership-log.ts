@@ -1,6 +1,6 @@
+import type { Leadership } from '@bellwether/cluster';
 import type { Role } from '@bellwether/raft';
 import type { Logger } from '../../common/log/logger.ts';
-import type { ServerStatus } from '../start-node.ts';
 
 /**
  * A line for each change of leadership. A node without a leader asks for an election many times a
@@ -14,8 +14,8 @@ export class LeadershipLog {
     this.#log = log;
   }
 
-  /** @param status as of now */
-  note({ role, term, leaderId, isServing }: ServerStatus): void {
+  /** @param leadership with the leader's server id */
+  note({ role, term, leaderId, isServing }: Leadership): void {
     const isAsking = role === 'follower' || role === 'preCandidate';
     const seen = `${isAsking ? 'follower' : role} ${term} ${leaderId} ${isServing}`;
     if (seen === this.#last) return;

@@ -6,7 +6,7 @@ import { leaderIdAmong, serverIdOf } from '../../common/server-id.ts';
 import type { NodeConfig } from '../node-config.ts';
 
 /** Says how long there was nobody who led, in the words of ZooKeeper. */
-export function sayElection(
+export function logElection(
   log: Logger,
   { newLeaderId, oldLeaderId, totalMs, cause }: Failover,
   nodeIds: readonly NodeId[],
@@ -19,7 +19,7 @@ export function sayElection(
 }
 
 /** Says why the node can't go on, in the words in which alerts know it from ZooKeeper. */
-export function sayLastWords(log: Logger, error: Error, config: NodeConfig): void {
+export function logFatalError(log: Logger, error: Error, config: NodeConfig): void {
   const { nodeId, dataDir, dataLogDir } = config;
   const system = [error, error.cause].find(isSystemError);
   const thread = system === undefined ? 'main' : `SyncThread:${serverIdOf(nodeId)}`;

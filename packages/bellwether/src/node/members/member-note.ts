@@ -1,4 +1,5 @@
 import type { ConsensusMember, Member } from '@bellwether/cluster';
+import { serverIdOf } from '../../common/server-id.ts';
 import type { MemberConfig } from '../node-config.ts';
 
 /*
@@ -51,6 +52,12 @@ export function serverLine(config: MemberConfig, id: number = config.id): string
   const address = clientAddress ?? ANYWHERE;
   const client = clientPort === undefined ? '' : `;${bracketed(address)}:${clientPort}`;
   return `server.${id}=${bracketed(host)}:${port}:${electionPort ?? port}:${roleName}${client}`;
+}
+
+/** The members as lines of a zoo.cfg, sorted by server id. */
+export function memberLines(members: readonly MemberConfig[]): readonly string[] {
+  const sorted = members.toSorted((a, b) => serverIdOf(a.id) - serverIdOf(b.id));
+  return sorted.map((member) => serverLine(member, serverIdOf(member.id)));
 }
 
 function bracketed(host: string): string {

@@ -1,4 +1,4 @@
-import type { CertificateReport } from '../../zookeeper/reports/server-report.ts';
+import type { CertificateReport } from '../reports/node-report.ts';
 import type { Metric, Sample } from './metric.ts';
 
 type LabelsOf = (certificate: CertificateReport) => Readonly<Record<string, string>> | undefined;

@@ -4,10 +4,8 @@ import {
   type DurationCounts,
   FAILOVER_PHASES,
 } from '@bellwether/cluster/internal';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
-import type { Metric, Sample } from './metric.ts';
-
-type Labels = Readonly<Record<string, string>>;
+import type { NodeReport } from '../reports/node-report.ts';
+import type { Labels, Metric, Sample } from './metric.ts';
 
 /** Every cause and phase is there from the beginning: what appears with its first failover shows no increase. */
 export const FAILOVER_METRICS: readonly Metric[] = [
@@ -30,7 +28,7 @@ function ofFailovers(
   samplesOf: (failovers: FailoverReport) => readonly Sample[],
 ): Metric {
   const known = new WeakMap<FailoverReport, readonly Sample[]>();
-  const samples = ({ failovers }: ServerReport): readonly Sample[] => {
+  const samples = ({ failovers }: NodeReport): readonly Sample[] => {
     if (failovers === undefined) return [];
     const all = known.get(failovers) ?? samplesOf(failovers);
     known.set(failovers, all);

@@ -1,4 +1,4 @@
-import type { GroupFigures } from '../../zookeeper/reports/server-report.ts';
+import type { GroupFigures } from '../reports/node-report.ts';
 import type { Metric } from './metric.ts';
 
 const ofGroups = (
@@ -10,7 +10,7 @@ const ofGroups = (
   name,
   type,
   help,
-  samples: ({ groups = [] }) =>
+  samples: ({ groups }) =>
     groups.map((group) => ({ labels: { group: group.name }, value: Number(group[field]) })),
 });
 

@@ -1,59 +1,71 @@
-import type { MonitorValue } from '../../zookeeper/reports/monitor-value.ts';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
+import type { Measured } from '@bellwether/basics';
+import type { NodeReport } from '../reports/node-report.ts';
 
-/** One value of a metric, as Prometheus reads it. */
+export type Labels = Readonly<Record<string, string>>;
+
+/** One line of Prometheus' text format. */
 export interface Sample {
-  /** Behind the name of the metric: `_count`, `_sum`, `_bucket`. */
+  /** Appended to the metric's name: `_count`, `_sum` or `_bucket`. */
   readonly suffix?: string;
   readonly labels?: Readonly<Record<string, string | number>>;
   readonly value: number;
 }
 
-/** Where a value comes from, and what is said of it. Nothing is computed before somebody asks. */
-export interface Metric {
+/** A metric whose values are read from a report at each scrape. */
+export interface Metric<Report = NodeReport> {
   readonly name: string;
   readonly type: 'gauge' | 'counter' | 'summary' | 'histogram';
   readonly help: string;
-  /** None: there is no such thing at the moment, as on a follower what only a leader has. */
-  readonly samples: (report: ServerReport) => readonly Sample[];
+  /** Empty where the metric does not apply, such as a leader's metric on a follower. */
+  readonly samples: (report: Report) => readonly Sample[];
 }
 
-/** One that `mntr` tells too. */
-export interface MonitoredMetric extends Metric {
-  readonly monitored: (report: ServerReport) => readonly MonitorValue[];
-}
-
-type ValueOf = (report: ServerReport) => number | undefined;
-/** How `mntr` writes a number: Java prints some with a fraction, whole or not. */
-type Form = 'whole' | 'fraction';
-
-export function gauge(
-  name: string,
-  help: string,
-  valueOf: ValueOf,
-  form: Form = 'whole',
-): MonitoredMetric {
-  return single({ name, type: 'gauge', help }, valueOf, form);
-}
-
-export const counter = (name: string, help: string, valueOf: ValueOf): MonitoredMetric =>
-  single({ name, type: 'counter', help }, valueOf, 'whole');
-
-function single(
-  what: Pick<Metric, 'name' | 'type' | 'help'>,
-  valueOf: ValueOf,
-  form: Form,
-): MonitoredMetric {
-  return {
-    ...what,
+const single =
+  (type: 'gauge' | 'counter') =>
+  <Report = NodeReport>(
+    name: string,
+    help: string,
+    valueOf: (report: Report) => number | undefined,
+  ): Metric<Report> => ({
+    name,
+    type,
+    help,
     samples: (report) => {
       const value = valueOf(report);
       return value === undefined ? [] : [{ value }];
     },
-    monitored: (report) => {
-      const value = valueOf(report);
-      if (value === undefined) return [];
-      return [[what.name, form === 'whole' ? Math.round(value) : { fraction: value }]];
-    },
-  };
+  });
+
+export const gauge = single('gauge');
+export const counter = single('counter');
+
+/** The quantiles of a summary. ZooKeeper exports only the median of some. */
+export type Detail = 'median' | 'quantiles';
+
+type Shown = Pick<Measured, 'count' | 'sum' | 'p50' | 'p90' | 'p99'>;
+
+export function samplesOf(measured: Shown, detail: Detail, labels: Labels): readonly Sample[] {
+  const { p50, p90, p99 } = measured;
+  const quantiles = detail === 'median' ? { '0.5': p50 } : { '0.5': p50, '0.9': p90, '0.99': p99 };
+  return [
+    ...Object.entries<number>(quantiles).map(([quantile, value]) => {
+      return { labels: { ...labels, quantile }, value };
+    }),
+    ...totalSamples(measured, labels),
+  ];
+}
+
+export const totalSamples = (
+  { count, sum }: Pick<Measured, 'count' | 'sum'>,
+  labels: Labels,
+): readonly Sample[] => [
+  { suffix: '_count', labels, value: count },
+  { suffix: '_sum', labels, value: sum },
+];
+
+/** The samples of a summary that was measured in ms, converted to seconds. */
+export function secondsOf(ms: Measured, labels: Labels): readonly Sample[] {
+  const { count, sum, p50, p90, p99 } = ms;
+  const seconds = { count, sum: sum / 1e3, p50: p50 / 1e3, p90: p90 / 1e3, p99: p99 / 1e3 };
+  return samplesOf(seconds, 'quantiles', labels);
 }

@@ -1,15 +1,15 @@
 import type { PeerStatus } from '@bellwether/cluster';
 import { stallOf } from '@bellwether/cluster/internal';
+import { REPORTED_VERSION } from '../../common/release.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
+import type { NodeReport } from '../reports/node-report.ts';
 import { BACKUP_METRICS } from './backup-metrics.ts';
 import { CERTIFICATE_METRICS } from './certificate-metric.ts';
+import { EVENT_LOOP_METRICS } from './event-loop-metrics.ts';
 import { FAILOVER_METRICS } from './failover-metrics.ts';
 import { GROUP_METRICS } from './group-metrics.ts';
-import { counter, gauge, type Metric, type Sample } from './metric.ts';
-import { OWN_PROCESSES } from './own-processes.ts';
+import { counter, gauge, type Metric, type Sample, samplesOf, secondsOf } from './metric.ts';
 import { REPAIR_METRICS } from './repair-metrics.ts';
-import { samplesOf, secondsOf } from './summary-metric.ts';
 
 const STALLS = ['disk', 'service', 'overload'] as const;
 
@@ -29,12 +29,12 @@ const ofPeers = (
 });
 
 /** What only Bellwether has. Times are in seconds, as Prometheus wants them. */
-export const OWN_METRICS: readonly Metric[] = [
+export const NODE_METRICS: readonly Metric[] = [
   {
     name: 'bellwether_info',
     type: 'gauge',
     help: 'always 1; the labels say what runs',
-    samples: ({ version }) => [{ labels: { version, node: process.version }, value: 1 }],
+    samples: () => [{ labels: { version: REPORTED_VERSION, node: process.version }, value: 1 }],
   },
   ...FAILOVER_METRICS,
   ...GROUP_METRICS,
@@ -77,26 +77,6 @@ export const OWN_METRICS: readonly Metric[] = [
   }),
   ...CERTIFICATE_METRICS,
   ...BACKUP_METRICS,
-  counter(
-    'bellwether_connections_rejected_total',
-    'clients that were turned away because too many are connected',
-    ({ stats }) => stats.connectionsRejected,
-  ),
-  counter(
-    'bellwether_clients_spread_total',
-    'clients that were told to go elsewhere because the node had far more than its share',
-    ({ stats }) => stats.clientsSpread,
-  ),
-  counter(
-    'bellwether_connections_shed_total',
-    'clients that were sent away by shed_connections',
-    ({ stats }) => stats.connectionsShed,
-  ),
-  counter(
-    'bellwether_state_mismatches_total',
-    "how often the state here was found to differ from another node's",
-    ({ stats }) => stats.digestMismatches,
-  ),
   ...REPAIR_METRICS,
   gauge('bellwether_log_bytes', 'bytes of the log on disk', ({ status }) => status?.logBytes),
   counter('bellwether_log_flushes_total', 'flushes of the log', ({ status }) => status?.flushes),
@@ -112,13 +92,14 @@ export const OWN_METRICS: readonly Metric[] = [
     help: 'entries that are flushed, and applied, together',
     samples: batches,
   },
-  ...OWN_PROCESSES,
+  ...EVENT_LOOP_METRICS,
 ];
 
-function batches({ status, stats }: ServerReport): readonly Sample[] {
+function batches({ status, load }: NodeReport): readonly Sample[] {
+  const applied = load.batchEntries?.measured;
   const flushed = status?.work?.flushEntries;
   return [
     ...(flushed === undefined ? [] : samplesOf(flushed, 'quantiles', { batch: 'flush' })),
-    ...samplesOf(stats.rounds.entries.measured, 'quantiles', { batch: 'apply' }),
+    ...(applied === undefined ? [] : samplesOf(applied, 'quantiles', { batch: 'apply' })),
   ];
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { getHeapSpaceStatistics, getHeapStatistics, type HeapSpaceInfo } from 'node:v8';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
+import type { NodeReport } from '../reports/node-report.ts';
 
 /** Bytes, unless the name says otherwise. */
 interface ProcessFigures {
@@ -19,10 +19,10 @@ interface SystemFigures {
   readonly resident: number;
 }
 
-const known = new WeakMap<ServerReport, ProcessFigures>();
+const known = new WeakMap<NodeReport, ProcessFigures>();
 
 /** What is known of this process; read once for each report. */
-export function processFigures(report: ServerReport): ProcessFigures {
+export function processFigures(report: NodeReport): ProcessFigures {
   const figures = known.get(report) ?? read();
   known.set(report, figures);
   return figures;

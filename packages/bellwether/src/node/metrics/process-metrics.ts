@@ -1,4 +1,5 @@
 import type { HeapSpaceInfo } from 'node:v8';
+import { openFileCount, openFileLimit } from '../reports/open-files.ts';
 import type { Collections } from './collections.ts';
 import { counter, gauge, type Metric, type Sample } from './metric.ts';
 import { processFigures } from './process-figures.ts';
@@ -96,6 +97,6 @@ export const processMetrics = (collections: Collections): readonly Metric[] => [
   gauge('process_start_time_seconds', 'start of the process, since 1970', () => startedSeconds),
   ofSystem('process_resident_memory_bytes', 'resident memory', ({ resident }) => resident),
   ofSystem('process_virtual_memory_bytes', 'address space', (system) => system.virtual),
-  gauge('process_open_fds', 'files that are open', ({ openFiles }) => openFiles),
-  gauge('process_max_fds', 'files that may be open', ({ openFilesMax }) => openFilesMax),
+  gauge('process_open_fds', 'files that are open', openFileCount),
+  gauge('process_max_fds', 'files that may be open', openFileLimit),
 ];

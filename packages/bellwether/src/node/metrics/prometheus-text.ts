@@ -1,4 +1,3 @@
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
 import type { Metric, Sample } from './metric.ts';
 
 export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
@@ -9,9 +8,9 @@ export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
  *
  * @param prefix in front of every name
  */
-export function prometheusText(
-  metrics: readonly Metric[],
-  report: ServerReport,
+export function prometheusText<Report>(
+  metrics: readonly Metric<Report>[],
+  report: Report,
   prefix: string,
 ): string {
   let text = '';
@@ -28,10 +27,10 @@ interface Written {
   readonly text: string;
 }
 
-const written = new WeakMap<Metric, Written>();
+const written = new WeakMap<Metric<never>, Written>();
 
 /** What is the same array as in the last answer is not written anew: histograms are long, and change seldom. */
-function textOf(metric: Metric, name: string, samples: readonly Sample[]): string {
+function textOf(metric: Metric<never>, name: string, samples: readonly Sample[]): string {
   const last = written.get(metric);
   if (last?.samples === samples && last.name === name) return last.text;
   let text = `# HELP ${name} ${metric.help}\n# TYPE ${name} ${metric.type}\n`;

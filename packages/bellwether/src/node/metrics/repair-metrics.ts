@@ -1,6 +1,6 @@
 import type { RepairStatus } from '@bellwether/cluster';
-import type { DiskSpace } from '../../common/disk-space.ts';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
+import { disksOf, type DiskSpace } from '../../common/disk-space.ts';
+import type { NodeReport } from '../reports/node-report.ts';
 import { counter, gauge, type Metric } from './metric.ts';
 
 type Cause = RepairStatus['cause'];
@@ -8,14 +8,11 @@ type Cause = RepairStatus['cause'];
 const CAUSES: readonly Cause[] = ['emptyDisk', 'damage', 'diverged', 'diskFull'];
 
 /** The default group, and the named ones on this node. */
-const groupsOf = ({ status, groups = [] }: ServerReport) => [
-  ...(status ? [status] : []),
-  ...groups,
-];
+const groupsOf = ({ status, groups }: NodeReport) => [...(status ? [status] : []), ...groups];
 
 type Group = ReturnType<typeof groupsOf>[number];
 
-const sumOf = (report: ServerReport, valueOf: (group: Group) => number | boolean): number =>
+const sumOf = (report: NodeReport, valueOf: (group: Group) => number | boolean): number =>
   groupsOf(report).reduce((sum, group) => sum + Number(valueOf(group)), 0);
 
 const byCause = (
@@ -34,13 +31,13 @@ const ofDisks = (name: string, help: string, field: keyof DiskSpace): Metric => 
   name,
   type: 'gauge',
   help,
-  samples: ({ disks }) =>
-    Object.entries(disks?.() ?? {}).flatMap(([disk, space]) =>
+  samples: ({ settings }) =>
+    Object.entries(disksOf(settings)).flatMap(([disk, space]) =>
       space === undefined ? [] : [{ labels: { disk }, value: space[field] }],
     ),
 });
 
-function entriesLeft({ status }: ServerReport): number {
+function entriesLeft({ status }: NodeReport): number {
   const targetIndex = status?.repair?.targetIndex ?? 0;
   return Math.max(0, targetIndex - (status?.raft.appliedIndex ?? 0));
 }

@@ -1,114 +1,117 @@
-import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type Stall, stallOf } from '@bellwether/cluster/internal';
+import { NO_NODE, type NodeId, type Term } from '@bellwether/raft';
 import type { ListenConfig } from '../../common/addresses.ts';
 import type { Logger } from '../../common/log/logger.ts';
-import { refusalOfOrigin } from '../http/origin-rule.ts';
-import { guardReport, send, TEXT } from '../http/respond.ts';
-import type { Condition } from './condition.ts';
-import { heartbeatOf, type Reported } from './heartbeat.ts';
-import { HEALTH_LIMITS } from './limits.ts';
+import { serverIdOf } from '../../common/server-id.ts';
+import type { PeerView } from '../../remote/reports/node-view.ts';
+import { send, TEXT } from '../http/bodies.ts';
+import {
+  checkMethod,
+  type Exchange,
+  HttpListener,
+  notFound,
+  type Route,
+} from '../http/http-listener.ts';
+import { HEALTH_LIMITS } from '../limits.ts';
+import { peerViewOf } from '../reports/node-view.ts';
+import { NodeCondition, type Phase } from './node-condition.ts';
 
-/** What a health port tells of. */
-export interface Checked {
-  readonly condition: Condition;
-  readonly node: Reported;
-  readonly log: Logger;
-}
+type Probe = (condition: NodeCondition) => boolean;
 
-const LIVE = '/live';
+/** Each answers 200 for yes and 503 for no. */
+const PROBES: Readonly<Record<string, Probe>> = {
+  '/live': ({ isAlive }) => isAlive,
+  '/ready': ({ phase }) => phase === 'serving',
+  '/leader': (condition) => condition.serves('leader'),
+  '/follower': (condition) => condition.serves('follower'),
+};
 
-type Question = (condition: Condition) => boolean;
-
-/** Each is answered with 200 for yes and 503 for no. */
-const CHECKS: ReadonlyMap<string, Question> = new Map<string, Question>([
-  [LIVE, ({ isAlive }) => isAlive],
-  ['/ready', ({ phase }) => phase === 'serving'],
-  ['/leader', (condition) => condition.serves('leader')],
-  ['/follower', (condition) => condition.serves('follower')],
-]);
-const HEARTBEAT = '/heartbeat';
-const PATHS = [HEARTBEAT, ...CHECKS.keys()].join(' ');
-
-/** HAProxy asks with OPTIONS unless it is told otherwise. */
-const METHODS: readonly string[] = ['GET', 'HEAD', 'OPTIONS'];
+/** HAProxy checks with OPTIONS by default. */
+const METHODS = ['GET', 'HEAD', 'OPTIONS'];
 
 /**
- * Tells machines how this node is: balancers, orchestrators, monitoring. It tells nothing of clients or data and changes
- * nothing, so it may be open where the admin server is not. It listens before the node has begun, so that a long start
- * is not taken for a dead one.
+ * The health port, for load balancers, orchestrators and monitoring. It reveals nothing about
+ * clients or data and changes nothing, so it may be exposed where the admin server is not.
  */
-export class HealthServer {
-  readonly #condition: Condition;
-  #node: Reported;
-  readonly #log: Logger;
-  readonly #server: Server;
-  #connections = 0;
-
-  constructor({ condition, node, log }: Checked) {
-    this.#condition = condition;
-    this.#node = node;
-    this.#log = log;
-    this.#server = createServer(
-      {
-        maxHeaderSize: HEALTH_LIMITS.headerBytesMax,
-        requestTimeout: HEALTH_LIMITS.requestMsMax,
-        headersTimeout: HEALTH_LIMITS.requestMsMax,
-        keepAliveTimeout: HEALTH_LIMITS.idleMsMax,
-      },
-      (request, response) => guardReport(response, log, () => this.#onRequest(request, response)),
-    );
-    this.#server.maxConnections = HEALTH_LIMITS.connectionsMax;
-    this.#server.on('connection', (socket) => {
-      this.#connections += 1;
-      socket.once('close', () => (this.#connections -= 1));
+export function probeListener(
+  listen: ListenConfig,
+  nodeId: NodeId,
+  condition: NodeCondition,
+  log: Logger,
+): HttpListener {
+  const routes = new Map<string, Route>();
+  const add = (path: string, respond: (exchange: Exchange) => void): void => {
+    const serve = (exchange: Exchange): void => {
+      checkMethod(exchange, METHODS);
+      respond(exchange);
+    };
+    routes.set(path, { hosts: 'any', serve });
+  };
+  add('/heartbeat', ({ response }) => {
+    const heartbeat = heartbeatOf(condition, nodeId);
+    send(response, 200, 'application/json', `${JSON.stringify(heartbeat)}\n`);
+  });
+  for (const [path, probe] of Object.entries(PROBES)) {
+    add(path, ({ response }) => {
+      const passes = probe(condition);
+      const reason = path === '/live' && passes ? 'the node is running' : condition.text;
+      send(response, passes ? 200 : 503, TEXT, `${passes ? 'yes' : 'no'}: ${reason}\n`);
     });
   }
+  const unknown = notFound('any', `the paths are ${[...routes.keys()].join(' ')}`);
+  return new HttpListener({
+    name: 'health',
+    listen,
+    limits: HEALTH_LIMITS,
+    log,
+    node: () => condition.replica,
+    routeOf: ({ path }) => routes.get(path) ?? unknown,
+    errors: 'text',
+  });
+}
 
-  /** @throws the system's error when the port can't be had, e.g. EADDRINUSE */
-  async listen({ address: host, port }: ListenConfig): Promise<AddressInfo> {
-    this.#server.listen({ port, host });
-    await once(this.#server, 'listening');
-    this.#server.on('error', (error) =>
-      this.#log.event('healthPortFailed', 'health port failed', { error }),
-    );
-    return this.#server.address() as AddressInfo;
-  }
+/** The response to `GET /heartbeat`. Node ids are server ids. */
+export interface Heartbeat {
+  readonly node: number;
+  readonly phase: Phase;
+  readonly live: boolean;
+  readonly ready: boolean;
+  /** null while the node starts. */
+  readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | null;
+  readonly term: Term;
+  /** null while no leader is known. */
+  readonly leader: number | null;
+  readonly load: {
+    readonly connections: number;
+    readonly outstandingRequests: number;
+    /** The bytes of uncommitted writes through this node. */
+    readonly pendingBytes: number;
+    /** The reason why the node runs but makes no progress. */
+    readonly stall: Stall | null;
+  };
+  readonly peers: readonly PeerView[];
+}
 
-  observe(node: Reported): void {
-    this.#node = node;
-  }
-
-  close(): void {
-    this.#server.close();
-    this.#server.closeAllConnections();
-  }
-
-  #onRequest(request: IncomingMessage, response: ServerResponse): void {
-    request.resume();
-    const { method = 'GET', url = '/' } = request;
-    if (this.#connections > HEALTH_LIMITS.connectionsKeptMax) {
-      response.setHeader('Connection', 'close');
-    }
-    const inspection = 'inspection' in this.#node ? this.#node.inspection : undefined;
-    const refusal = refusalOfOrigin(request, inspection, { names: 'any' });
-    if (refusal !== undefined)
-      return send(response, refusal.httpStatus, TEXT, `${refusal.message}\n`);
-    if (!METHODS.includes(method)) {
-      response.setHeader('Allow', METHODS.join(', '));
-      return send(response, 405, TEXT, `${method} is not for checks\n`);
-    }
-    const path = url.split('?', 1)[0] ?? '/';
-    if (path === HEARTBEAT) return this.#sendHeartbeat(response);
-    const question = CHECKS.get(path);
-    if (question === undefined) return send(response, 404, TEXT, `there are ${PATHS}\n`);
-    const isSo = question(this.#condition);
-    const reason = path === LIVE && isSo ? 'it runs' : this.#condition.text;
-    send(response, isSo ? 200 : 503, TEXT, `${isSo ? 'yes' : 'no'}: ${reason}\n`);
-  }
-
-  #sendHeartbeat(response: ServerResponse): void {
-    const heartbeat = heartbeatOf(this.#condition, this.#node);
-    send(response, 200, 'application/json', `${JSON.stringify(heartbeat)}\n`);
-  }
+function heartbeatOf({ phase, isAlive, replica }: NodeCondition, nodeId: NodeId): Heartbeat {
+  const report = replica?.report();
+  const { leaderId = NO_NODE, term = 0, role = 'follower' } = report?.leadership ?? {};
+  const status = report?.status;
+  const isLearner = status?.raft.membership.learners.includes(nodeId) === true;
+  const voterRole = role === 'preCandidate' ? 'candidate' : role;
+  return {
+    node: serverIdOf(nodeId),
+    phase,
+    live: isAlive,
+    ready: phase === 'serving',
+    role: status === undefined ? null : isLearner ? 'learner' : voterRole,
+    term,
+    leader: leaderId === NO_NODE ? null : serverIdOf(leaderId),
+    load: {
+      connections: report?.load.connections ?? 0,
+      outstandingRequests: report?.load.outstandingRequests ?? 0,
+      pendingBytes: status?.vitals.loadBytes ?? 0,
+      stall: (status && stallOf(status.vitals)) ?? null,
+    },
+    peers: status?.peers.map(peerViewOf) ?? [],
+  };
 }

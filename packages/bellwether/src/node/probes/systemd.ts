@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Logger } from '../../common/log/logger.ts';
-import type { Condition } from './condition.ts';
-import { HEALTH_LIMITS } from './limits.ts';
+import { HEALTH_LIMITS } from '../limits.ts';
+import { NodeCondition } from './node-condition.ts';
 
 /*
  * systemd listens at a Unix socket of datagrams, which Node.js can't open without native code. So
@@ -37,7 +37,7 @@ function watchdogMs(
  * whose event loop stands still, or whose consensus does not answer.
  */
 export class Systemd {
-  readonly #condition: Condition;
+  readonly #condition: NodeCondition;
   readonly #log: Logger;
   #speaker: ChildProcess | undefined;
   readonly #watchdogMs: number | undefined;
@@ -49,12 +49,16 @@ export class Systemd {
   #repeatedMs = -Infinity;
 
   /** undefined unless systemd started this process and wants to hear of it. */
-  static connect(condition: Condition, log: Logger, environment: Environment): Systemd | undefined {
+  static connect(
+    condition: NodeCondition,
+    log: Logger,
+    environment: Environment,
+  ): Systemd | undefined {
     if (!environment['NOTIFY_SOCKET']) return undefined;
     return new Systemd(condition, log, watchdogMs(environment, process.pid));
   }
 
-  private constructor(condition: Condition, log: Logger, feedMs: number | undefined) {
+  private constructor(condition: NodeCondition, log: Logger, feedMs: number | undefined) {
     this.#condition = condition;
     this.#log = log;
     this.#watchdogMs = feedMs;

@@ -1,9 +1,9 @@
 import { type DatedCertificate, daysLeft, overdueMs, realTime } from '@bellwether/basics';
-import type { HistoryStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
+import type { HistoryStatus } from '@bellwether/cluster';
+import type { PeerStatus, RepairStatus } from '@bellwether/cluster';
 import { stallOf } from '@bellwether/cluster/internal';
-import { lastZxid } from '@bellwether/coordination';
 import { type Membership, NO_NODE } from '@bellwether/raft';
-import { diskSpaceOf } from '../../common/disk-space.ts';
+import { disksOf } from '../../common/disk-space.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { finiteOrNull, type ZoneLayout } from '../../remote/cluster-check/zone-layout.ts';
 import type {
@@ -13,66 +13,60 @@ import type {
   PeerView,
   RepairView,
 } from '../../remote/reports/node-view.ts';
-import { membershipLines } from '../../zookeeper/reports/configuration-report.ts';
-import type { Inspection } from '../../zookeeper/reports/inspection.ts';
-import { unimportedData } from '../../zookeeper/reports/unimported-data.ts';
-import { serverLine } from '../members/member-note.ts';
+import { memberLines } from '../members/member-note.ts';
+import type { MemberConfig } from '../node-config.ts';
+import { certificateDaysLeft, type NodeReport } from './node-report.ts';
 
 const GROUP_REPAIRS_MAX = 20;
 /** The log warns from the same day on. */
 const EXPIRY_DAYS_SHOWN = 30;
 const EXPIRIES_MAX = 20;
 
-export function nodeView(inspection: Inspection): NodeView {
-  const { coordinator, status, mode, settings, leadingSinceMs, adminPlace } = inspection;
-  const { nodeId, dataDir, dataLogDir = dataDir } = settings;
+/** The view without the protocol's own fields. */
+export function viewOf(report: NodeReport): NodeView {
+  const { status, mode, settings, leadingSinceMs, backups } = report;
   const { leaderId = NO_NODE, term = 0 } = status?.leadership ?? {};
-  const groupsWaiting = inspection.groups().filter(({ isServing }) => !isServing).length;
-  const expiring = expiringIn(inspection.certificates());
-  const backups = inspection.scheduledBackups();
-  const unimported = unimportedData(settings, lastZxid(coordinator));
+  const groupsWaiting = report.groups.filter(({ isServing }) => !isServing).length;
+  const expiring = expiringIn(report.certificates);
+  const { data, log } = disksOf(settings);
   return {
-    node: serverIdOf(nodeId),
+    node: serverIdOf(settings.nodeId),
     mode: mode ?? null,
     leader: leaderId === NO_NODE ? null : serverIdOf(leaderId),
     term,
     leadingSinceMs: leadingSinceMs ?? null,
-    configuration: configurationSeen(inspection),
-    leaving: inspection.leaving.map((one) => serverLine(one, serverIdOf(one.id))).join('\n'),
+    configuration: configurationText(report.members, report.membersVersion),
+    leaving: memberLines(report.leaving).join('\n'),
     voters: status === undefined ? [] : votersIn(status.raft.membership),
-    applied: coordinator.lastAppliedIndex,
-    zxid: lastZxid(coordinator),
-    peers: status?.peers.map(peerSeen) ?? [],
+    applied: report.appliedIndex,
+    peers: status?.peers.map(peerViewOf) ?? [],
     peersInClear: status?.peersInClear?.map(serverIdOf) ?? null,
     stall: (status && stallOf(status.vitals)) ?? null,
-    disk: fullerOf(diskSpaceOf(dataDir) ?? null, diskSpaceOf(dataLogDir) ?? null),
-    admin: adminPlace ?? null,
-    certificateDaysLeft: inspection.certificateDaysLeft ?? null,
+    disk: (log && log.freeBytes < (data?.freeBytes ?? Infinity) ? log : data) ?? null,
+    admin: report.admin ?? null,
+    certificateDaysLeft: certificateDaysLeft(report) ?? null,
     ...(expiring.length > 0 && { expiring }),
-    layout: layoutOf(inspection),
+    layout: layoutOf(report),
     ...(groupsWaiting > 0 && { groupsWaiting }),
     ...(settings.groupName !== undefined && { group: settings.groupName }),
     ...(backups && { backups }),
-    ...(unimported !== undefined && { unimportedData: unimported }),
-    ...dataSeen(inspection),
+    ...dataFields(report),
   };
 }
 
-function dataSeen(inspection: Inspection): Partial<NodeView> {
-  const { status, leaderlessMs } = inspection;
-  const groupRepairs = inspection
-    .groups()
-    .flatMap(({ name, repair }) => (repair ? [{ group: name, ...repairSeen(repair) }] : []))
+function dataFields({ status, groups, leaderlessMs }: NodeReport): Partial<NodeView> {
+  const groupRepairs = groups
+    .flatMap(({ name, repair }) => (repair ? [{ group: name, ...repairViewOf(repair) }] : []))
     .slice(0, GROUP_REPAIRS_MAX);
   return {
-    ...(status?.history && { history: historySeen(status.history) }),
-    ...(status?.repair && { repair: repairSeen(status.repair) }),
+    ...(status?.history && { history: historyViewOf(status.history) }),
+    ...(status?.repair && { repair: repairViewOf(status.repair) }),
     ...(groupRepairs.length > 0 && { groupRepairs }),
     ...(leaderlessMs !== undefined && { leaderlessMs: Math.round(leaderlessMs) }),
   };
 }
 
-function historySeen({ id, description, foreign }: HistoryStatus): HistoryView {
+function historyViewOf({ id, description, foreign }: HistoryStatus): HistoryView {
   const refused = foreign.map((it) => ({
     node: serverIdOf(it.nodeId),
     description: it.description,
@@ -80,7 +74,7 @@ function historySeen({ id, description, foreign }: HistoryStatus): HistoryView {
   return { id: id ?? null, description, foreign: refused };
 }
 
-const repairSeen = ({ cause, phase, message }: RepairStatus): RepairView => ({
+const repairViewOf = ({ cause, phase, message }: RepairStatus): RepairView => ({
   cause,
   phase,
   message: withServerIds(message),
@@ -101,7 +95,7 @@ function expiringIn(certificates: readonly DatedCertificate[]): CertificateExpir
 }
 
 /** Where the members are, and who of them votes now. */
-function layoutOf({ status, settings }: Inspection): ZoneLayout {
+function layoutOf({ status, settings }: NodeReport): ZoneLayout {
   const { members = [], leaving = [] } = status?.members ?? {};
   const { voters = [] } = status?.raft.membership ?? {};
   const all = [...members, ...leaving.filter(({ id }) => voters.includes(id))];
@@ -117,20 +111,14 @@ function votersIn({ voters, votersOutgoing }: Membership): readonly number[] {
   return [...all].sort((a, b) => a - b);
 }
 
-export function peerSeen({ nodeId, connected, vitals, silentMs }: PeerStatus): PeerView {
+export function peerViewOf({ nodeId, connected, vitals, silentMs }: PeerStatus): PeerView {
   const ageMs = silentMs ?? vitals?.ageMs;
   const rounded = ageMs === undefined ? null : Math.round(ageMs);
   const committed = vitals?.vitals.commit ?? null;
   return { node: serverIdOf(nodeId), connected, silentMs: rounded, committed };
 }
 
-function configurationSeen(inspection: Inspection): string {
-  const { members, membersVersion } = inspection;
+function configurationText(members: readonly MemberConfig[], version: number): string {
   if (members.length < 2) return '';
-  return [...membershipLines(inspection), `version=${membersVersion.toString(16)}`].join('\n');
-}
-
-function fullerOf(one: NodeView['disk'], other: NodeView['disk']): NodeView['disk'] {
-  if (one === null || other === null) return one ?? other;
-  return other.freeBytes < one.freeBytes ? other : one;
+  return [...memberLines(members), `version=${version.toString(16)}`].join('\n');
 }

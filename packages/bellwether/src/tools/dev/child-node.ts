@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { PRIVATE_FILE } from '@bellwether/storage';
 import type { DevNode } from './dev-layout.ts';
-import { isNodeReport, type NodeReport } from './node-report.ts';
+import { isChildReport, type ChildReport } from './node-report.ts';
 
 /** Exactly one of the two fields is set. */
 export interface ChildExit {
@@ -11,7 +11,7 @@ export interface ChildExit {
 }
 
 export interface ChildEvents {
-  onReport(report: NodeReport): void;
+  onReport(report: ChildReport): void;
   onExit(exit: ChildExit): void;
 }
 
@@ -48,7 +48,7 @@ export function startChild(node: DevNode, program: NodeProgram, events: ChildEve
     events.onExit(exit);
   };
   child.on('message', (message) => {
-    if (isNodeReport(message)) events.onReport(message);
+    if (isChildReport(message)) events.onReport(message);
   });
   child.on('exit', (code, signal) => end({ code, signal }));
   // The process could not be started, or a signal could not be delivered.

@@ -1,4 +1,4 @@
-import type { NodeReport } from './node-report.ts';
+import type { ChildReport } from './node-report.ts';
 import { textTable } from '../../common/text/text-table.ts';
 
 /** The known state of one process. */
@@ -8,7 +8,7 @@ export interface NodeView {
   readonly pid: number | undefined;
   readonly clients: string;
   /** The latest report of the current process, if any. */
-  readonly report: NodeReport | undefined;
+  readonly report: ChildReport | undefined;
   /** The reason why it is not running. */
   readonly ended: string | undefined;
 }

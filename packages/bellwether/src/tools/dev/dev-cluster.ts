@@ -9,7 +9,7 @@ import { changesBetween, isReady, leaderOf, type NodeView, tableOf } from './clu
 import { lastLines, removePids, writePids } from './data-directory.ts';
 import { clientsOf, DEV_HOST, type DevNode } from './dev-layout.ts';
 import { DEV_SUPER_USER } from './dev-limits.ts';
-import type { NodeReport } from './node-report.ts';
+import type { ChildReport } from './node-report.ts';
 import type { Screen } from './screen.ts';
 
 const LOG_LINES_SHOWN = 12;
@@ -86,7 +86,7 @@ export class DevCluster {
     this.#writePids();
   }
 
-  #onReport(member: Member, report: NodeReport): void {
+  #onReport(member: Member, report: ChildReport): void {
     if (member.child === undefined) return;
     this.#update(member, { report });
   }
@@ -108,7 +108,7 @@ export class DevCluster {
   }
 
   /** @param report the last report of the process that exited */
-  #afterExit(member: Member, child: ChildNode | undefined, report: NodeReport | undefined): void {
+  #afterExit(member: Member, child: ChildNode | undefined, report: ChildReport | undefined): void {
     if (this.#options.whenChildEnds === 'restart') {
       // A node that was serving did not fail to start: it was killed on purpose, so restart it
       // quickly.

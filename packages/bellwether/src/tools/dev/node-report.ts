@@ -1,15 +1,18 @@
-import type { ServerStatus, SocketAddress } from '../../node/start-node.ts';
+import type { Leadership } from '@bellwether/cluster';
 
-/** What a node tells `bellwether dev` over the channel between parent and child. */
-export interface NodeReport extends ServerStatus {
+/** The part of its report that a node sends to `bellwether dev`. `leaderId` is a server id. */
+export interface ChildReport extends Leadership {
   readonly type: 'report';
-  readonly clientAddress: SocketAddress;
+  readonly clientAddress: { readonly address: string; readonly port: number };
+  readonly appliedIndex: number;
+  readonly zxid?: number;
+  readonly sessions: number;
 }
 
 /**
  * Whether a message of a child is one; its fields come from our own program and are not checked.
  */
-export function isNodeReport(message: unknown): message is NodeReport {
+export function isChildReport(message: unknown): message is ChildReport {
   return typeof message === 'object' && message !== null && 'type' in message
     ? message.type === 'report'
     : false;

@@ -4,7 +4,12 @@ import type { Entry, EntryId, SnapshotMetadata } from '@bellwether/raft';
 import { findDirectoryOwner, LogStore, type SnapshotReader } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
-import { applyMarked, isOfCatalogue, unmarked } from '../../node/groups/catalogue-format.ts';
+import {
+  applyMarked,
+  isOfCatalogue,
+  restoreCatalogue,
+  unmarked,
+} from '../../node/groups/catalogue-format.ts';
 import { applyEntry, type CommandWatcher } from '../../zookeeper/history/apply-entry.ts';
 import { ReadOnlyFiles } from './read-only-files.ts';
 import type { BellwetherSource } from './sources.ts';
@@ -120,10 +125,7 @@ export function restoreChunks(
     else coordinator.restoreChunk(chunk);
   }
   coordinator.restoreEnd(index);
-  if (pieces.length === 0) return;
-  const sink = catalogue.restore();
-  sink.write(Buffer.concat(pieces));
-  sink.end();
+  restoreCatalogue(catalogue, pieces);
 }
 
 /** Ignores entries that are not about the catalogue. */

@@ -5,141 +5,102 @@ import { pipeline } from 'node:stream/promises';
 import { encodeArchive, failureFrame } from '@bellwether/cluster/internal';
 import { ZookeeperFileError, zxidOfText, zxidText } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
-import type { Logger } from '../../common/log/logger.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { nodeIdOf } from '../../common/server-id.ts';
-import { sendJson } from '../../node/http/respond.ts';
-import type { AuditLog } from '../audit/audit-log.ts';
+import type { AdminCall, AdminCommand, JsonFields } from '../../node/admin/command.ts';
+import type { NodeConfig } from '../../node/node-config.ts';
 import type { BackupContent } from '../backup-format/backup-content.ts';
 import { backupPath, saveBackup } from '../backup-format/backup-file.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
-import type { Backups } from '../backups/backups.ts';
 import type { ClusterBackups, TreeBackups } from '../backups/cluster-backups.ts';
 import type { RestoreWishes } from '../backups/running-restore.ts';
-import type { Inspection } from '../reports/inspection.ts';
-import type { ServerConfig } from '../server-config.ts';
-import { BACKUP_COMMANDS, type BackupCommandName } from './admin-commands.ts';
-import { checkMayUse } from './backup-rights.ts';
-import { type Caller, callerOf } from './caller.ts';
+import { ZookeeperServer } from '../zookeeper-server.ts';
 
-/** What the commands work with. */
-export interface BackupParts {
-  readonly inspection: Inspection;
-  readonly backups: Backups;
-  readonly log: Logger;
-  readonly audit?: AuditLog | undefined;
-}
-
-/** For a group on other nodes, `inspection` is that of the default group. */
-interface CommandParts extends Omit<BackupParts, 'backups'> {
-  readonly backups: TreeBackups;
-  readonly isElsewhere?: boolean;
-  readonly groups?: { readonly backups: ClusterBackups } | undefined;
-}
-
-export interface Exchange {
-  readonly request: IncomingMessage;
-  readonly query: URLSearchParams;
-  readonly response: ServerResponse;
-}
-
-const COMMANDS = {
-  snapshot: { method: 'GET', run: snapshot },
-  restore: { method: 'POST', run: restore },
-} as const;
+type Call = AdminCall<ZookeeperServer>;
 
 const STREAM_HEADERS = { 'Content-Type': 'application/octet-stream', 'Cache-Control': 'no-store' };
 
-/** Below the data directory: the newest backup that was not streamed. */
+/** In the data directory: the newest backup that was not streamed. */
 const KEPT_DIRECTORY = 'backup';
 const KEPT_FILE = /^(snapshot\.[\da-f]+|\.snapshot\..*\.tmp)$/;
 
-/** `snapshot` or `restore` by any of its names, also below `groups/NAME/` for a group on other nodes. */
-export function findBackupCommand(
-  name: string,
-  parts: CommandParts,
-): { readonly command: BackupCommandName; readonly parts: CommandParts } | undefined {
-  const [, group, last = name] = /^groups\/([^/]+)\/([^/]+)$/.exec(name) ?? [];
-  const command = BACKUP_COMMANDS.get(last);
-  if (command === undefined) return undefined;
-  if (group === undefined) return { command, parts };
-  const backups = parts.groups?.backups.throughPeers(group);
-  const audit = parts.audit?.ofGroup(group);
-  return backups && { command, parts: { ...parts, backups, audit, isElsewhere: true } };
+/** `snapshot` and `restore`, as in ZooKeeper 3.9, with our own parameters. */
+export function backupCommands(
+  cluster: ClusterBackups | undefined,
+): readonly AdminCommand<ZookeeperServer>[] {
+  const common = { reachesRemoteGroups: true, streamsBody: true };
+  return [
+    {
+      ...common,
+      names: ['snapshot', 'snap'],
+      access: 'snapshot',
+      auditAs: (query) => ({
+        name: query.has('check') && query.has('all') ? 'snapshotCheck' : 'snapshot',
+      }),
+      run: (call) => snapshot(call, cluster),
+    },
+    {
+      ...common,
+      names: ['restore', 'rest'],
+      access: 'restore',
+      auditAs: (query) => ({ name: query.has('check') ? 'restoreCheck' : 'restore' }),
+      run: (call) => restore(call, backupsOf(call, cluster)).catch(throwFileErrorAsRefusal),
+    },
+  ];
 }
 
-/** Answers `snapshot` or `restore` as ZooKeeper 3.9 does. Never rejects. */
-export async function runBackupCommand(
-  command: BackupCommandName,
-  exchange: Exchange,
-  parts: CommandParts,
-): Promise<void> {
-  const { request, query, response } = exchange;
-  const { method, run } = COMMANDS[command];
-  const caller = callerOf(request, parts.inspection.settings);
-  const isCheck = query.has('check') && (command === 'restore' || query.has('all'));
-  const operation = isCheck ? `${command}Check` : command;
-  try {
-    response.setHeader('Allow', method);
-    if (request.method !== method) throw new Refusal(405, `${command} is asked for with ${method}`);
-    checkMayUse(command, request, parts.inspection);
-    await run(exchange, caller, parts);
-    parts.audit?.onAdminCommand(caller, operation, 'success');
-  } catch (error) {
-    const { message } = error as Error;
-    parts.audit?.onAdminCommand(caller, operation, 'failure');
-    parts.log.event('backupFailed', `${command} failed`, { by: caller.address, reason: message });
-    if (!response.headersSent)
-      sendJson(response, statusOf(command, error), { command, error: message });
-    else if (!response.writableEnded) response.destroy();
-  }
+function backupsOf(
+  { replica, remoteGroup }: Call,
+  cluster: ClusterBackups | undefined,
+): TreeBackups {
+  if (remoteGroup === undefined) return replica.service.backups;
+  const backups = cluster?.throughPeers(remoteGroup);
+  if (backups === undefined) throw new Refusal(404, `there is no group ${remoteGroup}`);
+  return backups;
 }
 
-function statusOf(command: BackupCommandName, error: unknown): number {
-  if (error instanceof Refusal) return error.httpStatus;
+function throwFileErrorAsRefusal(error: Error): never {
   const isAboutFile = error instanceof ZookeeperFileError || error instanceof DataError;
-  return command === 'restore' && isAboutFile ? 400 : 500;
+  throw isAboutFile ? new Refusal(400, error.message) : error;
 }
 
-function snapshot(exchange: Exchange, caller: Caller, parts: CommandParts): Promise<void> {
-  const { query, response } = exchange;
-  const { address: by, identities } = caller;
+function snapshot(
+  call: Call,
+  cluster: ClusterBackups | undefined,
+): Promise<JsonFields | undefined> {
+  const { query, response, replica, remoteGroup, caller } = call;
   const isStreamed = (query.get('streaming') ?? 'true').toLowerCase() === 'true';
-  if (!isStreamed && (query.has('all') || parts.isElsewhere === true)) {
+  if (!isStreamed && (query.has('all') || remoteGroup !== undefined)) {
     throw new Refusal(400, 'streaming=false is only for one group that lives on this node');
   }
-  if (query.has('all')) return snapshotAll(exchange, caller, parts);
-  const isDefault = parts.inspection.settings.groupName === undefined && parts.isElsewhere !== true;
-  const leftOut = isDefault ? (parts.groups?.backups.groups.size ?? 0) : 0;
+  const isDefault = replica.settings.groupName === undefined && remoteGroup === undefined;
+  if (query.has('all')) return snapshotAll(call, isDefault ? cluster : undefined);
+  const leftOut = isDefault ? (cluster?.groups.size ?? 0) : 0;
   if (leftOut > 0) response.setHeader('groups_left_out', leftOut);
-  return parts.backups.backUp(identities, async (content) => {
+  return backupsOf(call, cluster).backUp(caller.identities, async (content) => {
     const zxid = zxidText(content.zxid);
     response.setHeader('last_zxid', zxid).setHeader('snapshot_size', content.bytes);
-    if (isStreamed) {
-      await stream(content, response);
-    } else {
-      const file = await keep(content, parts.inspection.settings);
-      sendJson(response, 200, { command: 'snapshot', error: null, file });
-    }
-    parts.log.event('backupTaken', 'backup taken', { by, zxid, bytes: content.bytes });
+    if (isStreamed) await stream(content, response);
+    const file = isStreamed ? undefined : await keep(content, replica.settings);
+    const fields = { by: caller.address, zxid, bytes: content.bytes };
+    replica.options.log.event('backupTaken', 'backup taken', fields);
+    return file === undefined ? undefined : { file };
   });
 }
 
-/** A failure after the first byte cuts the connection, unless the caller reads it from the stream. */
+/** A failure after the first byte closes the connection, unless the caller asked for it inline. */
 async function snapshotAll(
-  { query, response }: Exchange,
-  { address: by, identities }: Caller,
-  { groups, inspection, isElsewhere, log }: CommandParts,
-): Promise<void> {
+  { query, response, replica, caller }: Call,
+  cluster: ClusterBackups | undefined,
+): Promise<JsonFields | undefined> {
   if (query.get('all') !== 'true') throw new Refusal(400, 'all can only be true');
-  if (groups === undefined || isElsewhere === true || inspection.settings.groupName !== undefined) {
+  if (cluster === undefined) {
     throw new Refusal(400, 'all=true is for the commands of the default group');
   }
   const only = query.has('only') ? query.getAll('only') : undefined;
-  const image = await groups.backups.image(identities, only);
+  const image = await cluster.image(caller.identities, only);
   const { manifest } = image;
-  if (query.has('check'))
-    return sendJson(response, 200, { command: 'snapshot', error: null, manifest });
+  if (query.has('check')) return { manifest };
   response.setTimeout(BACKUP_LIMITS.idleMsMax);
   response.writeHead(200, { ...STREAM_HEADERS, backup_groups: manifest.groups.length });
   let failure: Error | undefined;
@@ -160,11 +121,9 @@ async function snapshotAll(
     throw failure;
   }
   response.end();
-  log.event('backupTaken', 'backup of all groups taken', {
-    by,
-    groups: manifest.groups.length,
-    bytes,
-  });
+  const fields = { by: caller.address, groups: manifest.groups.length, bytes };
+  replica.options.log.event('backupTaken', 'backup of all groups taken', fields);
+  return undefined;
 }
 
 export async function stream(
@@ -177,7 +136,7 @@ export async function stream(
 }
 
 /** Only the newest stays: they would fill the disk of the log. */
-async function keep(content: BackupContent, { dataDir, groupName }: ServerConfig): Promise<string> {
+async function keep(content: BackupContent, { dataDir, groupName }: NodeConfig): Promise<string> {
   const directory = join(
     dataDir,
     KEPT_DIRECTORY,
@@ -191,20 +150,16 @@ async function keep(content: BackupContent, { dataDir, groupName }: ServerConfig
 }
 
 async function restore(
-  exchange: Exchange,
-  caller: Caller,
-  { backups }: CommandParts,
-): Promise<void> {
-  const { request, query, response } = exchange;
-  const done = { command: 'restore', error: null };
+  { request, query, caller }: Call,
+  backups: TreeBackups,
+): Promise<JsonFields> {
   const wishes = { ...wishesIn(query), caller: caller.identities };
   if (query.has('check')) {
     await backups.checkRestore(wishes);
-    return sendJson(response, 200, done);
+    return {};
   }
   const { backupZxid, zxid, sessionsEnded } = await backups.restore(bodyOf(request), wishes);
-  const fields = { last_zxid: backupZxid, restored_at_zxid: zxid, sessions_ended: sessionsEnded };
-  sendJson(response, 200, { ...done, ...fields });
+  return { last_zxid: backupZxid, restored_at_zxid: zxid, sessions_ended: sessionsEnded };
 }
 
 /** Who stops reading it leaves the connection open, so that the sender hears why. */
@@ -219,7 +174,7 @@ function wishesIn(query: URLSearchParams): Omit<RestoreWishes, 'caller'> {
   const aboveZxid = zxidOfText(query.get('above') ?? '0');
   if (aboveZxid === undefined) throw new Refusal(400, 'above must be a zxid, like 0x500000a1f');
   const ids = query.getAll('absent').flatMap((text) => text.split(','));
-  if (!ids.every((id) => /^\d{1,9}$/.test(id))) {
+  if (!ids.every((id) => /^\d{1,10}$/.test(id))) {
     throw new Refusal(400, 'absent must be ids of nodes, like 2,3');
   }
   if ((query.get('check') ?? 'true') !== 'true') throw new Refusal(400, 'check can only be true');

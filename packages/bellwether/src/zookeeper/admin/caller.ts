@@ -1,28 +1,26 @@
-/* Who sent an HTTP request, in the terms of ACLs. */
 import { isUtf8 } from 'node:buffer';
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { TLSSocket } from 'node:tls';
 import { certificateOf } from '@bellwether/basics';
 import type { Identity } from '@bellwether/protocol';
 import { SASL_HEADER } from '../../common/admin-headers.ts';
 import { Refusal } from '../../common/refusal.ts';
+import { isConfidential, isSecure } from '../../node/http/origin-rule.ts';
+import type { Caller } from '../../node/protocol-service.ts';
 import { certifiedIdentities } from '../../tls/certified.ts';
 import { Credentials } from '../connections/credentials.ts';
 import { DigestScheme } from '../connections/digest-scheme.ts';
 import type { Reader } from '../reports/visible-paths.ts';
 import type { ServerConfig } from '../server-config.ts';
 
-export interface Caller {
-  readonly address: string;
-  /** The same as a ZooKeeper client would have with this address, certificate and password. */
-  readonly identities: readonly Identity[];
+/** A caller with the identities that a client with its address and credentials would have. */
+export interface ZookeeperCaller extends Caller {
   /** No scheme accepts a password that it sent. In scheme digest, any password is some user's. */
   readonly hasWrongPassword: boolean;
 }
 
 /** Accepts a password however it arrived: see `isConfidential`. */
-export function callerOf(request: IncomingMessage, settings: ServerConfig): Caller {
+export function callerOf(request: IncomingMessage, settings: ServerConfig): ZookeeperCaller {
   const { socket } = request;
   const { remoteAddress: address = '' } = socket;
   const credentials = new Credentials(address);
@@ -45,11 +43,8 @@ export function callerOf(request: IncomingMessage, settings: ServerConfig): Call
   return { address, identities: credentials.identities, hasWrongPassword };
 }
 
-export const isSuperUser = ({ identities }: Caller): boolean =>
-  identities.some(({ scheme }) => scheme === 'super');
-
 /** Why the client ports would reject this caller; undefined if they would accept it. */
-function whyNoAccess(caller: Caller, settings: ServerConfig): string | undefined {
+function whyNoAccess(caller: ZookeeperCaller, settings: ServerConfig): string | undefined {
   const { requiredSchemes = [], client, security } = settings;
   const hasAnyOf = (schemes: readonly string[]): boolean =>
     caller.identities.some(({ scheme }) => schemes.includes(scheme));
@@ -66,7 +61,7 @@ function whyNoAccess(caller: Caller, settings: ServerConfig): string | undefined
 }
 
 /** @throws Refusal for a caller that the client ports would reject */
-export function checkAccess(caller: Caller, settings: ServerConfig): void {
+export function checkAccess(caller: ZookeeperCaller, settings: ServerConfig): void {
   const reason = whyNoAccess(caller, settings);
   if (reason !== undefined) throw new Refusal(403, reason);
 }
@@ -101,23 +96,4 @@ function saslIdentities(proof: Buffer, settings: ServerConfig): readonly Identit
   const identity = { scheme: 'sasl', id: user };
   const isSuper = settings.saslSuperUsers?.includes(user) === true;
   return isSuper ? [{ scheme: 'super', id: user }, identity] : [identity];
-}
-
-export function isSecure(socket: IncomingMessage['socket']): socket is TLSSocket {
-  return 'encrypted' in socket && socket.encrypted === true;
-}
-
-export function isLoopback(address: string): boolean {
-  return address === '::1' || /^(::ffff:)?127\./.test(address);
-}
-
-/** Whether a password in this request was safe from eavesdroppers. */
-export function isConfidential({ socket }: IncomingMessage): boolean {
-  return isSecure(socket) || isLoopback(socket.remoteAddress ?? '');
-}
-
-/** From this machine, and not through a proxy or under a DNS name that another party controls. */
-export function isLocal({ socket, headers: { host = '' } }: IncomingMessage): boolean {
-  const isLocalName = /^(localhost|[\d.]+|\[[\da-f:.]+\])(:\d+)?$/i.test(host);
-  return isLocalName && isLoopback(socket.remoteAddress ?? '');
 }

@@ -1,88 +1,35 @@
 import { lastZxid } from '@bellwether/coordination';
 import { NO_NODE } from '@bellwether/raft';
 import { leaderIdAmong, serverIdOf } from '../../common/server-id.ts';
-import type { AdminCommand } from '../../node/admin/command.ts';
+import { memberLines } from '../../node/members/member-note.ts';
 import type { MemberConfig } from '../../node/node-config.ts';
-import { failoversJson } from '../../node/reports/failover-report.ts';
-import { healthJson } from '../../node/reports/health-report.ts';
-import { nodeView } from '../../node/reports/node-view.ts';
+import { nodeIdsOf } from '../../node/reports/node-report.ts';
 import type { JsonFields } from '../../remote/admin/ask-admin.ts';
-import { membershipLines } from '../reports/configuration-report.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import type { ServerConfig } from '../server-config.ts';
+import type { ReportCommand } from './server-commands.ts';
 /* Commands about the node's place among the others. */
 
-export const ENSEMBLE_COMMANDS: readonly AdminCommand[] = [
-  { names: ['failovers', 'fovr'], when: 'always', run: failovers },
-  { names: ['figures'], when: 'always', run: figures },
-  { names: ['health', 'hlth'], when: 'always', run: health },
+export const ENSEMBLE_COMMANDS: readonly ReportCommand[] = [
   { names: ['initial_configuration', 'icfg'], when: 'serving', run: initialConfiguration },
   { names: ['leader', 'lead'], when: 'serving', run: leader },
   { names: ['observers', 'obsr'], when: 'serving', run: observers },
   { names: ['observer_connection_stat_reset', 'orst'], when: 'serving', run: () => ({}) },
-  { names: ['view'], when: 'always', run: view },
   { names: ['voting_view'], when: 'serving', run: votingView },
   { names: ['zabstate'], when: 'always', run: zabState },
 ];
 
 function initialConfiguration(inspection: Inspection): JsonFields {
-  const lines = isAlone(inspection) ? [] : membershipLines(inspection);
+  const lines = isAlone(inspection) ? [] : memberLines(inspection.members);
   return { initial_configuration: lines.length === 0 ? null : `${lines.join('\n')}\n` };
 }
 
-/** Not one of ZooKeeper's. */
-function failovers(inspection: Inspection): JsonFields {
-  const { failovers: recent, ...rest } = failoversJson(inspection);
-  return { ...rest, failovers: recent.map((failover) => ({ ...failover })) };
-}
-
-/** Not one of ZooKeeper's. */
-function health({ status }: Inspection): JsonFields {
-  if (status === undefined) return { error: 'server is not initialized' };
-  const { nodes, peersInClear, ...own } = healthJson(status);
-  return {
-    ...own,
-    peersInClear: peersInClear && [...peersInClear],
-    nodes: nodes.map((node) => ({ ...node })),
-  };
-}
-
-/** Not one of ZooKeeper's. */
-function view(inspection: Inspection): JsonFields {
-  const { peers, peersInClear, disk, admin, layout, ...own } = nodeView(inspection);
-  return {
-    ...own,
-    peers: peers.map((peer) => ({ ...peer })),
-    peersInClear: peersInClear && [...peersInClear],
-    disk: disk && { ...disk },
-    admin: admin && { ...admin },
-    layout: layout ? { ...layout, nodes: layout.nodes.map((node) => ({ ...node })) } : null,
-  };
-}
-
-/** Not one of ZooKeeper's: what a prediction of availability is made from. Times in ms. */
-function figures({ status, settings }: Inspection): JsonFields {
-  const { tickMs, heartbeatTicks, silenceMsMin, silenceMsMax } = settings.timing;
-  const { voters = [], learners = [] } = status?.raft.membership ?? {};
-  const flushes = status?.flushes ?? 0;
-  return {
-    voters: voters.length,
-    learners: learners.length,
-    tick_ms: tickMs,
-    heartbeat_ms: heartbeatTicks * tickMs,
-    silence_ms_min: silenceMsMin,
-    silence_ms_max: silenceMsMax,
-    silence_bound_ms: status?.leaderSilence?.boundMs ?? null,
-    flush_ms_mean: flushes === 0 ? null : (status?.flushMsMean ?? null),
-  };
-}
-
 function leader(inspection: Inspection): JsonFields {
-  const { status, members, nodeIds } = inspection;
+  const { status, members } = inspection;
   if (status === undefined || isAlone(inspection)) return { error: 'server is not initialized' };
   const { leaderId, role } = status.leadership;
   const member = members.find(({ id }) => id === leaderId);
-  const leader = leaderIdAmong(nodeIds, leaderId);
+  const leader = leaderIdAmong(nodeIdsOf(inspection), leaderId);
   return { is_leader: role === 'leader', leader_id: leader, leader_ip: member?.host ?? '' };
 }
 

@@ -2,66 +2,47 @@ import { type Coordinator, freeze, isValidPath } from '@bellwether/coordination'
 import { LogHistory, RealFileSystem } from '@bellwether/storage';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
+import { memoryLimits } from '../../common/memory-limits.ts';
 import { Refusal } from '../../common/refusal.ts';
-import { sendJson } from '../../node/http/respond.ts';
+import type { AdminCall, AdminCommand, JsonFields } from '../../node/admin/command.ts';
 import { backupOf } from '../backup-format/backup-content.ts';
-import { lackOf, ownRoom, type TreeSize } from '../backups/room.ts';
+import { lackOf, type TreeSize } from '../backups/room.ts';
 import { checkMayReadAll } from '../backups/tree-rights.ts';
 import { type ChangeQuery, searchHistory } from '../history/changes.ts';
 import { POINT_IN_TIME_LIMITS } from '../history/limits.ts';
 import { CHANGE_KINDS, parsePoint, type PointInTime, pointText } from '../history/point-in-time.ts';
 import { TreeHistory } from '../history/tree-history.ts';
-import { type BackupParts, type Exchange, stream } from './backup-commands.ts';
-import { checkMayUse } from './backup-rights.ts';
-import { type Caller, callerOf } from './caller.ts';
+import { ZookeeperServer } from '../zookeeper-server.ts';
+import { stream } from './backup-commands.ts';
 
-const COMMANDS = { history: search, snapshot_at: snapshotAt } as const;
-type HistoryCommandName = keyof typeof COMMANDS;
+type Call = AdminCall<ZookeeperServer>;
 
-export const isHistoryCommand = (name: string): name is HistoryCommandName =>
-  Object.hasOwn(COMMANDS, name);
+/** Point-in-time commands, for callers that may take a backup. */
+export const HISTORY_COMMANDS: readonly AdminCommand<ZookeeperServer>[] = [
+  { names: ['history'], access: 'snapshot', run: (call) => read(call, search(call)) },
+  { names: ['snapshot_at'], access: 'snapshot', run: (call) => read(call, snapshotAt(call)) },
+];
 
-/** Answers `history` or `snapshot_at`, to callers who may take a backup. Never rejects. */
-export async function runHistoryCommand(
-  command: HistoryCommandName,
-  exchange: Exchange,
-  parts: BackupParts,
-): Promise<void> {
-  const { request, response } = exchange;
-  const caller = callerOf(request, parts.inspection.settings);
+type Work = (history: TreeHistory) => Promise<JsonFields | undefined>;
+
+async function read(call: Call, work: Work): Promise<JsonFields | undefined> {
   try {
-    response.setHeader('Allow', 'GET');
-    if (request.method !== 'GET') throw new Refusal(405, `${command} is asked for with GET`);
-    checkMayUse('snapshot', request, parts.inspection);
-    await COMMANDS[command](exchange, caller, parts);
-    parts.audit?.onAdminCommand(caller, command, 'success');
+    const { backups } = call.replica.service;
+    return await backups.read(call.caller.identities, () => work(historyOf(call)));
   } catch (error) {
-    const { message } = error as Error;
-    parts.audit?.onAdminCommand(caller, command, 'failure');
-    parts.log.event('backupFailed', `${command} failed`, { by: caller.address, reason: message });
-    if (response.headersSent) response.destroy();
-    else sendJson(response, statusOf(error), { command, error: message });
+    throw error instanceof DataError ? new Refusal(404, error.message) : error;
   }
 }
 
-function statusOf(error: unknown): number {
-  if (error instanceof Refusal) return error.httpStatus;
-  return error instanceof DataError ? 404 : 500;
+function search({ query, caller }: Call): Work {
+  const changes = changeQueryIn(query);
+  return async (history) => ({ ...(await searchHistory(history, changes, caller.identities)) });
 }
 
-function search(exchange: Exchange, { identities }: Caller, parts: BackupParts): Promise<void> {
-  const query = changeQueryIn(exchange.query);
-  return parts.backups.read(identities, async () => {
-    const report = await searchHistory(historyOf(parts, exchange), query, identities);
-    sendJson(exchange.response, 200, { command: 'history', error: null, ...report });
-  });
-}
-
-function snapshotAt(exchange: Exchange, caller: Caller, parts: BackupParts): Promise<void> {
-  const { query, response } = exchange;
+function snapshotAt({ query, response, replica, caller }: Call): Work {
   const point = pointIn(query, 'at');
-  return parts.backups.read(caller.identities, async () => {
-    const tree = await historyOf(parts, exchange).treeAt(point);
+  return async (history) => {
+    const tree = await history.treeAt(point);
     // The past tree may have private znodes that the present one lacks.
     checkMayReadAll(tree, caller.identities);
     const content = await backupOf(freeze(tree));
@@ -69,16 +50,17 @@ function snapshotAt(exchange: Exchange, caller: Caller, parts: BackupParts): Pro
     response.setHeader('last_zxid', zxid).setHeader('snapshot_size', content.bytes);
     await stream(content, response);
     const fields = { by: caller.address, at: pointText(point), zxid, bytes: content.bytes };
-    parts.log.event('backupTaken', 'backup taken from the history', fields);
-  });
+    replica.options.log.event('backupTaken', 'backup taken from the history', fields);
+    return undefined;
+  };
 }
 
-function historyOf({ inspection }: BackupParts, { request, response }: Exchange): TreeHistory {
-  const { settings, coordinator, status } = inspection;
+function historyOf({ replica, request, response }: Call): TreeHistory {
+  const { settings, coordinator, status } = replica.service.inspection;
   const { dataDir: directory, clusterId, groupId: group } = settings;
   const index = coordinator.lastAppliedIndex;
   const applied = status && { index, term: Math.max(status.raft.term, status.leadership.term) };
-  const room = ownRoom();
+  const room = memoryLimits();
   let signalledMs = performance.now();
   return new TreeHistory({
     log: new LogHistory({ fileSystem: new RealFileSystem(), directory, clusterId, group, applied }),

@@ -9,7 +9,7 @@ export const BACKUP_LIMITS = {
   /** Entries of a restore that are proposed and not yet applied: a client's write waits behind no more. */
   piecesInFlightMax: 16,
   /** For all members to say that they understand a restore. */
-  rollCallMsMax: 3_000,
+  featureCheckMsMax: 3_000,
   /** For a leader to commit an entry, or to confirm that a node is up to date. */
   leaderMsMax: 20_000,
   /** For whoever sends or takes a backup to go on. */

@@ -7,37 +7,37 @@ import {
   type StepResult,
 } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
-import type { LogIndex, NodeId, RequestId } from '@bellwether/raft';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { Refusal } from '../../common/refusal.ts';
-import type { KnownMembers } from '../../node/members/known-members.ts';
-import { Waits } from '../../node/waits.ts';
+import { FeatureCheck } from '../../node/feature-check.ts';
+import { Replica } from '../../node/replica.ts';
 import { type BackupContent, backupOf } from '../backup-format/backup-content.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
-import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
-import { RollCall } from './restore-check.ts';
-import { type Restored, type RestoreWishes, RunningRestore } from './running-restore.ts';
+import {
+  checkRestoreSupport,
+  RESTORE_FEATURE,
+  type Restored,
+  type RestoreWishes,
+  RunningRestore,
+} from './running-restore.ts';
 import { checkMayDestroyAll, checkMayReadAll } from './tree-rights.ts';
 
 const ID_BYTES = 6;
 
 /** A node's part in backups and restores, one at a time. */
 export class Backups {
-  readonly #options: ZookeeperServerOptions;
+  readonly #replica: Replica;
   readonly #coordinator: Coordinator;
-  readonly #waits: Waits;
-  readonly #rollCall: RollCall;
+  readonly #support: FeatureCheck;
   #isBusy = false;
-  #read: { readonly requestId: RequestId; index: LogIndex } | undefined;
   #restore: RunningRestore | undefined;
   /** Since when this node has led without seeing a step of the restore that is under way. */
   #quietSinceMs: number | undefined;
 
-  constructor(options: ZookeeperServerOptions, coordinator: Coordinator, members: KnownMembers) {
-    this.#options = options;
+  constructor(replica: Replica, coordinator: Coordinator) {
+    this.#replica = replica;
     this.#coordinator = coordinator;
-    this.#waits = new Waits(options.nowMs);
-    this.#rollCall = new RollCall(options.consensus, members, this.#waits);
+    this.#support = new FeatureCheck(replica, RESTORE_FEATURE);
     replacementOf(coordinator).onStep = (id, result) => this.#onStep(id, result);
   }
 
@@ -79,36 +79,22 @@ export class Backups {
   restore(backup: AsyncIterable<Uint8Array>, wishes: RestoreWishes): Promise<Restored> {
     return this.#alone(async () => {
       this.#restore = new RunningRestore(await this.#prepareRestore(wishes), {
-        consensus: this.#options.consensus,
+        replica: this.#replica,
         coordinator: this.#coordinator,
-        rollCall: this.#rollCall,
-        waits: this.#waits,
+        support: this.#support,
       });
       return await this.#restore.run(backup, wishes);
     });
   }
 
-  /** false when the message is something else. */
-  onMessage(from: NodeId, bytes: Uint8Array): boolean {
-    return this.#rollCall.onMessage(from, bytes);
-  }
-
-  onReadIndex(requestId: RequestId, index: LogIndex): void {
-    if (this.#read?.requestId !== requestId) return;
-    this.#read.index = index;
-    this.#waits.check();
-  }
-
   /** The leader frees the memory of a restore whose node has died. */
   tick(isLeading: boolean): void {
-    this.#rollCall.tick();
-    this.#waits.check();
     const { id } = replacementOf(this.#coordinator);
     if (id !== undefined && isLeading) {
-      const nowMs = this.#options.nowMs();
+      const nowMs = this.#replica.options.nowMs();
       this.#quietSinceMs ??= nowMs;
       if (nowMs - this.#quietSinceMs < BACKUP_LIMITS.abandonedAfterMs) return;
-      this.#options.consensus.propose(abandonReplacement(id));
+      this.#replica.options.consensus.propose(abandonReplacement(id));
     }
     this.#quietSinceMs = undefined;
   }
@@ -118,12 +104,9 @@ export class Backups {
     if (this.#isBusy) throw new Refusal(429, 'this node is busy with another backup or restore');
     this.#isBusy = true;
     try {
-      const coordinator = this.#coordinator;
-      const read = { requestId: this.#options.consensus.readIndex(), index: Infinity };
-      this.#read = read;
-      const isCurrent = (): boolean =>
-        isWhole(coordinator) && coordinator.lastAppliedIndex >= read.index;
-      await this.#waits.until(isCurrent, BACKUP_LIMITS.leaderMsMax);
+      const hasApplied = this.#replica.readBarrier();
+      const isCurrent = (): boolean => isWhole(this.#coordinator) && hasApplied();
+      await this.#replica.waits.until(isCurrent, BACKUP_LIMITS.leaderMsMax);
       if (!isCurrent()) throw new Refusal(503, 'no leader confirms that this node is up to date');
       return await work();
     } finally {
@@ -135,19 +118,19 @@ export class Backups {
   /** @returns the id of the restore that all have agreed to */
   async #prepareRestore({ caller, absent }: RestoreWishes): Promise<number> {
     checkMayDestroyAll(this.#coordinator, caller);
-    const id = Buffer.from(this.#options.randomBytes(ID_BYTES)).readUIntBE(0, ID_BYTES);
-    this.#rollCall.begin(id, absent);
-    await this.#rollCall.complete();
+    const id = Buffer.from(this.#replica.options.randomBytes(ID_BYTES)).readUIntBE(0, ID_BYTES);
+    this.#support.begin(id);
+    await checkRestoreSupport(this.#support, absent);
     return id;
   }
 
   #onStep(id: number, result: StepResult): void {
     this.#quietSinceMs = undefined;
     if (this.#restore?.id === id) this.#restore.onStep(result);
-    this.#waits.check();
+    this.#replica.waits.check();
     if (result.kind !== 'replaced') return;
     const { zxid, sessionsEnded } = result;
     const fields = { zxid: zxidText(zxid), znodes: this.#coordinator.znodeCount, sessionsEnded };
-    this.#options.log.event('backupRestored', 'a backup has replaced the tree', fields);
+    this.#replica.options.log.event('backupRestored', 'a backup has replaced the tree', fields);
   }
 }

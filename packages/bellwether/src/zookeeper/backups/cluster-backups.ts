@@ -18,11 +18,12 @@ import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { UnnamedServer } from '../../node/groups/default-group.ts';
-import { doorsOf } from '../../node/groups/group-ports.ts';
+import { endpointsOf } from '../../node/groups/group-ports.ts';
+import { NodeGroups } from '../../node/groups/node-groups.ts';
+import { MessageKind } from '../../node/peer-messages.ts';
+import { Replica } from '../../node/replica.ts';
 import type { BackupContent } from '../backup-format/backup-content.ts';
 import { saveClusterBackup, type SavedCluster } from '../backup-format/cluster-file.ts';
-import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { Backups } from './backups.ts';
 import { INDETERMINATE, type Restored, type RestoreWishes } from './running-restore.ts';
@@ -37,39 +38,32 @@ type Request = { readonly group: string } & (
   | { readonly type: 'restore'; readonly wishes: RestoreWishes; readonly token?: string }
 );
 
-interface Replica {
-  readonly service: ZookeeperServer;
-  readonly options: ZookeeperServerOptions;
-}
-
 const SUPER_USER = [{ scheme: 'super', id: '' }];
 const NOT_HERE = 404;
 const BUSY = 429;
 
 /** Backups of all groups of a server, also of those that live on other nodes. */
 export class ClusterBackups {
-  readonly #unnamed: UnnamedServer;
-  readonly #options: ZookeeperServerOptions;
-  readonly #replicaOf: (group: string) => Replica | undefined;
+  readonly #groups: NodeGroups<ZookeeperServer>;
+  readonly #defaultGroup: Replica<ZookeeperServer>;
   readonly #streams: PeerStreams<Request>;
 
-  /** @param replicaOf undefined for a group that is not open on this node */
-  constructor(
-    node: { readonly unnamed: UnnamedServer; readonly options: ZookeeperServerOptions },
-    replicaOf: (group: string) => Replica | undefined,
-  ) {
-    this.#unnamed = node.unnamed;
-    this.#options = node.options;
-    this.#replicaOf = replicaOf;
+  constructor(groups: NodeGroups<ZookeeperServer>) {
+    const { options, messages } = groups.defaultGroup;
+    this.#groups = groups;
+    this.#defaultGroup = groups.defaultGroup;
     this.#streams = new PeerStreams(
-      (to, bytes) => node.options.consensus.sendTo(to, bytes),
+      (to, bytes) => options.consensus.sendTo(to, bytes),
       (request, from) => this.#serve(request, from),
     );
+    messages.on(MessageKind.backupStream, (from, message) => {
+      this.#streams.onMessage(from, message);
+    });
   }
 
   /** The named groups of the cluster. */
   get groups(): ReadonlyMap<string, GroupRecord> {
-    return this.#unnamed.catalogueLog.catalogue.groups;
+    return this.#groups.records;
   }
 
   /**
@@ -88,17 +82,17 @@ export class ClusterBackups {
    * @throws Refusal, here or while the parts are read
    */
   async image(caller: readonly Identity[], only?: readonly string[]): Promise<Image> {
-    await this.#unnamed.backups.read(caller, () => Promise.resolve());
-    const { consensus, settings, wallMs } = this.#options;
+    await this.#defaultGroup.service.backups.read(caller, () => Promise.resolve());
+    const { consensus, settings, wallMs } = this.#defaultGroup.options;
     const groups = [...this.groups.values()].filter(({ name }) => only?.includes(name) ?? true);
-    const doors = doorsOf(consensus.status, this.#unnamed.inspection.clientPlace?.port ?? 0);
+    const endpoints = endpointsOf(consensus.status, this.#defaultGroup.clientAddress?.port ?? 0);
     const manifest = {
       kind: 'server',
       clusterId: settings.clusterId,
       createdMs: Math.round(wallMs()),
-      members: doors.map(({ id }) => id),
-      basePort: Math.min(...doors.map(({ clientPort }) => clientPort)),
-      newestGroup: this.#unnamed.catalogueLog.catalogue.newest,
+      members: endpoints.map(({ id }) => id),
+      basePort: Math.min(...endpoints.map(({ clientPort }) => clientPort)),
+      newestGroup: this.#defaultGroup.catalogue.state.newest,
       groups: groups.map(savedGroupOf),
     } as const;
     return { manifest, parts: this.#parts([null, ...groups], caller) };
@@ -122,16 +116,11 @@ export class ClusterBackups {
     };
   }
 
-  /** False when the message is of another kind. */
-  onMessage(from: NodeId, bytes: Uint8Array): boolean {
-    return this.#streams.onMessage(from, bytes);
-  }
-
   async *#parts(
     groups: readonly (GroupRecord | null)[],
     caller: readonly Identity[],
   ): AsyncGenerator<Part> {
-    const { consensus } = this.#options;
+    const { consensus } = this.#defaultGroup.options;
     for (const record of groups) {
       const group = record?.name ?? null;
       yield* readPart({
@@ -168,7 +157,7 @@ export class ClusterBackups {
       }
       const timeMs = options.consensus.status.timeMs ?? options.wallMs();
       const { zxid: index, bytes } = content;
-      yield encodePartHead({ index, bytes, term: service.leadership.term, timeMs });
+      yield encodePartHead({ index, bytes, term: service.replica.leadership.term, timeMs });
       yield* content.chunks;
     } finally {
       release();
@@ -176,16 +165,16 @@ export class ClusterBackups {
     }
   }
 
-  #replica(group: string | null): Replica {
-    if (group === null) return { service: this.#unnamed, options: this.#options };
-    const replica = this.#replicaOf(group);
+  #replica(group: string | null): Replica<ZookeeperServer> {
+    if (group === null) return this.#defaultGroup;
+    const replica = this.#groups.replicaOf(group);
     if (replica === undefined) throw new Refusal(NOT_HERE, 'the group is not open there');
     return replica;
   }
 
   /** Asks one peer: a file can be sent only once. */
   async #ask(group: GroupRecord, request: Request & { type: 'restore' }): Promise<Restored> {
-    const { consensus } = this.#options;
+    const { consensus } = this.#defaultGroup.options;
     const node = nodesToAsk(group, consensus.status).find((id) => id !== consensus.nodeId);
     if (node === undefined) throw refusalOf(group.name, [], 503);
     try {

@@ -1,11 +1,4 @@
-import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
-
-/** The most that a node may use. */
-export interface Room {
-  readonly heapBytes: number;
-  readonly memoryBytes: number;
-}
+import type { MemoryLimits } from '../../common/memory-limits.ts';
 
 export interface TreeSize {
   readonly znodes: number;
@@ -19,18 +12,17 @@ const ZNODE_HEAP_BYTES = 450;
 /** The size of a znode in the steps that are kept for snapshots, besides its path and data. */
 const ZNODE_STEP_BYTES = 80;
 /** The memory of a node without znodes. */
-const IDLE: Room = { heapBytes: 64 * MIB, memoryBytes: 160 * MIB };
-
-export function ownRoom(): Room {
-  const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
-  return { heapBytes: getHeapStatistics().heap_size_limit, memoryBytes };
-}
+const IDLE: MemoryLimits = { heapBytes: 64 * MIB, memoryBytes: 160 * MIB };
 
 /**
  * What a node lacks to hold both trees, by an estimate; undefined: nothing. A node that runs out of memory over
  * entries of the log does so again at each start, so such entries must not be proposed.
  */
-export function lackOf(room: Room, present: TreeSize, coming: TreeSize): string | undefined {
+export function lackOf(
+  room: MemoryLimits,
+  present: TreeSize,
+  coming: TreeSize,
+): string | undefined {
   const heapBytes = (present.znodes + coming.znodes) * ZNODE_HEAP_BYTES;
   const stepBytes = coming.bytes + coming.znodes * ZNODE_STEP_BYTES;
   if (IDLE.heapBytes + heapBytes > room.heapBytes) {

@@ -1,5 +1,4 @@
 import { realTime } from '@bellwether/basics';
-import type { Consensus } from '@bellwether/cluster/internal';
 import {
   abandonReplacement,
   type Coordinator,
@@ -10,12 +9,14 @@ import {
 import type { Identity } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { zxidText } from '@bellwether/zookeeper-files';
+import { memoryLimits } from '../../common/memory-limits.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { Waits } from '../../node/waits.ts';
+import { type Feature, FeatureCheck } from '../../node/feature-check.ts';
+import { MessageKind } from '../../node/peer-messages.ts';
+import { Replica } from '../../node/replica.ts';
 import { BackupReader, zxidAfterRestore } from '../backup-format/backup-reader.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
-import type { RollCall } from './restore-check.ts';
 import { lackOf } from './room.ts';
 import { checkMayDestroyAll } from './tree-rights.ts';
 
@@ -37,10 +38,39 @@ export interface Restored {
 }
 
 interface Parts {
-  readonly consensus: Consensus;
+  readonly replica: Replica;
   readonly coordinator: Coordinator;
-  readonly rollCall: RollCall;
-  readonly waits: Waits;
+  readonly support: FeatureCheck;
+}
+
+/** The tag is the restore's id. An answer adds the node's heap limit and memory limit. */
+export const RESTORE_FEATURE: Feature = {
+  question: MessageKind.restoreQuestion,
+  answer: MessageKind.restoreAnswer,
+  details: () => {
+    const { heapBytes, memoryBytes } = memoryLimits();
+    return [heapBytes, memoryBytes];
+  },
+};
+
+/**
+ * A member that skipped the entries of a restore would keep the old tree.
+ *
+ * @throws Refusal that names the members that have not confirmed
+ */
+export async function checkRestoreSupport(
+  support: FeatureCheck,
+  absent: readonly NodeId[],
+): Promise<void> {
+  const unconfirmed = await support.ask(BACKUP_LIMITS.featureCheckMsMax, absent);
+  const reasons = unconfirmed.map(({ nodeId, isConnected }) => {
+    const node = serverIdOf(nodeId);
+    return isConnected
+      ? `node ${node} is too old to understand a restore, or hangs: upgrade it first`
+      : `node ${node} is down, and may be too old to understand a restore: start it, remove it, ` +
+          `or confirm with --absent ${node} (over HTTP: absent=${node}) that it has this release`;
+  });
+  if (reasons.length > 0) throw new Refusal(409, reasons.join('; '));
 }
 
 /** The one refusal after which it is not known whether the restore has happened. */
@@ -69,19 +99,19 @@ export class RunningRestore {
   /** @throws Refusal; ZookeeperFileError; DataError; what `backup` throws */
   async run(
     backup: AsyncIterable<Uint8Array>,
-    { caller, aboveZxid }: RestoreWishes,
+    { caller, aboveZxid, absent }: RestoreWishes,
   ): Promise<Restored> {
-    const { consensus, coordinator, rollCall } = this.#parts;
+    const { replica, coordinator, support } = this.#parts;
     try {
       const backupZxid = await this.#stage(backup);
       // Somebody may have joined between the first call and the first entry. Later changes end the restore.
-      await rollCall.complete();
+      await checkRestoreSupport(support, absent);
       // Clients may have protected znodes while the file arrived.
       checkMayDestroyAll(coordinator, caller);
       const zxidMin = zxidAfterRestore(backupZxid, Math.max(lastZxid(coordinator), aboveZxid));
       return { backupZxid, ...(await this.#commit(zxidMin)) };
     } catch (error) {
-      if (this.#hasBegun) consensus.propose(abandonReplacement(this.id));
+      if (this.#hasBegun) replica.options.consensus.propose(abandonReplacement(this.id));
       throw error;
     }
   }
@@ -138,13 +168,13 @@ export class RunningRestore {
   #propose(step: Uint8Array): void {
     this.#hasBegun = true;
     this.#inFlight++;
-    this.#parts.consensus.propose(step);
+    this.#parts.replica.options.consensus.propose(step);
   }
 
   /** Waits until no more entries are in flight; false when that takes too long. */
   async #isDownTo(count: number): Promise<boolean> {
     const isOver = (): boolean => this.#inFlight <= count || this.#end !== undefined;
-    const isInTime = await this.#parts.waits.until(isOver, BACKUP_LIMITS.leaderMsMax);
+    const isInTime = await this.#parts.replica.waits.until(isOver, BACKUP_LIMITS.leaderMsMax);
     const end = this.#end;
     if (end?.kind === 'malformed') throw new Refusal(400, `the backup is no tree: ${end.why}`);
     if (end?.kind !== 'void') return isInTime;
@@ -155,10 +185,10 @@ export class RunningRestore {
   }
 
   #checkRoom(): void {
-    const { coordinator, rollCall } = this.#parts;
+    const { coordinator, support } = this.#parts;
     const present = { znodes: coordinator.znodeCount, bytes: coordinator.approximateDataSize };
-    for (const [id, room] of rollCall.rooms) {
-      const lack = lackOf(room, present, this.#size);
+    for (const [id, [heapBytes = 0, memoryBytes = 0]] of support.answers) {
+      const lack = lackOf({ heapBytes, memoryBytes }, present, this.#size);
       if (lack === undefined) continue;
       throw new Refusal(
         507,

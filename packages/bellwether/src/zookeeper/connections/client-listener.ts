@@ -14,7 +14,7 @@ const NOBODY: readonly Identity[] = [];
 
 export interface ClientListenerParts {
   /** `door` judges those who come by TLS; it is there where the settings have TLS for clients. */
-  readonly options: Pick<ZookeeperServerOptions, 'settings' | 'log' | 'door'>;
+  readonly options: Pick<ZookeeperServerOptions, 'settings' | 'log' | 'tls'>;
   readonly stats: ServerStats;
   /** @param proved what its certificate says of it */
   readonly onConnection: (
@@ -116,11 +116,11 @@ export class ClientListener {
 
   /** Its place is counted before it has said a word. */
   #judge(socket: Socket, takes: 'tls' | 'both', reads: ReadGuarantee): void {
-    const { door } = this.#options;
-    if (door === undefined || !this.#admit(socket)) return;
+    const { tls } = this.#options;
+    if (tls === undefined || !this.#admit(socket)) return;
     const decided = this.#countHandshake(socket);
     const address = plainAddress(socket.remoteAddress ?? 'unknown');
-    door.open(socket, takes, {
+    tls.open(socket, takes, {
       onPlain: () => {
         decided();
         this.#onConnection(socket, NOBODY, reads);

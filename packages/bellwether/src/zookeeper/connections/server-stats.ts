@@ -1,5 +1,4 @@
-import { LoopDelay, Summary } from '@bellwether/basics';
-import { SERVER_LIMITS } from '../limits.ts';
+import { Summary } from '@bellwether/basics';
 import { Namespaces } from '../metrics/namespaces.ts';
 import { Rounds } from '../metrics/rounds.ts';
 import { SizeStats } from './size-stats.ts';
@@ -59,8 +58,6 @@ export class ServerStats {
   readonly rounds = new Rounds();
   /** Bytes of replies to reads; the newest of a turn stands for all of it. */
   readonly bytesRead = new Namespaces();
-  /** Measured while somebody keeps its timer. */
-  readonly loopDelay = new LoopDelay(SERVER_LIMITS.loopDelayMs);
   readonly replyBytes = new SizeStats();
   readonly proposalBytes = new SizeStats();
   /** Monotonic time at the beginning of the turn. */

@@ -3,7 +3,8 @@ import { isClientError } from '@bellwether/client';
 import { mayDelete } from '@bellwether/coordination';
 import { z } from 'zod';
 import { Refusal } from '../../common/refusal.ts';
-import { type NodeControl, refusalOf, runTransfer } from '../../node/admin/transfer-command.ts';
+import { checkMayChange } from '../../node/admin/access.ts';
+import { transfer } from '../../node/admin/node-commands.ts';
 import {
   deciders,
   type MemberChange,
@@ -11,20 +12,13 @@ import {
   membersLeave,
   whyMembersStay,
 } from '../../remote/member-change.ts';
-import type { Inspection } from '../reports/inspection.ts';
+import { ZookeeperServer } from '../zookeeper-server.ts';
 import { edit, readEdit } from './edits.ts';
-import { type AcceptClient, asClientOf } from './inner-client.ts';
+import { asClientOf } from './inner-client.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import type { Visit } from './visit.ts';
 
-/** What changes are made with. */
-export interface Means {
-  readonly inspection: Inspection;
-  readonly control: NodeControl;
-  readonly accept: AcceptClient;
-}
-
-type Change = (means: Means, visit: Visit, body: unknown) => Promise<object>;
+type Change = (server: ZookeeperServer, visit: Visit, body: unknown) => Promise<object>;
 
 const TRANSFER = z.strictObject({ to: z.int().min(0).optional() });
 const SESSION = z.strictObject({ id: z.int().min(1) });
@@ -41,36 +35,35 @@ const MEMBERS = z.discriminatedUnion('change', [
 ]);
 
 export const CHANGES: Readonly<Record<string, Change>> = {
-  edit: async ({ inspection, accept }, visit, body) => {
-    if (inspection.settings.admin?.edits !== 'allowed') {
+  edit: async (server, visit, body) => {
+    if (visit.settings.admin?.edits !== 'allowed') {
       throw new Refusal(403, 'znodes can be read only: set admin.edits to change them here');
     }
     const wanted = readEdit(body);
-    const path = await asClientOf(accept, visit.person, (client) => edit(client, wanted));
+    const path = await asClientOf(server, visit.person, (client) => edit(client, wanted));
     return { path };
   },
-  transfer: async ({ control }, visit, body) => {
-    checkMayChange(visit);
+  transfer: async ({ replica }, visit, body) => {
+    checkMayChange(visit.request, replica);
     const { to } = parsed(TRANSFER, body);
-    const query = new URLSearchParams(to === undefined ? {} : { to: String(to) });
-    const { httpStatus, body: answer } = await runTransfer(control, query);
-    if (httpStatus !== 200) throw new Refusal(httpStatus, answer['error'] as string);
-    return answer;
+    const { httpStatus, fields } = await transfer(replica, to);
+    if (fields.error !== null) throw new Refusal(httpStatus, fields.error);
+    return fields;
   },
-  members: async ({ inspection, accept }, visit, body) => {
-    const { clientPlace } = inspection;
-    if (clientPlace === undefined) throw new Refusal(503, 'the node is starting');
+  members: async (server, visit, body) => {
+    const { clientAddress } = server.replica;
+    if (clientAddress === undefined) throw new Refusal(503, 'the node is starting');
     const wanted = parsed(MEMBERS, body);
-    const members = await deciders([{ ...clientPlace }], DASHBOARD_LIMITS.changeMsMax);
+    const members = await deciders([{ ...clientAddress }], DASHBOARD_LIMITS.changeMsMax);
     const { change, notes }: MemberChange =
       wanted.change === 'remove'
         ? membersLeave(wanted.ids, members)
         : memberJoins(wanted.id, wanted.address, wanted, members);
-    await asClientOf(accept, visit.person, (client) => client.reconfig(change));
+    await asClientOf(server, visit.person, (client) => client.reconfig(change));
     return { notes };
   },
-  session: async ({ inspection }, visit, body) => {
-    checkMayChange(visit);
+  session: async ({ inspection, replica }, visit, body) => {
+    checkMayChange(visit.request, replica);
     const { id } = parsed(SESSION, body);
     const { coordinator } = inspection;
     const ephemerals = coordinator.sessions.has(id) ? coordinator.ephemeralsOf(id) : [];
@@ -82,12 +75,6 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     return { id };
   },
 };
-
-/** By the same rule as `bellwether transfer`. */
-function checkMayChange({ request, settings }: Visit): void {
-  const reason = refusalOf(request, settings);
-  if (reason !== undefined) throw new Refusal(403, reason);
-}
 
 function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
   const result = schema.safeParse(body);

@@ -50,11 +50,11 @@ export class ClusterWatch {
   }
 
   async #ask(): Promise<ClusterSeen | undefined> {
-    const { clientPlace } = this.#inspection;
-    if (clientPlace === undefined) return undefined;
+    const { clientAddress } = this.#inspection.replica;
+    if (clientAddress === undefined) return undefined;
     try {
       // A copy: its keys for TLS, if it has any, are read once.
-      const observation = await observe([{ ...clientPlace }], DASHBOARD_LIMITS.clusterMsMax);
+      const observation = await observe([{ ...clientAddress }], DASHBOARD_LIMITS.clusterMsMax);
       const health = await healthIn(observation);
       const nodes = observation.answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);

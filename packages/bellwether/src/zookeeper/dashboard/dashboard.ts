@@ -1,20 +1,17 @@
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CHANGE_HEADER } from '../../common/admin-headers.ts';
-import type { Logger } from '../../common/log/logger.ts';
 import { Refusal, refusalFrom } from '../../common/refusal.ts';
-import type { NodeControl } from '../../node/admin/transfer-command.ts';
-import { jsonBody } from '../../node/http/json-body.ts';
-import { refusalOfUnintended } from '../../node/http/origin-rule.ts';
-import { send, sendJson, TEXT } from '../../node/http/respond.ts';
+import type { AdminPages } from '../../node/admin/admin-server.ts';
+import { jsonBody, sendJson } from '../../node/http/bodies.ts';
+import { checkMethod, type Exchange, type Route } from '../../node/http/http-listener.ts';
+import { checkIntended } from '../../node/http/origin-rule.ts';
 import { callerOf } from '../admin/caller.ts';
-import type { AuditLog } from '../audit/audit-log.ts';
-import type { Inspection } from '../reports/inspection.ts';
+import { ZookeeperServer } from '../zookeeper-server.ts';
 import { ClusterWatch } from './cluster-watch.ts';
-import type { AcceptClient } from './inner-client.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import { LiveStream } from './live-stream.ts';
 import { LoadHistory } from './load-history.ts';
-import { Outlook } from './outlook.ts';
+import { Outlook, type Predict } from './outlook.ts';
 import { answerPreflight, OwnPages } from './own-pages.ts';
 import { Pages } from './pages.ts';
 import { QUESTIONS } from './questions.ts';
@@ -27,40 +24,32 @@ const API = '/api/';
 /** A node does without their schemas and the client until somebody opens its pages. */
 const loadChanges = () => import('./changes.ts');
 
-export interface DashboardParts {
-  readonly inspection: Inspection;
-  readonly control: NodeControl;
-  readonly accept: AcceptClient;
-  readonly log: Logger;
-  readonly audit?: AuditLog | undefined;
-}
-
 /** The pages that a node serves, and the answers to what they ask. docs/operating/dashboard.md says what they show. */
-export class Dashboard {
-  readonly #parts: DashboardParts;
+export class Dashboard implements AdminPages {
+  readonly #server: ZookeeperServer;
   readonly #pages = new Pages();
   readonly #load: LoadHistory;
   readonly #outlook: Outlook;
   readonly #live: LiveStream;
   readonly #ownPages: OwnPages;
 
-  constructor(parts: DashboardParts) {
-    const { inspection } = parts;
+  constructor(server: ZookeeperServer, predict: Predict) {
+    const { inspection } = server;
     const cluster = new ClusterWatch(inspection);
-    this.#parts = parts;
+    this.#server = server;
     this.#load = new LoadHistory(inspection, () => performance.now());
-    this.#outlook = new Outlook(inspection);
+    this.#outlook = new Outlook(inspection, predict);
     this.#live = new LiveStream(inspection, this.#load, cluster);
     this.#ownPages = new OwnPages(inspection, cluster);
   }
 
-  /**
-   * Whether this is for the dashboard; anything else is answered by the admin server. So is `/`, unless a browser
-   * asks: programs find nothing there, as with ZooKeeper.
-   */
-  has(path: string, { accept = '' }: IncomingHttpHeaders): boolean {
-    if (path === '/') return accept.includes('text/html');
-    return path.startsWith(API) || this.#pages.has(path);
+  /** `/` is a page only for browsers: programs get 404 there, as from ZooKeeper. */
+  routeOf({ path, request }: Exchange): Route | undefined {
+    const isOwn =
+      path === '/'
+        ? (request.headers.accept ?? '').includes('text/html')
+        : path.startsWith(API) || this.#pages.has(path);
+    return isOwn ? { hosts: 'known', serve: (exchange) => this.#serve(exchange) } : undefined;
   }
 
   /** Whether the Origin of a request is the dashboard of a node of this cluster. */
@@ -68,52 +57,37 @@ export class Dashboard {
     return this.#ownPages.hasSent(request);
   }
 
-  async serve(
-    path: string,
-    query: URLSearchParams,
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): Promise<void> {
-    try {
-      if (path.startsWith(API))
-        await this.#answer(path.slice(API.length), query, request, response);
-      else if (request.method !== 'GET' && request.method !== 'HEAD') refuseMethod(response, 'GET');
-      else await this.#pages.serve(path, this.#ownPages.policy(request.headers), request, response);
-    } catch (error) {
-      const { httpStatus, message } = refusalFrom(error);
-      if (httpStatus === 500)
-        this.#parts.log.event('dashboardFailed', 'the dashboard failed', { path, error });
-      if (response.headersSent) response.destroy();
-      else sendJson(response, httpStatus, { error: message });
-    } finally {
-      // Whatever else was sent, nobody looks at it.
-      request.resume();
-    }
-  }
-
   close(): void {
     this.#live.close();
     this.#load.close();
   }
 
-  async #answer(
-    name: string,
-    query: URLSearchParams,
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): Promise<void> {
-    const { method } = request;
-    // The origin rule admits links, and one could start a search of the whole tree.
-    if (request.headers['sec-fetch-mode'] === 'navigate') {
-      const refusal = refusalOfUnintended(request);
-      if (refusal !== undefined) throw refusal;
+  async #serve(exchange: Exchange): Promise<void> {
+    const { path, request, response } = exchange;
+    try {
+      if (path.startsWith(API)) return await this.#answer(path.slice(API.length), exchange);
+      checkMethod(exchange, ['GET', 'HEAD']);
+      await this.#pages.serve(path, this.#ownPages.policy(request.headers), request, response);
+    } catch (error) {
+      const refusal = refusalFrom(error);
+      const { log } = this.#server.options;
+      if (refusal.httpStatus === 500)
+        log.event('dashboardFailed', 'the dashboard failed', { path, error });
+      throw refusal;
     }
-    if (method === 'OPTIONS') return answerPreflight(response);
-    const { inspection } = this.#parts;
+  }
+
+  async #answer(name: string, exchange: Exchange): Promise<void> {
+    const { request, response, query } = exchange;
+    // The origin rule admits links, and a link could start a search of the whole tree.
+    if (request.headers['sec-fetch-mode'] === 'navigate') checkIntended(request);
+    if (request.method === 'OPTIONS') return answerPreflight(response);
+    const { inspection } = this.#server;
     const visit = new Visit(request, query, inspection.settings);
     const { CHANGES } = await loadChanges();
-    if (Object.hasOwn(CHANGES, name)) return await this.#change(name, visit, response);
-    if (method !== 'GET') return refuseMethod(response, 'GET');
+    const isChange = Object.hasOwn(CHANGES, name);
+    checkMethod(exchange, [isChange ? 'POST' : 'GET']);
+    if (isChange) return await this.#change(name, visit, response);
     if (name === 'live') return this.#live.add(response);
     if (name === 'data') {
       const { identities } = visit.person;
@@ -127,17 +101,16 @@ export class Dashboard {
   async #change(name: string, visit: Visit, response: ServerResponse): Promise<void> {
     const { request, settings } = visit;
     const caller = callerOf(request, settings);
-    if (request.method !== 'POST') return refuseMethod(response, 'POST');
     if (request.headers[CHANGE_HEADER] === undefined) {
       throw new Refusal(403, `the header ${CHANGE_HEADER} is missing`);
     }
     // Base64 has four characters for three bytes.
     const bytesMax = settings.limits.frameBytesMax * (4 / 3) + DASHBOARD_LIMITS.bodyBytesMore;
     const body = await jsonBody(request, Math.ceil(bytesMax));
-    const { audit, log } = this.#parts;
+    const { audit, log } = this.#server.options;
     const { CHANGES, refusalOfChange } = await loadChanges();
     try {
-      const answer = await CHANGES[name]!(this.#parts, visit, body);
+      const answer = await CHANGES[name]!(this.#server, visit, body);
       audit?.onAdminCommand(caller, name, 'success');
       log.event('dashboardChange', 'changed by the dashboard', { what: name, by: caller.address });
       sendJson(response, 200, answer);
@@ -146,11 +119,6 @@ export class Dashboard {
       throw refusalOfChange(error);
     }
   }
-}
-
-function refuseMethod(response: ServerResponse, allowed: string): void {
-  response.setHeader('Allow', allowed);
-  send(response, 405, TEXT, `this is for ${allowed}\n`);
 }
 
 /** Saved, and never shown as what it says that it is. */

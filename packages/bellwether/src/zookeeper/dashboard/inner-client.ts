@@ -2,12 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
 import type { Client, Runtime } from '@bellwether/client';
 import type { Identity } from '@bellwether/protocol';
-import type { ClientSocket } from '../connections/client-socket.ts';
+import { ZookeeperServer } from '../zookeeper-server.ts';
 import { InnerSocket } from './inner-socket.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
-
-/** Takes a client as a node takes those of its port. */
-export type AcceptClient = (socket: ClientSocket, proved: readonly Identity[]) => void;
 
 /** The user of an inner client of this node. */
 export interface Person {
@@ -20,14 +17,14 @@ export interface Person {
  * page has no way of its own: ACLs, quotas and the audit log see a client like any other.
  */
 export async function asClientOf<T>(
-  accept: AcceptClient,
+  server: ZookeeperServer,
   person: Person,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   // Few people change anything, and a client takes a moment to load.
   const { Client } = await import('@bellwether/client');
   const client = new Client('this.node:2181', {
-    runtime: runtimeFor(accept, person),
+    runtime: runtimeFor(server, person),
     requestTimeoutMs: DASHBOARD_LIMITS.changeMsMax,
   });
   try {
@@ -37,7 +34,7 @@ export async function asClientOf<T>(
   }
 }
 
-function runtimeFor(accept: AcceptClient, { address, identities }: Person): Runtime {
+function runtimeFor(server: ZookeeperServer, { address, identities }: Person): Runtime {
   return {
     nowMs: () => performance.now(),
     wallMs: () => Date.now(),
@@ -49,7 +46,7 @@ function runtimeFor(accept: AcceptClient, { address, identities }: Person): Runt
     dial: (_target, handlers) => {
       const socket = new InnerSocket(address, handlers);
       setImmediate(() => {
-        accept(socket, identities);
+        server.accept(socket, identities);
         if (socket.writable) handlers.onConnected();
       });
       return {

@@ -1,7 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { Refusal } from '../../common/refusal.ts';
 import { healthJson, type HealthJson } from '../../node/reports/health-report.ts';
-import { nodeView } from '../../node/reports/node-view.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
@@ -25,7 +24,7 @@ export class LiveStream {
     this.#inspection = inspection;
     this.#load = load;
     this.#cluster = cluster;
-    inspection.onChange = () => this.#onChange();
+    inspection.replica.onLeadershipChange(() => this.#onChange());
   }
 
   /** @throws Refusal when there are too many already */
@@ -92,10 +91,11 @@ export class LiveStream {
   }
 
   #nodeEvent(): Buffer {
-    const { status, failovers } = this.#inspection;
+    const { replica } = this.#inspection;
+    const { status, failovers } = replica.report();
     const node: LiveNode = {
       atMs: Date.now(),
-      view: nodeView(this.#inspection),
+      view: replica.view(),
       health: status === undefined ? null : healthJson(status),
       load: this.#load.newest,
       failovers: failovers?.recent.at(-1)?.number ?? 0,

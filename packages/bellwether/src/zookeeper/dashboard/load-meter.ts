@@ -45,7 +45,8 @@ export class LoadMeter {
 
   /** One value for each of LOAD_FIELDS. */
   measure(): readonly number[] {
-    const { stats, coordinator, connectionCount, outstandingRequests } = this.#inspection;
+    const { stats, coordinator, replica } = this.#inspection;
+    const { connections, outstandingRequests } = replica.service.load();
     const seconds = Math.max(1, this.#nowMs() - this.#measuredMs) / 1_000;
     this.#measuredMs = this.#nowMs();
     const reads = this.#reads.next();
@@ -66,7 +67,7 @@ export class LoadMeter {
       bytesOut / seconds,
       flushes.count / seconds,
       flushes.mean,
-      connectionCount,
+      connections,
       coordinator.sessions.size,
       coordinator.watches.watchCount,
       outstandingRequests,

@@ -1,12 +1,12 @@
-import type { NodeFigures } from '../../tools/plan/live-cluster.ts';
-import type { FailoverFigures } from '../../tools/plan/plan-report.ts';
-import { runAdminCommand } from '../admin/admin-commands.ts';
+import { timingFigures } from '../../node/admin/node-commands.ts';
+import { failoversJson } from '../../node/reports/failover-report.ts';
+import { monitorJson } from '../admin/server-commands.ts';
 import type { Inspection } from '../reports/inspection.ts';
 
 /** What is to be expected of this cluster, beside what has been: `bellwether plan --measured`. */
 export interface OutlookReport {
   /** How long a failover takes, by what fails; none for a cluster that has none. */
-  readonly failovers: readonly FailoverFigures[];
+  readonly failovers: readonly object[];
   /** Shares of time in which writes are answered. */
   readonly plannedAvailability: number;
   readonly measuredAvailability: number;
@@ -16,22 +16,23 @@ export interface OutlookReport {
   readonly downMs: number;
 }
 
-const NO_QUERY = new URLSearchParams();
 /** It changes slowly, and takes some milliseconds. */
 const KEPT_MS = 60_000;
 
 export class Outlook {
   readonly #inspection: Inspection;
+  readonly #predict: Predict;
   #made: { readonly planned: Planned; readonly atMs: number } | undefined;
 
-  constructor(inspection: Inspection) {
+  constructor(inspection: Inspection, predict: Predict) {
+    this.#predict = predict;
     this.#inspection = inspection;
   }
 
   async report(): Promise<OutlookReport> {
     const planned = await this.#planned();
-    const measuredMs = this.#inspection.report().uptimeMs;
-    const downMs = this.#inspection.failovers?.totalMs.sumMs ?? 0;
+    const { uptimeMs: measuredMs, failovers } = this.#inspection.replica.report();
+    const downMs = failovers?.totalMs.sumMs ?? 0;
     const measuredAvailability = measuredMs === 0 ? 1 : 1 - Math.min(1, downMs / measuredMs);
     return { ...planned, measuredAvailability, measuredMs, downMs };
   }
@@ -39,7 +40,12 @@ export class Outlook {
   async #planned(): Promise<Planned> {
     const made = this.#made;
     if (made !== undefined && performance.now() - made.atMs < KEPT_MS) return made.planned;
-    const planned = await planFor(this.#inspection);
+    const report = this.#inspection.replica.report();
+    const planned = await this.#predict({
+      figures: timingFigures(report),
+      failovers: failoversJson(report).failovers,
+      monitor: monitorJson(this.#inspection),
+    });
     this.#made = { planned, atMs: performance.now() };
     return planned;
   }
@@ -47,15 +53,7 @@ export class Outlook {
 
 type Planned = Pick<OutlookReport, 'failovers' | 'plannedAvailability'>;
 
-async function planFor(inspection: Inspection): Promise<Planned> {
-  // The mathematics is loaded by whoever wants it.
-  const { withFigures } = await import('../../tools/plan/live-cluster.ts');
-  const { assumedScenario, checkedPlan } = await import('../../tools/plan/plan-scenario.ts');
-  const { failoversOf } = await import('../../tools/plan/plan-report.ts');
-  const { predict } = await import('@bellwether/availability');
-  const answer = (name: string): unknown => runAdminCommand(name, NO_QUERY, inspection).body;
-  const { failovers: past } = answer('failovers') as Pick<NodeFigures, 'failovers'>;
-  const node = { figures: answer('figures'), failovers: past, monitor: answer('monitor') };
-  const { scenario } = checkedPlan(withFigures(assumedScenario(), node as NodeFigures));
-  return { failovers: failoversOf(scenario), plannedAvailability: predict(scenario).availability };
-}
+/** Predicts from the output of the admin commands of these names. */
+export type Predict = (
+  node: Readonly<Record<'figures' | 'failovers' | 'monitor', unknown>>,
+) => Promise<Planned>;

@@ -5,7 +5,7 @@ import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { send, TEXT } from '../../node/http/respond.ts';
+import { send, TEXT } from '../../node/http/bodies.ts';
 
 /** Where `npm run build` puts them; they are part of the package. */
 const DIRECTORY = fileURLToPath(new URL('../../../pages/', import.meta.url));

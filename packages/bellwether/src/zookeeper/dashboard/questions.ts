@@ -1,5 +1,5 @@
 /* What the pages ask for. Nothing here changes anything. */
-import { whyNoChanges } from '../../node/admin/transfer-command.ts';
+import { whyNoChanges } from '../../node/admin/access.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
@@ -28,10 +28,10 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       return { scheme, id: scheme === 'digest' ? id.split(':', 1)[0]! : id };
     }),
     edits: inspection.settings.admin?.edits === 'allowed',
-    changes: whyNoChanges(visit.request, inspection.settings) ?? null,
+    changes: whyNoChanges(visit.request, inspection.replica) ?? null,
   }),
   load: ({ load }) => load.report(),
-  failovers: ({ inspection }) => failoversJson(inspection),
+  failovers: ({ inspection }) => failoversJson(inspection.replica.report()),
   outlook: ({ outlook }) => outlook.report(),
   children: ({ inspection: { coordinator } }, visit) =>
     childrenPage(coordinator, visit.person.identities, visit.path, {

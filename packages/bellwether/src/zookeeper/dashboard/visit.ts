@@ -1,12 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Refusal } from '../../common/refusal.ts';
-import {
-  type Caller,
-  callerOf,
-  checkAccess,
-  isConfidential,
-  passwordsIn,
-} from '../admin/caller.ts';
+import { isConfidential } from '../../node/http/origin-rule.ts';
+import { callerOf, checkAccess, passwordsIn, type ZookeeperCaller } from '../admin/caller.ts';
 import type { ServerConfig } from '../server-config.ts';
 import type { Person } from './inner-client.ts';
 
@@ -23,7 +18,7 @@ export class Visit {
   }
 
   /** @throws Refusal for a password that is wrong, or has crossed a network in plaintext */
-  get caller(): Caller {
+  get caller(): ZookeeperCaller {
     const { request, settings } = this;
     if (!isConfidential(request) && passwordsIn(request).length > 0) {
       const reason = 'a password is accepted only over HTTPS, or from this machine';

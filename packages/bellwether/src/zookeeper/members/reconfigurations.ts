@@ -79,7 +79,6 @@ export class Reconfigurations {
   onOutcome(requestId: RequestId, outcome: MembersOutcome): void {
     const it = this.#underway.get(requestId);
     this.#underway.delete(requestId);
-    this.#members.onDecided(outcome.members);
     if (it === undefined) return;
     const { waiting, asked } = it;
     if (outcome.outcome === 'changed') {

@@ -1,11 +1,11 @@
 import type { ConsensusWork } from '@bellwether/cluster/internal';
-import { counter, type MonitoredMetric } from '../../node/metrics/metric.ts';
+import { monitoredCounter, type MonitoredMetric } from './monitored-metric.ts';
 
 const ofStats = (
   name: string,
   help: string,
   valueOf: (stats: Parameters<MonitoredMetric['samples']>[0]['stats']) => number,
-): MonitoredMetric => counter(name, help, ({ stats }) => valueOf(stats));
+): MonitoredMetric => monitoredCounter(name, help, ({ stats }) => valueOf(stats));
 
 /** Counted by the consensus. */
 const ofWork = (
@@ -13,7 +13,9 @@ const ofWork = (
   help: string,
   valueOf: (work: ConsensusWork) => number,
 ): MonitoredMetric =>
-  counter(name, help, ({ status }) => (status?.work === undefined ? 0 : valueOf(status.work)));
+  monitoredCounter(name, help, ({ status }) =>
+    status?.work === undefined ? 0 : valueOf(status.work),
+  );
 
 export const ZOOKEEPER_COUNTERS: readonly MonitoredMetric[] = [
   ofStats('bytes_received_count', 'bytes from clients', (s) => s.bytesReceived),
@@ -41,7 +43,7 @@ export const ZOOKEEPER_COUNTERS: readonly MonitoredMetric[] = [
     (s) => s.requestsDropped,
   ),
   ofStats('unsuccessful_handshake', 'clients turned away by TLS', (s) => s.handshakesFailed),
-  counter('looking_count', 'elections', ({ status }) => status?.elections ?? 0),
+  monitoredCounter('looking_count', 'elections', ({ status }) => status?.elections ?? 0),
   ofWork('proposal_count', 'entries proposed as leader', (w) => w.entriesProposed),
   ofWork('prep_processor_request_queued', 'entries proposed as leader', (w) => w.entriesProposed),
   ofWork('outstanding_changes_queued', 'entries proposed as leader', (w) => w.entriesProposed),

@@ -1,5 +1,5 @@
-import { gauge, type MonitoredMetric } from '../../node/metrics/metric.ts';
 import type { ServerReport } from '../reports/server-report.ts';
+import { monitoredGauge, type MonitoredMetric } from './monitored-metric.ts';
 
 type OfLeader = NonNullable<ServerReport['learners']>;
 
@@ -8,31 +8,56 @@ const ofLeader = (
   name: string,
   help: string,
   valueOf: (learners: OfLeader) => number,
-): MonitoredMetric => gauge(name, help, ({ learners }) => learners && valueOf(learners));
+): MonitoredMetric => monitoredGauge(name, help, ({ learners }) => learners && valueOf(learners));
 
 export const ZOOKEEPER_GAUGES: readonly MonitoredMetric[] = [
-  gauge('approximate_data_size', 'bytes of all paths and data', (r) => r.dataBytes),
-  gauge('avg_latency', 'mean latency of requests in ms', (r) => r.stats.latencyMs.mean, 'fraction'),
-  gauge('min_latency', 'shortest latency of a request in ms', (r) => r.stats.latencyMs.min),
-  gauge('max_latency', 'longest latency of a request in ms', (r) => r.stats.latencyMs.max),
-  gauge('auth_failed_count', 'logins that were refused', (r) => r.stats.authFailures),
-  gauge('ephemerals_count', 'ephemeral znodes', (r) => r.ephemerals),
-  gauge('global_sessions', 'sessions of the whole cluster', (r) => r.sessions),
-  gauge('local_sessions', 'sessions that only this node knows', (r) => r.localSessions),
-  gauge('last_client_response_size', 'bytes of the last reply', (r) => r.stats.replyBytes.last),
-  gauge('min_client_response_size', 'bytes of the shortest reply', (r) => r.stats.replyBytes.min),
-  gauge('max_client_response_size', 'bytes of the longest reply', (r) => r.stats.replyBytes.max),
-  gauge('max_file_descriptor_count', 'files that may be open', (r) => r.openFilesMax),
-  gauge('open_file_descriptor_count', 'files that are open', (r) => r.openFiles),
-  gauge('num_alive_connections', 'connections of clients', (r) => r.connections),
-  gauge('outstanding_requests', 'requests that wait', (r) => r.outstandingRequests),
-  gauge('outstanding_tls_handshake', 'TLS handshakes under way', (r) => r.stats.handshakesPending),
-  gauge('packets_received', 'requests of clients', (r) => r.stats.packetsReceived),
-  gauge('packets_sent', 'replies and events to clients', (r) => r.stats.packetsSent),
-  gauge('quorum_size', 'voters', (r) => r.quorumSize),
-  gauge('uptime', 'ms since the node began to serve', (r) => r.uptimeMs),
-  gauge('watch_count', 'watches of this node', (r) => r.watches),
-  gauge('znode_count', 'znodes', (r) => r.znodes),
+  monitoredGauge('approximate_data_size', 'bytes of all paths and data', (r) => r.dataBytes),
+  monitoredGauge(
+    'avg_latency',
+    'mean latency of requests in ms',
+    (r) => r.stats.latencyMs.mean,
+    'fraction',
+  ),
+  monitoredGauge(
+    'min_latency',
+    'shortest latency of a request in ms',
+    (r) => r.stats.latencyMs.min,
+  ),
+  monitoredGauge('max_latency', 'longest latency of a request in ms', (r) => r.stats.latencyMs.max),
+  monitoredGauge('auth_failed_count', 'logins that were refused', (r) => r.stats.authFailures),
+  monitoredGauge('ephemerals_count', 'ephemeral znodes', (r) => r.ephemerals),
+  monitoredGauge('global_sessions', 'sessions of the whole cluster', (r) => r.load.sessions),
+  monitoredGauge('local_sessions', 'sessions that only this node knows', (r) => r.localSessions),
+  monitoredGauge(
+    'last_client_response_size',
+    'bytes of the last reply',
+    (r) => r.stats.replyBytes.last,
+  ),
+  monitoredGauge(
+    'min_client_response_size',
+    'bytes of the shortest reply',
+    (r) => r.stats.replyBytes.min,
+  ),
+  monitoredGauge(
+    'max_client_response_size',
+    'bytes of the longest reply',
+    (r) => r.stats.replyBytes.max,
+  ),
+  monitoredGauge('max_file_descriptor_count', 'files that may be open', (r) => r.openFilesMax),
+  monitoredGauge('open_file_descriptor_count', 'files that are open', (r) => r.openFiles),
+  monitoredGauge('num_alive_connections', 'connections of clients', (r) => r.load.connections),
+  monitoredGauge('outstanding_requests', 'requests that wait', (r) => r.load.outstandingRequests),
+  monitoredGauge(
+    'outstanding_tls_handshake',
+    'TLS handshakes under way',
+    (r) => r.stats.handshakesPending,
+  ),
+  monitoredGauge('packets_received', 'requests of clients', (r) => r.stats.packetsReceived),
+  monitoredGauge('packets_sent', 'replies and events to clients', (r) => r.stats.packetsSent),
+  monitoredGauge('quorum_size', 'voters', (r) => r.quorumSize),
+  monitoredGauge('uptime', 'ms since the node began to serve', (r) => r.uptimeMs),
+  monitoredGauge('watch_count', 'watches of this node', (r) => r.watches),
+  monitoredGauge('znode_count', 'znodes', (r) => r.znodes),
   ofLeader('leader_uptime', 'ms since this node leads', (l) => l.leaderUptimeMs),
   ofLeader('learners', 'nodes that follow this one', (l) => l.learners),
   ofLeader('synced_followers', 'voters that keep up', (l) => l.syncedFollowers),

@@ -1,5 +1,14 @@
-import { counter, gauge, type MonitoredMetric } from '../../node/metrics/metric.ts';
-import { totals } from '../../node/metrics/summary-metric.ts';
+import { counter, type Metric } from '../../node/metrics/metric.ts';
+import type { MetricsText } from '../../node/metrics/metrics-server.ts';
+import { prometheusText } from '../../node/metrics/prometheus-text.ts';
+import { Inspection } from '../reports/inspection.ts';
+import type { ServerReport } from '../reports/server-report.ts';
+import {
+  monitoredCounter,
+  monitoredGauge,
+  type MonitoredMetric,
+  totals,
+} from './monitored-metric.ts';
 import { ZOOKEEPER_COUNTERS } from './zookeeper-counters.ts';
 import { ZOOKEEPER_GAUGES } from './zookeeper-gauges.ts';
 import { ZOOKEEPER_SUMMARIES } from './zookeeper-summaries.ts';
@@ -35,10 +44,10 @@ const ABSENT_SUMMARIES = [
 
 /** Parts of ZooKeeper's server that have no counterpart here. Boards ask for them, and get a 0. */
 const ABSENT_PARTS: readonly MonitoredMetric[] = [
-  gauge('connection_drop_probability', NO_SUCH_PART, () => 0, 'fraction'),
-  gauge('non_mtls_local_conn_count', NO_SUCH_PART, () => 0),
-  gauge('non_mtls_remote_conn_count', NO_SUCH_PART, () => 0),
-  ...ABSENT_COUNTERS.map((name) => counter(name, NO_SUCH_PART, () => 0)),
+  monitoredGauge('connection_drop_probability', NO_SUCH_PART, () => 0, 'fraction'),
+  monitoredGauge('non_mtls_local_conn_count', NO_SUCH_PART, () => 0),
+  monitoredGauge('non_mtls_remote_conn_count', NO_SUCH_PART, () => 0),
+  ...ABSENT_COUNTERS.map((name) => monitoredCounter(name, NO_SUCH_PART, () => 0)),
   ...ABSENT_SUMMARIES.map((name) => totals(name, NO_SUCH_PART, () => ({ count: 0, sum: 0 }))),
 ];
 
@@ -49,3 +58,35 @@ export const ZOOKEEPER_METRICS: readonly MonitoredMetric[] = [
   ...ZOOKEEPER_SUMMARIES,
   ...ABSENT_PARTS,
 ];
+
+/** The service's metrics that ZooKeeper does not have. */
+export const SERVICE_METRICS: readonly Metric<ServerReport>[] = [
+  counter(
+    'bellwether_connections_rejected_total',
+    'clients that were turned away because too many are connected',
+    ({ stats }) => stats.connectionsRejected,
+  ),
+  counter(
+    'bellwether_clients_spread_total',
+    'clients that were told to go elsewhere because the node had far more than its share',
+    ({ stats }) => stats.clientsSpread,
+  ),
+  counter(
+    'bellwether_connections_shed_total',
+    'clients that were sent away by shed_connections',
+    ({ stats }) => stats.connectionsShed,
+  ),
+  counter(
+    'bellwether_state_mismatches_total',
+    "how often the state here was found to differ from another node's",
+    ({ stats }) => stats.digestMismatches,
+  ),
+];
+
+export const zookeeperMetricsText =
+  (inspection: Inspection): MetricsText =>
+  (node, prefix) => {
+    const report = inspection.report(node);
+    const compatible = prometheusText(ZOOKEEPER_METRICS, report, prefix);
+    return compatible + prometheusText(SERVICE_METRICS, report, '');
+  };

@@ -7,12 +7,10 @@ import {
 } from '@bellwether/cluster/internal';
 import { WatchEventType } from '@bellwether/protocol';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { MonitoredMetric } from '../../node/metrics/metric.ts';
-import { summaries, summary, totals } from '../../node/metrics/summary-metric.ts';
+import type { Detail } from '../../node/metrics/metric.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
+import { type MonitoredMetric, summaries, summary, totals } from './monitored-metric.ts';
 import type { Rounds } from './rounds.ts';
-
-type Detail = Parameters<typeof summary>[3];
 
 /** How this node's consensus, its service, and each round of the service did. */
 const ofWork = (
@@ -55,7 +53,7 @@ const watches = (name: string, help: string, type: WatchEventType): MonitoredMet
 
 /** Measured for Prometheus alone. */
 const PAUSES: MonitoredMetric = {
-  ...ofStats('jvm_pause_time_ms', 'delay of the event loop', (s) => s.loopDelay.ms, 'quantiles'),
+  ...summary('jvm_pause_time_ms', 'delay of the event loop', (r) => r.loopDelayMs, 'quantiles'),
   monitored: () => [],
 };
 

@@ -1,5 +1,4 @@
 import { serverIdOf } from '../../common/server-id.ts';
-import { serverLine } from '../../node/members/member-note.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { Inspection } from './inspection.ts';
 
@@ -44,10 +43,4 @@ export function quorumConfiguration(inspection: Inspection): readonly Configurat
     ['quorumPort', own.port],
     ['peerType', own.role === 'learner' ? 1 : 0],
   ];
-}
-
-/** Members as lines of a zoo.cfg. */
-export function membershipLines({ members }: Inspection): readonly string[] {
-  const byNumber = [...members].sort((a, b) => serverIdOf(a.id) - serverIdOf(b.id));
-  return byNumber.map((member) => serverLine(member, serverIdOf(member.id)));
 }

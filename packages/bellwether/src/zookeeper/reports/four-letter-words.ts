@@ -3,11 +3,14 @@
  * answer is text, and the connection ends with it. Names of fields and their order are ZooKeeper's.
  */
 import { type Logger, onReportFailed } from '../../common/log/logger.ts';
+import { REPORTED_VERSION } from '../../common/release.ts';
+import { NOT_SERVING } from '../../node/admin/command.ts';
+import { memberLines } from '../../node/members/member-note.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import { healthLines } from '../../node/reports/health-report.ts';
-import { nodeView } from '../../node/reports/node-view.ts';
+import { certificateDaysLeft } from '../../node/reports/node-report.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
-import { configuration, membershipLines, quorumConfiguration } from './configuration-report.ts';
+import { configuration, quorumConfiguration } from './configuration-report.ts';
 import { connectionLine } from './connection-line.ts';
 import { environment } from './environment.ts';
 import { byPath, type Inspection } from './inspection.ts';
@@ -17,7 +20,6 @@ import type { ServerReport } from './server-report.ts';
 import { dumpLines } from './session-dump.ts';
 import { type Reader, visiblePaths } from './visible-paths.ts';
 
-const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 const hex = (value: number | bigint): string => `0x${value.toString(16)}`;
 const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join('');
 
@@ -32,9 +34,11 @@ const ALWAYS: Readonly<Record<string, Answer>> = {
   isro: readOnlyState,
   dgst: digestLines,
   fovr: failoverLines,
-  hlth: ({ status, certificateDaysLeft: days }) =>
-    status === undefined ? `${NOT_SERVING}\n` : lines(healthLines(status, days)),
-  view: (inspection) => `${JSON.stringify(nodeView(inspection))}\n`,
+  hlth: ({ status, replica }) =>
+    status === undefined
+      ? `${NOT_SERVING}\n`
+      : lines(healthLines(status, certificateDaysLeft(replica.report()))),
+  view: ({ replica }) => `${JSON.stringify(replica.view())}\n`,
 };
 
 const WHILE_SERVING: Readonly<Record<string, Answer>> = {
@@ -127,7 +131,7 @@ function digestLines(inspection: Inspection): string {
 }
 
 function failoverLines(inspection: Inspection): string {
-  return `${JSON.stringify(failoversJson(inspection))}\n`;
+  return `${JSON.stringify(failoversJson(inspection.replica.report()))}\n`;
 }
 
 /** ZooKeeper keeps a digest for every 128th transaction; here it is taken now. */
@@ -141,7 +145,7 @@ function configurationLines(inspection: Inspection): string {
   const entries = [...configuration(inspection), ...quorum];
   const text = lines(entries.map(([key, value]) => `${key}=${value}`));
   if (quorum.length === 0) return text;
-  const membership = ['membership: ', ...membershipLines(inspection)];
+  const membership = ['membership: ', ...memberLines(inspection.members)];
   return `${text}${lines(membership)}version=0`;
 }
 
@@ -175,14 +179,14 @@ function summary(inspection: Inspection, extra: readonly string[]): string {
   const { stats, mode, learners } = report;
   const isReadOnly = mode === 'read-only';
   return lines([
-    `Zookeeper version: ${report.version}`,
+    `Zookeeper version: ${REPORTED_VERSION}`,
     ...(isReadOnly ? ['READ-ONLY mode; serving only read-only clients'] : []),
     ...extra,
     `Latency min/avg/max: ${latencies(report)}`,
     `Received: ${stats.packetsReceived}`,
     `Sent: ${stats.packetsSent}`,
-    `Connections: ${report.connections}`,
-    `Outstanding: ${report.outstandingRequests}`,
+    `Connections: ${report.load.connections}`,
+    `Outstanding: ${report.load.outstandingRequests}`,
     `Zxid: ${hex(report.zxid)}`,
     `Mode: ${mode}`,
     `Node count: ${report.znodes}`,

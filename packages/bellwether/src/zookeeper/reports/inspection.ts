@@ -1,32 +1,19 @@
-import { type DatedCertificate, daysLeft } from '@bellwether/basics';
-import type { FailoverReport, Leadership, NodeStatus } from '@bellwether/cluster';
-import type { Consensus } from '@bellwether/cluster/internal';
+import type { NodeStatus } from '@bellwether/cluster';
 import { type Coordinator, lastZxid } from '@bellwether/coordination';
-import type { NodeId } from '@bellwether/raft';
-import { disksOf } from '../../common/disk-space.ts';
-import type { KnownMembers } from '../../node/members/known-members.ts';
-import { memberConfigOf } from '../../node/members/member-note.ts';
 import type { MemberConfig } from '../../node/node-config.ts';
-import type { Server } from '../../remote/ask-word.ts';
-import type { AdminAddress, BackupStatus, ServerMode } from '../../remote/reports/node-view.ts';
+import { Replica } from '../../node/replica.ts';
+import type { NodeReport } from '../../node/reports/node-report.ts';
+import type { ServerMode } from '../../remote/reports/node-view.ts';
 import type { ClientConnections } from '../connections/client-connections.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { ReplyOrder } from '../requests/reply-order.ts';
 import type { ServerConfig } from '../server-config.ts';
-import type { LeaderContact } from '../sessions/leader-contact.ts';
-import type { ReadOnlyMode } from '../sessions/read-only-mode.ts';
 import type { SessionUpkeep } from '../sessions/session-tracker.ts';
+import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import { directorySizes, type DirectorySizes } from './directory-sizes.ts';
-import {
-  type CertificateReport,
-  firstEnd,
-  type GroupFigures,
-  modeOf,
-  reportOf,
-  type ServerReport,
-} from './server-report.ts';
+import { type ServerReport, serverReportOf } from './server-report.ts';
 
 /** ZooTrace's default. */
 const TRACE_MASK_DEFAULT = 306n;
@@ -41,170 +28,63 @@ export interface StateDigest {
   readonly digest: string;
 }
 
-/** What operators are told of a node, by four-letter words and by HTTP. Everything is taken when it is asked for. */
+/** The tree and its clients as four-letter words, admin commands and the dashboard read them. */
 export class Inspection {
+  readonly replica: Replica;
   readonly coordinator: Coordinator;
   readonly stats: ServerStats;
   readonly settings: ServerConfig;
-  /** Kept because clients set it and ask for it; nothing is traced. */
+  /** Stored only because clients set and read it; nothing is traced. */
   traceMask = TRACE_MASK_DEFAULT;
-  /** Where this node takes clients; undefined until it does. */
-  clientPlace: Server | undefined;
-  /** The certificates of this node's ports: its own, and those that it trusts. */
-  certificates: () => readonly DatedCertificate[] = () => [];
-  /** The named groups that live on this node. */
-  groups: () => readonly GroupFigures[] = () => [];
-  /** undefined unless this node has a schedule. */
-  scheduledBackups: () => BackupStatus | undefined = () => undefined;
-  /** undefined while this node has no admin server. */
-  adminPlace: AdminAddress | undefined;
-  /** Called after every change of leadership, for whoever watches the cluster. */
-  onChange: () => void = () => undefined;
   readonly #connections: ClientConnections;
   readonly #order: ReplyOrder;
   readonly #upkeep: SessionUpkeep;
-  readonly #consensus: Consensus;
-  readonly #members: KnownMembers;
-  readonly #readOnly: ReadOnlyMode;
-  readonly #contact: LeaderContact;
   readonly #nowMs: () => number;
   readonly #wallMs: () => number;
-  readonly #startedMs: number;
-  #leaderlessSinceMs: number | undefined;
-  #leading: { readonly sinceMs: number; readonly wallMs: number } | undefined;
 
   constructor(parts: {
+    readonly options: ZookeeperServerOptions;
+    readonly replica: Replica;
     readonly coordinator: Coordinator;
     readonly stats: ServerStats;
-    readonly settings: ServerConfig;
     readonly connections: ClientConnections;
     readonly order: ReplyOrder;
     readonly upkeep: SessionUpkeep;
-    readonly consensus: Consensus;
-    readonly members: KnownMembers;
-    readonly readOnly: ReadOnlyMode;
-    readonly contact: LeaderContact;
-    readonly nowMs: () => number;
-    readonly wallMs: () => number;
   }) {
+    this.replica = parts.replica;
     this.coordinator = parts.coordinator;
     this.stats = parts.stats;
-    this.settings = parts.settings;
+    this.settings = parts.options.settings;
     this.#connections = parts.connections;
     this.#order = parts.order;
     this.#upkeep = parts.upkeep;
-    this.#consensus = parts.consensus;
-    this.#members = parts.members;
-    this.#readOnly = parts.readOnly;
-    this.#contact = parts.contact;
-    this.#nowMs = parts.nowMs;
-    this.#wallMs = parts.wallMs;
-    this.#startedMs = parts.nowMs();
-    this.#leaderlessSinceMs = this.#startedMs;
-  }
-
-  onLeadership({ role, isServing }: Pick<Leadership, 'role' | 'isServing'>): void {
-    if (isServing) this.#leaderlessSinceMs = undefined;
-    else this.#leaderlessSinceMs ??= this.#nowMs();
-    if (role !== 'leader' || !isServing) this.#leading = undefined;
-    else this.#leading ??= { sinceMs: this.#nowMs(), wallMs: this.#wallMs() };
-    this.onChange();
+    this.#nowMs = parts.options.nowMs;
+    this.#wallMs = parts.options.wallMs;
   }
 
   get status(): NodeStatus | undefined {
-    return this.#consensus.status;
+    return this.replica.status;
   }
 
-  get failovers(): FailoverReport | undefined {
-    return this.#consensus.failovers;
-  }
-
-  /** In order of their ids, as the newest change has decided. */
   get members(): readonly MemberConfig[] {
-    return this.#members.configs;
+    return this.replica.members.configs;
   }
 
-  /** The nodes that a report may name: the members, and this node, which may be none. */
-  get nodeIds(): readonly NodeId[] {
-    return [this.settings.nodeId, ...this.members.map(({ id }) => id)];
-  }
-
-  /** The members that are leaving and still take part. */
-  get leaving(): readonly MemberConfig[] {
-    const { status } = this;
-    return status === undefined ? [] : this.#members.stillLeaving(status).map(memberConfigOf);
-  }
-
-  /** The version of those members; 0 at the founding. */
-  get membersVersion(): number {
-    return this.#members.newest?.version ?? 0;
-  }
-
-  /** Since when this node leads and serves, ms since 1970; undefined when it doesn't. */
-  get leadingSinceMs(): number | undefined {
-    return this.#leading?.wallMs;
-  }
-
-  /** For how long no leader has served this node; undefined while one does. */
-  get leaderlessMs(): number | undefined {
-    const sinceMs = this.#leaderlessSinceMs;
-    return sinceMs === undefined ? undefined : this.#nowMs() - sinceMs;
-  }
-
-  /** undefined while nothing is served. */
   get mode(): ServerMode | undefined {
-    const { status } = this;
-    return this.#readOnly.isActive ? 'read-only' : status && modeOf(status);
+    return this.replica.mode;
   }
 
-  /** The state is being replaced by a snapshot. */
-  get isRestoring(): boolean {
-    return this.#readOnly.isRestoring;
-  }
-
-  /** No leader is known, or none hears this node, for longer than a failover takes: new clients are sent away. */
-  get isOutOfTouch(): boolean {
-    const lostMs = this.#contact.lostForMs(0);
-    return this.#readOnly.isAlone || lostMs >= SERVER_LIMITS.readOnlyAfterMs;
-  }
-
-  /** Whole days until the first of the certificates ends; undefined where there is no TLS. */
-  get certificateDaysLeft(): number | undefined {
-    return firstEnd(this.#datedCertificates());
-  }
-
-  report(): ServerReport {
-    const { coordinator, stats, status, mode } = this;
-    return reportOf({
-      coordinator,
-      stats,
-      status,
-      failovers: this.failovers,
-      mode,
-      connections: this.connectionCount,
-      certificates: this.#datedCertificates(),
-      groups: this.groups(),
-      backups: this.scheduledBackups(),
-      disks: () => disksOf(this.settings),
+  report(node: NodeReport = this.replica.report()): ServerReport {
+    return serverReportOf(node, {
+      coordinator: this.coordinator,
+      stats: this.stats,
       localSessions: this.connections().filter((one) => this.#isLocal(one)).length,
-      outstandingRequests: this.outstandingRequests,
       pendingSyncs: this.#order.pendingSyncs,
-      uptimeMs: this.#nowMs() - this.#startedMs,
-      leaderUptimeMs: this.#leading === undefined ? 0 : this.#nowMs() - this.#leading.sinceMs,
     });
   }
 
   connections(): readonly Connection[] {
     return this.#connections.all();
-  }
-
-  get connectionCount(): number {
-    return this.#connections.size;
-  }
-
-  /** Requests that wait for an answer. */
-  get outstandingRequests(): number {
-    return this.#order.outstanding;
   }
 
   /** When each connection is cut if nothing more is heard of it, ms since 1970. */
@@ -264,11 +144,6 @@ export class Inspection {
 
   resetConnectionStats(): void {
     for (const connection of this.connections()) connection.traffic.reset();
-  }
-
-  #datedCertificates(): readonly CertificateReport[] {
-    const nowMs = this.#wallMs();
-    return this.certificates().map((one) => ({ ...one, days: daysLeft(one, nowMs) }));
   }
 
   #isLocal({ isReadOnly, sessionId }: Connection): boolean {

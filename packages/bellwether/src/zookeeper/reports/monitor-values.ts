@@ -1,4 +1,11 @@
-import { failoverValues } from '../../node/reports/failover-report.ts';
+import type { FailoverReport } from '@bellwether/cluster';
+import {
+  DURATION_BOUNDS_MS,
+  type DurationCounts,
+  FAILOVER_PHASES,
+} from '@bellwether/cluster/internal';
+import { REPORTED_VERSION } from '../../common/release.ts';
+import { certificateDaysLeft } from '../../node/reports/node-report.ts';
 import { ZOOKEEPER_METRICS } from '../metrics/zookeeper-metrics.ts';
 import type { MonitorValue } from './monitor-value.ts';
 import type { ServerReport } from './server-report.ts';
@@ -15,10 +22,11 @@ const PEER_STATES: Readonly<Partial<Record<NonNullable<ServerReport['mode']>, st
  * ZooKeeper's names, and what has only ever been told here.
  */
 export function monitorValues(report: ServerReport): readonly MonitorValue[] {
-  const { version, mode, stats, learners, certificateDaysLeft: days, failovers } = report;
+  const { mode, stats, learners, failovers } = report;
+  const days = certificateDaysLeft(report);
   const state = mode && PEER_STATES[mode];
   return [
-    ['version', version],
+    ['version', REPORTED_VERSION],
     ['server_state', mode ?? 'null'],
     ...(state === undefined ? [] : ([['peer_state', state]] as const)),
     ...ZOOKEEPER_METRICS.flatMap((metric) => metric.monitored(report)),
@@ -27,4 +35,39 @@ export function monitorValues(report: ServerReport): readonly MonitorValue[] {
     ...(days === undefined ? [] : ([['certificate_days_left', days]] as const)),
     ...(failovers === undefined ? [] : failoverValues(failovers)),
   ];
+}
+
+/**
+ * For `mntr`: summaries in the form that ZooKeeper has for its times, and the total as a histogram,
+ * whose buckets count everything up to their bound.
+ */
+function failoverValues({ totalMs, phasesMs }: FailoverReport): MonitorValue[] {
+  return [
+    ...summary('failover_time', totalMs),
+    ...FAILOVER_PHASES.flatMap((phase) =>
+      summary(`failover_${nameOf(phase)}_time`, phasesMs[phase]),
+    ),
+    ...histogram('failover_time', totalMs),
+  ];
+}
+
+/** `catchUp` becomes `catch_up`. */
+const nameOf = (phase: string): string => phase.replace(/[A-Z]/g, (c) => `_${c.toLowerCase()}`);
+
+function summary(name: string, { count, sumMs, minMs, maxMs }: DurationCounts): MonitorValue[] {
+  return [
+    [`avg_${name}`, { fraction: count === 0 ? 0 : sumMs / count }],
+    [`min_${name}`, { fraction: minMs }],
+    [`max_${name}`, { fraction: maxMs }],
+    [`cnt_${name}`, count],
+    [`sum_${name}`, { fraction: sumMs }],
+  ];
+}
+
+function histogram(name: string, { buckets }: DurationCounts): MonitorValue[] {
+  let count = 0;
+  return buckets.map((inBucket, at) => {
+    count += inBucket;
+    return [`${name}_le_${DURATION_BOUNDS_MS[at] ?? 'inf'}`, count];
+  });
 }

@@ -9,7 +9,7 @@ import { SERVER_LIMITS } from '../limits.ts';
  * (ContainerManager). The leader looks for them from time to time, a slice in each tick, and
  * proposes; what it proposes is judged again where it is applied.
  */
-export class MortalUpkeep {
+export class ExpiringZnodes {
   readonly #coordinator: Coordinator;
   readonly #consensus: Consensus;
   readonly #nowMs: () => number;

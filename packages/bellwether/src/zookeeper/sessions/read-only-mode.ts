@@ -1,60 +1,30 @@
-import type { Leadership } from '@bellwether/cluster';
-import type { Outage } from '@bellwether/cluster/internal';
-import { NO_NODE } from '@bellwether/raft';
-import type { Connection } from '../connections/connection.ts';
-import { SERVER_LIMITS } from '../limits.ts';
+import { Replica } from '../../node/replica.ts';
+import { Connection } from '../connections/connection.ts';
 
 /**
- * When this node is on its own: it has known no leader for a while, and is allowed to show its
- * state to clients that can do with one that may be old (ZooKeeper's readonlymode.enabled). They
- * are sent away once there is a leader, to have a real session.
+ * ZooKeeper's readonlymode.enabled: an isolated node serves its local state to clients that accept
+ * stale reads. They are disconnected once there is a leader, so that they get real sessions.
  */
 export class ReadOnlyMode {
   readonly #isAllowed: boolean;
-  readonly #nowMs: () => number;
+  readonly #replica: Replica;
   readonly #connections = new Set<Connection>();
-  #leaderlessSinceMs: number | undefined;
-  #isRestoring = false;
-  #outage: Outage | undefined;
 
-  constructor(isAllowed: boolean, nowMs: () => number) {
+  constructor(isAllowed: boolean, replica: Replica) {
     this.#isAllowed = isAllowed;
-    this.#nowMs = nowMs;
-    this.#leaderlessSinceMs = nowMs();
+    this.#replica = replica;
   }
 
   get isActive(): boolean {
-    return this.#isAllowed && !this.isRestoring && this.isAlone;
+    return this.#isAllowed && !this.#replica.isRestoring && this.#replica.isIsolated;
   }
 
-  /** The state is being replaced. */
-  get isRestoring(): boolean {
-    return this.#isRestoring || this.#outage === 'rebuild';
+  get isIsolated(): boolean {
+    return this.#replica.isIsolated;
   }
 
-  /** There has been no leader for longer than a failover takes, or this node cannot follow one. */
-  get isAlone(): boolean {
-    if (this.#outage !== undefined) return true;
-    if (this.#leaderlessSinceMs === undefined) return false;
-    return this.#nowMs() - this.#leaderlessSinceMs >= SERVER_LIMITS.readOnlyAfterMs;
-  }
-
-  onLeadership({ leaderId, isServing }: Leadership): void {
-    if (leaderId === NO_NODE && !isServing) {
-      this.#leaderlessSinceMs ??= this.#nowMs();
-      return;
-    }
-    this.#leaderlessSinceMs = undefined;
-    if (isServing) this.#endAll();
-  }
-
-  /** The state is being replaced: there is nothing to show. */
-  onRestore(phase: 'begun' | 'ended'): void {
-    this.#isRestoring = phase === 'begun';
-  }
-
-  onOutage(outage: Outage | undefined): void {
-    this.#outage = outage;
+  onServing(): void {
+    for (const connection of this.#connections) connection.end();
   }
 
   add(connection: Connection): void {
@@ -65,15 +35,11 @@ export class ReadOnlyMode {
     this.#connections.delete(connection);
   }
 
-  /** Nobody else judges those who are silent: there is no leader. */
-  cutSilent(): void {
-    const nowMs = this.#nowMs();
+  /** There is no leader to expire these sessions. */
+  closeTimedOut(): void {
+    const nowMs = this.#replica.options.nowMs();
     for (const connection of this.#connections) {
       if (nowMs - connection.heardMs > connection.sessionTimeoutMs) connection.destroy();
     }
-  }
-
-  #endAll(): void {
-    for (const connection of this.#connections) connection.end();
   }
 }

@@ -88,7 +88,7 @@ export class SessionHandshake {
     connection.greeting = greeting;
     connection.state = 'handshake';
     connection.hold(Hold.handshake);
-    if (this.#readOnly.isAlone) this.serveAlone(connection, greeting);
+    if (this.#readOnly.isIsolated) this.serveAlone(connection, greeting);
     else if (greeting.sessionId === 0) this.#create(connection, nodeId, greeting);
     else this.#attach(connection, nodeId, greeting);
   }

@@ -2,29 +2,29 @@ import type { NodeStatus } from '@bellwether/cluster';
 import type { Coordinator } from '@bellwether/coordination';
 import { MoveWish } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
+import { Replica } from '../../node/replica.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
 import type { LocalSessions } from '../sessions/local-sessions.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
-import { Census } from './client-counts.ts';
+import { ClientCounts } from './client-counts.ts';
 import { Departures } from './departures.ts';
 import { SPREAD_LIMITS } from './limits.ts';
 import { askToMove, isAnswered, Stake, stakeOf } from './mobility.ts';
 
 /** What it takes to send clients away. */
 export interface SpreadParts {
-  readonly options: Pick<ZookeeperServerOptions, 'consensus' | 'settings' | 'log' | 'nowMs'>;
+  readonly options: ZookeeperServerOptions;
+  readonly replica: Replica;
   readonly coordinator: Coordinator;
   readonly sessions: LocalSessions;
   readonly stats: ServerStats;
-  /** undefined until the consensus has reported. */
-  readonly status: () => NodeStatus | undefined;
 }
 
 /** A server with far more than its share of the clients sends some to the others: docs/operating/spreading.md. */
 export class ClientSpread {
   readonly #parts: SpreadParts;
-  readonly #census: Census;
+  readonly #counts: ClientCounts;
   readonly #departures = new Departures();
   /** Since when each has been seen with the same last request: nothing is noted while requests are served. */
   readonly #quiet = new WeakMap<Connection, { readonly xid: number; readonly sinceMs: number }>();
@@ -34,13 +34,8 @@ export class ClientSpread {
 
   constructor(parts: SpreadParts) {
     this.#parts = parts;
-    this.#census = new Census(parts.options.consensus);
+    this.#counts = new ClientCounts(parts.replica, () => parts.sessions.size);
     this.#roundMs = parts.options.nowMs();
-  }
-
-  /** False when the message is about something else. */
-  onMessage(from: NodeId, bytes: Uint8Array): boolean {
-    return this.#census.onMessage(from, bytes, this.#parts.sessions.size, this.#parts.status());
   }
 
   tick(): void {
@@ -48,11 +43,11 @@ export class ClientSpread {
     const nowMs = options.nowMs();
     if (options.settings.spread === 'off' || nowMs - this.#roundMs < SPREAD_LIMITS.roundMs) return;
     this.#roundMs = nowMs;
-    const status = this.#parts.status();
+    const status = this.#parts.replica.status;
     if (status === undefined) return;
     this.#lookAtPeers(status);
     this.#departures.look(options.consensus.nodeId, coordinator, sessions);
-    const others = this.#census.round(sessions.size, status);
+    const others = this.#counts.round(sessions.size, status);
     if (others !== undefined) this.#spread(sessions.size, others);
   }
 

@@ -1,11 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { createLogger, type Logger, type LogSink } from '../../../src/common/log/logger.ts';
 import { completeConfig, type GivenConfig } from '../../../src/config/complete-config.ts';
+import { type AdminPages, AdminServer } from '../../../src/node/admin/admin-server.ts';
+import { MetricsServer } from '../../../src/node/metrics/metrics-server.ts';
+import type { AdminConfig, MetricsConfig } from '../../../src/node/node-config.ts';
+import { Replica } from '../../../src/node/replica.ts';
 import { NodeSecurity } from '../../../src/tls/node-security.ts';
+import { zookeeperCommands } from '../../../src/zookeeper/admin/admin-commands.ts';
 import { AuditLog } from '../../../src/zookeeper/audit/audit-log.ts';
+import { zookeeperMetricsText } from '../../../src/zookeeper/metrics/zookeeper-metrics.ts';
 import { FOUR_LETTER_WORDS } from '../../../src/zookeeper/reports/four-letter-words.ts';
 import type { ServerConfig } from '../../../src/zookeeper/server-config.ts';
-import { ZookeeperServer } from '../../../src/zookeeper/zookeeper-server.ts';
+import { zookeeperReplica, ZookeeperServer } from '../../../src/zookeeper/zookeeper-server.ts';
 import { LoopbackConsensus } from './loopback-consensus.ts';
 import { TestClient } from './test-client.ts';
 
@@ -39,6 +45,7 @@ const WALL_MS = 1_700_000_000_000;
 export class TestServer {
   readonly lines: string[] = [];
   readonly fatal: Error[] = [];
+  readonly replica: Replica<ZookeeperServer>;
   readonly server: ZookeeperServer;
   readonly consensus: LoopbackConsensus;
   readonly log: Logger;
@@ -50,6 +57,7 @@ export class TestServer {
   /** By how much the machine's wall clock is wrong. */
   wallAheadMs = 0;
   readonly #clients: TestClient[] = [];
+  #admin: AdminServer<ZookeeperServer> | undefined;
   #tick: () => void = () => undefined;
 
   private constructor(settings: TestSettings) {
@@ -60,12 +68,16 @@ export class TestServer {
     this.audit = config.audit && new AuditLog(config.audit, config.nodeId, log);
     this.security = config.security && new NodeSecurity(config.security, log);
     this.consensus = new LoopbackConsensus();
-    this.server = new ZookeeperServer({
+    this.replica = zookeeperReplica({
       consensus: this.consensus,
       settings: config,
       log,
       audit: this.audit,
-      door: this.security?.clients,
+      tls: this.security?.clients,
+      node: {
+        certificates: () => this.security?.certificates ?? [],
+        adminAddress: () => this.#admin?.reportedAddress,
+      },
       nowMs: () => this.nowMs,
       wallMs: () => this.wallMs,
       randomBytes,
@@ -76,11 +88,8 @@ export class TestServer {
       soon: (action) => void setImmediate(action),
       onFatal: (error) => this.fatal.push(error),
     });
-    const { security } = this;
-    if (security !== undefined) {
-      this.server.inspection.certificates = () => security.certificates;
-    }
-    this.consensus.start(this.server);
+    this.server = this.replica.service;
+    this.consensus.start(this.replica);
   }
 
   /** What the machine's wall clock says. */
@@ -103,7 +112,7 @@ export class TestServer {
   }
 
   async #listening(): Promise<this> {
-    this.port = (await this.server.listen()).port;
+    this.port = (await this.replica.listen()).port;
     this.audit?.onStarted('success');
     return this;
   }
@@ -122,6 +131,18 @@ export class TestServer {
     return client;
   }
 
+  /** An admin server that is not listening yet. The caller closes it. */
+  admin(config: AdminConfig, pages?: AdminPages): AdminServer<ZookeeperServer> {
+    const parts = { defaultGroup: this.replica, commands: zookeeperCommands(undefined), pages };
+    this.#admin = new AdminServer(config, { ...parts, tls: this.security?.admin });
+    return this.#admin;
+  }
+
+  /** A metrics server that is not listening yet. The caller closes it. */
+  metrics(config: MetricsConfig): MetricsServer {
+    return new MetricsServer(config, this.replica, zookeeperMetricsText(this.server.inspection));
+  }
+
   /** Time passes, in the steps in which the server looks at it. */
   pass(ms: number): void {
     for (let passed = 0; passed < ms; passed += 100) {
@@ -132,7 +153,7 @@ export class TestServer {
 
   async stop(): Promise<void> {
     for (const client of this.#clients) client.socket.destroy();
-    await this.server.close();
+    await this.replica.close();
     await this.consensus.stop();
     await this.audit?.close();
     this.security?.close();

@@ -1,11 +1,41 @@
 import { type Measured, Summary } from '@bellwether/basics';
-import type { MonitorValue } from '../../zookeeper/reports/monitor-value.ts';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
-import type { MonitoredMetric, Sample } from './metric.ts';
+import {
+  counter,
+  type Detail,
+  gauge,
+  type Metric,
+  samplesOf,
+  totalSamples,
+} from '../../node/metrics/metric.ts';
+import type { MonitorValue } from '../reports/monitor-value.ts';
+import type { ServerReport } from '../reports/server-report.ts';
 
-/** What is told of the distribution: ZooKeeper tells the median alone of some. */
-type Detail = 'median' | 'quantiles';
-type Labels = Readonly<Record<string, string>>;
+/** A metric under ZooKeeper's name, which `mntr` reports too. */
+export interface MonitoredMetric extends Metric<ServerReport> {
+  readonly monitored: (report: ServerReport) => readonly MonitorValue[];
+}
+
+type ValueOf = (report: ServerReport) => number | undefined;
+
+/** Java prints some numbers with a fraction, even when they are whole. */
+type Form = 'whole' | 'fraction';
+
+export const monitoredGauge = (name: string, help: string, of: ValueOf, form: Form = 'whole') =>
+  monitoredValue(gauge(name, help, of), of, form);
+
+export const monitoredCounter = (name: string, help: string, of: ValueOf) =>
+  monitoredValue(counter(name, help, of), of, 'whole');
+
+function monitoredValue(metric: Metric<ServerReport>, of: ValueOf, form: Form): MonitoredMetric {
+  return {
+    ...metric,
+    monitored: (report) => {
+      const value = of(report);
+      if (value === undefined) return [];
+      return [[metric.name, form === 'whole' ? Math.round(value) : { fraction: value }]];
+    },
+  };
+}
 
 const NOTHING = new Summary().measured;
 /** What is in a line of `mntr`. Agents give up where they find anything else. */
@@ -71,28 +101,6 @@ export function totals(
 
 const plain = (one: Measured | Summary): Measured => (one instanceof Summary ? one.measured : one);
 
-type Shown = Pick<Measured, 'count' | 'sum' | 'p50' | 'p90' | 'p99'>;
-
-export function samplesOf(measured: Shown, detail: Detail, labels: Labels): readonly Sample[] {
-  const { p50, p90, p99 } = measured;
-  const median = { labels: { ...labels, quantile: '0.5' }, value: p50 };
-  if (detail === 'median') return [median, ...totalSamples(measured, labels)];
-  return [
-    median,
-    { labels: { ...labels, quantile: '0.9' }, value: p90 },
-    { labels: { ...labels, quantile: '0.99' }, value: p99 },
-    ...totalSamples(measured, labels),
-  ];
-}
-
-const totalSamples = (
-  { count, sum }: { readonly count: number; readonly sum: number },
-  labels: Labels,
-): readonly Sample[] => [
-  { suffix: '_count', labels, value: count },
-  { suffix: '_sum', labels, value: sum },
-];
-
 /** In ZooKeeper's form, and once more by the names that Prometheus has, for agents that ask for those. */
 function valuesOf(name: string, measured: Measured, detail: Detail): readonly MonitorValue[] {
   const { count, sum, min, max, p50, p95, p99, p999 } = measured;
@@ -124,13 +132,3 @@ function totalValues(
     [`${name}_sum`, all],
   ];
 }
-
-/** Times in seconds. */
-export const secondsOf = (
-  { count, sum, p50, p90, p99 }: Measured,
-  labels: Labels,
-): readonly Sample[] => {
-  const of = (ms: number): number => ms / 1_000;
-  const inSeconds = { count, sum: of(sum), p50: of(p50), p90: of(p90), p99: of(p99) };
-  return samplesOf(inSeconds, 'quantiles', labels);
-};

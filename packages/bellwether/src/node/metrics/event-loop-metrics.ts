@@ -1,9 +1,8 @@
 import { getHeapStatistics } from 'node:v8';
 import type { ConsensusLoop } from '@bellwether/cluster/internal';
-import { ownRoom } from '../../zookeeper/backups/room.ts';
-import type { ServerReport } from '../../zookeeper/reports/server-report.ts';
-import type { Metric, Sample } from './metric.ts';
-import { secondsOf } from './summary-metric.ts';
+import { memoryLimits } from '../../common/memory-limits.ts';
+import type { NodeReport } from '../reports/node-report.ts';
+import { type Metric, type Sample, secondsOf } from './metric.ts';
 
 const SERVICE = { process: 'service' } as const;
 const CONSENSUS = { process: 'consensus' } as const;
@@ -17,7 +16,7 @@ const heap = (
   name,
   type: 'gauge',
   help,
-  samples: ({ status }: ServerReport) => [
+  samples: ({ status }: NodeReport) => [
     { labels: SERVICE, value: ofService() },
     ...(status?.loop ? [{ labels: CONSENSUS, value: ofConsensus(status.loop) }] : []),
   ],
@@ -33,13 +32,13 @@ function residentMemory(): readonly Sample[] {
 }
 
 /** A node has two event loops with a heap each: its service has the state and the clients, its consensus the log. */
-export const OWN_PROCESSES: readonly Metric[] = [
+export const EVENT_LOOP_METRICS: readonly Metric[] = [
   {
     name: 'bellwether_event_loop_delay_seconds',
     type: 'summary',
     help: 'how late a process gets to what is due',
-    samples: ({ stats, status }) => [
-      ...secondsOf(stats.loopDelay.ms.measured, SERVICE),
+    samples: ({ loopDelayMs, status }) => [
+      ...secondsOf(loopDelayMs.measured, SERVICE),
       ...(status?.loop ? secondsOf(status.loop.delayMs, CONSENSUS) : []),
     ],
   },
@@ -65,6 +64,6 @@ export const OWN_PROCESSES: readonly Metric[] = [
     name: 'bellwether_memory_max_bytes',
     type: 'gauge',
     help: 'memory of the container, or else of the machine',
-    samples: () => [{ labels: SERVICE, value: ownRoom().memoryBytes }],
+    samples: () => [{ labels: SERVICE, value: memoryLimits().memoryBytes }],
   },
 ];

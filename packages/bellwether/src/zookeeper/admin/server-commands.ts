@@ -1,5 +1,5 @@
 /* Commands about this node: its settings, its state, what it has counted. */
-import type { AdminCommand } from '../../node/admin/command.ts';
+import { REPORTED_VERSION } from '../../common/release.ts';
 import type { JsonFields } from '../../remote/admin/ask-admin.ts';
 import type { SizeStats } from '../connections/size-stats.ts';
 import { configuration } from '../reports/configuration-report.ts';
@@ -16,17 +16,27 @@ import { connectionJson, idJson } from './connection-json.ts';
 /** As signed 64-bit numbers of Java; what JSON readers take for exact. */
 const TRACE_MASK_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
-export const NODE_COMMANDS: readonly AdminCommand[] = [
+/** A command that reports or resets. */
+export interface ReportCommand {
+  readonly names: readonly [string, ...string[]];
+  /** serving: it answers only while the node serves requests, as in ZooKeeper. */
+  readonly when: 'always' | 'serving';
+  /** Default: public. */
+  readonly access?: 'private' | 'reset';
+  readonly run: (inspection: Inspection, query: URLSearchParams, reader: Reader) => JsonFields;
+}
+
+export const SERVER_COMMANDS: readonly ReportCommand[] = [
   { names: ['configuration', 'conf', 'config'], when: 'serving', run: configurationJson },
   {
     names: ['connection_stat_reset', 'crst'],
     when: 'serving',
-    kind: 'change',
+    access: 'reset',
     run: resetConnections,
   },
   { names: ['connections', 'cons'], when: 'serving', run: connections },
   { names: ['dirs'], when: 'serving', run: directories },
-  { names: ['dump'], when: 'serving', kind: 'paths', run: dump },
+  { names: ['dump'], when: 'serving', access: 'private', run: dump },
   {
     names: ['environment', 'env', 'envi'],
     when: 'always',
@@ -40,16 +50,16 @@ export const NODE_COMMANDS: readonly AdminCommand[] = [
     run: ({ mode }) => ({ read_only: mode === 'read-only' }),
   },
   { names: ['last_snapshot', 'lsnp'], when: 'serving', run: lastSnapshot },
-  { names: ['monitor', 'mntr'], when: 'always', run: monitor },
+  { names: ['monitor', 'mntr'], when: 'always', run: monitorJson },
   { names: ['ruok'], when: 'serving', run: () => ({}) },
   { names: ['server_stats', 'srvr'], when: 'serving', run: serverStats },
-  { names: ['set_trace_mask', 'stmk'], when: 'always', kind: 'change', run: setTraceMask },
-  { names: ['stat_reset', 'srst'], when: 'serving', kind: 'change', run: resetStats },
+  { names: ['set_trace_mask', 'stmk'], when: 'always', access: 'reset', run: setTraceMask },
+  { names: ['stat_reset', 'srst'], when: 'serving', access: 'reset', run: resetStats },
   { names: ['stats', 'stat'], when: 'serving', run: stats },
   { names: ['system_properties', 'sysp'], when: 'always', run: () => runtimeProperties() },
   { names: ['watch_summary', 'wchs'], when: 'serving', run: watchSummary },
-  { names: ['watches', 'wchc'], when: 'serving', kind: 'paths', run: watches },
-  { names: ['watches_by_path', 'wchp'], when: 'serving', kind: 'paths', run: watchesByPath },
+  { names: ['watches', 'wchc'], when: 'serving', access: 'private', run: watches },
+  { names: ['watches_by_path', 'wchp'], when: 'serving', access: 'private', run: watchesByPath },
 ];
 
 /** `clientPort` becomes `client_port`. */
@@ -125,7 +135,7 @@ function lastSnapshot({ settings }: Inspection): JsonFields {
   return { zxid, timestamp: newest === undefined ? -1 : Math.floor(newest.modifiedMs / 1_000) };
 }
 
-function monitor(inspection: Inspection): JsonFields {
+export function monitorJson(inspection: Inspection): JsonFields {
   const entries = monitorValues(inspection.report()).map(([name, value]): [string, unknown] => {
     return [name, typeof value === 'object' ? value.fraction : value];
   });
@@ -140,7 +150,7 @@ function serverStats(inspection: Inspection): JsonFields {
   const report = inspection.report();
   const replies = sizes(report.stats.replyBytes);
   return {
-    version: report.version,
+    version: REPORTED_VERSION,
     read_only: report.mode === 'read-only',
     server_stats: { ...countersOf(report, inspection), client_response_stats: replies },
     client_response: replies,
@@ -158,12 +168,12 @@ function countersOf(report: ServerReport, inspection: Inspection): JsonFields {
     data_dir_size: dataBytes,
     log_dir_size: logBytes,
     last_processed_zxid: report.zxid,
-    outstanding_requests: report.outstandingRequests,
+    outstanding_requests: report.load.outstandingRequests,
     server_state: report.mode ?? 'null',
     avg_latency: latencyMs.mean,
     max_latency: Math.round(latencyMs.max),
     min_latency: Math.round(latencyMs.min),
-    num_alive_client_connections: report.connections,
+    num_alive_client_connections: report.load.connections,
     auth_failed_count: authFailures,
     non_mtlslocal_conn_count: 0,
     non_mtlsremote_conn_count: 0,
@@ -209,7 +219,7 @@ function watchesByPath(
 }
 
 /** What the Java server tells of its virtual machine: here, of Node.js. Nothing of the environment's variables. */
-export function runtimeProperties(): JsonFields {
+function runtimeProperties(): JsonFields {
   const versions = Object.entries(process.versions).map(([name, version]): [string, string] => {
     return [`${name}.version`, version ?? ''];
   });

@@ -1,0 +1,324 @@
+import type { AddressInfo } from 'node:net';
+import { type DatedCertificate, daysLeft, LoopDelay } from '@bellwether/basics';
+import type { Failover, Leadership, NodeStatus } from '@bellwether/cluster';
+import {
+  type CommittedBatch,
+  type Consensus,
+  membersInEntry,
+  type MembersOutcome,
+  type Outage,
+  type Service,
+  type TransferOutcome,
+} from '@bellwether/cluster/internal';
+import {
+  type LogIndex,
+  NO_NODE,
+  type NodeId,
+  type ReadBasis,
+  type RequestId,
+} from '@bellwether/raft';
+import type { Logger } from '../common/log/logger.ts';
+import type { Server } from '../remote/ask-word.ts';
+import type {
+  AdminAddress,
+  BackupStatus,
+  NodeView,
+  ServerMode,
+} from '../remote/reports/node-view.ts';
+import { isOfCatalogue, withCatalogue } from './groups/catalogue-format.ts';
+import { ReplicatedCatalogue } from './groups/replicated-catalogue.ts';
+import { NODE_LIMITS } from './limits.ts';
+import { LeaderlessWatch } from './log/leaderless-watch.ts';
+import { logElection } from './log/zookeeper-lines.ts';
+import { type HandOver, HandOvers } from './members/hand-over.ts';
+import { KnownMembers } from './members/known-members.ts';
+import { memberConfigOf } from './members/member-note.ts';
+import type { NodeConfig } from './node-config.ts';
+import { ownAddress } from './own-address.ts';
+import { PeerMessages } from './peer-messages.ts';
+import type { ProtocolService } from './protocol-service.ts';
+import { type GroupFigures, modeOf, nodeIdsOf, type NodeReport } from './reports/node-report.ts';
+import { viewOf } from './reports/node-view.ts';
+import type { System } from './system.ts';
+import { Waits } from './waits.ts';
+
+export interface ReplicaOptions extends System {
+  /** Start it with the replica as its service. */
+  readonly consensus: Consensus;
+  readonly settings: NodeConfig;
+  readonly log: Logger;
+  readonly node?: NodeFacts;
+  /** The node cannot continue. */
+  readonly onFatal: (error: Error) => void;
+}
+
+/** The node-wide state that a replica includes in its reports. */
+export interface NodeFacts {
+  readonly certificates?: (() => readonly DatedCertificate[]) | undefined;
+  readonly adminAddress?: (() => Omit<AdminAddress, 'path'> | undefined) | undefined;
+  readonly groups?: () => readonly GroupFigures[];
+  readonly backups?: () => BackupStatus | undefined;
+}
+
+/**
+ * One group on this node. It receives the events of the group's consensus, keeps the state that
+ * every protocol needs, and passes the events on to the protocol's service.
+ */
+export class Replica<S extends ProtocolService = ProtocolService> implements Service {
+  readonly options: ReplicaOptions;
+  readonly service: S;
+  readonly members: KnownMembers;
+  readonly messages: PeerMessages;
+  /** Checked after every event of the consensus, and on every tick. */
+  readonly waits: Waits;
+  /** Only the default group's catalogue has entries. */
+  readonly catalogue: ReplicatedCatalogue;
+  readonly loopDelay = new LoopDelay(NODE_LIMITS.loopDelayMs);
+  readonly #handOvers: HandOvers;
+  readonly #leaderless: LeaderlessWatch;
+  readonly #reads = new Map<RequestId, (index: LogIndex) => void>();
+  readonly #leadershipListeners: (() => void)[] = [];
+  readonly #stopTicking: () => void;
+  readonly #startedMs: number;
+  #leadership: Leadership = { role: 'follower', term: 0, leaderId: NO_NODE, isServing: false };
+  #leaderUnknownSinceMs: number | undefined;
+  #notServingSinceMs: number | undefined;
+  #leadingSince: { readonly ms: number; readonly wallMs: number } | undefined;
+  #clientAddress: Server | undefined;
+  #outage: Outage | undefined;
+  #isRestoring = false;
+  #isStarted = false;
+
+  /** @param createService must not use the replica's `service` before it returns */
+  constructor(options: ReplicaOptions, createService: (replica: Replica) => S) {
+    const { consensus, settings, log, nowMs } = options;
+    this.options = options;
+    this.members = new KnownMembers(() => this.status?.members, settings.members);
+    this.messages = new PeerMessages();
+    this.waits = new Waits(nowMs);
+    this.catalogue = new ReplicatedCatalogue(consensus);
+    this.#handOvers = new HandOvers(consensus);
+    this.#leaderless = new LeaderlessWatch(log, nowMs, () => this.status);
+    this.#startedMs = nowMs();
+    this.#leaderUnknownSinceMs = this.#startedMs;
+    this.#notServingSinceMs = this.#startedMs;
+    this.service = createService(this);
+    this.#stopTicking = options.every(NODE_LIMITS.tickMs, () => this.#tick());
+  }
+
+  get settings(): NodeConfig {
+    return this.options.settings;
+  }
+
+  /** Undefined until `listen` is called. */
+  get status(): NodeStatus | undefined {
+    return this.#isStarted ? this.options.consensus.status : undefined;
+  }
+
+  /** Current, whereas `status.leadership` may lag. */
+  get leadership(): Leadership {
+    return this.#leadership;
+  }
+
+  /** Undefined while the replica serves no clients. */
+  get mode(): ServerMode | undefined {
+    const { status } = this;
+    return this.service.isReadOnly === true ? 'read-only' : status && modeOf(status);
+  }
+
+  /** The state is being replaced by a snapshot, or is lost. */
+  get isRestoring(): boolean {
+    return this.#isRestoring || this.#outage === 'rebuild';
+  }
+
+  /** No leader has been known for longer than a failover takes, or this node cannot follow one. */
+  get isIsolated(): boolean {
+    if (this.#outage !== undefined) return true;
+    return (this.#elapsedMs(this.#leaderUnknownSinceMs) ?? 0) >= NODE_LIMITS.isolatedAfterMs;
+  }
+
+  /** The address at which this node reaches its own client port; undefined until it is open. */
+  get clientAddress(): Server | undefined {
+    return this.#clientAddress;
+  }
+
+  /** Opens the client port. The consensus must have started. @throws the system's error */
+  async listen(): Promise<AddressInfo> {
+    this.#isStarted = true;
+    const address = await this.service.listen();
+    this.#clientAddress = ownAddress(address, this.settings);
+    return address;
+  }
+
+  /** Answers the requests in flight, then disconnects all clients. */
+  async close(): Promise<void> {
+    await this.service.close();
+    this.#stopTicking();
+  }
+
+  /** Disconnects all clients at once, because the consensus is gone. */
+  abandon(): void {
+    this.#stopTicking();
+    this.service.abandon();
+  }
+
+  /** Calls `listener` after every change of role, term, leader or `isServing`. */
+  onLeadershipChange(listener: () => void): void {
+    this.#leadershipListeners.push(listener);
+  }
+
+  /** If this node is the leader, transfers leadership to `target`, or to the best follower. */
+  handOver(target?: NodeId): Promise<HandOver> {
+    return this.#handOvers.begin(target);
+  }
+
+  /** Returns a predicate: whether every entry committed before this call has been applied here. */
+  readBarrier(basis?: ReadBasis): () => boolean {
+    let index = Infinity;
+    this.#reads.set(this.options.consensus.readIndex(basis), (answer) => (index = answer));
+    return () => this.service.appliedIndex >= index;
+  }
+
+  /**
+   * Applies the batch's current entry if it is the node's own: a membership, a no-op or a change
+   * of the catalogue.
+   *
+   * @returns false for a command of the protocol
+   */
+  applyNodeEntry(entry: CommittedBatch): boolean {
+    if (entry.kind === 'command') {
+      if (!isOfCatalogue(entry.payload)) return false;
+      this.catalogue.apply(entry);
+    } else if (entry.kind === 'membership') {
+      const members = membersInEntry(entry.payload);
+      if (members !== undefined) this.members.onDecided(members);
+    }
+    return true;
+  }
+
+  report(): NodeReport {
+    const { settings, status, service, members } = this;
+    const { consensus, node = {}, wallMs } = this.options;
+    const admin = node.adminAddress?.();
+    const nowMs = wallMs();
+    return {
+      settings,
+      status,
+      leadership: this.#leadership,
+      mode: this.mode,
+      failovers: consensus.failovers,
+      members: members.configs,
+      membersVersion: members.newest?.version ?? 0,
+      leaving: status === undefined ? [] : members.stillLeaving(status).map(memberConfigOf),
+      appliedIndex: service.appliedIndex,
+      load: service.load(),
+      uptimeMs: this.options.nowMs() - this.#startedMs,
+      leadingSinceMs: this.#leadingSince?.wallMs,
+      leaderUptimeMs: this.#elapsedMs(this.#leadingSince?.ms) ?? 0,
+      leaderlessMs: this.#elapsedMs(this.#notServingSinceMs),
+      loopDelayMs: this.loopDelay.ms,
+      certificates: (node.certificates?.() ?? []).map((one) => {
+        return { ...one, days: daysLeft(one, nowMs) };
+      }),
+      groups: node.groups?.() ?? [],
+      backups: node.backups?.(),
+      admin: admin && { ...admin, path: settings.admin?.commandPath ?? '' },
+    };
+  }
+
+  view(): NodeView {
+    return { ...viewOf(this.report()), ...this.service.viewFields?.() };
+  }
+
+  onCommitted(batch: CommittedBatch): void {
+    this.service.onCommitted(batch);
+    this.waits.check();
+  }
+
+  onLeadership(leadership: Leadership): void {
+    const { role, leaderId, isServing } = leadership;
+    const nowMs = this.options.nowMs();
+    this.#leadership = leadership;
+    if (leaderId === NO_NODE && !isServing) this.#leaderUnknownSinceMs ??= nowMs;
+    else this.#leaderUnknownSinceMs = undefined;
+    if (isServing) this.#notServingSinceMs = undefined;
+    else this.#notServingSinceMs ??= nowMs;
+    if (role !== 'leader' || !isServing) this.#leadingSince = undefined;
+    else this.#leadingSince ??= { ms: nowMs, wallMs: this.options.wallMs() };
+    this.#leaderless.onLeadership(leadership);
+    this.service.onLeadership?.(leadership);
+    for (const listener of this.#leadershipListeners) listener();
+  }
+
+  onFailover(failover: Failover): void {
+    const { log, settings } = this.options;
+    const nodeIds = nodeIdsOf({ settings, members: this.members.configs });
+    logElection(log, failover, nodeIds, settings.nodeId);
+  }
+
+  onReadIndex(requestId: RequestId, index: LogIndex): void {
+    const onIndex = this.#reads.get(requestId);
+    if (onIndex === undefined) return this.service.onReadIndex?.(requestId, index);
+    this.#reads.delete(requestId);
+    onIndex(index);
+    this.waits.check();
+  }
+
+  onMessage(from: NodeId, bytes: Uint8Array): void {
+    if (this.messages.dispatch(from, bytes)) this.waits.check();
+    else this.service.onMessage?.(from, bytes);
+  }
+
+  onMembersOutcome(requestId: RequestId, outcome: MembersOutcome): void {
+    this.members.onDecided(outcome.members);
+    this.service.onMembersOutcome?.(requestId, outcome);
+  }
+
+  onTransferOutcome(requestId: RequestId, outcome: TransferOutcome): void {
+    this.#handOvers.onOutcome(requestId, outcome);
+  }
+
+  beginSnapshot(): Iterator<Uint8Array> {
+    return withCatalogue(this.catalogue.state, this.service.beginSnapshot());
+  }
+
+  onOutcomesUnknown(sequence: number): void {
+    this.service.onOutcomesUnknown(sequence);
+  }
+
+  onOutage(outage: Outage | undefined): void {
+    this.#outage = outage;
+    this.service.onOutage?.(outage);
+  }
+
+  onRestoreBegin(): void {
+    this.#isRestoring = true;
+    this.catalogue.onRestoreBegin();
+    this.service.onRestoreBegin();
+  }
+
+  onRestoreChunk(chunk: Uint8Array): void {
+    if (isOfCatalogue(chunk)) this.catalogue.onRestoreChunk(chunk);
+    else this.service.onRestoreChunk(chunk);
+  }
+
+  onRestoreEnd(appliedIndex: LogIndex): void {
+    this.service.onRestoreEnd(appliedIndex);
+    this.#isRestoring = false;
+    this.catalogue.onRestoreEnd();
+  }
+
+  onFatal(error: Error): void {
+    this.options.onFatal(error);
+  }
+
+  #tick(): void {
+    this.service.tick?.();
+    this.#leaderless.tick();
+    this.waits.check();
+  }
+
+  #elapsedMs(sinceMs: number | undefined): number | undefined {
+    return sinceMs === undefined ? undefined : this.options.nowMs() - sinceMs;
+  }
+}

@@ -1,0 +1,41 @@
+import { realTime } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
+import { EXIT_FATAL } from '../common/exit-codes.ts';
+import { createLogger } from '../common/log/logger.ts';
+import { logFatalError } from '../node/log/zookeeper-lines.ts';
+import { NodeCondition } from '../node/probes/node-condition.ts';
+import { type RunningNode, startNode } from '../node/start-node.ts';
+import type { ServerConfig } from '../zookeeper/server-config.ts';
+import { zookeeperProtocol } from '../zookeeper/zookeeper-protocol.ts';
+import { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
+
+/**
+ * A service that has lost its consensus exits after this delay. Freeing a large heap keeps a core
+ * busy, which other nodes on the same machine may need to elect a leader.
+ */
+const EXIT_DELAY_MS = 300;
+
+export type RunningServer = RunningNode<ZookeeperServer>;
+
+/**
+ * Starts a node that serves ZooKeeper's protocol and owns its process: a fatal error ends it.
+ *
+ * @param condition for a caller that reports on the node while it starts
+ * @throws when a port is in use or the data directory cannot be opened
+ */
+export function startServer(
+  config: ServerConfig,
+  condition: NodeCondition,
+): Promise<RunningServer> {
+  const log = createLogger(config.log, 'server');
+  const protocol = zookeeperProtocol(config, log, async (node) => {
+    const { predictFor } = await import('../tools/plan/predict.ts');
+    return predictFor(node);
+  });
+  const onFatal = (error: Error): void => {
+    logFatalError(log, error, config);
+    if (!isClusterError(error, 'CONSENSUS_FAILED')) process.exit(EXIT_FATAL);
+    realTime.setTimeout(() => process.exit(EXIT_FATAL), EXIT_DELAY_MS);
+  };
+  return startNode({ config, protocol, log, consensusAs: 'process', condition, onFatal });
+}

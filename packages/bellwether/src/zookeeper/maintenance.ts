@@ -1,0 +1,60 @@
+import type { Leadership } from '@bellwether/cluster';
+import { Backups } from './backups/backups.ts';
+import { ReplicaCheck } from './replica-check.ts';
+import { ExpiringZnodes } from './sessions/expiring-znodes.ts';
+import { LeaderContact } from './sessions/leader-contact.ts';
+import { SessionUpkeep } from './sessions/session-tracker.ts';
+import { ClientSpread, type SpreadParts } from './spread/client-spread.ts';
+import { Shedding } from './spread/shedding.ts';
+
+/**
+ * The service's periodic work: session expiry, container and TTL deletion, contact with the
+ * leader, the comparison of replicas, and the rebalancing of clients.
+ */
+export class Maintenance {
+  readonly sessions: SessionUpkeep;
+  readonly contact: LeaderContact;
+  readonly backups: Backups;
+  readonly shedding: Shedding;
+  readonly #spread: ClientSpread;
+  readonly #expiring: ExpiringZnodes;
+  readonly #replicas: ReplicaCheck;
+
+  constructor(parts: SpreadParts) {
+    const { options, replica, coordinator, stats } = parts;
+    const { consensus, settings, log, nowMs, wallMs } = options;
+    this.sessions = new SessionUpkeep(coordinator, consensus, nowMs, log);
+    this.contact = new LeaderContact(replica, () => this.sessions.judges);
+    this.backups = new Backups(replica, coordinator);
+    this.shedding = new Shedding(parts);
+    this.#spread = new ClientSpread(parts);
+    this.#expiring = new ExpiringZnodes(coordinator, consensus, {
+      nowMs,
+      timeMs: () => replica.status?.timeMs ?? wallMs(),
+      intervalMs: settings.limits.containerCheckMs,
+      neverUsedMsMax: settings.limits.containerNeverUsedMsMax,
+    });
+    this.#replicas = new ReplicaCheck(replica, coordinator, stats);
+  }
+
+  onLeadership(leadership: Leadership): void {
+    this.sessions.onLeadership(leadership);
+    this.#expiring.onLeadership(leadership);
+  }
+
+  onRestore(): void {
+    this.#expiring.onRestore();
+    this.#replicas.onRestore();
+  }
+
+  /** @param dependants the number of clients whose sessions depend on this node's reports */
+  tick(dependants: number): void {
+    this.sessions.tick();
+    this.contact.tick(dependants);
+    this.backups.tick(this.sessions.judges);
+    this.#expiring.tick();
+    this.#replicas.tick();
+    this.#spread.tick();
+    this.shedding.tick();
+  }
+}
