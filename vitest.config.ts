@@ -18,7 +18,7 @@ export const ISOLATED = [
   'packages/bellwether/test/condition/systemd.test.ts',
   'packages/bellwether/test/config/secured-ensembles.test.ts',
   'packages/bellwether/test/dev/screen.test.ts',
-  'packages/bellwether/test/{discovery,fuzz,testing}/*.test.ts',
+  'packages/bellwether/test/{discovery,fuzz,node,testing}/*.test.ts',
   'packages/bellwether/test/e2e/{private-files,security-matrix,tls}.test.ts',
   'packages/bellwether/test/interop/{bad-links,containers,discovery}.test.ts',
   'packages/bellwether/test/log/logger.test.ts',

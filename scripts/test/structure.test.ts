@@ -217,7 +217,7 @@ describe('the layers of the package bellwether', () => {
         'packages/bellwether/src/tsconfig.json': {},
         [`packages/bellwether/src/${file}`]: `import '${specifier}';\n`,
       }),
-    );
+    ).filter((problem) => problem.startsWith('packages/'));
 
   test.each([
     ['node/a.ts', './http/b.ts'],

@@ -13,11 +13,8 @@ import { TravellingBuffers } from './buffer-pool.ts';
 assert(parentPort !== null, 'runs in a worker');
 const port = parentPort;
 
-try {
-  await start(workerData as ConsensusOptions);
-} catch (error) {
-  port.postMessage(fatalMessage(error));
-}
+// No top-level await: the published package runs this module as a script.
+start(workerData as ConsensusOptions).catch((error) => port.postMessage(fatalMessage(error)));
 
 async function start(options: ConsensusOptions): Promise<void> {
   const buffers = new TravellingBuffers();
