@@ -1,6 +1,6 @@
 import type { TestUserConfig } from 'vitest/config';
 
-/** The settings that all configurations of vitest have. */
+/** Settings shared by all vitest configurations. */
 export const COMMON: TestUserConfig = {
   pool: 'forks',
   teardownTimeout: 5_000,

@@ -31,7 +31,7 @@ export const ISOLATED = [
   'packages/testbed/test/network.test.ts',
 ];
 
-// vitest reads the default export; it is the only one in the project.
+// vitest requires a default export.
 export default defineConfig({
   test: {
     ...COMMON,

@@ -3,15 +3,15 @@ import { dirname, join, relative } from 'node:path';
 import { directoriesIn, importsOf, sourcesBelow } from './files.ts';
 
 /**
- * The linter forbids circles at run time. A class and its parts may still name each other's types;
- * a larger circle ties folders together that should be readable apart.
+ * The linter forbids runtime import cycles. A class and its parts may still import each other's
+ * types, but a larger cycle couples folders that should be readable separately.
  */
 const FILES_MAX = 6;
 
 /** For each file, the files that it imports. */
 type Imports = ReadonlyMap<string, readonly string[]>;
 
-/** A sentence for each large circle of imports in the packages' sources, types included. */
+/** Reports each large import cycle in the packages' sources, including type imports. */
 export function checkCircles(root: string): readonly string[] {
   const files = directoriesIn(join(root, 'packages')).flatMap((id) =>
     sourcesBelow(join(root, 'packages', id, 'src')),
@@ -22,7 +22,7 @@ export function checkCircles(root: string): readonly string[] {
     .map((circle) => `${circle.length} files import each other: ${circle.join(', ')}`);
 }
 
-/** The groups of files in which each file reaches every other. */
+/** The strongly connected components of the import graph. */
 export function circlesIn(imports: Imports): readonly (readonly string[])[] {
   const reach = new Map([...imports.keys()].map((file) => [file, reachedFrom(file, imports)]));
   return [...reach].flatMap(([file, reached]) => {

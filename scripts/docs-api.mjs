@@ -1,7 +1,6 @@
-// `npm run generate -- api`: the reference of what people import, as HTML in docs/api (not committed).
-// Typedoc reads TypeScript 6 at most, and we are compiled by 7, which has no API that it could use:
-// so it brings a compiler of its own, by npm's cache, and neither is a dependency of the
-// repository.
+// `npm run generate -- api`: writes the API reference as HTML to docs/api (not committed). Typedoc
+// needs the API of TypeScript 6, which our compiler, TypeScript 7, lacks. So both are run from
+// npm's cache, and neither is a dependency of the repository.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,18 +13,18 @@ const COMPILER = 'typescript@6.0';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const out = process.argv[2] ?? join(root, 'docs', 'api');
 
-/** What people import, and from where: a page of the reference for each. */
+/** The public entry points; each gets a page. */
 const MODULES = {
-  bellwether: ['packages/bellwether/src/index.ts', 'A program that is itself a cluster.'],
+  bellwether: ['packages/bellwether/src/index.ts', 'Embeds a cluster in your program.'],
   'bellwether/testing': ['packages/bellwether/src/testing.ts', 'Real nodes for your own tests.'],
   '@bellwether/client': ['packages/client/src/index.ts', 'The typed ZooKeeper client.'],
   '@bellwether/client/recipes': [
     'packages/client/src/recipes/index.ts',
-    'What clients do together: locks, elections, service discovery.',
+    'Coordination recipes: locks, elections, service discovery.',
   ],
   '@bellwether/simulator': [
     'packages/simulator/src/index.ts',
-    'Tests of a state machine in a world that breaks, from seeds.',
+    'Deterministic tests of a state machine under faults.',
   ],
   '@bellwether/availability': [
     'packages/availability/src/index.ts',
@@ -35,7 +34,7 @@ const MODULES = {
 
 const INTRODUCTION = `# Bellwether: the reference
 
-What people import, with everything that its authors have to say about it. Where to begin: \`Cluster\` in
+The public API. Start with \`Cluster\` in
 bellwether, \`Client\` in @bellwether/client, \`simulate\` in @bellwether/simulator.
 `;
 

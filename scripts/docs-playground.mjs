@@ -1,6 +1,6 @@
-// `npm run generate -- playground`: the playground as plain files in docs/playground, for any static host
-// or to be opened from a disk. They are not committed: every change of the consensus would change
-// them.
+// `npm run generate -- playground`: writes the playground to docs/playground, for a static host or
+// to be opened from disk. The files are not committed, since they change with every change to the
+// consensus.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +15,7 @@ await build({
   logLevel: 'warn',
   build: { outDir: out, rolldownOptions: { output: { format: 'iife' } } },
 });
-// A browser loads no module from a disk, and a script that is none.
+// Browsers do not load modules from file: URLs, but they do load classic scripts.
 const built = join(out, 'playground.html');
 const html = readFileSync(built, 'utf8')
   .replace('type="module"', 'defer')

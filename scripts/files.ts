@@ -17,7 +17,9 @@ export function sourcesBelow(directory: string): readonly string[] {
   return [...filesBelow(directory, '.ts'), ...filesBelow(directory, '.tsx')].sort();
 }
 
-/** Paths of all files below `directory` whose names end so, sorted; none of hidden directories. */
+/**
+ * Paths of all files below `directory` with this ending, sorted. Hidden directories are skipped.
+ */
 export function filesBelow(directory: string, ending: string): readonly string[] {
   if (!existsSync(directory)) return [];
   return readdirSync(directory, { withFileTypes: true })
@@ -33,7 +35,7 @@ export function readJson(file: string): unknown {
   return JSON.parse(readFileSync(file, 'utf8')) as unknown;
 }
 
-/** What a source file imports or re-exports, with the line, types included. */
+/** An import or re-export, including type-only ones. */
 export interface ImportedModule {
   readonly specifier: string;
   readonly line: number;
@@ -49,7 +51,9 @@ export function importsOf(source: string): readonly ImportedModule[] {
   });
 }
 
-/** Lines keep their numbers. A `//` within a string ends the line too, which hides no import. */
+/**
+ * Preserves line numbers. A `//` inside a string also cuts the line, which cannot hide an import.
+ */
 function withoutComments(source: string): string {
   return source
     .replace(/\/\*[\s\S]*?\*\//g, (comment) => comment.replace(/[^\n]/g, ' '))

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const QUIET = ['--no-audit', '--no-fund', '--loglevel=error'];
-/** The npm command that runs this script passes its own settings on, and NODE_ENV is one too. */
+/** Overrides settings inherited from the calling npm command, and NODE_ENV. */
 const COMPLETE = ['--include=dev', '--dry-run=false'];
 
 /** Does nothing unless the lock file has changed since the last call. */

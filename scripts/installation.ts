@@ -17,10 +17,10 @@ interface Manifest {
 }
 
 /**
- * Looks for what would keep people from installing the packages.
+ * Checks the manifests for errors that would break an installation.
  *
  * @param root the repository
- * @returns a sentence for each mistake; none when all is well
+ * @returns one message per problem
  */
 export function checkInstallation(root: string): readonly string[] {
   const problems = directoriesIn(join(root, 'packages')).flatMap((id) => {
@@ -39,7 +39,7 @@ function checkCommands({ bin = {} }: Manifest): readonly string[] {
     .map(([name]) => `npm links "${name}" before dist is built: name a tracked file`);
 }
 
-/** Only what a package names itself is bundled with it. */
+/** npm bundles only direct dependencies, so transitive ones must be listed too. */
 function checkBundle(manifest: Manifest, root: string): readonly string[] {
   const { dependencies = {}, bundleDependencies: bundled = [] } = manifest;
   const names = Array.isArray(bundled) ? bundled : Object.keys(dependencies);
@@ -55,7 +55,10 @@ function checkBundle(manifest: Manifest, root: string): readonly string[] {
 
 const PRODUCT = 'packages/bellwether';
 
-/** Installing the repository by its address gives the package `bellwether`, in its directory. */
+/**
+ * Installing the repository by URL must yield the package `bellwether`, so the manifests must
+ * agree.
+ */
 function checkRepository(root: string): readonly string[] {
   if (!existsSync(join(root, PRODUCT, 'package.json'))) return [];
   const product = readJson(join(root, PRODUCT, 'package.json')) as Manifest;

@@ -3,8 +3,8 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { filesBelow } from './files.ts';
 
 /**
- * Markdown pages that point at what is not there: links to files and headings, and source files
- * that are named in the text. One line for each.
+ * Finds broken references in Markdown pages: links to files and headings, and source files named in
+ * the text. Returns one line for each.
  */
 export function checkLinks(root: string): readonly string[] {
   const sources = ['.ts', '.mjs', '.cjs'].flatMap((ending) => filesBelow(root, ending));
@@ -24,7 +24,7 @@ export function checkLinks(root: string): readonly string[] {
   });
 }
 
-/** Without blocks of code; lines keep their numbers. */
+/** Blanks out code blocks, preserving line numbers. */
 function proseOf(text: string): string {
   return text.replaceAll(/^```[\s\S]*?^```/gm, (code) => code.replaceAll(/[^\n]/g, ''));
 }
@@ -34,7 +34,7 @@ interface Link {
   readonly line: number;
 }
 
-/** Links to places of this repository. */
+/** Links within this repository. */
 function linksIn(prose: string): readonly Link[] {
   return matchesIn(prose, /\]\(([^)\s]+)\)/g).filter(({ target }) => !/^[a-z]+:/.test(target));
 }
@@ -44,7 +44,7 @@ function sourcesIn(prose: string): readonly Link[] {
   return matchesIn(prose, /`((?:packages\/)?[a-z]+\/(?:src|test)\/[\w./-]*)`/g);
 }
 
-/** `commit.ts` or `handlers/heartbeat.ts`, as code: the page says in which directory. */
+/** Partial paths in code spans, such as `commit.ts` or `handlers/heartbeat.ts`. */
 function sourceNamesIn(prose: string): readonly Link[] {
   return matchesIn(prose, /`((?!packages\/|[a-z]+\/(?:src|test)\/)[\w./-]+\.(?:ts|mjs|cjs))`/g);
 }

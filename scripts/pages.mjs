@@ -1,5 +1,5 @@
-// Builds the pages that a node serves, when a source is newer than what was built. Plain
-// JavaScript, as prepare.mjs.
+// Builds the pages that a node serves, if any source is newer than the output. Plain JavaScript, as
+// prepare.mjs.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,7 +16,7 @@ const SOURCES = [
 ];
 const SKIPPED = new Set(['dist', 'node_modules', 'test']);
 
-/** A directory is as new as what came to it or went. */
+/** Includes the directories' own times, which change when a file is added or removed. */
 function newestMs(path) {
   const { mtimeMs } = statSync(path);
   const entries = readdirSync(path, { withFileTypes: true });
@@ -29,7 +29,7 @@ function newestMs(path) {
   return Math.max(mtimeMs, ...times);
 }
 
-/** What the packages export has to be compiled already. */
+/** The packages must already be compiled. */
 export function buildPages() {
   const sourceMs = Math.max(...SOURCES.map((source) => newestMs(join(root, source))));
   if (existsSync(built) && statSync(built).mtimeMs > sourceMs) return;
@@ -38,7 +38,7 @@ export function buildPages() {
   execFileSync(process.execPath, [vite, 'build', '--logLevel', 'warn'], {
     cwd: join(root, 'packages', 'dashboard'),
     stdio: ['ignore', 2, 2],
-    // Tests build it too, and say that they are some.
+    // Tests also run this, with NODE_ENV=test.
     env: { ...process.env, NODE_ENV: 'production' },
   });
 }

@@ -27,9 +27,7 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const packages = join(root, 'packages');
 const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 
-/**
- * In a checkout `npm ci` installs and does nothing else; without its tools nothing can be built.
- */
+/** In a checkout, `npm ci` should only install. Without the tools, nothing can be built. */
 function onlyInstalls() {
   const { npm_lifecycle_event: event, npm_command: command } = process.env;
   return event === 'postprepare' && (command === 'ci' || !existsSync(tsc));
@@ -48,15 +46,15 @@ function removeOrphans(directory) {
     if (!entry.isFile() || entry.name === '.tsbuildinfo') continue;
     const from = join(directory, 'src', source);
     if (existsSync(from) || existsSync(`${from}x`)) continue;
-    console.error(`bellwether: ${path} has no source any more: removed`);
+    console.error(`bellwether: ${path} has no source: removed`);
     rmSync(path);
   }
 }
 
 /**
- * npm bundles what lies in the package's own node_modules, and follows links there. Links are no
- * second copy that this checkout could load by mistake. Those of other packages would be followed
- * too, so they go.
+ * npm bundles the package's own node_modules, and follows links there. Links, unlike copies, cannot
+ * be loaded by mistake as a second instance. Other packages' links would be followed too, so they
+ * are removed.
  */
 function linkBundled(directory) {
   const modules = join(directory, 'node_modules');
@@ -64,7 +62,7 @@ function linkBundled(directory) {
   const names = bundled === true ? Object.keys(dependencies) : bundled;
   for (const name of names) {
     const link = join(modules, name);
-    // npm itself puts a version there that differs from the root's.
+    // A real directory is npm's own: a version that differs from the root's.
     if (lstatSync(link, { throwIfNoEntry: false })?.isDirectory()) continue;
     rmSync(link, { force: true });
     if (directory !== process.cwd()) continue;

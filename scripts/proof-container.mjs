@@ -1,7 +1,8 @@
 /*
- * Builds the image of deploy/Containerfile and has three containers of it lose their leader. Needs Linux, root and
- * Debian's buildah. Nothing is fetched but the packages of a small Debian, by mmdebstrap; BASE=IMAGE takes another
- * base, which has Node.js. Arguments are those of vitest, for other tests of the image.
+ * Builds the image of deploy/Containerfile, and tests a failover among three containers. Needs
+ * Linux, root and Debian's buildah. Only the packages of a minimal Debian are fetched, by
+ * mmdebstrap; BASE=IMAGE selects another base image with Node.js. Arguments go to vitest, to run
+ * other tests of the image.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';

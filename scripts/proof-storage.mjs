@@ -1,4 +1,4 @@
-// The storage tests that cut the power and flip bits, with nothing left out: minutes, not seconds.
+// Runs the power-cut and bit-flip storage tests exhaustively, which takes minutes.
 import { spawnSync } from 'node:child_process';
 
 const tests = ['crash-exhaustive', 'damage'].map((name) => `packages/storage/test/${name}.test.ts`);

@@ -14,11 +14,11 @@ function failuresIn({ name, status, message, assertionResults }) {
   const file = relative(process.cwd(), name);
   const tests = assertionResults.filter((test) => test.status === 'failed');
   if (status === 'failed' && tests.length === 0) {
-    return [{ name: file, message: message || 'a hook has failed' }];
+    return [{ name: file, message: message || 'a hook failed' }];
   }
   return tests.map(({ fullName, failureMessages }) => ({
     name: `${file} > ${fullName}`,
-    // The report has this in the place of the message of a time-out.
+    // The report has this placeholder instead of a timeout's message.
     message: failureMessages.join('\n').replace('STACK_TRACE_ERROR', 'timed out'),
   }));
 }
@@ -52,5 +52,5 @@ const failed = failures.length;
 const skipped = sum('skipped');
 failures.slice(0, FAILURES_SHOWN_MAX).forEach(show);
 console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
-if (passed === 0) console.error('no test has passed: that is a failure');
+if (passed === 0) console.error('no test passed, which counts as a failure');
 process.exitCode = passed > 0 && failed === 0 ? 0 : 1;

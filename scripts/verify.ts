@@ -20,7 +20,7 @@ interface Step {
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 
-/** A program of node_modules, run by this same node. */
+/** Runs a program from node_modules with this Node.js. */
 function tool(script: string, ...args: readonly string[]): () => Outcome {
   return () => {
     const result = spawnSync(process.execPath, [join(root, 'node_modules', script), ...args], {
@@ -37,7 +37,7 @@ function tool(script: string, ...args: readonly string[]): () => Outcome {
   };
 }
 
-/** A check of our own: a line for each problem. */
+/** Runs one of our own checks, which returns a line for each problem. */
 function check(findProblems: (root: string) => readonly string[]): () => Outcome {
   return () => {
     const problems = findProblems(root);
@@ -73,7 +73,7 @@ const STEPS: readonly Step[] = [
   },
   {
     name: 'circles',
-    advice: 'move the type that they share into a file of its own',
+    advice: 'move the shared type into its own file',
     run: check(checkCircles),
   },
   {
@@ -83,7 +83,7 @@ const STEPS: readonly Step[] = [
   },
   {
     name: 'unused code',
-    advice: 'remove it, or what nobody imports need not be exported',
+    advice: 'remove it, or stop exporting it',
     run: tool('knip/bin/knip.js', '--no-progress'),
   },
 ];

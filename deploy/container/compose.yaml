@@ -6,7 +6,7 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
-  # A leader hands over, and clients are answered.
+  # Time to transfer leadership and answer pending requests.
   stop_grace_period: 20s
   healthcheck:
     test:

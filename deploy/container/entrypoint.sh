@@ -1,10 +1,10 @@
 #!/bin/sh
 # The first process of a container. It writes a configuration from the variables of ZooKeeper's official
-# image unless one is given or mounted, passes signals on, and reaps what others leave behind. When the node's service
-# dies it stays until the consensus has handed over: all processes of a container end with the first.
+# image unless one is given or mounted, forwards signals, and reaps orphans. When the node's service
+# dies, it waits for the consensus process to transfer leadership, since the container ends with it.
 set -eu
 
-# Longer than a hand-over takes.
+# Longer than a leadership transfer takes.
 LINGER_TENTHS=60
 
 fail() {
@@ -29,7 +29,7 @@ case ${1-serve} in
       start | start-foreground) [ $# -eq 0 ] || shift ;;
       *) exec zkServer.sh "$@" ;;
     esac
-    # ZooKeeper looks for a relative name among its configuration.
+    # ZooKeeper resolves a relative name in its configuration directory.
     [ $# -ne 1 ] || [ ! -e "$ZOO_CONF_DIR/$1" ] || set -- "$ZOO_CONF_DIR/$1"
     ;;
   -h | --help | -V | --version) exec bellwether "$@" ;;
@@ -114,7 +114,7 @@ node=$!
 trap 'kill -TERM "$node" 2>/dev/null || true' TERM INT HUP
 code=0
 wait "$node" || code=$?
-# A signal ends the wait, and not yet the node.
+# A signal interrupts the wait before the node has exited.
 while kill -0 "$node" 2>/dev/null; do
   code=0
   wait "$node" || code=$?

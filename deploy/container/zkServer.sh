@@ -2,7 +2,7 @@
 # The commands of ZooKeeper's script that compose files use: status and start-foreground.
 set -eu
 
-# The settings of the node that runs in this container; else those that it would start with.
+# The configuration of the running node, or else the one that it would start with.
 own_config() {
   for process in /proc/[0-9]*; do
     tr '\0' '\n' 2>/dev/null <"$process/cmdline" |

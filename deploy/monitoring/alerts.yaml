@@ -1,4 +1,4 @@
-# Alerts for Bellwether. They need `job: bellwether` in the configuration of Prometheus, and no name that
+# Alerts for Bellwether. They need `job: bellwether` in the Prometheus configuration, and use no name that
 # `metrics.prefix` changes. docs/operating/monitoring.md says what to do about each.
 groups:
   - name: bellwether
@@ -20,13 +20,13 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} runs and serves no writes'
+          summary: '{{ $labels.instance }} is running but not serving writes'
       - alert: BellwetherStalled
         expr: bellwether_stalled > 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} is held up by: {{ $labels.what }}'
+          summary: '{{ $labels.instance }} is stalled by: {{ $labels.what }}'
       - alert: BellwetherStateDiffers
         expr: increase(bellwether_state_mismatches_total[10m]) > 0
         labels: { severity: critical }
@@ -37,13 +37,13 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} refuses {{ $value }} peers that hold another history'
+          summary: '{{ $labels.instance }} rejects {{ $value }} peers that have a different history'
       - alert: BellwetherRepairBlocked
         expr: bellwether_repairs_blocked > 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} cannot repair its data by itself'
+          summary: '{{ $labels.instance }} cannot repair its data automatically'
       - alert: BellwetherRepairTakesLong
         expr: bellwether_repairing{cause!="diskFull"} > 0
         for: 10m
@@ -117,12 +117,12 @@ groups:
         expr: increase(bellwether_connections_rejected_total[5m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} turned away clients beyond its limit'
+          summary: '{{ $labels.instance }} rejected clients because of its connection limit'
       - alert: BellwetherCertificateEnds
         expr: bellwether_certificate_expires_in_seconds < 1209600
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.file }} on {{ $labels.instance }} ends in {{ $value | humanizeDuration }}'
+          summary: '{{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
       - alert: BellwetherRevocationListExpires
         # Many lists are valid for a few days only, so the threshold follows their lifetime.
         expr: >-
@@ -148,4 +148,4 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: scheduled backups fail; "bellwether health" has the reason
+          summary: scheduled backups are failing; "bellwether health" shows why

@@ -1,4 +1,4 @@
-# The part of Prometheus' configuration that has to do with Bellwether.
+# The Bellwether part of a Prometheus configuration.
 global:
   scrape_interval: 15s
 

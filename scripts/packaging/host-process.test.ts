@@ -15,7 +15,7 @@ beforeAll(() => {
 });
 afterAll(() => project.remove());
 
-/** Resolves when the program has exited by itself. */
+/** Resolves when the program has exited on its own. */
 const node = (args: readonly string[], env = {}): Promise<string> =>
   output(process.execPath, args, directory, env);
 const threePorts = async () => ({ PORTS: (await findFreePorts(3)).join(',') });

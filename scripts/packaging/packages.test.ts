@@ -8,7 +8,7 @@ import { CONSUMERS, MIXED_PROGRAM, PROGRAMS, TYPED_PROGRAM } from './programs.ts
 import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
-/** The compiler that most people have, besides the one that compiles us. It is among the tools. */
+/** The TypeScript version that most users have. It is installed with the tools. */
 const OTHER_TYPESCRIPT = '5.9';
 const { tools } = inject('prepared');
 

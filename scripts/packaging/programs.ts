@@ -1,4 +1,4 @@
-/** What somebody would write who has just installed the packages. */
+/** Programs that a new user of the packages would write. */
 
 /** An embedded cluster; prints `42 42`. */
 const EMBEDDED = `

@@ -48,9 +48,9 @@ export class EmptyProject {
   }
 
   /**
-   * Compiles a file as a strict project does; rejects with what the compiler has to say.
+   * Compiles a file as a strict project does; rejects with the compiler's errors.
    *
-   * @param place where a node_modules has the compiler and the types of Node.js
+   * @param place a directory whose node_modules has the compiler and the types of Node.js
    */
   async compile(consumer: Consumer, place: string): Promise<void> {
     const { name, file, module, moduleResolution, checks } = consumer;

@@ -22,7 +22,7 @@ beforeAll(async () => {
 
 afterAll(() => repository.remove());
 
-/** Runs the line of the README that begins so, with this repository's URL in it. */
+/** Runs the README's line with this prefix, with this repository's URL in it. */
 async function runFromReadme(begin: string, directory: string): Promise<void> {
   const lines = blocksOf('README.md', 'sh').flatMap((block) => block.split('\n'));
   const line = lines.find((each) => each.startsWith(begin)) ?? 'false';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { onTestFinished } from 'vitest';
 
-/** A port on loopback that nobody listens on, nor on the next one. */
+/** A free loopback port whose next port is free too. */
 export function freePort(): Promise<number> {
   return findFreePortBlock(2);
 }

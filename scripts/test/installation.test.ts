@@ -18,7 +18,7 @@ function repositoryWith(manifests: Readonly<Record<string, object>>): string {
   return root;
 }
 
-describe('what people install', () => {
+describe('the installed package', () => {
   test('is in order here', () => {
     expect(checkInstallation(ROOT)).toEqual([]);
   });
@@ -40,7 +40,7 @@ describe('what people install', () => {
     ]);
   });
 
-  test('is the same by the address of the repository', () => {
+  test("is the same when installed from the repository's URL", () => {
     const bin = { b: 'bin/b.cjs' };
     const exports = { '.': { types: './dist/a.d.ts' }, './b': './b.js' };
     const product = { name: 'b', exports, files: ['src', '!src/x'], bin, dependencies: { z: '1' } };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkLinks } from '../links.ts';
 
-test('what pages point at and is not there is found, with its line', () => {
+test('broken references are found, with their line', () => {
   const root = mkdtempSync(join(tmpdir(), 'bellwether-links-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   mkdirSync(join(root, 'docs'));

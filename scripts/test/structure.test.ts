@@ -57,8 +57,7 @@ describe('the structure', () => {
     for (const [id, targets] of Object.entries(ARROWS)) {
       for (const target of targets) expect(Object.keys(ARROWS)).toContain(target);
       expect(reach(id)).not.toContain(id);
-      // The playground of the dashboard has the simulator in its build: nobody installs it for
-      // that.
+      // The dashboard's playground bundles the simulator, so users need not install it.
       if (id !== 'dashboard') expect(targets).not.toContain('simulator');
     }
   });

@@ -18,7 +18,7 @@ clusterDomain: cluster.local
 commonLabels: {}
 commonAnnotations: {}
 
-# The user "super", whom no ACL restricts. The chart changes the members as this user.
+# The user "super", who bypasses all ACLs. The chart changes the members as this user.
 auth:
   superPassword: '' # generated at the first installation when empty
   existingSecret: '' # a Secret of your own, in place of superPassword
@@ -29,18 +29,18 @@ maxSessionTimeout: 60000 # ms
 fourlwCommandsWhitelist: srvr, mntr, ruok, fovr, hlth # srvr and view are always answered
 logLevel: info
 heapSize: 0 # MiB; 0: Node.js decides
-# Settings of docs/reference/configuration.md. They override those that the chart makes.
+# Settings of docs/reference/configuration.md. They override the generated ones.
 configuration: {}
 
 tls:
   enabled: false
-  clients: required # required: only by TLS; accepted: the port without TLS stays open
+  clients: required # required: TLS only; accepted: the plaintext port stays open
   clientCertificates: need # need, want, none
   peers: required # required, preferred, accepted
   # With tls.crt, tls.key and ca.crt, in place of cert-manager.
   existingSecret: ''
   certManager:
-    issuerRef: {} # { name, kind, group }; the chart makes a CA of its own when empty
+    issuerRef: {} # { name, kind, group }; the chart creates its own CA when empty
     duration: 2160h
     renewBefore: 1080h
     extraDnsNames: []
@@ -76,14 +76,14 @@ backups:
   # persistence.backups, or else in its data volume.
   existingClaim: ''
 
-# No limit for the processor: a throttled leader misses heartbeats.
+# No CPU limit: a throttled leader misses heartbeats.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
 
 # The Job that changes the members before an upgrade or a rollback.
 scaling:
   waitSeconds: 60 # for a cluster that is not ready for the change
-  # Has the API server refuse kubectl scale. Needs Kubernetes 1.30, and rights beyond the namespace.
+  # Makes the API server reject kubectl scale. Needs Kubernetes 1.30 and cluster-wide permissions.
   guard: false
   podAnnotations: {}
   resources:
@@ -91,7 +91,7 @@ scaling:
 
 upgradeCheck:
   enabled: true
-  waitSeconds: 100 # how long a deleted pod goes on while the cluster needs it
+  waitSeconds: 100 # how long a deleted pod keeps running while the cluster needs it
   spare: null # as --spare of bellwether upgrade-check
 
 # true: the pods run without their nodes, so that their volumes can be repaired. See docs/operating/recovery.md.
@@ -104,14 +104,14 @@ pdb:
   create: true
   maxUnavailable: 1
 
-podAntiAffinityPreset: soft # one pod on a machine: soft, hard, none
-zoneSpreadPreset: soft # even over the zones: soft, hard, none
+podAntiAffinityPreset: soft # one pod per machine: soft, hard, none
+zoneSpreadPreset: soft # spread evenly across zones: soft, hard, none
 affinity: {} # in place of podAntiAffinityPreset
 topologySpreadConstraints: [] # in place of zoneSpreadPreset
 nodeSelector: {}
 tolerations: []
 priorityClassName: ''
-serviceAccountName: '' # the pods do not use the API of Kubernetes
+serviceAccountName: '' # the pods do not use the Kubernetes API
 podLabels: {}
 podAnnotations: {}
 
@@ -138,7 +138,7 @@ extraVolumeMounts: []
 initContainers: []
 sidecars: []
 
-# Keeps everybody but the nodes away from the port between them.
+# Allows only the nodes to reach the peer port.
 networkPolicy:
   enabled: true
   allowExternal: true # false: clients need the label <full name>-client: "true"

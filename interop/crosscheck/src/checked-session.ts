@@ -1,8 +1,8 @@
 import { decodeReply, type Reply } from './decode.ts';
 import { opCodeOf } from './encode.ts';
 import { CONNECT_TRIES_MAX, HISTORY_ENTRIES, SESSION_TIMEOUT_MS } from './limits.ts';
-import { Side, type Outcome, type Welcome } from './side.ts';
-import type { Greeting, Request } from './steps.ts';
+import { Side, type Outcome, type ConnectOutcome } from './side.ts';
+import type { ConnectSpec, Request } from './steps.ts';
 
 /** The servers of both systems, `address:port` each. */
 export interface Hosts {
@@ -10,23 +10,23 @@ export interface Hosts {
   readonly zookeeper: readonly string[];
 }
 
-/** What came of one request in both systems. */
+/** The outcomes of one request in both systems. */
 export interface Exchange {
   readonly request: Request;
   readonly bellwether: Outcome;
   readonly zookeeper: Outcome;
 }
 
-/** One session, as both systems have it. */
+/** One session, mirrored in both systems. */
 export class CheckedSession {
   readonly number: number;
   readonly bellwether: Side;
   readonly zookeeper: Side;
   server: number;
   timeoutMs: number = SESSION_TIMEOUT_MS;
-  /** How many changes it has been made to see. */
+  /** The number of changes that it has synced to. */
   changesSeen = -1;
-  /** What it did last, oldest first. */
+  /** Its latest actions, oldest first. */
   readonly history: (Exchange | string)[] = [];
   #nextXid = 1;
 
@@ -61,10 +61,14 @@ export class CheckedSession {
     this.sides.forEach((side) => side.forget());
   }
 
-  /** In both systems; `wasBehind`: a server of ZooKeeper had to be asked again. */
+  /** Connects in both systems. `wasBehind`: ZooKeeper's server lagged, and needed a retry. */
   async connect(
-    greeting: Greeting,
-  ): Promise<{ readonly ours: Welcome; readonly theirs: Welcome; readonly wasBehind: boolean }> {
+    greeting: ConnectSpec,
+  ): Promise<{
+    readonly ours: ConnectOutcome;
+    readonly theirs: ConnectOutcome;
+    readonly wasBehind: boolean;
+  }> {
     const [ours, first] = await Promise.all([
       this.bellwether.connect(this.server, greeting),
       this.zookeeper.connect(this.server, greeting),
@@ -91,17 +95,17 @@ export class CheckedSession {
   }
 }
 
-/** The answer taken apart; undefined when there was none. */
+/** The decoded reply; undefined if there was none. */
 export function replyOf(outcome: Outcome, request: Request): Reply | undefined {
   return outcome.frame === undefined ? undefined : decodeReply(outcome.frame, opCodeOf(request));
 }
 
-/** Whether one system has closed the connection, and the other not (yet). */
+/** True if only one system has closed the connection so far. */
 export function isOneClosed({ bellwether, zookeeper }: Exchange): boolean {
   return (bellwether.kind === 'closed') !== (zookeeper.kind === 'closed');
 }
 
-/** What came of the later one, with the events of both. */
+/** The outcome of the later exchange, with the events of both. */
 export function joinEvents(earlier: Exchange, later: Exchange): Exchange {
   const join = (one: Outcome, two: Outcome): Outcome => ({
     ...two,

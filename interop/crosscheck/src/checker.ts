@@ -20,18 +20,18 @@ import {
   type Seen,
 } from './known-differences.ts';
 import { PROBES_MAX } from './limits.ts';
-import { receiveFrom, type Outcome, type Welcome } from './side.ts';
+import { receiveFrom, type Outcome, type ConnectOutcome } from './side.ts';
 import {
   mayChange,
   mayClose,
   newSession,
   ownSession,
-  type Greeting,
+  type ConnectSpec,
   type Path,
   type Request,
   type Step,
 } from './steps.ts';
-import { waitUntilGone } from './stranger.ts';
+import { waitUntilGone } from './unchecked.ts';
 import { ZxidMap } from './zxid-map.ts';
 
 const NUMBERED_KEPT = 64;
@@ -39,9 +39,9 @@ const NO_NUMBERED = '/numbered-0000000000';
 const NOTHING_SEEN = -1;
 
 /**
- * Does everything twice, once in each system, and compares what comes of it. Only one session does
- * something at a time. Before it does, it is made to see all that the others have changed (by a
- * `sync`), so that the events which that has caused come at a known place.
+ * Runs every step in both systems, and compares the results. Only one session acts at a time.
+ * Before it does, it calls `sync` to see the other sessions' changes, so that their events arrive
+ * at a known point.
  */
 export class Checker {
   readonly hosts: Hosts;
@@ -52,9 +52,9 @@ export class Checker {
   #sessions = new Map<number, CheckedSession>();
   /** Changes so far, by all sessions. */
   #changes = 0;
-  /** Changes of Bellwether that ended sessions. */
+  /** Bellwether's zxids of the changes that closed sessions. */
   readonly #closings = new Set<number>();
-  /** Paths that were created with a number, newest last. */
+  /** Paths of sequential znodes, newest last. */
   #numbered: string[] = [];
 
   constructor(hosts: Hosts, zooKeeperVersion: string, known: KnownCounts, coverage: Coverage) {
@@ -68,14 +68,14 @@ export class Checker {
     return [...this.#sessions.values()];
   }
 
-  /** Forgets the sessions; `afterDivergence` also what is the same as what. */
+  /** Forgets the sessions; `afterDivergence` also forgets the mapping of zxids and session ids. */
   begin(why: 'nextRound' | 'afterDivergence'): void {
     this.#sessions = new Map();
     this.#numbered = [];
     if (why === 'afterDivergence') this.#comparison = new Comparison(new ZxidMap());
   }
 
-  /** @throws Divergence when the systems differ, EndOfRound when they are known to */
+  /** @throws Divergence if the systems differ; EndOfRound for a known difference in state */
   async run(step: Step): Promise<void> {
     const session = this.session(step.session);
     switch (step.kind) {
@@ -107,7 +107,7 @@ export class Checker {
     return session;
   }
 
-  /** One request, with what has to come before it; Bellwether's reply, if there was one. */
+  /** Syncs and sends one request. Returns Bellwether's reply, if any. */
   async request(session: CheckedSession, request: Request): Promise<Reply | undefined> {
     await this.#catchUp(session);
     this.#send(session, [request]);
@@ -117,7 +117,7 @@ export class Checker {
     return reply;
   }
 
-  /** All sessions see all changes, then they end. */
+  /** Syncs and closes all sessions. */
   async closeAll(): Promise<void> {
     for (const session of this.sessions) {
       if (session.hasSession) await this.request(session, { op: 'closeSession' });
@@ -132,7 +132,7 @@ export class Checker {
     }
   }
 
-  /** Both systems have to close the connection that the session had before, without an answer. */
+  /** Both systems must close the session's previous connection without a reply. */
   async #move(session: CheckedSession, server: number, request: Request): Promise<void> {
     await this.#catchUp(session);
     const wires = session.sides.map((side) => side.release());
@@ -144,7 +144,7 @@ export class Checker {
     this.#compare(session, { request, bellwether: bellwether!, zookeeper: zookeeper! });
   }
 
-  /** What others have changed becomes visible to the session, with the events of it. */
+  /** Syncs, so that the session sees the others' changes and their events. */
   async #catchUp(session: CheckedSession): Promise<void> {
     if (!session.isOpen) await this.#open(session);
     if (session.changesSeen === this.#changes) return;
@@ -161,14 +161,14 @@ export class Checker {
   }
 
   /**
-   * An answer that is no error may still be the last one. ZooKeeper closes such a connection a while
-   * after it, so a ping may just be answered before: it is asked again.
+   * A successful reply may still be a connection's last. ZooKeeper closes it a little later, and
+   * may answer a ping in between, so the ping is repeated.
    */
   async #probe(session: CheckedSession): Promise<void> {
     await this.#settle(session, { op: 'ping' }, isOneClosed);
   }
 
-  /** Asks again while ZooKeeper has not come as far as it will. */
+  /** Repeats a request until ZooKeeper has settled. */
   async #settle(
     session: CheckedSession,
     request: Request,
@@ -183,7 +183,7 @@ export class Checker {
     this.#compare(session, exchange);
   }
 
-  /** A sync of ZooKeeper may be answered before a change that was acknowledged before it is seen. */
+  /** ZooKeeper may answer a sync before an earlier acknowledged change is visible. */
   #isTheirsLate({ request, bellwether, zookeeper }: Exchange): boolean {
     const ours = replyOf(bellwether, request);
     const theirs = replyOf(zookeeper, request);
@@ -198,7 +198,7 @@ export class Checker {
     session.forget();
   }
 
-  /** For each of the session's sides. */
+  /** Encodes the requests once for each system. */
   #encode(session: CheckedSession, requests: readonly Request[]): readonly Buffer[] {
     const { zxids } = this.#comparison;
     const numbered = requests.map((request) => specialXidOf(request) ?? session.takeXid());
@@ -278,7 +278,7 @@ export class Checker {
     }
   }
 
-  async #connect(session: CheckedSession, wanted: Greeting): Promise<void> {
+  async #connect(session: CheckedSession, wanted: ConnectSpec): Promise<void> {
     const isSecond = wanted.credentials === 'new' && session.hasSession;
     const greeting = isSecond ? { ...wanted, credentials: 'own' as const } : wanted;
     const { ours, theirs, wasBehind } = await session.connect(greeting);
@@ -291,13 +291,13 @@ export class Checker {
       this.#comparison.sessions.set(bellwether.sessionId, zookeeper.sessionId);
     }
     this.#judgeWelcome(session, ours, theirs);
-    // It may be another server, which has not seen as much.
+    // The new server may lag behind the previous one.
     session.changesSeen = NOTHING_SEEN;
     if (ours.kind === 'opened') session.timeoutMs = greeting.timeoutMs;
     else if (greeting.credentials === 'own' && ours.kind === 'refused') session.forget();
   }
 
-  #judgeWelcome(session: CheckedSession, ours: Welcome, theirs: Welcome): void {
+  #judgeWelcome(session: CheckedSession, ours: ConnectOutcome, theirs: ConnectOutcome): void {
     const mismatches =
       ours.kind === theirs.kind
         ? this.#comparison.fields(ours.fields, theirs.fields)
@@ -320,7 +320,7 @@ export class Checker {
     if (ours.kind !== theirs.kind) session.drop();
   }
 
-  /** A change that nobody here makes: everybody has to look again. */
+  /** The servers make this change themselves, so every session must sync again. */
   async #waitUntilGone(path: string): Promise<void> {
     const { bellwether, zookeeper } = this.hosts;
     await Promise.all([waitUntilGone(bellwether, path), waitUntilGone(zookeeper, path)]);

@@ -4,14 +4,14 @@ import type { Checker } from './checker.ts';
 import type { Reply } from './decode.ts';
 import { Side } from './side.ts';
 import { newSession, ownSession, type Request } from './steps.ts';
-import { ask } from './stranger.ts';
+import { ask } from './unchecked.ts';
 import { SESSION_TIMEOUT_MS } from './limits.ts';
 import { CLEANER, SUPER_USER } from './users.ts';
 import { OBSERVER_IDS } from './vocabulary.ts';
 
-/** The number of the session that looks at everything when a round is over. */
+/** The number of the session that inspects the tree after a round. */
 const INSPECTOR = 1_000;
-/** What a server has from the beginning. */
+/** The znodes that every server starts with. */
 const SYSTEM_PATHS: ReadonlySet<string> = new Set([
   '/',
   '/zookeeper',
@@ -21,7 +21,7 @@ const SYSTEM_PATHS: ReadonlySet<string> = new Set([
 
 const AUTH: Request = { op: 'auth', scheme: 'digest', auth: CLEANER };
 
-/** Compares everything that is there: each znode's content, ACL and children. */
+/** Compares the data, ACL and children of every znode. */
 export async function inspect(checker: Checker): Promise<void> {
   const session = checker.session(INSPECTOR);
   await checker.request(session, AUTH);
@@ -41,8 +41,8 @@ async function inspectBelow(
 }
 
 /**
- * Ends the sessions as far as they are still there, and removes all that they have left: members
- * too, after a round that may have changed them.
+ * Closes the remaining sessions and deletes their znodes. After a round that may have changed the
+ * members, it also removes the added ones.
  */
 export async function cleanUp(checker: Checker, what: 'tree' | 'members'): Promise<void> {
   for (const { bellwether, zookeeper } of checker.sessions) {
@@ -56,7 +56,7 @@ export async function cleanUp(checker: Checker, what: 'tree' | 'members'): Promi
 
 async function endSession(side: Side): Promise<void> {
   if (!side.hasSession) return;
-  // The connection that it has may have answers in it that nobody has taken.
+  // The existing connection may have unread replies.
   await side.connect(0, ownSession(SESSION_TIMEOUT_MS));
   if (side.isOpen) await ask(side, { op: 'closeSession' });
   side.forget();

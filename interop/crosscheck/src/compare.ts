@@ -10,16 +10,16 @@ export interface Mismatch {
   readonly zookeeper: string;
 }
 
-/** The events of one outcome may come in another order within these changes. */
+/** The zxids of changes whose events may arrive in any order. */
 export type Unordered = ReadonlySet<number>;
 
-/** NO_ZXID is what servers before 3.9 send with every event. */
+/** Servers before 3.9 send this zxid with every event. */
 const NO_ZXID = -1;
 
-/** What two answers are compared with: what is the same although its value is not. */
+/** Compares replies, allowing for values that differ between the systems, such as zxids. */
 export class Comparison {
   readonly zxids: ZxidMap;
-  /** Session ids of Bellwether, and whose they are in ZooKeeper; hexadecimal digits. */
+  /** Maps Bellwether's session ids to ZooKeeper's, in hexadecimal. */
   readonly sessions = new Map<string, string>();
 
   constructor(zxids: ZxidMap) {
@@ -52,7 +52,7 @@ export class Comparison {
     return mismatches;
   }
 
-  /** Events in their order. Those of a change in `unordered` may come in any. */
+  /** Compares events in order, except those of a change in `unordered`. */
   events(
     ours: readonly WatchEvent[],
     theirs: readonly WatchEvent[],
@@ -98,7 +98,7 @@ export class Comparison {
   }
 }
 
-/** 0 is no time, but what the znodes have that were there before the first change. */
+/** 0 is not a time: it marks the znodes that existed before the first change. */
 function areTimesSame(ours: number, theirs: number): boolean {
   if (ours === 0 || theirs === 0) return ours === theirs;
   return Math.abs(ours - theirs) <= TIME_TOLERANCE_MS;
@@ -112,7 +112,7 @@ export function describeEvent(event: WatchEvent): string {
   return `type ${event.type} state ${event.state} path ${event.path}`;
 }
 
-/** `texts` with those sorted that stand where one change of `unordered` has its events. */
+/** Sorts each run of `texts` that belongs to one change in `unordered`. */
 function sortWithin(
   events: readonly WatchEvent[],
   unordered: Unordered,

@@ -1,10 +1,8 @@
 import { errorCodeName } from '@bellwether/protocol';
 import { replyOf, type Exchange } from './checked-session.ts';
-import { opOf } from './op-of.ts';
+import { opOf } from './steps.ts';
 
-/**
- * How often each operation was answered in each way, by both systems alike: what a run has seen.
- */
+/** Counts the outcomes of each operation on which both systems agreed. */
 export class Coverage {
   readonly #counts = new Map<string, Map<string, number>>();
 
@@ -26,7 +24,7 @@ export class Coverage {
     answers.set(answer, (answers.get(answer) ?? 0) + count);
   }
 
-  /** One line for each operation, the answers that came most often first. */
+  /** One line per operation, most frequent outcome first. */
   lines(): readonly string[] {
     const all = [...this.#counts].sort(([a], [b]) => (a < b ? -1 : 1));
     return all.map(([what, answers]) => {

@@ -1,7 +1,7 @@
 import { OpCode } from '@bellwether/protocol';
 import { FieldReader, type Field } from './fields.ts';
 
-/** The header and, taken apart, what stands behind it. */
+/** A reply's header and decoded body. */
 export interface Reply {
   readonly xid: number;
   readonly zxid: number;
@@ -9,7 +9,6 @@ export interface Reply {
   readonly fields: readonly Field[];
 }
 
-/** What a watcher is told. */
 export interface WatchEvent {
   readonly zxid: number;
   readonly type: number;
@@ -24,7 +23,7 @@ export function xidOf(frame: Buffer): number {
   return frame.length < HEADER_BYTES ? 0 : frame.readInt32BE(0);
 }
 
-/** Takes apart the answer to a request with this op code. */
+/** Decodes the reply to a request with this op code. */
 export function decodeReply(frame: Buffer, opCode: number): Reply {
   const body = new FieldReader(frame.subarray(HEADER_BYTES));
   const error = frame.readInt32BE(12);
@@ -78,7 +77,7 @@ function readBody(body: FieldReader, opCode: number): void {
       body.int('count');
       return;
     default:
-      // The rest of them answer with a header alone; what stands behind it is compared as bytes.
+      // The other replies have only a header. Any trailing bytes are compared as they are.
       return;
   }
 }

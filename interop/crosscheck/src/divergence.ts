@@ -1,13 +1,13 @@
 import type { Exchange } from './checked-session.ts';
 import type { Mismatch } from './compare.ts';
 
-/** The two systems have answered differently, and nobody has said that they may. */
+/** The two systems answered differently, and it is not a known difference. */
 export class Divergence extends Error {
   readonly session: number;
   readonly mismatches: readonly Mismatch[];
-  /** What the session did before, oldest first, and last what was answered differently. */
+  /** The session's history, oldest first, ending with the differing exchange. */
   readonly history: readonly (Exchange | string)[];
-  /** The same for what is probably the same bug. */
+  /** Equal for divergences that are probably the same bug. */
   readonly signature: string;
 
   constructor(
@@ -24,7 +24,7 @@ export class Divergence extends Error {
   }
 }
 
-/** A known difference after which the two states are not the same any more. */
+/** A known difference after which the two states differ. */
 export class EndOfRound extends Error {}
 
 function signatureOf({ name, bellwether, zookeeper }: Mismatch): string {

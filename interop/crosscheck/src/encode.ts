@@ -10,14 +10,14 @@ import type {
   SetWatchesStep,
 } from './steps.ts';
 
-/** What differs between the two systems, or is known only when a step is run. */
+/** Resolves values that differ between the systems, or are known only at run time. */
 export interface Resolver {
   path(path: Path): string | null;
-  /** The zxid of the change that is so many changes ago. */
+  /** The zxid of the change that was `back` changes ago. */
   zxid(back: number): number;
 }
 
-/** What ends the parts of a multi. */
+/** The marker after the last part of a multi. */
 const END_OF_MULTI = -1;
 const FILLING = 0x78;
 const LONG_BYTES = 8;
@@ -41,7 +41,7 @@ export function encodeRequest(request: Request, xid: number, resolver: Resolver)
   return writer.copy();
 }
 
-/** What stands in the header of the request; 0 where there is none. */
+/** The op code in the request's header; 0 if there is none. */
 export function opCodeOf(request: Request): number {
   if (request.op === 'other') return request.opCode;
   if ('request' in request) return opCodeOf(request.request);
@@ -49,7 +49,7 @@ export function opCodeOf(request: Request): number {
   return OpCode[request.op];
 }
 
-/** The xid under which it is sent, where that is not a count. */
+/** The request's xid, if it is not the next sequential one. */
 export function specialXidOf(request: Request): number | undefined {
   switch (request.op) {
     case 'ping':
@@ -81,8 +81,8 @@ function encodeBody(request: Request, resolver: Resolver): Uint8Array {
 }
 
 /**
- * Bytes at the beginning that hold a zxid. The systems have different ones for the same change, so
- * a bit that is flipped in them would make one later and the other earlier.
+ * The length of a leading zxid, which is never damaged. The systems have different zxids for the
+ * same change, so a flipped bit could make one later and the other earlier.
  */
 function zxidBytesOf(request: Request): number {
   return request.op === 'setWatches' || request.op === 'setWatches2' ? LONG_BYTES : 0;

@@ -1,8 +1,8 @@
 import { JuteReader, ProtocolError } from '@bellwether/protocol';
 
 /**
- * One value of a reply and what it takes to be the same: exact; a zxid, by its order among the
- * others; a time, about the same; a session, by which of the tool's it is.
+ * One value of a reply, and how it is compared: exactly; a zxid by its order; a time approximately;
+ * a session id by the session that it belongs to.
  */
 export interface Field {
   readonly name: string;
@@ -43,7 +43,7 @@ export class FieldReader {
     return this.#add(name, 'session', hexOf(this.#reader.readRaw(8)));
   }
 
-  /** Texts are compared by their bytes: how they are encoded is part of the answer. */
+  /** Strings are compared as bytes, since their encoding is part of the reply. */
   text(name: string): string {
     const bytes = this.#reader.readBuffer();
     return this.#add(name, 'exact', bytes === null ? 'null' : printable(bytes));
@@ -54,7 +54,7 @@ export class FieldReader {
     this.#add(name, 'exact', bytes === null ? 'null' : printable(bytes));
   }
 
-  /** Bytes that only their length and whether they are all 0 can be compared of. */
+  /** Random bytes: only their length, and whether they are all 0, can be compared. */
   secret(name: string): Uint8Array {
     const bytes = this.#reader.readBuffer() ?? NOTHING;
     const what = bytes.every((byte) => byte === 0) ? 'zeros' : 'random';
@@ -62,7 +62,7 @@ export class FieldReader {
     return bytes.slice();
   }
 
-  /** Names whose order means nothing; their value is a list in JSON. */
+  /** An unordered list of names, stored as sorted JSON. */
   names(name: string): void {
     const count = this.#reader.readVectorLength(4);
     const names: string[] = [];
@@ -84,13 +84,13 @@ export class FieldReader {
     this.zxid(`${name}.pzxid`);
   }
 
-  /** Whatever is left; nothing is expected to be. */
+  /** Records any remaining bytes, which are unexpected. */
   rest(): void {
     const { remaining } = this.#reader;
     if (remaining > 0) this.#add('rest', 'exact', hexOf(this.#reader.readRaw(remaining)));
   }
 
-  /** Runs `read`; what can't be read so is shown as it came. */
+  /** Runs `read`, and records undecodable bytes as they are. */
   attempt(read: () => void): void {
     try {
       read();

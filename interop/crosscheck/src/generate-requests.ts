@@ -4,21 +4,21 @@ import type { Acls, CreateStep, Damage, Data, PartStep, Path, Request } from './
 import { CLEANER_ACL, SUPER_USER } from './users.ts';
 import * as words from './vocabulary.ts';
 
-/** Op codes around those that exist; the ones that exist have generators of their own. */
+/** Unassigned op codes near the valid ones, which have their own generators. */
 const UNKNOWN_OP_CODES: readonly number[] = [
   -12, -2, -1, 0, 10, 23, 24, 50, 99, 108, 109, 1000, 2147483647, -2147483648,
 ];
 /**
- * Lengths that end a connection before anything follows. Up to 256 MiB Bellwether waits for the
- * request, to answer it (the known difference `long-request`).
+ * Frame lengths that close the connection immediately. Up to 256 MiB, Bellwether waits for the
+ * request in order to answer it (the known difference `long-request`).
  */
 const FRAME_LENGTHS: readonly number[] = [-1, -2147483648, 0x10000001, 0x7fffffff];
 const PARTS_MAX = 6;
 const HEX_BYTES_MAX = 24;
 
 /**
- * What a round is about besides. quotas: some are set, and exceeded. members: observers join and
- * leave, where somebody has proved to be the super user.
+ * A round's extra theme. quotas: some are set and exceeded. members: observers join and leave, if a
+ * session has authenticated as the super user.
  */
 export type Flavour = 'plain' | 'quotas' | 'members';
 
@@ -87,13 +87,13 @@ function createStep(random: Random): CreateStep {
   };
 }
 
-/** A negative one without the flags of a TTL would end ZooKeeper itself. */
+/** A negative TTL without the TTL flags would crash ZooKeeper. */
 function ttlFor(random: Random, flags: number): number {
   const ttlMs = random.pick(words.TTLS_MS);
   return isCreateMode(flags) && isWithTtl(flags) ? ttlMs : Math.abs(ttlMs);
 }
 
-/** Mostly the operation that the flags are for. */
+/** Usually the operation that matches the flags. */
 function createOp(random: Random, flags: number): CreateStep['op'] {
   if (random.oneIn(30)) {
     return random.pick(['create', 'create2', 'createContainer', 'createTTL'] as const);
@@ -106,7 +106,7 @@ function createOp(random: Random, flags: number): CreateStep['op'] {
 
 function createFlags(random: Random): number {
   if (random.oneIn(40)) return random.pick(words.ODD_FLAGS);
-  if (random.oneIn(12)) return random.pick(words.MORTAL_FLAGS);
+  if (random.oneIn(12)) return random.pick(words.EXPIRING_FLAGS);
   return random.pick(random.oneIn(4) ? words.EPHEMERAL_FLAGS : words.PERSISTENT_FLAGS);
 }
 
@@ -120,7 +120,7 @@ function setData(random: Random): PartStep {
   return { op: 'setData', path: path(random), data: data(random), version };
 }
 
-/** What it sets lets the cleaner in, as what `create` sets does. */
+/** Like the ACLs of `create`, these always give the cleaner access. */
 function setAcl(random: Random): Request {
   const isOpen = random.oneIn(3);
   const list = isOpen ? [...OPEN_ACL, CLEANER_ACL] : acls(random);
@@ -135,7 +135,7 @@ function watched(
   return { op, path: watch ? spot(random) : path(random), watch };
 }
 
-/** Mostly such as can succeed together; now and then what has no place in a multi. */
+/** Usually parts that can succeed together; sometimes one that is invalid in a multi. */
 function parts(random: Random): readonly PartStep[] {
   const isOdd = random.oneIn(20);
   return Array.from({ length: random.below(PARTS_MAX) }, () => part(random, isOdd));
@@ -152,7 +152,7 @@ function part(random: Random, isOdd: boolean): PartStep {
   ])();
 }
 
-/** A null in an ACL would leave half of a multi behind in ZooKeeper's view of what is to come. */
+/** A null id in an ACL would leave half a multi in ZooKeeper's outstanding changes. */
 function withNamedIds(step: CreateStep): CreateStep {
   return step.acls?.some(({ id }) => id === null) ? { ...step, acls: OPEN_ACL } : step;
 }
@@ -185,7 +185,7 @@ function setWatches(random: Random): Request {
 
 function auth(random: Random): Request {
   if (random.below(3) > 0) return { op: 'auth', scheme: 'digest', auth: random.pick(words.USERS) };
-  const [scheme, offer] = random.pick(words.ODD_OFFERS);
+  const [scheme, offer] = random.pick(words.ODD_CREDENTIALS);
   return { op: 'auth', scheme, auth: offer };
 }
 
@@ -234,7 +234,7 @@ function withXid(random: Random): Request {
   return { op: 'withXid', request, xid: random.pick(words.XIDS) };
 }
 
-/** A request about a znode that holds a quota, or about what is below the path that has one. */
+/** A request on one of the znodes that hold a quota. */
 function quotaRequest(random: Random): Request {
   const path = random.pick(words.QUOTA_PATHS);
   const text = random.pick(words.QUOTA_TEXTS);

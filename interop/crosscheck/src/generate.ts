@@ -6,14 +6,14 @@ import { FRAME_BYTES_MAX, SESSION_TIMEOUT_MS } from './limits.ts';
 import {
   mayChange,
   ownSession,
-  type Greeting,
+  type ConnectSpec,
   type PartStep,
   type Request,
   type Step,
 } from './steps.ts';
-import { FURNITURE, PATHS, QUOTA_TEXTS, TIMEOUTS_MS } from './vocabulary.ts';
+import { INITIAL_PATHS, PATHS, QUOTA_TEXTS, TIMEOUTS_MS } from './vocabulary.ts';
 
-/** What a random round is like. */
+/** The parameters of a random round. */
 export interface RoundPlan {
   readonly steps: number;
   readonly sessions: number;
@@ -23,16 +23,16 @@ export interface RoundPlan {
 const SERVERS = 3;
 const PIPELINE_MAX = 12;
 
-/** The steps of one round; they follow from the numbers that `random` gives. */
+/** The steps of one round, determined by `random`. */
 export function generateRound(random: Random, plan: RoundPlan): readonly Step[] {
   const isEnsemble = plan.zooKeeperNodes > 1;
   const flavour = random.weighted<Flavour>([
     [6, 'plain'],
     [2, 'quotas'],
-    // ZooKeeper on its own has no members.
+    // A standalone ZooKeeper has no members.
     [1, isEnsemble ? 'members' : 'plain'],
   ]);
-  const before = furnishing(random, flavour);
+  const before = setupSteps(random, flavour);
   const count = Math.max(0, plan.steps - before.length);
   const steps = [
     ...before,
@@ -41,9 +41,9 @@ export function generateRound(random: Random, plan: RoundPlan): readonly Step[] 
   return isEnsemble ? steps.map(spared) : steps;
 }
 
-/** Mostly there is something to begin with, and quotas have limits and stats. */
-function furnishing(random: Random, flavour: Flavour): readonly Step[] {
-  const paths = random.oneIn(4) ? [] : FURNITURE.filter(() => random.below(3) > 0);
+/** The steps that create the initial znodes and quotas of most rounds. */
+function setupSteps(random: Random, flavour: Flavour): readonly Step[] {
+  const paths = random.oneIn(4) ? [] : INITIAL_PATHS.filter(() => random.below(3) > 0);
   const subject = random.pick(['/a', '/a/x', '/b']);
   const quota = [
     ['/zookeeper/quota/a', ''],
@@ -62,7 +62,7 @@ function furnishing(random: Random, flavour: Flavour): readonly Step[] {
   }));
 }
 
-/** What an ensemble of ZooKeepers survives. */
+/** Removes what would hang a ZooKeeper ensemble. */
 function spared(step: Step): Step {
   if (step.kind === 'request' || step.kind === 'move') {
     return { ...step, request: wellFormed(step.request) };
@@ -71,8 +71,8 @@ function spared(step: Step): Step {
 }
 
 /**
- * A write that can't be read makes ZooKeeper's leader propose a zxid that is taken already, and the
- * ensemble never answers anything again. So does a multi with a null in it.
+ * An undecodable write makes ZooKeeper's leader propose a zxid that is already taken, after which
+ * the ensemble hangs. So does a multi with a null in it.
  */
 function wellFormed(request: Request): Request {
   if (request.op === 'damaged' && mayChange(request.request)) return wellFormed(request.request);
@@ -87,7 +87,7 @@ function hasNull(part: PartStep): boolean {
 
 function randomStep(random: Random, { sessions }: RoundPlan, flavour: Flavour): Step {
   const session = random.below(sessions);
-  // ZooKeeper judges by what a quota's stats are when a request comes, whatever is in flight.
+  // ZooKeeper checks a quota's stats when a request arrives, ignoring requests in flight.
   const pipelines = flavour === 'quotas' ? 0 : 60;
   return random.weighted<() => Step>([
     [880, () => ({ session, kind: 'request', request: randomRequest(random, flavour) })],
@@ -114,9 +114,9 @@ function randomMove(random: Random, session: number): Step {
   return { session, kind: 'move', server: random.below(SERVERS), request };
 }
 
-function greeting(random: Random): Greeting {
+function greeting(random: Random): ConnectSpec {
   const own = ownSession(random.oneIn(4) ? random.pick(TIMEOUTS_MS) : SESSION_TIMEOUT_MS);
-  return random.weighted<Greeting>([
+  return random.weighted<ConnectSpec>([
     [20, own],
     [2, { ...own, form: 'short' }],
     [2, { ...own, lastZxid: 'zero' }],
@@ -131,7 +131,7 @@ function greeting(random: Random): Greeting {
   ]);
 }
 
-/** Only what keeps its turn and the connection. */
+/** Only requests that are answered in order and keep the connection open. */
 function randomPipeline(random: Random): readonly Request[] {
   const requests: Request[] = [];
   const length = 2 + random.below(PIPELINE_MAX - 1);
@@ -142,7 +142,7 @@ function randomPipeline(random: Random): readonly Request[] {
   return requests;
 }
 
-/** What ends the connection takes the answers before it along, or not. */
+/** A request that closes the connection may or may not cut off earlier replies. */
 function isTooLarge(request: Request): boolean {
   return encodeRequest(request, 0, NOTHING_KNOWN).length > FRAME_BYTES_MAX;
 }
@@ -157,7 +157,7 @@ const OUT_OF_TURN: ReadonlySet<Request['op']> = new Set([
   'auth',
   'check',
   'closeSession',
-  // ZooKeeper may judge what is in flight behind it by the ACL from before.
+  // ZooKeeper may check pipelined requests after this one against the old ACL.
   'setACL',
   'damaged',
   'withXid',

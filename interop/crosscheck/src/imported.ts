@@ -8,7 +8,7 @@ export interface Systems {
   readonly zookeeper: System;
 }
 
-/** Both begin with a data directory of ZooKeeper: one with a copy, the other with an import of it. */
+/** Starts ZooKeeper from a copy of a data directory, and Bellwether from an import of it. */
 export function beginningWith(data: string, { bellwether, zookeeper }: Systems): Systems {
   const copy = (directory: string): void =>
     cpSync(join(data, 'version-2'), join(directory, 'version-2'), { recursive: true });

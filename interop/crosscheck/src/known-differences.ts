@@ -2,10 +2,9 @@ import { ErrorCode, OpCode } from '@bellwether/protocol';
 import type { Mismatch } from './compare.ts';
 import { FRAME_BYTES_MAX } from './limits.ts';
 import { OLDER_SERVERS } from './older-servers.ts';
-import { opOf } from './op-of.ts';
-import type { Request } from './steps.ts';
+import { opOf, type Request } from './steps.ts';
 
-/** What came of one request on both sides, where it was not the same. */
+/** The differing outcomes of one request. */
 export interface Seen {
   /** undefined for a connect request. */
   readonly request: Request | undefined;
@@ -13,47 +12,46 @@ export interface Seen {
   /** Error code of the reply, or how the connection ended. */
   readonly bellwether: number | string;
   readonly zookeeper: number | string;
-  /** How long ZooKeeper's reply is, without its length; 0 when there is none. */
+  /** The length of ZooKeeper's reply without its length prefix; 0 if there is none. */
   readonly zooKeeperBytes: number;
   readonly zooKeeperVersion: string;
   readonly zooKeeperServers: number;
 }
 
-/** A difference that is meant to be there. docs/migrating/compatibility.md says the same to readers. */
+/** An intended difference. docs/migrating/compatibility.md lists the same ones. */
 export interface KnownDifference {
-  /** By which the document has it, too. */
+  /** The id under which that page lists it. */
   readonly id: string;
   readonly reason: string;
   /**
-   * goOn: nothing follows from it. reconnect: the connections are not the same any more. endRound:
-   * the states are not.
+   * none: no consequence. reconnect: the connections now differ. endRound: the states now differ.
    */
-  readonly aftermath: 'goOn' | 'reconnect' | 'endRound';
+  readonly aftermath: 'none' | 'reconnect' | 'endRound';
   readonly matches: (seen: Seen) => boolean;
 }
 
-/** The one that is found while events are compared. */
+/** Detected while events are compared. */
 export const CLOSE_ORDER: KnownDifference = {
   id: 'close-order',
   reason: 'the ephemerals of a session that ends go in the order of their paths, not of a hash',
-  aftermath: 'goOn',
+  aftermath: 'none',
   matches: () => false,
 };
 
-/** The one that is found while sessions are opened again. */
+/** Detected while sessions reconnect. */
 export const SERVER_BEHIND: KnownDifference = {
   id: 'server-behind',
   reason: 'a server that has seen less than its client catches up; ZooKeeper closes the connection',
-  aftermath: 'goOn',
+  aftermath: 'none',
   matches: () => false,
 };
 
-/** The one that is found while a session is made to see what others have changed. */
+/** Detected while a session syncs. */
 export const LATE_SYNC: KnownDifference = {
   id: 'late-sync',
   reason:
     'what was acknowledged before a sync is seen after it; ZooKeeper sometimes answers before',
-  aftermath: 'goOn',
+  aftermath: 'none',
   matches: () => false,
 };
 
@@ -61,22 +59,20 @@ export const LATE_SYNC: KnownDifference = {
 const HALVES = /0x(?:[0-9a-f]{2})*eda[0-9a-f]{3}edb[0-9a-f]{3}/;
 const IDENTITY_FIELD = /^(acl|identity)\d+\.(id|perms|scheme|user)$/;
 
-/** The data of /zookeeper/config on a server on its own. */
+/** The data of /zookeeper/config on a standalone server. */
 const NO_DATA = '""';
 
-/** What /zookeeper/config says, without what each system has of its own. */
+/** The contents of /zookeeper/config without the ports and version, which differ by system. */
 function members(data: string): string {
   return data.replaceAll(/(127\.0\.0\.1):[\d:]+/g, '$1').replace(/version=[0-9a-f]+/, 'version');
 }
 
-/** A longer answer to a multiRead is given up. */
+/** A multiRead with a longer reply fails. */
 const COLLECTIVE_BYTES_MAX = 32 * 1024 * 1024;
-/** What a request has besides its data, at most. */
+/** An upper bound on a request's size apart from its data. */
 const REQUEST_OVERHEAD_BYTES = 1_000;
 
-/**
- * The size of a request's data, which its script has by its length; with some more for all else.
- */
+/** An upper bound on a request's size, from the data lengths in its script. */
 function bytesIn(request: Request | undefined): number {
   const lengths = JSON.stringify(request ?? '').matchAll(/"bytes":(\d+)/g);
   return [...lengths].reduce((sum, [, bytes]) => sum + Number(bytes), REQUEST_OVERHEAD_BYTES);
@@ -94,14 +90,15 @@ const DELIBERATE: readonly KnownDifference[] = [
   LATE_SYNC,
   {
     id: 'surrogates',
-    reason: 'a character beyond U+FFFF comes back in UTF-8, not each half of it by itself',
-    aftermath: 'goOn',
+    reason:
+      'a character beyond U+FFFF comes back in UTF-8, not as two separately encoded surrogates',
+    aftermath: 'none',
     matches: ({ mismatches }) => mismatches.every(({ zookeeper }) => HALVES.test(zookeeper)),
   },
   {
     id: 'identity-order',
-    reason: 'identities come in the order in which they were proved, not in that of a hash',
-    aftermath: 'goOn',
+    reason: 'identities come in the order of authentication, not in hash order',
+    aftermath: 'none',
     matches: ({ mismatches }) =>
       mismatches.every(({ name }) => IDENTITY_FIELD.test(name)) &&
       sorted(mismatches.map((each) => each.bellwether)) ===
@@ -110,7 +107,7 @@ const DELIBERATE: readonly KnownDifference[] = [
   {
     id: 'null-path',
     reason: 'a path that is null makes the request malformed; ZooKeeper answers in several ways',
-    aftermath: 'goOn',
+    aftermath: 'none',
     matches: ({ request, bellwether, zookeeper }) =>
       hasNullPath(request) &&
       bellwether === ErrorCode.marshallingError &&
@@ -119,7 +116,7 @@ const DELIBERATE: readonly KnownDifference[] = [
   {
     id: 'long-reply',
     reason: 'an answer to a multiRead that is very long is an error',
-    aftermath: 'goOn',
+    aftermath: 'none',
     matches: ({ bellwether, zooKeeperBytes }) =>
       bellwether === ErrorCode.marshallingError && zooKeeperBytes > COLLECTIVE_BYTES_MAX,
   },
@@ -134,8 +131,8 @@ const DELIBERATE: readonly KnownDifference[] = [
   },
   {
     id: 'error-without-body',
-    reason: 'nothing stands behind the error of a multi or multiRead that is malformed',
-    aftermath: 'goOn',
+    reason: 'the error reply to a malformed multi or multiRead has no body',
+    aftermath: 'none',
     matches: ({ request, mismatches, zookeeper }) =>
       opOf(request)?.startsWith('multi') === true &&
       zookeeper === ErrorCode.marshallingError &&
@@ -145,8 +142,8 @@ const DELIBERATE: readonly KnownDifference[] = [
   },
   {
     id: 'empty-path-count',
-    reason: 'below the root are as many znodes under its empty name as under "/"',
-    aftermath: 'goOn',
+    reason: 'getAllChildrenNumber gives the same count for "" as for "/"',
+    aftermath: 'none',
     matches: ({ request, mismatches }) =>
       request?.op === 'getAllChildrenNumber' &&
       request.path === '' &&
@@ -161,7 +158,7 @@ const DELIBERATE: readonly KnownDifference[] = [
   {
     id: 'config-node',
     reason: 'ports and the version of the configuration are each system’s own; one server has none',
-    aftermath: 'goOn',
+    aftermath: 'none',
     matches: ({ request, mismatches }) =>
       request !== undefined &&
       (request.op === 'reconfig' || JSON.stringify(request).includes('"/zookeeper/config"')) &&
@@ -174,7 +171,7 @@ const DELIBERATE: readonly KnownDifference[] = [
   {
     id: 'null-id',
     reason: 'an id in an ACL that is null is an empty one; ZooKeeper says MARSHALLINGERROR',
-    aftermath: 'goOn',
+    aftermath: 'none',
     matches: ({ request, bellwether, zookeeper }) =>
       JSON.stringify(request ?? '').includes('"id":null') &&
       bellwether === ErrorCode.invalidACL &&
@@ -213,8 +210,8 @@ const DELIBERATE: readonly KnownDifference[] = [
   {
     id: 'reconfig-number',
     reason:
-      'an id that is no number is a bad argument of reconfig; ZooKeeper says MARSHALLINGERROR',
-    aftermath: 'goOn',
+      'an id that is not a number is a bad argument of reconfig; ZooKeeper says MARSHALLINGERROR',
+    aftermath: 'none',
     matches: ({ request, bellwether, zookeeper }) =>
       request?.op === 'reconfig' &&
       bellwether === ErrorCode.badArguments &&
@@ -252,9 +249,7 @@ const DELIBERATE: readonly KnownDifference[] = [
 /** All of them, in the order in which they are tried. */
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [...DELIBERATE, ...OLDER_SERVERS];
 
-/**
- * Whether Bellwether has told everything that ZooKeeper has, and something else, none of it twice.
- */
+/** True if Bellwether sent all of ZooKeeper's events and some more, without duplicates. */
 function isOneMore({ bellwether, zookeeper }: Mismatch): boolean {
   const [ours, theirs] = [bellwether, zookeeper].map(eventsIn) as [string[], string[]];
   const isWhole = theirs.every((event) => ours.includes(event));
@@ -273,11 +268,11 @@ function hasNullPath(request: Request | undefined): boolean {
   return request !== undefined && 'path' in request && request.path === null;
 }
 
-/** How often each of them was seen. */
+/** Counts how often each known difference was seen. */
 export class KnownCounts {
   readonly counts = new Map<string, number>();
 
-  /** The one that explains what was seen, which is counted. */
+  /** Finds and counts the known difference that explains `seen`. */
   find(seen: Seen): KnownDifference | undefined {
     const known = KNOWN_DIFFERENCES.find((each) => each.matches(seen));
     if (known !== undefined) this.count(known.id);

@@ -3,20 +3,17 @@ import type { Hosts } from './checked-session.ts';
 import { SESSION_TIMEOUT_MS } from './limits.ts';
 import { Side } from './side.ts';
 import { newSession, type Request } from './steps.ts';
-import { ask } from './stranger.ts';
+import { ask } from './unchecked.ts';
 import { SUPER_USER } from './users.ts';
 
 /*
- * The znodes that a server has from the beginning outlive a round, and remember how often they were
- * changed. After a round that has not been the same in both systems they are made the same again.
+ * The built-in znodes outlive a round, and their stats count their changes. After a round that
+ * diverged, the counters are equalized.
  */
 
 const PATHS: readonly string[] = ['/', '/zookeeper', '/zookeeper/quota'];
 
-/**
- * What of a Stat counts changes, and the changes that add to it: two to cversion, one to the
- * others.
- */
+/** The counters of a Stat. Their changes below add two to cversion, and one to the others. */
 const COUNTERS = ['version', 'aversion', 'cversion'] as const;
 type Counter = (typeof COUNTERS)[number];
 
@@ -37,7 +34,7 @@ function changesOf(counter: Counter, path: string): readonly Request[] {
   }
 }
 
-/** Both count the same from here on, and have changed last at the same moment. */
+/** Equalizes the counters, and makes the last change the same in both systems. */
 export async function levelSystems(hosts: Hosts): Promise<void> {
   const sides = await Promise.all([open(hosts.bellwether), open(hosts.zookeeper)]);
   for (const path of PATHS) {
@@ -45,7 +42,7 @@ export async function levelSystems(hosts: Hosts): Promise<void> {
       const counts = await Promise.all(sides.map((side) => countOf(side, path, counter)));
       const behind = Math.max(...counts);
       for (const [i, side] of sides.entries()) {
-        // One more in any case: it was changed last now.
+        // Always make one more change, so that the last change is recent in both.
         const times = (behind - counts[i]!) / changesOf(counter, path).length + 1;
         for (let n = 0; n < times; n += 1) await askAll(side, changesOf(counter, path));
       }

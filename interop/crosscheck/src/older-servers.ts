@@ -1,10 +1,10 @@
 import { ErrorCode, OpCode } from '@bellwether/protocol';
 import type { KnownDifference, Seen } from './known-differences.ts';
-import { opOf } from './op-of.ts';
+import { opOf } from './steps.ts';
 
 /*
- * What ZooKeeper itself has changed from 3.8 to the newest 3.9, which is the reference. These
- * differences are not Bellwether's, so the document does not have them.
+ * Changes within ZooKeeper between 3.8 and the newest 3.9, which is the reference. They are not
+ * Bellwether's differences, so the docs do not list them.
  */
 
 function isOlder(version: string): boolean {
@@ -12,8 +12,8 @@ function isOlder(version: string): boolean {
   return major === 3 && minor! < 9;
 }
 
-/** Before 3.9.6, setWatches tells everybody of everything (CVE-2026-59739). */
-function tellsEverybody(version: string): boolean {
+/** Before 3.9.6, setWatches sends events without checking ACLs (CVE-2026-59739). */
+function skipsWatchAcls(version: string): boolean {
   const [major, minor, patch = 0] = version.split(/[.-]/).map(Number);
   return major === 3 && minor === 9 && patch < 6;
 }
@@ -25,24 +25,25 @@ function older(
 ): KnownDifference {
   return {
     id: `older-${what}`,
-    reason: 'this ZooKeeper is older than 3.9 and does otherwise',
+    reason: 'this ZooKeeper is older than 3.9 and behaves differently',
     aftermath,
     matches: (seen) => isOlder(seen.zooKeeperVersion) && matches(seen),
   };
 }
 
-/** For servers before 3.9 only, but for the first. */
+/** All but the first apply only to servers before 3.9. */
 export const OLDER_SERVERS: readonly KnownDifference[] = [
   {
     id: 'older-set-watches',
-    reason: 'this ZooKeeper is older than 3.9.6 and tells of znodes that the client may not read',
+    reason:
+      'this ZooKeeper is older than 3.9.6 and sends events for znodes that the client may not read',
     aftermath: 'endRound',
     matches: ({ request, mismatches, zooKeeperVersion }) =>
-      tellsEverybody(zooKeeperVersion) &&
+      skipsWatchAcls(zooKeeperVersion) &&
       (request?.op === 'setWatches' || request?.op === 'setWatches2') &&
       mismatches.every(({ name }) => name === 'events'),
   },
-  // create2 is answered as create is; a mode that is none fails the one operation, not the whole.
+  // create2 is answered like create, and an invalid mode fails only its own operation.
   older(
     'multi',
     'endRound',
@@ -51,13 +52,13 @@ export const OLDER_SERVERS: readonly KnownDifference[] = [
       (bellwether === ErrorCode.marshallingError ||
         mismatches.some((each) => each.bellwether === String(OpCode.create2))),
   ),
-  // Nobody is asked whether he may know that a znode exists.
+  // exists does not check ACLs.
   older(
     'exists',
     'endRound',
     ({ request, bellwether }) => opOf(request) === 'exists' && bellwether === ErrorCode.noAuth,
   ),
-  // One watch on a path replaces another; there are no types for lasting ones.
+  // One watch on a path replaces another, and there are no types for persistent ones.
   older('watches', 'endRound', ({ request, mismatches }) => {
     const isAboutWatches = ['checkWatches', 'removeWatches'].includes(opOf(request) ?? '');
     return isAboutWatches || mismatches.some(({ name }) => name === 'events');

@@ -1,13 +1,13 @@
 import { parseArgs } from 'node:util';
 
-/** A mistake in the arguments: its message is all the user needs. */
+/** An invalid argument; only the message is shown. */
 export class UsageError extends Error {}
 
 export interface Options {
   readonly seed: number;
-  /** Random operations, at least so many. */
+  /** The minimum number of random operations. */
   readonly operations: number;
-  /** The number of the first round: a run can go on where another has ended. */
+  /** The number of the first round, so that a run can continue an earlier one. */
   readonly firstRound: number;
   /** Only this round, where given. */
   readonly round: number | undefined;
@@ -16,13 +16,13 @@ export interface Options {
   readonly nodes: number;
   readonly zooKeeperNodes: number;
   readonly firstPort: number;
-  /** The rounds that are written by hand: before the random ones, alone, or not. */
+  /** When to run the scripted rounds: before the random ones, alone, or never. */
   readonly scripts: 'first' | 'only' | 'none';
-  /** Steps to be run instead, in a file of JSON. */
+  /** A JSON file of steps to run instead. */
   readonly replayFile: string | undefined;
-  /** A data directory of ZooKeeper with which both systems begin. */
+  /** A ZooKeeper data directory from which both systems start. */
   readonly importedDirectory: string | undefined;
-  /** Where the steps that show a difference are written. */
+  /** The file for the steps that reproduce a difference. */
   readonly outFile: string;
   readonly keepsGoing: boolean;
   readonly shrinks: boolean;
@@ -34,22 +34,22 @@ every answer.
 
 usage: npm run proof -- crosscheck [options]
   --operations N       random operations, in rounds (default 10000)
-  --seed N             what the random operations follow from (default 1)
+  --seed N             seed of the random operations (default 1)
   --first-round N      begin with this round of the seed (default 0)
   --round N            only this round of the seed: replays it
   --steps N            steps in a round (default 400)
   --sessions N         sessions in a round (default 6)
-  --nodes N            servers of Bellwether (default 3)
-  --zookeeper-nodes N  servers of ZooKeeper (default 1)
+  --nodes N            Bellwether servers (default 3)
+  --zookeeper-nodes N  ZooKeeper servers (default 1)
   --first-port N       ports are taken from here on (default 24000)
-  --scripts WHEN       the rounds that are written by hand: first, only, none (default first)
+  --scripts WHEN       the scripted rounds: first, only, none (default first)
   --replay FILE        run the steps in FILE instead
-  --import DIR         both begin with this data directory of ZooKeeper, and compare its tree first
+  --import DIR         start both from this ZooKeeper data directory, and compare its tree first
   --out FILE           write the steps that show a difference there (default crosscheck.json)
   --keep-going         count differences instead of stopping at the first
   --no-shrink          show a difference as it was found
   --coverage           count how each operation was answered
-  --differences        list the differences that are known and meant
+  --differences        list the known, intended differences
   --help               this text
 
 ZooKeeper needs java in the PATH and a jar: $ZOOKEEPER_CLASSPATH, or
@@ -77,7 +77,7 @@ const DEFINITIONS = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-/** @throws UsageError that names the option and what it may be; a word when just that was asked for. */
+/** Returns the options, or a keyword for --help and --differences. @throws UsageError */
 export function parseOptions(args: readonly string[]): Options | 'help' | 'differences' {
   const values = parse(args);
   if (values.help) return 'help';

@@ -1,6 +1,6 @@
 import { assert } from './assert.ts';
 
-/** A stream of numbers that follows from its seed (mulberry32). */
+/** A seeded pseudo-random generator (mulberry32). */
 export class Random {
   #state: number;
 
@@ -32,7 +32,7 @@ export class Random {
     return values[this.below(values.length)]!;
   }
 
-  /** One of the values, each as often as its weight says. */
+  /** Picks a value with a probability proportional to its weight. */
   weighted<T>(values: readonly (readonly [number, T])[]): T {
     let left = this.below(values.reduce((sum, [weight]) => sum + weight, 0));
     for (const [weight, value] of values) {

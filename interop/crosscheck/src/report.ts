@@ -6,7 +6,7 @@ import { SHOWN_CHARACTERS_MAX, SHOWN_MISMATCHES_MAX } from './limits.ts';
 import type { Outcome } from './side.ts';
 import type { Step } from './steps.ts';
 
-/** What was answered differently, and what the session did before. */
+/** Describes the differing replies, and the session's history. */
 export function describeDivergence(divergence: Divergence): string {
   const lines = [`DIFFERENT ANSWERS in session ${divergence.session}: ${divergence.message}`];
   const shown = divergence.mismatches.slice(0, SHOWN_MISMATCHES_MAX);

@@ -4,12 +4,11 @@ import { levelSystems } from './level.ts';
 import { Divergence, EndOfRound } from './divergence.ts';
 import type { Step } from './steps.ts';
 
-/** How a round went. */
 export type RoundResult =
   | { readonly kind: 'same' | 'ended'; readonly steps: number }
   | { readonly kind: 'different'; readonly steps: number; readonly divergence: Divergence };
 
-/** Runs the steps from an empty tree, compares what they leave behind, and removes it. */
+/** Runs the steps from an empty tree, compares the resulting trees, and cleans up. */
 export async function runRound(checker: Checker, steps: readonly Step[]): Promise<RoundResult> {
   let done = 0;
   let result: RoundResult;

@@ -1,4 +1,4 @@
-/** The program: `npm run proof -- crosscheck`. */
+/** The entry point of `npm run proof -- crosscheck`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Ensemble } from '@bellwether/testbed';
 import { Checker } from './checker.ts';
@@ -19,7 +19,7 @@ import { findBellwether, findZooKeeper } from './systems.ts';
 
 const EXIT = { same: 0, different: 1, usage: 2, missing: 3, interrupted: 130 } as const;
 const PORTS_PER_SYSTEM = 100;
-/** Between two lines about how far it is. */
+/** The interval between progress lines. */
 const PROGRESS_MS = 10_000;
 
 interface Round {
@@ -33,10 +33,10 @@ function say(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-/** Those that need servers which look often for what goes by itself. */
-function* mortalRounds({ scripts, round, replayFile }: Options): Generator<Round> {
+/** The rounds that need servers which check containers and TTL znodes frequently. */
+function* expiryRounds({ scripts, round, replayFile }: Options): Generator<Round> {
   if (scripts === 'none' || round !== undefined || replayFile !== undefined) return;
-  yield* SCRIPTS.filter(({ needs }) => needs === 'mortals').map(roundOf);
+  yield* SCRIPTS.filter(({ needs }) => needs === 'expiry').map(roundOf);
 }
 
 function roundOf({ name, steps }: Script): Round {
@@ -55,7 +55,7 @@ function* usualRounds(options: Options): Generator<Round> {
   if (options.scripts !== 'none' && options.round === undefined) {
     const isEnsemble = options.zooKeeperNodes > 1;
     const usual = SCRIPTS.filter(({ needs }) => needs === undefined || isEnsemble);
-    yield* usual.filter(({ needs }) => needs !== 'mortals').map(roundOf);
+    yield* usual.filter(({ needs }) => needs !== 'expiry').map(roundOf);
   }
   if (options.scripts === 'only') return;
   const { seed, steps, sessions, round: only, firstRound } = options;
@@ -114,10 +114,10 @@ async function runAll(
   options: Options,
   check: () => void,
 ): Promise<void> {
-  let toldMs = performance.now();
+  let reportedMs = performance.now();
   for (const round of rounds) {
-    if (performance.now() - toldMs > PROGRESS_MS) {
-      toldMs = performance.now();
+    if (performance.now() - reportedMs > PROGRESS_MS) {
+      reportedMs = performance.now();
       process.stderr.write(`${tally.operations} operations so far; next is ${round.name}\n`);
     }
     const result = await runRound(checker, round.steps);
@@ -134,7 +134,9 @@ async function runAll(
   }
 }
 
-/** The rounds between both systems, which run for as long; `check` says that all servers still do. */
+/**
+ * Starts both systems, runs the rounds while checking that all servers are alive, and stops them.
+ */
 async function compare(
   systems: Systems,
   rounds: Iterable<Round>,
@@ -212,18 +214,18 @@ async function main(): Promise<number> {
     known,
     options,
   );
-  const mortals = [...mortalRounds(options)];
+  const expiry = [...expiryRounds(options)];
   const often = findZooKeeper('often');
-  if (mortals.length > 0 && !('missing' in often)) {
+  if (expiry.length > 0 && !('missing' in often)) {
     const systems = { bellwether: findBellwether('often'), zookeeper: often };
-    await compare(systems, mortals, tally, known, options);
+    await compare(systems, expiry, tally, known, options);
   }
   if (options.showsCoverage) say(`\n${tally.coverage.lines().join('\n')}`);
   report(tally, known, (performance.now() - startedMs) / 1000);
   return tally.differences.size === 0 ? EXIT.same : EXIT.different;
 }
 
-// Whatever was started ends with this process, by the handlers of its 'exit' event.
+// The 'exit' handlers stop all servers.
 process.on('SIGINT', () => process.exit(EXIT.interrupted));
 process.on('SIGTERM', () => process.exit(EXIT.interrupted));
 try {

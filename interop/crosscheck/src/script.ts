@@ -1,15 +1,15 @@
 import { CreateMode, OPEN_ACL } from '@bellwether/protocol';
 import type { CreateStep, Request, Step } from './steps.ts';
 
-/** A round that is written by hand, for what chance would not come to. */
+/** A scripted round, for cases that random rounds are unlikely to reach. */
 export interface Script {
   readonly name: string;
   readonly steps: readonly Step[];
   /**
-   * ensemble: what a server on its own refuses. mortals: servers that look often for what goes by
-   * itself, which no other round could be compared on.
+   * ensemble: needs more than a standalone server. expiry: needs frequent checks of containers and
+   * TTL znodes, which would make other rounds nondeterministic.
    */
-  readonly needs?: 'ensemble' | 'mortals';
+  readonly needs?: 'ensemble' | 'expiry';
 }
 
 export function ask(session: number, request: Request): Step {

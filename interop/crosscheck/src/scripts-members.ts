@@ -4,11 +4,11 @@ import { SUPER_USER } from './users.ts';
 
 const OBSERVER = 'server.100=127.0.0.1:1:2:observer;127.0.0.1:3';
 
-function reconfig(wish: Partial<ReconfigStep>): Request {
-  return { op: 'reconfig', joining: null, leaving: null, members: null, version: -1, ...wish };
+function reconfig(fields: Partial<ReconfigStep>): Request {
+  return { op: 'reconfig', joining: null, leaving: null, members: null, version: -1, ...fields };
 }
 
-/** Wrong in one way each. */
+/** Each is invalid in one way. */
 const WRONG_RECONFIGS: readonly Request[] = [
   reconfig({ joining: 'some thing' }),
   reconfig({ joining: 'server.100' }),

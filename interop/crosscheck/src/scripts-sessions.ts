@@ -2,7 +2,7 @@ import { CreateMode } from '@bellwether/protocol';
 import { ask, create, type Script } from './script.ts';
 import { newSession, ownSession, type Step } from './steps.ts';
 
-/** Sessions that begin, end, and go elsewhere. */
+/** Sessions that start, end and move. */
 export const SESSION_SCRIPTS: readonly Script[] = [
   {
     name: 'a session that expires takes its ephemerals with it, and its watchers hear of it',

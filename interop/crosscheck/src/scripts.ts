@@ -1,7 +1,7 @@
 import { OPEN_ACL, OpCode } from '@bellwether/protocol';
 import { ask, create, type Script } from './script.ts';
 import { MEMBER_SCRIPTS } from './scripts-members.ts';
-import { MORTAL_SCRIPTS } from './scripts-mortals.ts';
+import { EXPIRY_SCRIPTS } from './scripts-expiry.ts';
 import { SESSION_SCRIPTS } from './scripts-sessions.ts';
 import { CLEANER_ACL } from './users.ts';
 
@@ -118,5 +118,5 @@ export const SCRIPTS: readonly Script[] = [
   ...SESSION_SCRIPTS,
   ...REQUEST_SCRIPTS,
   ...MEMBER_SCRIPTS,
-  ...MORTAL_SCRIPTS,
+  ...EXPIRY_SCRIPTS,
 ];

@@ -1,12 +1,12 @@
 import { SHRINK_RUNS_MAX, SHRINK_TIMEOUT_MS } from './limits.ts';
 import type { Step } from './steps.ts';
 
-/** Whether these steps still show what the whole run has shown. */
+/** True if these steps still reproduce the difference. */
 export type Shows = (steps: readonly Step[]) => Promise<boolean>;
 
 /**
- * Leaves out whatever is not needed (delta debugging: Zeller and Hildebrandt, "Simplifying and
- * isolating failure-inducing input", section 3). `steps` themselves are known to show it.
+ * Removes unneeded steps (delta debugging: Zeller and Hildebrandt, "Simplifying and isolating
+ * failure-inducing input", section 3). `steps` must reproduce the difference.
  */
 export async function shrink(steps: readonly Step[], shows: Shows): Promise<readonly Step[]> {
   const deadlineMs = performance.now() + SHRINK_TIMEOUT_MS;
@@ -28,7 +28,7 @@ export async function shrink(steps: readonly Step[], shows: Shows): Promise<read
   return current;
 }
 
-/** The steps without one of `parts` parts of them, as soon as that is still enough. */
+/** Splits the steps into `parts`, and returns the first complement that still reproduces it. */
 async function firstSmaller(
   steps: readonly Step[],
   parts: number,

@@ -2,10 +2,10 @@ import { JuteWriter, PASSWORD_BYTES, SpecialXid } from '@bellwether/protocol';
 import { decodeEvent, xidOf, type WatchEvent } from './decode.ts';
 import { FieldReader, type Field } from './fields.ts';
 import { ANSWER_TIMEOUT_MS } from './limits.ts';
-import type { Greeting } from './steps.ts';
+import type { ConnectSpec } from './steps.ts';
 import { Wire } from './wire.ts';
 
-/** What came of a request: its answer, or the end of the connection, or nothing at all. */
+/** The outcome of a request: a reply, a closed connection, or silence. */
 export interface Outcome {
   /** Watch events that came before it. */
   readonly events: readonly WatchEvent[];
@@ -14,18 +14,18 @@ export interface Outcome {
   readonly frame: Buffer | undefined;
 }
 
-/** How a connect request was answered. */
-export interface Welcome {
+/** The outcome of a connect request. */
+export interface ConnectOutcome {
   readonly kind: 'opened' | 'refused' | 'closed' | 'silent';
   readonly fields: readonly Field[];
 }
 
 const NO_SESSION = '0000000000000000';
 const UNKNOWN_SESSION = '0000123456789abc';
-/** More changes than any test makes; a safe integer still. */
+/** Higher than any zxid of a test, and still a safe integer. */
 const FUTURE_ZXID = 0x7fff_ffff_ffff;
 
-/** One session as one of the two systems has it. */
+/** One session in one of the two systems. */
 export class Side {
   readonly hosts: readonly string[];
   /** Eight bytes as hexadecimal digits. */
@@ -46,7 +46,7 @@ export class Side {
     return this.sessionId !== NO_SESSION;
   }
 
-  /** The session is over, at the server's side too. */
+  /** Forgets a session that has ended on the server. */
   forget(): void {
     this.sessionId = NO_SESSION;
     this.drop();
@@ -58,7 +58,7 @@ export class Side {
     this.#wire = undefined;
   }
 
-  /** Its connection, which is somebody else's from here on: the session has none then. */
+  /** Detaches the connection from the session, and returns it to the caller. */
   release(): Wire | undefined {
     const wire = this.#wire;
     this.#wire = undefined;
@@ -66,7 +66,7 @@ export class Side {
   }
 
   /** Opens a new connection; one that was open is cut first. */
-  async connect(server: number, greeting: Greeting): Promise<Welcome> {
+  async connect(server: number, greeting: ConnectSpec): Promise<ConnectOutcome> {
     this.drop();
     const wire = new Wire(this.hosts[server % this.hosts.length]!);
     wire.send(this.#encodeGreeting(greeting));
@@ -97,7 +97,7 @@ export class Side {
     if (zxid > 0) this.#lastZxid = Math.max(zxid, this.#lastZxid);
   }
 
-  #encodeGreeting(greeting: Greeting): Uint8Array {
+  #encodeGreeting(greeting: ConnectSpec): Uint8Array {
     const isNew = greeting.credentials === 'new';
     const isUnknown = greeting.credentials === 'unknownSession';
     const sessionId = isNew ? NO_SESSION : isUnknown ? UNKNOWN_SESSION : this.sessionId;
@@ -114,7 +114,7 @@ export class Side {
     return writer.copy();
   }
 
-  #passwordFor({ credentials }: Greeting): Uint8Array | null {
+  #passwordFor({ credentials }: ConnectSpec): Uint8Array | null {
     const own = this.#passwd.slice();
     switch (credentials) {
       case 'new':
@@ -131,12 +131,12 @@ export class Side {
     }
   }
 
-  #zxidFor(greeting: Greeting): number {
+  #zxidFor(greeting: ConnectSpec): number {
     if (greeting.lastZxid === 'future') return FUTURE_ZXID;
     return greeting.lastZxid === 'zero' ? 0 : this.#lastZxid;
   }
 
-  #readWelcome(frame: Buffer): Welcome {
+  #readWelcome(frame: Buffer): ConnectOutcome {
     const body = new FieldReader(frame);
     let passwd: Uint8Array = new Uint8Array(0);
     let sessionId = NO_SESSION;
@@ -154,7 +154,7 @@ export class Side {
   }
 }
 
-/** The next answer, and the events before it; every frame goes to `see` first. */
+/** The next reply, and the events before it. Every frame is passed to `see` first. */
 export async function receiveFrom(
   wire: Wire | undefined,
   see: (frame: Buffer) => void = () => undefined,

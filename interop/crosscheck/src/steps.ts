@@ -1,15 +1,15 @@
 /*
- * What a run does, as plain data: it can be printed, written to a file and replayed. Nothing in it
- * depends on what a server has answered, except by reference.
+ * The steps of a run as plain data, which can be printed, saved and replayed. They refer to
+ * servers' replies only symbolically.
  */
 
-/** The content of a znode: a text, none at all, or so many bytes. */
+/** A znode's data: a string, null, or this many bytes. */
 export type Data = string | null | { readonly bytes: number };
 
-/** A path as it is sent, or the so-many-th last one that was created with a number. */
+/** A literal path, or the nth most recent sequential znode. */
 export type Path = string | null | { readonly numbered: number };
 
-/** An entry of an ACL as it is sent: either name may be null. */
+/** An ACL entry as it is sent; scheme and id may be null. */
 export interface AskedAcl {
   readonly perms: number;
   readonly scheme: string | null;
@@ -19,7 +19,7 @@ export interface AskedAcl {
 /** null is sent as a list of length -1. */
 export type Acls = readonly AskedAcl[] | null;
 
-/** create and its relatives; `ttlMs` is sent by createTTL alone. */
+/** create and its variants; only createTTL sends `ttlMs`. */
 export interface CreateStep {
   readonly op: 'create' | 'create2' | 'createContainer' | 'createTTL';
   readonly path: Path;
@@ -36,7 +36,6 @@ export interface VersionedStep {
   readonly version: number;
 }
 
-/** A new content. */
 export interface SetDataStep {
   readonly op: 'setData';
   readonly path: Path;
@@ -51,32 +50,32 @@ export interface WatchedStep {
   readonly watch: boolean;
 }
 
-/** What a multi consists of: also what may not be in one. */
+/** The parts of a multi, including invalid ones. */
 export type PartStep = CreateStep | VersionedStep | SetDataStep | WatchedStep;
 
-/** The watches that a client has had, `back` changes ago; a negative `back` means zxid 0. */
+/** A client's watches as of `back` changes ago; a negative `back` means zxid 0. */
 export interface SetWatchesStep {
   readonly op: 'setWatches' | 'setWatches2';
   readonly back: number;
   readonly data: readonly string[];
   readonly exist: readonly string[];
   readonly child: readonly string[];
-  /** Sent by setWatches2 alone, like the next one. */
+  /** Only setWatches2 sends this field and the next. */
   readonly persistent: readonly string[];
   readonly recursive: readonly string[];
 }
 
-/** Other members: those that join and leave, or all of them. */
+/** A membership change: incremental, or a whole new list. */
 export interface ReconfigStep {
   readonly op: 'reconfig';
   readonly joining: string | null;
   readonly leaving: string | null;
   readonly members: string | null;
-  /** The version of the configuration that is changed; -1: whichever there is. */
+  /** The expected version of the configuration; -1 matches any. */
   readonly version: number;
 }
 
-/** How the bytes behind a request's header are spoilt. */
+/** A way to corrupt the body of a request. */
 export type Damage =
   | { readonly kind: 'cut'; readonly bytes: number }
   | { readonly kind: 'flip'; readonly at: number; readonly mask: number }
@@ -97,53 +96,53 @@ export type Request =
   | { readonly op: 'addWatch'; readonly path: Path; readonly mode: number }
   | { readonly op: 'checkWatches' | 'removeWatches'; readonly path: Path; readonly type: number }
   | { readonly op: 'ping' | 'closeSession' | 'whoAmI' }
-  /** Any op code with any bytes behind it. */
+  /** Any op code with any body. */
   | { readonly op: 'other'; readonly opCode: number; readonly hex: string }
   | { readonly op: 'damaged'; readonly request: Request; readonly damage: Damage }
-  /** Under a number that is not the next one. */
+  /** A request with an out-of-sequence xid. */
   | { readonly op: 'withXid'; readonly request: Request; readonly xid: number }
   /** A whole frame, its header included. */
   | { readonly op: 'frame'; readonly hex: string }
   /** A frame's length, without the frame. */
   | { readonly op: 'length'; readonly length: number };
 
-/** What a client asks for when it connects. */
-export interface Greeting {
-  /** new: no session; own: the one that it has had; the others are refused. */
+/** A connect request. */
+export interface ConnectSpec {
+  /** new: no session. own: its previous session. The others are rejected. */
   readonly credentials:
     'new' | 'own' | 'wrongPassword' | 'shortPassword' | 'noPassword' | 'unknownSession';
   readonly timeoutMs: number;
-  /** short: that of clients before 3.4, without the read-only flag. */
+  /** short: the form of clients before 3.4, without the read-only flag. */
   readonly form: 'long' | 'short';
-  /** The last zxid that it says to have seen. */
+  /** The last zxid that it claims to have seen. */
   readonly lastZxid: 'own' | 'zero' | 'future';
-  /** Whether a server without a quorum would do. */
+  /** It accepts a read-only server. */
   readonly readOnly?: boolean;
-  /** So many bytes of the request are not sent. */
+  /** Truncates the request by this many bytes. */
   readonly cutBytes?: number;
 }
 
 /** One step of one session; a session that is not connected connects first. */
 export type Step = { readonly session: number } & (
   | { readonly kind: 'request'; readonly request: Request }
-  /** Sent at once, without waiting for each other's answers. */
+  /** Sent together, without waiting for replies. */
   | { readonly kind: 'pipeline'; readonly requests: readonly Request[] }
   /** The connection is cut; the session stays. */
   | { readonly kind: 'drop' }
-  | { readonly kind: 'connect'; readonly server: number; readonly greeting: Greeting }
-  /** The session goes to another server; then this is asked through the connection that it had. */
+  | { readonly kind: 'connect'; readonly server: number; readonly greeting: ConnectSpec }
+  /** Moves the session to another server, then sends the request on the old connection. */
   | { readonly kind: 'move'; readonly server: number; readonly request: Request }
-  /** Nothing is done until this znode is gone in both systems. */
+  /** Waits until this znode is gone in both systems. */
   | { readonly kind: 'untilGone'; readonly path: string }
 );
 
-/** How most clients connect for the first time. */
-export function newSession(timeoutMs: number): Greeting {
+/** A typical first connect request. */
+export function newSession(timeoutMs: number): ConnectSpec {
   return { credentials: 'new', timeoutMs, form: 'long', lastZxid: 'own' };
 }
 
-/** How a client comes back after it has lost its connection. */
-export function ownSession(timeoutMs: number): Greeting {
+/** A typical reconnect request. */
+export function ownSession(timeoutMs: number): ConnectSpec {
   return { credentials: 'own', timeoutMs, form: 'long', lastZxid: 'own' };
 }
 
@@ -162,13 +161,18 @@ const CHANGING: ReadonlySet<string> = new Set([
   'frame',
 ]);
 
-/** Whether others may see something of the request. */
+/** True if the request may change what other sessions see. */
 export function mayChange(request: Request): boolean {
   return 'request' in request ? mayChange(request.request) : CHANGING.has(request.op);
 }
 
-/** Whether the server may close the connection for it. */
+/** True if the server may close the connection in response. */
 export function mayClose(request: Request): boolean {
   if (request.op === 'withXid') return mayClose(request.request);
   return ['other', 'damaged', 'frame', 'length', 'auth', 'check'].includes(request.op);
+}
+
+/** The request's operation, even if it is damaged or has a custom xid. */
+export function opOf(request: Request | undefined): Request['op'] | undefined {
+  return request !== undefined && 'request' in request ? opOf(request.request) : request?.op;
 }

@@ -13,16 +13,16 @@ const COPIED_JARS = fileURLToPath(new URL('../target/dependency/', import.meta.u
 /** Where Debian's libzookeeper-java puts it. */
 const DEBIAN_JAR = '/usr/share/java/zookeeper.jar';
 const ZOOKEEPER_MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
-/** How often servers look for what goes by itself: never, or for those who wait for it. */
-export const MORTALS_CHECK_MS = { never: 86_400_000, often: 300 } as const;
-export type MortalsChecked = keyof typeof MORTALS_CHECK_MS;
+/** The interval at which servers check containers and TTL znodes. */
+export const EXPIRY_CHECK_MS = { never: 86_400_000, often: 300 } as const;
+export type ExpiryCheck = keyof typeof EXPIRY_CHECK_MS;
 const JAVA_OPTIONS: readonly string[] = [
   '-Xmx512m',
   '-XX:TieredStopAtLevel=1',
-  // Compared is what is answered, not what is on the disk.
+  // Only replies are compared, so durability does not matter.
   '-Dzookeeper.forceSync=no',
   '-Dzookeeper.extendedTypesEnabled=true',
-  // The bytes of a proof are text there.
+  // ZooKeeper decodes credentials with the default charset.
   '-Dfile.encoding=UTF-8',
 ];
 
@@ -32,12 +32,12 @@ export interface System extends Pick<EnsembleOptions, 'command' | 'config' | 'pr
   readonly version: string;
 }
 
-/** A reason in words when a system can't be run here. */
+/** The reason why a system cannot be run here. */
 export type Missing = { readonly missing: string };
 
 /** Bellwether as it is built in this checkout. */
-export function findBellwether(mortals: MortalsChecked): System {
-  if (!existsSync(CLI)) throw new Error(`${CLI} is not there: run "npm run build" first`);
+export function findBellwether(expiry: ExpiryCheck): System {
+  if (!existsSync(CLI)) throw new Error(`${CLI} does not exist: run "npm run build" first`);
   const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
   };
@@ -45,24 +45,24 @@ export function findBellwether(mortals: MortalsChecked): System {
     name: 'Bellwether',
     version,
     command: (configFile) => [process.execPath, CLI, 'serve', configFile],
-    config: (own, all) => zooConfig(own, all, mortals),
+    config: (own, all) => zooConfig(own, all, expiry),
   };
 }
 
-/** Apache ZooKeeper: java in the PATH, and the jars from where the README says. */
-export function findZooKeeper(mortals: MortalsChecked): System | Missing {
+/** Apache ZooKeeper, which needs java in the PATH and the jars that the README describes. */
+export function findZooKeeper(expiry: ExpiryCheck): System | Missing {
   if (spawnSync('java', ['-version']).status !== 0) return { missing: 'java is not in the PATH' };
   const classpath = findClasspath();
   if (classpath === undefined) {
-    return { missing: `${DEBIAN_JAR} is not there and ZOOKEEPER_CLASSPATH is not set` };
+    return { missing: `${DEBIAN_JAR} does not exist and ZOOKEEPER_CLASSPATH is not set` };
   }
-  const check = `-Dznode.container.checkIntervalMs=${MORTALS_CHECK_MS[mortals]}`;
+  const check = `-Dznode.container.checkIntervalMs=${EXPIRY_CHECK_MS[expiry]}`;
   const options = [...JAVA_OPTIONS, check];
   return {
     name: 'ZooKeeper',
     version: zooKeeperVersion(classpath),
     command: (file) => ['java', ...options, '-cp', classpath, ZOOKEEPER_MAIN, file],
-    config: (own, all) => zooConfig(own, all, mortals),
+    config: (own, all) => zooConfig(own, all, expiry),
   };
 }
 
@@ -73,11 +73,11 @@ function findClasspath(): string | undefined {
   return existsSync(DEBIAN_JAR) ? DEBIAN_JAR : undefined;
 }
 
-/** The same for both. */
+/** The configuration, which is the same for both systems. */
 function zooConfig(
   own: ServerPlace,
   all: readonly ServerPlace[],
-  mortals: MortalsChecked,
+  expiry: ExpiryCheck,
 ): readonly string[] {
   const lines = [
     `tickTime=${TICK_TIME_MS}`,
@@ -89,8 +89,8 @@ function zooConfig(
     'reconfigEnabled=true',
     'enforceQuota=true',
     'admin.enableServer=false',
-    // ZooKeeper takes it as a system property only.
-    `znode.container.checkIntervalMs=${MORTALS_CHECK_MS[mortals]}`,
+    // ZooKeeper accepts this only as a system property.
+    `znode.container.checkIntervalMs=${EXPIRY_CHECK_MS[expiry]}`,
     `DigestAuthenticationProvider.superDigest=${SUPER_USER_ID}`,
   ];
   if (all.length === 1) {

@@ -3,11 +3,9 @@ import { FRAME_BYTES_MAX, SESSION_TIMEOUT_MS } from './limits.ts';
 import type { Acls, AskedAcl, Data } from './steps.ts';
 import { CLEANER_ACL, digestOf, SUPER_USER } from './users.ts';
 
-/*
- * The values that random steps are made of: few, so that sessions get into each other's way.
- */
+/* The values of random steps. There are few, so that sessions conflict often. */
 
-/** Where znodes come and go. */
+/** The paths that are created and deleted. */
 export const PATHS: readonly string[] = [
   '/a',
   '/b',
@@ -23,16 +21,16 @@ export const PATHS: readonly string[] = [
   '/c/with space',
 ];
 
-/** What most rounds begin with, parents first. */
-export const FURNITURE: readonly string[] = ['/a', '/b', '/c', '/a/x', '/a/x/deep', '/b/é'];
+/** The initial znodes of most rounds, parents first. */
+export const INITIAL_PATHS: readonly string[] = ['/a', '/b', '/c', '/a/x', '/a/x/deep', '/b/é'];
 
-/** Where most watches are, so that those who look for one find it. */
+/** Most watches use these paths, so that checkWatches and removeWatches often find one. */
 export const WATCHED_PATHS: readonly string[] = ['/a', '/b', '/a/x'];
 
-/** What a sequence number is put behind. */
+/** Prefixes of sequential znodes. */
 export const PREFIXES: readonly string[] = ['/a/n-', '/b/', '/n-', '/a/x/lock-', '/b/x/n', '/c'];
 
-/** Those that are always there, and those that never are. */
+/** Built-in paths and invalid paths. */
 export const ODD_PATHS: readonly (string | null)[] = [
   '/',
   '/zookeeper',
@@ -68,7 +66,7 @@ export const ODD_PATHS: readonly (string | null)[] = [
   null,
 ];
 
-/** Where quotas are kept, and what is in the subtrees that they are about. */
+/** The znodes that hold quotas. */
 export const QUOTA_PATHS: readonly string[] = ['/a', '/a/x', '/b'].flatMap((path) => [
   `/zookeeper/quota${path}`,
   `/zookeeper/quota${path}`,
@@ -78,7 +76,7 @@ export const QUOTA_PATHS: readonly string[] = ['/a', '/a/x', '/b'].flatMap((path
   `/zookeeper/quota${path}/other`,
 ]);
 
-/** What stands in them: soft and hard limits, in several ways of writing, and none at all. */
+/** Their data: soft and hard limits in several notations, and none. */
 export const QUOTA_TEXTS: readonly Data[] = [
   'count=3,bytes=-1',
   'count=-1,bytes=20',
@@ -92,7 +90,7 @@ export const QUOTA_TEXTS: readonly Data[] = [
   '',
 ];
 
-/** Observers that nobody starts, in whose names members join and leave. */
+/** Observers for membership changes; they are never started. */
 export const OBSERVERS: readonly string[] = [
   'server.100=127.0.0.1:1:2:observer;127.0.0.1:3',
   'server.100=127.0.0.1:1:2:observer;127.0.0.1:4',
@@ -110,7 +108,7 @@ export const LEAVING: readonly (string | null)[] = [
   '',
 ];
 
-/** Numbers of requests that mean something to clients, or that no client gives. */
+/** Reserved xids, and ones that no client uses. */
 export const XIDS: readonly number[] = [0, -2, -4, -8, -9, 2147483647, -2147483648];
 
 export const VERSIONS: readonly number[] = [
@@ -138,8 +136,8 @@ export const LARGE_DATA: readonly Data[] = [
 
 export const USERS: readonly string[] = ['alice:secret', 'bob:hunter2', ':nobody', SUPER_USER];
 
-/** Offers that prove nothing, or in a scheme that does not exist. */
-export const ODD_OFFERS: readonly (readonly [string | null, Data])[] = [
+/** Invalid credentials, and unknown schemes. */
+export const ODD_CREDENTIALS: readonly (readonly [string | null, Data])[] = [
   ['digest', ''],
   ['digest', null],
   ['digest', 'no-colon'],
@@ -162,7 +160,7 @@ function acl(perms: number, scheme: string | null, id: string | null): AskedAcl 
   return { perms, scheme, id };
 }
 
-/** Whoever cleans up can do so with each of them. */
+/** Valid ACLs; each gives the cleaner access. */
 export const ACLS: readonly Acls[] = [
   [...READ_ACL, CLEANER_ACL],
   [acl(all, 'auth', ''), CLEANER_ACL],
@@ -185,7 +183,7 @@ export const ACLS: readonly Acls[] = [
   [acl(-1, 'world', 'anyone'), CLEANER_ACL],
 ];
 
-/** Refused, as one hopes. */
+/** ACLs that should be rejected. */
 export const ODD_ACLS: readonly Acls[] = [
   [],
   null,
@@ -229,8 +227,8 @@ export const EPHEMERAL_FLAGS: readonly number[] = [
   CreateMode.ephemeral,
   CreateMode.ephemeralSequential,
 ];
-/** Znodes that go by themselves: the TTLs are long enough for that not to happen in a run. */
-export const MORTAL_FLAGS: readonly number[] = [
+/** Containers and TTL znodes. The TTLs are too long to expire in a run. */
+export const EXPIRING_FLAGS: readonly number[] = [
   CreateMode.container,
   CreateMode.persistentWithTtl,
   CreateMode.persistentSequentialWithTtl,
@@ -254,7 +252,7 @@ export const EPHEMERAL_PREFIXES: readonly (string | null)[] = [
   null,
 ];
 
-/** Some of them ask for what other op codes are for. */
+/** Invalid flags, and flags that belong to other op codes. */
 export const ODD_FLAGS: readonly number[] = [4, 5, 6, 7, 8, 99, -1, -2147483648];
 
 /** Long enough for no session to expire in a run. */

@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 
 const LENGTH_BYTES = 4;
 
-/** What comes next on a connection. silent: nothing within the time that was given. */
+/** The next event on a connection. silent: nothing arrived within the timeout. */
 export type Arrival =
   | { readonly kind: 'frame'; readonly frame: Buffer }
   | { readonly kind: 'closed' }
@@ -11,7 +11,7 @@ export type Arrival =
 const CLOSED: Arrival = { kind: 'closed' };
 const SILENT: Arrival = { kind: 'silent' };
 
-/** A connection as frames, which are taken one by one in the order of their arrival. */
+/** A connection that yields frames in order of arrival. */
 export class Wire {
   readonly #socket: Socket;
   readonly #frames: Buffer[] = [];
@@ -32,7 +32,7 @@ export class Wire {
     if (!this.#isClosed) this.#socket.write(bytes);
   }
 
-  /** Frames that came before the close come before it here too. */
+  /** Frames that arrived before the close are returned first. */
   next(timeoutMs: number): Promise<Arrival> {
     const frame = this.#frames.shift();
     if (frame !== undefined) return Promise.resolve({ kind: 'frame', frame });

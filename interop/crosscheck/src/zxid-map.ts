@@ -1,16 +1,16 @@
-/** Says which zxid of one system is which of the other's: the same changes in the same order. */
+/** Maps the zxids of one system to the other's, given the same changes in the same order. */
 export class ZxidMap {
   readonly #ours: number[] = [];
   readonly #theirs: number[] = [];
 
-  /** Changes that are known. */
+  /** The number of known pairs. */
   get size(): number {
     return this.#ours.length;
   }
 
   /**
-   * Whether both may name the same change: they are known as a pair, or both are new and lie
-   * between the same known changes. Then they are a pair from here on. 0 and -1 are themselves.
+   * True if both can be the same change: they are a known pair, or both are new and lie between the
+   * same known changes. A new pair is recorded. 0 and -1 match only themselves.
    */
   matches(ours: number, theirs: number): boolean {
     if (ours <= 0 || theirs <= 0) return ours === theirs;
@@ -22,7 +22,7 @@ export class ZxidMap {
     return true;
   }
 
-  /** Whether both lie behind the same newest known change. Teaches nothing. */
+  /** True if both follow the same known change. Records nothing. */
   isSameEpoch(ours: number, theirs: number): boolean {
     if (ours <= 0 || theirs <= 0) return ours === theirs;
     return countUpTo(this.#ours, ours) === countUpTo(this.#theirs, theirs);
@@ -39,7 +39,7 @@ export class ZxidMap {
     return [pair(countUpTo(this.#ours, ours)), pair(countUpTo(this.#theirs, theirs))];
   }
 
-  /** The pair so many changes ago; zeros for a negative number or one too large. */
+  /** The pair from `back` changes ago; zeros if that is negative or too large. */
   pairAgo(back: number): readonly [number, number] {
     const at = this.#ours.length - 1 - back;
     return back < 0 || at < 0 ? [0, 0] : [this.#ours[at]!, this.#theirs[at]!];

@@ -21,7 +21,7 @@ describe('zxids', () => {
     expect(map.size).toBe(3);
   });
 
-  it('are not when one is known as another, or lies elsewhere', () => {
+  it('differ when one is paired with another zxid, or is out of order', () => {
     const map = new ZxidMap();
     map.matches(10, 100);
     map.matches(20, 200);
@@ -33,7 +33,7 @@ describe('zxids', () => {
     expect(map.size).toBe(2);
   });
 
-  it('of a read lie behind the same newest change', () => {
+  it('of a read follow the same newest change', () => {
     const map = new ZxidMap();
     map.matches(10, 100);
     map.matches(20, 200);
@@ -45,7 +45,7 @@ describe('zxids', () => {
 });
 
 describe('answers', () => {
-  it('differ in an error, an xid, a value, or in how much there is', () => {
+  it('differ in an error, an xid, a value, or the number of fields', () => {
     const comparison = fresh();
     expect(comparison.replies(reply(5), reply(7), true)).toEqual([]);
     expect(comparison.replies(reply(5, -101), reply(7, -110), true)).toHaveLength(1);
@@ -63,7 +63,7 @@ describe('answers', () => {
     expect(comparison.replies(reply(4), reply(7), false)).toHaveLength(1);
   });
 
-  it('may be some time apart, but none is not some', () => {
+  it('may differ slightly in time, but a missing time matches only itself', () => {
     const comparison = fresh();
     expect(comparison.fields(field('time', 1_000_000), field('time', 1_000_500))).toEqual([]);
     expect(comparison.fields(field('time', 1_000_000), field('time', 1_100_000))).toHaveLength(1);

@@ -16,7 +16,7 @@ function round(seed: number, number: number, zooKeeperNodes = 1): readonly Step[
 }
 
 describe('a random round', () => {
-  it('follows from its seed and number, and from nothing else', () => {
+  it('depends only on its seed and number', () => {
     expect(round(1, 0)).toEqual(round(1, 0));
     expect(round(1, 0)).not.toEqual(round(1, 1));
     expect(round(1, 0)).not.toEqual(round(2, 0));
@@ -105,7 +105,7 @@ describe('the rounds of a run', () => {
     steps.flatMap((step) => (step.kind === 'request' ? [step.request] : []));
   const rounds = Array.from({ length: 40 }, (_, number) => round(9, number, 3));
 
-  it('set quotas, and pipeline nothing where they do: ZooKeeper judges by what is applied', () => {
+  it('set quotas, and then pipeline nothing, since ZooKeeper checks only applied changes', () => {
     const withQuotas = rounds.filter((steps) =>
       JSON.stringify(steps).includes('/zookeeper/quota/a/'),
     );

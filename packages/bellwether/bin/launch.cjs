@@ -1,5 +1,6 @@
-// What the commands begin with. npm links them before anything is built, so their files are tracked; and
-// these are written in what every Node.js can read, so that an old one gets a sentence and no syntax error.
+// The launcher of the commands. npm links them before anything is built, so these files are
+// tracked. They use only old syntax, so that an outdated Node.js prints a message instead of a
+// syntax error.
 'use strict';
 
 const { existsSync } = require('fs');
@@ -7,7 +8,7 @@ const path = require('path');
 const { pathToFileURL } = require('url');
 
 /**
- * Runs the program of a package, or says what is missing for that.
+ * Runs a package's program, or reports why it cannot run.
  *
  * @param name of the command
  * @param home the package's directory
@@ -23,7 +24,7 @@ module.exports = function launch(name, home) {
   process.exitCode = 1;
 };
 
-/** One piece for those who install it (scripts/bundle.mjs); a checkout runs what was compiled last. */
+/** An installed package runs its bundle (scripts/bundle.mjs); a checkout runs the latest build. */
 function programOf(home) {
   const bundle = path.join(home, 'bundle', 'cli.js');
   const isCheckout = existsSync(path.join(home, 'dist', '.tsbuildinfo'));

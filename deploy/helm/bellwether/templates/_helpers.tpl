@@ -14,7 +14,7 @@
 {{ include "bellwether.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* Empty where clients can come without TLS. The chart's own commands do so where they can. */}}
+{{/* Empty if plaintext clients are allowed. The chart's own commands then use plaintext. */}}
 {{- define "bellwether.onlyTls" -}}
 {{ if and .Values.tls.enabled (eq .Values.tls.clients "required") }}true{{ end }}
 {{- end }}
@@ -27,7 +27,7 @@
 _client{{ if include "bellwether.onlyTls" . }}-tls{{ end }}._tcp.{{ include "bellwether.domain" . }}
 {{- end }}
 
-{{/* Prometheus' label, by which the alerts and the board tell clusters apart. */}}
+{{/* Prometheus' label, by which the alerts and the dashboard distinguish clusters. */}}
 {{- define "bellwether.job" -}}
 {{ .Release.Namespace }}/{{ include "bellwether.fullname" . }}
 {{- end }}

@@ -5,7 +5,7 @@
 {{- end }}
 
 {{- define "bellwether.ownSettings" -}}
-{{- /* Addresses of pods are used again, also by another release. */ -}}
+{{- /* Pod addresses are reused, even by another release. */ -}}
 clusterId: {{ include "bellwether.fullname" . }}.{{ sha256sum .Release.Namespace | trunc 8 }}
 nodeId: hostname
 dataDir: /data

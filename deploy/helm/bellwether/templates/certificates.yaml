@@ -17,7 +17,7 @@ spec:
     - {{ . }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
     {{- end }}
     {{- with $wish.extraDnsNames }}{{ toYaml . | nindent 4 }}{{ end }}
-  # A node calls its peers, too.
+  # A node is also a TLS client of its peers.
   usages: [digital signature, server auth, client auth]
   duration: {{ $wish.duration }}
   renewBefore: {{ $wish.renewBefore }}

@@ -13,7 +13,7 @@ spec:
       interval: {{ $metrics.serviceMonitor.interval }}
       relabelings:
         - { action: replace, targetLabel: job, replacement: {{ include "bellwether.job" . | quote }} }
-        # A pod keeps its name, and not its address.
+        # A pod keeps its name, but not its address.
         - { action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name] }
 {{- end }}
 {{- if $metrics.prometheusRule.enabled }}

@@ -16,7 +16,7 @@ spec:
         resources: [statefulsets/scale]
         resourceNames: [{{ include "bellwether.fullname" . }}]
   validations:
-    # To stop all pods and to start them again changes no members.
+    # Stopping and restarting all pods does not change the members.
     - expression: '!has(object.spec.replicas) || object.spec.replicas in [0, {{ .Values.replicaCount }}]'
       message: 'the cluster has {{ .Values.replicaCount }} members: change them with helm upgrade --set replicaCount=N'
 ---

@@ -16,7 +16,7 @@ kind: StatefulSet
 spec:
   replicas: {{ .Values.replicaCount }}
   serviceName: {{ $name }}-headless
-  # No pod gets ready without a majority. Updates go one by one all the same.
+  # No pod becomes ready without a majority. Updates are still rolled out one by one.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
   updateStrategy: {{- toYaml .Values.updateStrategy | nindent 4 }}

@@ -3,8 +3,8 @@ import { ask, create, createContainer, type Script } from './script.ts';
 import type { Request, Step } from './steps.ts';
 
 /**
- * The state of `paths`, and of what is above them, when they have gone by themselves. Those whose
- * time ends together may go in one look of a server or in two.
+ * Waits for `paths` to expire, then reads them and their parent. Znodes that expire together may be
+ * deleted in one check or in two.
  */
 function whenGone(...paths: readonly string[]): readonly Step[] {
   return [
@@ -20,11 +20,11 @@ function createTtl(path: string, flags: number): Request {
   return { op: 'createTTL', path, data: 'x', acls: OPEN_ACL, flags, ttlMs: TTL_MS };
 }
 
-/** What goes by itself. */
-export const MORTAL_SCRIPTS: readonly Script[] = [
+/** Containers and TTL znodes. */
+export const EXPIRY_SCRIPTS: readonly Script[] = [
   {
     name: 'a container goes after its last child, and its watchers hear of it',
-    needs: 'mortals',
+    needs: 'expiry',
     steps: [
       ask(0, create('/m')),
       ask(0, createContainer('/m/c')),
@@ -43,7 +43,7 @@ export const MORTAL_SCRIPTS: readonly Script[] = [
   },
   {
     name: 'a container of a multi goes as well',
-    needs: 'mortals',
+    needs: 'expiry',
     steps: [
       ask(0, create('/m')),
       ask(0, {
@@ -59,7 +59,7 @@ export const MORTAL_SCRIPTS: readonly Script[] = [
   },
   {
     name: 'a TTL node goes when its time is over, and not while it has children',
-    needs: 'mortals',
+    needs: 'expiry',
     steps: [
       ask(0, create('/m')),
       ask(0, createTtl('/m/t', CreateMode.persistentWithTtl)),

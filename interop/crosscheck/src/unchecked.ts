@@ -6,9 +6,7 @@ import { GONE_TIMEOUT_MS, POLL_INTERVAL_MS, SESSION_TIMEOUT_MS } from './limits.
 import { Side } from './side.ts';
 import { newSession, type Request } from './steps.ts';
 
-/*
- * What is asked of one system alone and compared with nothing.
- */
+/* Requests to one system alone, which are not compared. */
 
 const XID = 1;
 
@@ -17,14 +15,14 @@ const NOTHING_KNOWN: Resolver = {
   zxid: () => 0,
 };
 
-/** The answer; undefined when the connection has ended. */
+/** Returns the reply; undefined if the connection closed. */
 export async function ask(side: Side, request: Request): Promise<Reply | undefined> {
   side.send(encodeRequest(request, XID, NOTHING_KNOWN));
   const { frame } = await side.receive();
   return frame === undefined ? undefined : decodeReply(frame, opCodeOf(request));
 }
 
-/** Looks again and again, in a session of its own. */
+/** Polls in a separate session. */
 export async function waitUntilGone(hosts: readonly string[], path: string): Promise<void> {
   const side = new Side(hosts);
   const deadlineMs = performance.now() + GONE_TIMEOUT_MS;
