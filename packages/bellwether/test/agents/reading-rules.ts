@@ -1,15 +1,15 @@
 /*
- * How monitoring agents take apart what a server answers: what each line must look like, in which order lines are
- * expected, and the values that are shown or alerted on. Facts about the agents, as data.
+ * The parsing rules of monitoring agents, as data: the form of each line, the expected order, and
+ * the values that are shown or alerted on.
  */
 
 export interface ReadingRule {
   readonly agent: string;
-  /** A four-letter word, sent with whatever the agent puts behind it. */
+  /** A four-letter word, with any suffix that the agent sends. */
   readonly asks: string;
-  /** One line that does not match is an error to the agent, or lost. */
+  /** The agent rejects or drops a line that does not match. */
   readonly everyLine?: RegExp;
-  /** Lines of which there may be any number; they are no part of the order of the others. */
+  /** Lines that may repeat, and are ignored when the order is checked. */
   readonly listed?: RegExp;
   /** Lines in this order from the first one on. */
   readonly begins?: readonly RegExp[];
@@ -17,7 +17,7 @@ export interface ReadingRule {
   readonly whole?: readonly string[];
   /** Values that may have a fraction. */
   readonly numbers?: readonly string[];
-  /** The same, which only a leader has. */
+  /** Numeric values that only a leader reports. */
   readonly ofLeader?: readonly string[];
 }
 
@@ -37,7 +37,7 @@ const COMMON = [
   'zk_max_file_descriptor_count',
 ];
 
-/** `stat` and `srvr` behind the version, and behind the list of clients. */
+/** The lines of `stat` and `srvr` after the version and the client list. */
 const SUMMARY = [
   /^Latency min\/avg\/max: -?\d+\/-?[\d.]+\/-?\d+$/,
   /^Received: \d+$/,
@@ -81,7 +81,7 @@ export const READING_RULES: readonly ReadingRule[] = [
   },
   {
     agent: 'Netdata',
-    // It passes over lines that have not two parts.
+    // It skips lines that do not have two parts.
     asks: 'mntr\n',
     numbers: [
       ...COMMON,
@@ -96,7 +96,7 @@ export const READING_RULES: readonly ReadingRule[] = [
   {
     agent: 'Metricbeat',
     asks: 'srvr',
-    // It takes the text up to the last comma for the version, and fails where either part is missing.
+    // It reads the version up to the last comma, and fails if either part is missing.
     begins: [/: .*, built on \d\d\/\d\d\/\d{4} \d\d:\d\d GMT$/, ...SUMMARY],
   },
   {
@@ -122,7 +122,7 @@ export const READING_RULES: readonly ReadingRule[] = [
   },
 ];
 
-/** What Zabbix' template "Zookeeper by HTTP" takes out of the admin server's `monitor`. */
+/** The values that Zabbix's template "Zookeeper by HTTP" reads from the admin command `monitor`. */
 export const ZABBIX_VALUES: readonly string[] = [
   'approximate_data_size',
   'avg_fsynctime',

@@ -10,7 +10,7 @@ import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 test.skipIf(whyNoCertificates() !== undefined)(
-  'an admin server on loopback is asked by HTTPS, and has to be that of the node',
+  "an admin server on loopback is reached over HTTPS, and must have the node's certificate",
   async () => {
     const authority = new CertificateAuthority();
     const server = createServer(authority.issue(['db1.test']), ({ method, url }, response) => {

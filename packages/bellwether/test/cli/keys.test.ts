@@ -20,7 +20,7 @@ describe('commands on znodes', () => {
 
   const run = (...args: readonly string[]) => outcomeOf(...args, ...where);
 
-  test('log in by SASL, and list a child that the user may not read', async () => {
+  test('log in with SASL, and list a child that the user may not read', async () => {
     const sasl = { username: 'ann', password: 'p:w' };
     const ann = await Client.connect(`127.0.0.1:${server.port}`, { sasl });
     onTestFinished(() => ann.close());
@@ -34,7 +34,7 @@ describe('commands on znodes', () => {
     expect(JSON.parse(out)).toContainEqual({ name: 'anns', stat: null });
   });
 
-  test('make, show, change and delete what is there', async () => {
+  test('create, show, change and delete znodes', async () => {
     expect(await run('create', '--parents', '/app/settings', 'one')).toMatchObject({
       code: 0,
       out: '/app/settings\n',
@@ -56,7 +56,7 @@ describe('commands on znodes', () => {
     });
   });
 
-  test('the password may come from a variable, which no list of processes shows', async () => {
+  test('the password may come from a variable, which the process list does not show', async () => {
     const auth = [{ scheme: 'digest', auth: 'ann:secret' }];
     const ann = await Client.connect(`127.0.0.1:${server.port}`, { auth });
     await ann.create('/hers', 'x', { acls: CREATOR_ALL_ACL });
@@ -68,7 +68,7 @@ describe('commands on znodes', () => {
     await ann.close();
   });
 
-  test('a version that is over is refused, and said', async () => {
+  test('an outdated version is rejected with a message', async () => {
     await run('create', '/versioned', 'a');
     await run('set', '/versioned', 'b');
     const { code, err } = await run('set', '/versioned', 'c', '--if-version', '0');
@@ -78,10 +78,10 @@ describe('commands on znodes', () => {
     });
   });
 
-  test('a watch tells changes, and ends after as many as were asked for', async () => {
+  test('a watch prints changes, and exits after --count of them', async () => {
     await run('create', '/watched');
     const watch = start('watch', '/watched', '--recursive', '--count', '2', '--json');
-    // The first ones are made before it sees anything.
+    // The first ones may happen before the watch is set.
     for (let at = 0; watch.process.exitCode === null; at += 1)
       await run('create', `/watched/${at}`);
     expect(await watch.ended).toMatchObject({ code: 0, err: '' });
@@ -92,7 +92,7 @@ describe('commands on znodes', () => {
     ]);
   });
 
-  test('the shell does them with one session, and says what failed', async () => {
+  test('the shell runs them in one session, and reports failures', async () => {
     const shell = start('shell');
     const lines = ['create -e /here "a b"', 'get /here', 'get /nowhere', 'nonsense', 'ls /'];
     shell.process.stdin.end(lines.join('\n'));
@@ -121,7 +121,7 @@ describe('commands on znodes', () => {
   }
 });
 
-test('words of a line are those of a shell', () => {
+test('a line is split into words as in a shell', () => {
   expect(splitWords(String.raw` set /a "b \"c\" d" 'e "f' g\ h i"j k"l `)).toEqual([
     'set',
     '/a',
@@ -147,7 +147,7 @@ test('commands and paths are completed', async () => {
   expect(await complete('get /nowhere/a', [], client)).toEqual([[], '/nowhere/a']);
 });
 
-test('what somebody wrote can not command a terminal', () => {
+test('znode data cannot inject terminal control sequences', () => {
   expect(forTerminal(Buffer.from('é\t\u{1f411}\n\x1b[2J\u202e'))).toBe(
     'é\t\u{1f411}\n\\x1b[2J\\u{202e}',
   );

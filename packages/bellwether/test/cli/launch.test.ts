@@ -25,7 +25,7 @@ const asVersion = (version: string): string =>
 const manifestFor = (node: string): string => JSON.stringify({ type: 'module', engines: { node } });
 
 describe('the command that npm links', () => {
-  test('is there before anything is built', () => {
+  test('exists before anything is built', () => {
     const { bin } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
       readonly bin: Readonly<Record<string, string>>;
     };
@@ -72,7 +72,7 @@ describe('the command that npm links', () => {
     expect(launchWith({ ...programs, ...more }).stdout).toBe(`${expected}\n`);
   });
 
-  test('hands over arguments and exit code', () => {
+  test('passes on arguments and exit code', () => {
     const program = 'console.log(process.argv.slice(2).join()); process.exit(7);';
     const { status, stdout } = launchWith({ 'dist/cli.js': program });
     expect({ status, stdout }).toEqual({ status: 7, stdout: 'dev,--nodes,1\n' });

@@ -15,7 +15,7 @@ function linesOf(use: (note: (role: Role, term: number, leaderId: number) => voi
 }
 
 describe('the log of leadership', () => {
-  it('has one line for a node that asks for an election again and again', () => {
+  it('has one line for a node that campaigns repeatedly', () => {
     const lines = linesOf((note) => {
       note('follower', 4, 2);
       for (let i = 0; i < 100; i++) {

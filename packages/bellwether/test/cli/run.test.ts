@@ -9,7 +9,7 @@ import { scratchDirectory } from '../support/scratch.ts';
 import { serverThat } from '../support/word-server.ts';
 
 describe('the command line', () => {
-  test('tells its version and how it is used', async () => {
+  test('prints its version and usage', async () => {
     expect(await outcomeOf('version')).toMatchObject({ code: 0 });
     expect((await outcomeOf('--version')).code).toBe(0);
     expect((await outcomeOf('--help')).code).toBe(0);
@@ -26,16 +26,16 @@ describe('the command line', () => {
     [['status', '--server', 'nowhere']],
     [['status', '--word', 'nonsense']],
     [['dev', '--port', '65535']],
-  ])('%j is wrong: exit code 2', async (args) => {
+  ])('%j is a usage error: exit code 2', async (args) => {
     expect((await outcomeOf(...args)).code).toBe(2);
   });
 
-  test('of health is wrong as monitoring has it: exit code 3', async () => {
+  test('of health uses the monitoring convention for a usage error: exit code 3', async () => {
     expect((await outcomeOf('health', '--server', 'nowhere')).code).toBe(3);
     expect((await outcomeOf('health', '--help')).code).toBe(0);
   });
 
-  test('mistakes in a configuration are shown at once, without a stack', async () => {
+  test('all configuration errors are shown at once, without a stack trace', async () => {
     const file = join(scratchDirectory({ 'n.yaml': 'nodeId: -1\ndatadir: x\n' }), 'n.yaml');
     const { code, err } = await outcomeOf('serve', file);
     expect(code).toBe(2);
@@ -44,7 +44,7 @@ describe('the command line', () => {
     expect((await outcomeOf('--debug', 'serve', file)).err).toMatch(/\n +at .*config-file/);
   });
 
-  test('a good configuration can be checked without a start', async () => {
+  test('a valid configuration can be checked without starting a node', async () => {
     const file = join(scratchDirectory({ 'n.yaml': 'nodeId: 1\ndataDir: x\n' }), 'n.yaml');
     expect(await outcomeOf('serve', '--check', file)).toEqual({
       code: 0,
@@ -54,7 +54,7 @@ describe('the command line', () => {
   });
 });
 
-test('whether a configuration is fine can be told to programs', async () => {
+test('the result of a configuration check is available as JSON', async () => {
   const directory = scratchDirectory({
     'good.yaml': 'nodeId: 1\ndataDir: x\n',
     'bad.yaml': 'x: 1\n',
@@ -70,7 +70,7 @@ test('whether a configuration is fine can be told to programs', async () => {
 });
 
 describe('status', () => {
-  /** A server that answers to every word in the same way; undefined: not at all. */
+  /** A server that gives the same answer to every word; undefined: it never answers. */
   async function serverThatSays(answer: string | undefined): Promise<string> {
     return nameOf(await serverThat((word) => answer?.replace('WORD', word)));
   }
@@ -93,7 +93,7 @@ describe('status', () => {
     expect(err).toContain('not currently serving');
   });
 
-  test('of programs has the values by their names, or the error', async () => {
+  test('as JSON has the values by name, or the error', async () => {
     const good = await serverThatSays('Mode: leader\nzk_znode_count\t5\nclientPort=2181\n');
     const { code, out } = await outcomeOf('status', '--json', '--server', `${good},127.0.0.1:1`);
     expect(code).toBe(1);
@@ -110,14 +110,14 @@ describe('status', () => {
     expect(err).toContain('enable it in fourLetterWords');
   });
 
-  test('does not wait for ever', async () => {
+  test('times out', async () => {
     const server = await serverThatSays(undefined);
     const { code, err } = await outcomeOf('status', '--server', server, '--timeout', '30');
     expect(code).toBe(1);
     expect(err).toContain('no answer in 30 ms');
   });
 
-  test('failovers shows what every node has seen, and says who did not answer', async () => {
+  test("failovers shows every node's records, and names the servers that did not answer", async () => {
     const failover: Failover = {
       number: 2,
       beganAtMs: 1_700_000_000_000.25,

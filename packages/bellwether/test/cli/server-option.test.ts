@@ -16,7 +16,7 @@ function serversOf(option: ReturnType<typeof serverOption>, ...args: readonly st
 describe('--server', () => {
   afterEach(() => void vi.unstubAllEnvs());
 
-  test('names servers, of the command line, else of the variable, else the default', () => {
+  test('takes servers from the command line, then the variable, then the default', () => {
     expect(serversOf(serverOption())).toEqual([{ host: '127.0.0.1', port: 2181 }]);
     vi.stubEnv(SERVER_VARIABLE, 'db1:1,[::1]:2');
     const named = [
@@ -28,11 +28,11 @@ describe('--server', () => {
     expect(serversOf(serverOption(), '--server', 'db3:3')).toEqual([{ host: 'db3', port: 3 }]);
   });
 
-  test('must be there where every node is needed', () => {
+  test('is required by commands that need every node', () => {
     expect(() => serversOf(everyServerOption())).toThrow(/--server <host:port,...>/);
   });
 
-  test('says in the help what it is without', () => {
+  test('shows its default in the help', () => {
     const help = new Command().addOption(serverOption()).helpInformation().replace(/\s+/g, ' ');
     expect(help).toContain('(default: 127.0.0.1:2181, env: BELLWETHER_SERVER)');
   });

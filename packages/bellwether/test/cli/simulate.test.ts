@@ -16,7 +16,7 @@ describe('bellwether simulate', () => {
     );
   });
 
-  test('hands its arguments to the one that is installed, and its exit code back', async () => {
+  test('passes its arguments to the installed simulator, and returns its exit code', async () => {
     const directory = scratchDirectory({
       [`${PACKAGE}/package.json`]: '{ "exports": { "./command": "./command.cjs" } }',
       [`${PACKAGE}/command.cjs`]:

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-test('TLS is asked for by any of its flags, or by a variable that is not off', () => {
+test('TLS is enabled by any of its flags, or by a variable that is not off', () => {
   expect(tlsFrom({}, {})).toBeUndefined();
   for (const off of ['0', 'false', 'no', '']) {
     expect(tlsFrom({}, { BELLWETHER_TLS: off }), off).toBeUndefined();
@@ -40,7 +40,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     return (name) => join(directory, name);
   }
 
-  test('are read, and a key may be locked or stand behind its certificate', () => {
+  test('are read, and a key may be encrypted or follow its certificate', () => {
     const file = files();
     const cert = file('cert.pem');
     expect(tlsFrom({ ca: file('ca.pem') }, {})?.options).toEqual({
@@ -53,7 +53,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     expect(tlsFrom({ cert, key: file('locked.pem') }, passphrase)).toBeDefined();
   });
 
-  test('are told apart by what is wrong with them', () => {
+  test('each get an error that names their fault', () => {
     const file = files();
     const cert = file('cert.pem');
     const wrong = (flags: Parameters<typeof tlsFrom>[0]) => () => tlsFrom(flags, {});
@@ -67,7 +67,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     expect(wrong({ cert, key: file('locked.pem') })).toThrow('BELLWETHER_TLS_PASSPHRASE');
   });
 
-  test('are in no output', () => {
+  test('never appear in output', () => {
     const tls = tlsFrom({ cert: files()('both.pem') }, {});
     expect(JSON.stringify({ tls })).toBe('{"tls":{}}');
   });

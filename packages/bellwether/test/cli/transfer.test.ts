@@ -5,10 +5,10 @@ import { viewOf } from '../health/support.ts';
 import { type Outcome, outcomeOf } from '../support/outcome.ts';
 import { serverThat, summaryOf } from '../support/word-server.ts';
 
-/** Nobody is asked there: each of these is known before. */
+/** Never contacted: each of these cases is rejected earlier. */
 const PLACE = { admin: { host: '127.0.0.1', port: 1, path: '/commands' } };
 
-/** Asks node 1 of two to hand over, which leads; node 2 is a learner that runs nowhere. */
+/** Asks the leader, node 1 of two, for a transfer. Node 2 is a learner that is not running. */
 async function transfer(
   change: Partial<NodeView> | 'tells nothing',
   to?: number,
@@ -25,7 +25,7 @@ async function transfer(
   return await outcomeOf('transfer', '--server', nameOf(leader), '--timeout', '500', ...wanted);
 }
 
-describe('transfer says why it can not be done, and what to do', () => {
+describe('transfer explains why it is impossible, and what to do', () => {
   test.each([
     [
       'without an admin server',
@@ -42,7 +42,7 @@ describe('transfer says why it can not be done, and what to do', () => {
     expect(err).toMatch(message);
   });
 
-  test('but not to the one that leads already', async () => {
+  test('but succeeds for the node that is already the leader', async () => {
     expect(await transfer(PLACE, 1)).toMatchObject({
       code: 0,
       out: 'node 1 is already the leader\n',

@@ -114,7 +114,7 @@ describe.skipIf(process.platform === 'win32')('a backup', () => {
     await expect(unread).rejects.toThrow('the reader has closed the pipe');
   });
 
-  test('is not sought for ever in an endless stream', async () => {
+  test('is not read forever from an endless stream', async () => {
     const { err } = await outcomeOf('restore', '/dev/zero', '--to', workplace()('data'));
     expect(err).toContain('/dev/zero: it is empty');
   });

@@ -5,7 +5,7 @@ import { loadConfig } from '../../src/config/load-config.ts';
 import { pathAdvice, templateIn } from '../../src/config/common-errors.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-/** `line: what: advice` of every mistake in a file of this name. */
+/** `line: what: advice` of every error in a file of this name. */
 function mistakesIn(name: string, text: string): readonly string[] {
   const file = join(scratchDirectory({ [name]: text }), name);
   try {
@@ -17,7 +17,7 @@ function mistakesIn(name: string, text: string): readonly string[] {
   throw new Error('the settings were accepted');
 }
 
-describe('what a template has left', () => {
+describe('an unfilled template placeholder', () => {
   test.each([
     ['${ZOO_PORT:-2181}', '${ZOO_PORT:-2181}'],
     ['/data/{{ .Values.name }}/x', '{{ .Values.name }}'],
@@ -32,7 +32,7 @@ describe('what a template has left', () => {
     expect(templateIn(text)).toBe(left);
   });
 
-  test('is the cause that is named, once for each line', () => {
+  test('is reported as the cause, once per line', () => {
     const put = 'fix the tool that generates this file';
     const text = `dataDir=\${DATA}
 clientPort={{ port }}
@@ -51,10 +51,10 @@ server.2=b:2888:3888
   });
 });
 
-describe('what a template has left in YAML', () => {
+describe('an unfilled template placeholder in YAML', () => {
   const put = 'fix the tool that generates this file';
 
-  test('is the cause that is named, once for each line', () => {
+  test('is reported as the cause, once per line', () => {
     const text = `nodeId: "\${ID}"
 dataDir: /data/\${HOSTNAME}
 peers:
@@ -68,7 +68,7 @@ sasl: { users: { ann: "pa\${ss}" } }
     ]);
   });
 
-  test('is named instead of the YAML that it spoils', () => {
+  test('is reported instead of the syntax error that it causes', () => {
     const text = 'nodeId: {{ id }} # {{ its id }}\n{%- if x %}\ndataDir: d\n';
     expect(mistakesIn('node.yaml', text)).toEqual([
       `1: this line has a template placeholder: the placeholder {{ id }} was not filled in; ${put}`,
@@ -78,7 +78,7 @@ sasl: { users: { ann: "pa\${ss}" } }
   });
 });
 
-test('a comment behind a value is no part of it', () => {
+test('a comment after a value is not part of it', () => {
   const text = 'dataDir=/data # the data\nclientPort=2181 # for clients\n';
   expect(mistakesIn('zoo.cfg', text)).toEqual([
     '1: dataDir is "/data # the data": a comment needs a line of its own',
@@ -95,19 +95,22 @@ describe('a path', () => {
     ['~/data', /only a shell/, /only a shell/],
     ['/data', undefined, undefined],
     ['data/c:x', undefined, undefined],
-  ])('%s is what it should be, or is told not to be', (path, onLinux, onWindows) => {
+  ])('%s is accepted, or rejected with advice', (path, onLinux, onWindows) => {
     const expected = (slip?: RegExp): unknown => (slip ? expect.stringMatching(slip) : undefined);
     expect(pathAdvice(path, 'linux')).toEqual(expected(onLinux));
     expect(pathAdvice(path, 'win32')).toEqual(expected(onWindows));
   });
 
-  test.skipIf(process.platform === 'win32')('of Windows is refused, not made a directory', () => {
-    const text = 'dataDir=C:\\\\zookeeper\\\\data\nclientPort=2181\n';
-    expect(mistakesIn('zoo.cfg', text)).toEqual([
-      expect.stringMatching(/^1: dataDir is "C:\\zookeeper\\data": this is a Windows path/),
-    ]);
-    expect(mistakesIn('node.yaml', 'nodeId: 1\ndataDir: C:/data\n')).toEqual([
-      expect.stringMatching(/^2: dataDir is "C:\/data": this is a Windows path/),
-    ]);
-  });
+  test.skipIf(process.platform === 'win32')(
+    'for Windows is rejected instead of being created as a directory',
+    () => {
+      const text = 'dataDir=C:\\\\zookeeper\\\\data\nclientPort=2181\n';
+      expect(mistakesIn('zoo.cfg', text)).toEqual([
+        expect.stringMatching(/^1: dataDir is "C:\\zookeeper\\data": this is a Windows path/),
+      ]);
+      expect(mistakesIn('node.yaml', 'nodeId: 1\ndataDir: C:/data\n')).toEqual([
+        expect.stringMatching(/^2: dataDir is "C:\/data": this is a Windows path/),
+      ]);
+    },
+  );
 });

@@ -27,14 +27,14 @@ describe('dataLogDir', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('may be the data directory, or empty, and means nothing then', () => {
+  it('has no effect if it is empty or the data directory', () => {
     for (const value of [`${directory}/data/`, '']) {
       const text = `dataDir=${directory}/data\ndataLogDir=${value}\nclientPort=2181\n`;
       expect(load('zoo.cfg', text).config.dataLogDir).toBeUndefined();
     }
   });
 
-  it('starts at the file’s directory in YAML, and is checked like dataDir', () => {
+  it('is relative to the file’s directory in YAML, and is checked like dataDir', () => {
     const { config } = load('node.yaml', 'nodeId: 1\ndataDir: data\ndataLogDir: log\n');
     expect(config.dataLogDir).toBe(join(directory, 'log'));
     expect(() => load('node.yaml', 'nodeId: 1\ndataDir: data\ndataLogDir: ${LOG}\n')).toThrow(

@@ -5,7 +5,7 @@ import { scratchDirectory } from '../support/scratch.ts';
 
 const SECRET = 'hunter2';
 
-/** What a check of the settings says. */
+/** The output of a configuration check. */
 async function checked(name: string, lines: string): Promise<string> {
   const file = join(scratchDirectory({ [name]: `${lines}\n` }), name);
   const { out, err } = await outcomeOf('serve', file, '--check');
@@ -25,7 +25,7 @@ test.each([
   `sasl: { users: { ann: *${SECRET} } }`,
   `sasl:\n  users:\n    ann: ${SECRET}: x`,
   `sasl:\n  users:\n\tann: ${SECRET}`,
-])('no mistake in YAML shows a password: %s', async (lines) => {
+])('no YAML error shows a password: %s', async (lines) => {
   expect(await checked('node.yaml', `nodeId: 1\ndataDir: data\n${lines}`)).not.toContain(SECRET);
 });
 
@@ -36,11 +36,11 @@ test.each([
   `ssl.{{ side }}.password=${SECRET}`,
   `DigestAuthenticationProvider.superDigest=super:${SECRET}`,
   `SASLAuthenticationProvider.superPasswort=${SECRET}`,
-])('no mistake in a zoo.cfg shows a password: %s', async (lines) => {
+])('no zoo.cfg error shows a password: %s', async (lines) => {
   expect(await checked('zoo.cfg', `dataDir=data\nclientPort=2181\n${lines}`)).not.toContain(SECRET);
 });
 
-test('a password that begins with a star is told from an alias', async () => {
+test('a password that begins with a star is distinguished from an alias', async () => {
   const lines = 'nodeId: 1\ndataDir: data\nsasl: { users: { ann: *secret } }';
   expect(await checked('node.yaml', lines)).toMatch(
     /node\.yaml:3:\d+: a value that begins with \* is an alias, .*: quote it/,

@@ -26,7 +26,7 @@ describe('a hierarchical quorum', () => {
     expect(isPlainMajority(voters)).toBe(expected);
   });
 
-  test('bears the loss of a whole group that has more than half of the voters', () => {
+  test('tolerates the loss of a whole group that has more than half of the voters', () => {
     expect(groupsThatCount(votersOf([1, 1, 1], [1, 1, 1], [1, 1, 1]))).toEqual([]);
     expect(groupsThatCount(votersOf([1, 1, 1, 1, 1], [1], [1]))).toEqual([0]);
     expect(groupsThatCount(votersOf([10, 1, 1]))).toEqual([]);

@@ -20,7 +20,7 @@ const MEMBERS = ['localhost', 'zk-2.example', 'zk-3.example']
   .map((host, at) => `server.${at + 1}=${host}:2888:3888;2181`)
   .join('\n');
 
-/** What is said of a `zoo.cfg` whose node has the id 1 and a JAAS file. */
+/** The findings for a `zoo.cfg` whose node has the id 1 and a JAAS file. */
 async function check(lines: string) {
   const directory = scratchDirectory({
     'jaas.conf': `Server { ${AUTH}.DigestLoginModule required user_ann="secret"; };`,
@@ -63,14 +63,17 @@ sslQuorum=true${stores('ssl.quorum', 'p12')}
 ${MEMBERS}`,
 };
 
-test.each(Object.entries(ENSEMBLES))('an ensemble is taken as it is: %s', async (_kind, lines) => {
-  const { code, out, err } = await check(lines);
-  expect(err).not.toContain('warning');
-  expect({ code, out }).toMatchObject({
-    code: 0,
-    out: expect.stringMatching(/^the configuration is valid: node 1 of [13] member/) as string,
-  });
-});
+test.each(Object.entries(ENSEMBLES))(
+  "an ensemble's configuration is accepted unchanged: %s",
+  async (_kind, lines) => {
+    const { code, out, err } = await check(lines);
+    expect(err).not.toContain('warning');
+    expect({ code, out }).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/^the configuration is valid: node 1 of [13] member/) as string,
+    });
+  },
+);
 
 test('SASL between the nodes is refused without TLS, which would replace it', async () => {
   const lines = `quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n${MEMBERS}`;

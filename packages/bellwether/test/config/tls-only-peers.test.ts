@@ -3,7 +3,7 @@ import { loadConfig } from '../../src/config/load-config.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-it('a node with TLS alone names that port among its peers', async () => {
+it('a TLS-only node lists its TLS port among the peers', async () => {
   const directory = scratchDirectory({
     'node.yaml': `nodeId: 1
 dataDir: data

@@ -40,8 +40,8 @@ function load(text: string): LoadedConfig {
   return loadConfig(join(scratchDirectory({ 'node.yaml': text }), 'node.yaml'));
 }
 
-/** `line:column: what: advice` of every mistake. */
-function mistakesOf(text: string): string[] {
+/** `line:column: what: advice` of every error. */
+function errorsOf(text: string): string[] {
   const directory = scratchDirectory({ 'node.yaml': text });
   try {
     loadConfig(join(directory, 'node.yaml'));
@@ -103,7 +103,7 @@ describe('a good file', () => {
     expect(warnings.map((warning) => warning.what)).toEqual(['the cluster has 2 voters']);
   });
 
-  test('the example in the documentation is one', () => {
+  test('the example in the documentation is valid', () => {
     const docs = readFileSync(
       new URL('../../../../docs/reference/configuration.md', import.meta.url),
       'utf8',
@@ -167,27 +167,27 @@ log: { level: DEBUG }
     const daysMs = 20 * 86_400_000;
     const { config } = load(`nodeId: 1\ndataDir: d\nsession: { timeoutMsMax: ${daysMs} }\n`);
     expect(config.session.timeoutMsMax).toBe(daysMs);
-    expect(mistakesOf('nodeId: 1\ndataDir: d\nsession: { timeoutMsMax: .inf }\n')).toEqual([
+    expect(errorsOf('nodeId: 1\ndataDir: d\nsession: { timeoutMsMax: .inf }\n')).toEqual([
       '3:26: session.timeoutMsMax is Infinity: it must be a whole number from 1 to 2147483647 (milliseconds)',
     ]);
-    expect(mistakesOf('nodeId: 1\ndataDir: d\nremoveDeadAfterMs: 5\n')).toEqual([
+    expect(errorsOf('nodeId: 1\ndataDir: d\nremoveDeadAfterMs: 5\n')).toEqual([
       '3:20: removeDeadAfterMs is 5: it must be a whole number from 60000 (milliseconds), or never',
     ]);
   });
 
-  test('spaces of a web page are spaces', () => {
+  test('non-breaking spaces count as spaces', () => {
     const { config } = load('nodeId:\u00A01\ndataDir: d\nclient:\n\u00A0 port: 2182\n');
     expect(config.client.port).toBe(2182);
   });
 
-  test('there must be somebody to join', () => {
+  test('join needs peers', () => {
     const why = 'list the members under peers, including this node';
-    expect(mistakesOf('nodeId: 1\ndataDir: d\njoin: true\n')).toEqual([
+    expect(errorsOf('nodeId: 1\ndataDir: d\njoin: true\n')).toEqual([
       `3:1: there are no peers to join: ${why}`,
     ]);
   });
 
-  test('two settings are enough for a node on its own', () => {
+  test('two settings are enough for a standalone node', () => {
     const { config, warnings } = load('nodeId: 1\ndataDir: /var/lib/bellwether\n');
     expect(config).toMatchObject({
       clusterId: 'bellwether',
@@ -200,7 +200,7 @@ log: { level: DEBUG }
     expect(warnings).toEqual([]);
   });
 
-  test('the other nodes are awaited at the own host unless another address is given', () => {
+  test("the peer port binds to the node's own host unless another address is given", () => {
     const peers = 'peers: [{ id: 1, host: 10.0.0.1, port: 2888 }]';
     const { config } = load(`nodeId: 1\ndataDir: d\n${peers}\n`);
     expect(config.peerListen).toEqual({ address: '10.0.0.1', port: 2888 });
@@ -218,18 +218,18 @@ describe('a bad file', () => {
   test.each([
     ['{ silenceMsMin: 50 }', 'silenceMsMin (50) is not above the time between two heartbeats (50)'],
     ['{ silenceMsMin: 900, silenceMsMax: 800 }', 'silenceMsMin (900) is above silenceMsMax (800)'],
-  ])('the bounds of silence must make sense: %s', (timing, mistake) => {
-    expect(mistakesOf(`nodeId: 1\ndataDir: d\ntiming: ${timing}\n`)).toEqual([
+  ])('the silence bounds must be consistent: %s', (timing, mistake) => {
+    expect(errorsOf(`nodeId: 1\ndataDir: d\ntiming: ${timing}\n`)).toEqual([
       expect.stringContaining(mistake),
     ]);
   });
 
-  test('rare heartbeats widen the bounds of silence that are not written', () => {
+  test('a long heartbeat interval widens the default silence bounds', () => {
     const { config } = load('nodeId: 1\ndataDir: d\ntiming: { heartbeatTicks: 20 }\n');
     expect(config.timing).toMatchObject({ silenceMsMin: 800, silenceMsMax: 3200 });
   });
 
-  test('every mistake is reported at once, in order, with its line and column', () => {
+  test('every error is reported at once, in order, with its line and column', () => {
     const text = `clusterId: "a b"
 nodeID: 1
 dataDir:
@@ -246,7 +246,7 @@ timing: { heartbeatTicks: 100 }
 fourLetterWords: [ruok, xxxx]
 log: debug
 `;
-    expect(mistakesOf(text).map((mistake) => mistake.slice(0, 76))).toEqual([
+    expect(errorsOf(text).map((mistake) => mistake.slice(0, 76))).toEqual([
       '1:1: nodeId is missing: it must be a whole number from 0 to 4294967295',
       '1:12: clusterId is "a b": it must be a name of 1 to 64 letters, digits, dots',
       '2:1: unknown setting "nodeID": did you mean "nodeId"?',
@@ -278,63 +278,61 @@ peers:
   - { id: 2, host: b, port: 2889, clientPort: 2182 }
   - { id: 3, host: c, port: 2890 }
 `;
-    expect(mistakesOf(text)).toEqual([expect.stringContaining(expected)]);
+    expect(errorsOf(text)).toEqual([expect.stringContaining(expected)]);
   });
 
   test('a cluster of learners alone cannot work', () => {
     const peer = '{ id: 1, host: a, port: 1, role: learner }';
-    expect(mistakesOf(`nodeId: 1\ndataDir: d\npeers: [${peer}]\n`)).toEqual([
+    expect(errorsOf(`nodeId: 1\ndataDir: d\npeers: [${peer}]\n`)).toEqual([
       '3:9: no member votes: at least one must be a voter',
     ]);
   });
 
-  test('a super user whom no password makes is a mistake', () => {
+  test('a super user that no password can match is an error', () => {
     const base = 'nodeId: 1\ndataDir: d\n';
-    expect(
-      mistakesOf(`${base}digest: { algorithm: SHA-256, superUser: 'ann:7RJfAeI=' }\n`),
-    ).toEqual([
+    expect(errorsOf(`${base}digest: { algorithm: SHA-256, superUser: 'ann:7RJfAeI=' }\n`)).toEqual([
       '3:42: no password can match this super user: it must be user:hash, ' +
         'with the 44 characters of SHA-256 in base64',
     ]);
-    expect(mistakesOf(`${base}digest: { superUser: ${'x'.repeat(28)} }\n`)).toHaveLength(1);
-    expect(mistakesOf(`${base}digest: { algorithm: MD5 }\n`)).toEqual([
+    expect(errorsOf(`${base}digest: { superUser: ${'x'.repeat(28)} }\n`)).toHaveLength(1);
+    expect(errorsOf(`${base}digest: { algorithm: MD5 }\n`)).toEqual([
       expect.stringContaining('digest.algorithm is "MD5": it must be one of SHA1, SHA-256'),
     ]);
   });
 
-  test('a file that is not YAML is reported where it stops being that', () => {
-    expect(mistakesOf('nodeId: 1\ndataDir: [a\nclient: {\n')[0]).toMatch(/^\d+:\d+: invalid YAML/);
+  test('invalid YAML is reported at the first syntax error', () => {
+    expect(errorsOf('nodeId: 1\ndataDir: [a\nclient: {\n')[0]).toMatch(/^\d+:\d+: invalid YAML/);
   });
 
-  test('what spoils it is named in the lines where it is', () => {
-    expect(mistakesOf('nodeId: 1\nclient:\n\tport: 1\n\treconfig: true\ndataDir: d\n')).toEqual([
+  test('the cause of a syntax error is reported at its own line', () => {
+    expect(errorsOf('nodeId: 1\nclient:\n\tport: 1\n\treconfig: true\ndataDir: d\n')).toEqual([
       '3:2: this line is indented with a tab: YAML allows only spaces',
       '4:2: this line is indented with a tab: YAML allows only spaces',
     ]);
-    expect(mistakesOf('```yaml\nnodeId: 1\ndataDir: d\n```\n')).toEqual([
+    expect(errorsOf('```yaml\nnodeId: 1\ndataDir: d\n```\n')).toEqual([
       '1:1: "```yaml" is a Markdown fence: remove it',
       '4:1: "```" is a Markdown fence: remove it',
     ]);
   });
 
   test('a key has to be a name', () => {
-    expect(mistakesOf('nodeId: 1\ndataDir: d\n? { a: 1 }\n: 2\n')).toEqual([
+    expect(errorsOf('nodeId: 1\ndataDir: d\n? { a: 1 }\n: 2\n')).toEqual([
       '3:3: a key is a mapping or a list: use the name of a setting',
     ]);
   });
 
-  test('a key that is written twice is a mistake beside the others', () => {
-    expect(mistakesOf('nodeId: 1\nnodeId: 2\ndataDir: [7]\n')).toEqual([
+  test('a duplicate key is reported together with other errors', () => {
+    expect(errorsOf('nodeId: 1\nnodeId: 2\ndataDir: [7]\n')).toEqual([
       '2:1: duplicate key: keep one of them',
       '3:10: dataDir is a list: it must be the path of a directory',
     ]);
   });
 
   test.each(['', '# nothing\n', '- 1\n', 'just text\n'])('%j is not a set of settings', (text) => {
-    expect(mistakesOf(text).length).toBeGreaterThan(0);
+    expect(errorsOf(text).length).toBeGreaterThan(0);
   });
 
-  test('a file that is not there is named', () => {
+  test('a file that does not exist is named', () => {
     const file = join(scratchDirectory(), 'none.yaml');
     expect(() => loadConfig(file)).toThrow(/none\.yaml:1:1: cannot read the file: no such file/);
   });

@@ -21,11 +21,11 @@ describe.each([
     });
   });
 
-  it('gives way to the variable', () => {
+  it('is overridden by the variable', () => {
     expect(load('a', 'eu-west-1b\n').config.zone).toBe('eu-west-1b');
   });
 
-  it('is refused when it is no name', () => {
+  it('is rejected if it is not a valid name', () => {
     expect(() => load('a,b')).toThrow(/zone is .*1 to 63 letters/);
     expect(() => load('a', '$(ZONE)')).toThrow('the variable BELLWETHER_ZONE is "$(ZONE)"');
   });

@@ -26,7 +26,7 @@ function load({ text, myid }: Case): LoadedConfig {
   return loadConfig(join(file, 'zoo.cfg'));
 }
 
-function mistakesOf(input: Case): [number, string][] {
+function errorsOf(input: Case): [number, string][] {
   try {
     load(input);
   } catch (error) {
@@ -41,7 +41,7 @@ function warningsOf(input: Case): [number, string, string][] {
 }
 
 describe('an ensemble', () => {
-  test('is read as the sample file of ZooKeeper has it', () => {
+  test("reads ZooKeeper's sample file", () => {
     const text = `tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=DATA\nclientPort=2181\n${SERVERS}`;
     const { config, notes } = load({ text, myid: '1\n' });
     expect(config).toMatchObject({
@@ -97,7 +97,7 @@ describe('an ensemble', () => {
     ['tickTime=500\nsyncLimit=2', 1],
     ['syncLimit=1000', 20],
     ['tickTime=60000', 1],
-  ])('more patience than is customary widens what a silence may be: %s', (text, patience) => {
+  ])('a longer syncLimit than usual raises the silence bound: %s', (text, patience) => {
     const { config } = load({ text: `${text}\ndataDir=DATA\n${SERVERS}`, myid: '4\n' });
     expect(config.timing).toMatchObject({
       silenceMsMin: TIMING_DEFAULT.silenceMsMin,
@@ -106,7 +106,7 @@ describe('an ensemble', () => {
     });
   });
 
-  test('the client port may stand in the own server line alone', () => {
+  test("the client port may be given only in the node's server line", () => {
     const { config } = load({ text: `dataDir=DATA\n${SERVERS}`, myid: '4' });
     expect(config.client).toEqual({ address: '::1', port: 2184 });
   });
@@ -126,7 +126,7 @@ describe('an ensemble', () => {
     const { config } = load({ text, myid: '0' });
     expect(config).toMatchObject({ nodeId: nodeIdOf(0), peerListen: { address: 'a' } });
     expect(config.members.map(({ id }) => serverIdOf(id))).toEqual([1, 2, 0]);
-    expect(mistakesOf({ text: `${text}server.4294967295=d:1:2\n`, myid: '0' })).toEqual([
+    expect(errorsOf({ text: `${text}server.4294967295=d:1:2\n`, myid: '0' })).toEqual([
       [6, 'two members have id 0'],
     ]);
   });
@@ -136,7 +136,7 @@ describe('an ensemble', () => {
     expect(config.reconfig).toBe('allowed');
   });
 
-  test('listens for the others everywhere when it is told so', () => {
+  test('listens for peers on all interfaces if configured', () => {
     const text = `dataDir=DATA\nquorumListenOnAllIPs=true\n${SERVERS}`;
     expect(load({ text, myid: '2' }).config.peerListen).toEqual({ address: undefined, port: 2888 });
   });
@@ -147,7 +147,7 @@ describe('an ensemble', () => {
     expect(load({ text, myid: '2' }).config.members).toHaveLength(4);
   });
 
-  test('the dynamic file may be named as seen from the other, and must have server lines', () => {
+  test('the dynamic file may be relative to the zoo.cfg, and must have server lines', () => {
     const loadBeside = (dynamic: string): LoadedConfig => {
       const data = scratchDirectory({ myid: '2' });
       const text = `dataDir=${data}\nclientPort=2182\ndynamicConfigFile=zoo.dynamic\n`;
@@ -197,7 +197,7 @@ describe('groups and weights', () => {
     [3, 'group.1=0:1:2\nweight.0=1\nweight.1=1\nweight.2=1\n'],
     [3, 'weight.1=1\n'],
     [1, 'group.1=0\nweight.0=10\n'],
-  ])('that come to a plain majority of %d are nothing to speak of: %s', (count, lines) => {
+  ])('that equal a plain majority of %d cause no warning: %s', (count, lines) => {
     expect(warningsOf({ text: `${base}${serversOf(count)}${lines}`, myid: '0' })).toEqual([]);
   });
 
@@ -205,7 +205,7 @@ describe('groups and weights', () => {
     [3, 'group.1=0:1:2\nweight.0=10\n', 1],
     [3, 'weight.0=10\n', 1],
     [9, 'group.1=0:1:2\ngroup.2=3:4:5\ngroup.3=6:7:8\n', 4],
-  ])('of %d for which a majority is safer give way to it: %s', (count, lines, borne) => {
+  ])('of %d for which a majority is safer are replaced by it: %s', (count, lines, borne) => {
     const text = `${base}${serversOf(count)}${lines}`;
     const what = `groups and weights are not used: a majority of the ${count} voters decides`;
     expect(warningsOf({ text, myid: '0' })).toEqual([
@@ -213,16 +213,16 @@ describe('groups and weights', () => {
     ]);
   });
 
-  test('who weighs nothing is a learner', () => {
+  test('a server of weight 0 is a learner', () => {
     const text = `${base}${serversOf(4)}group.1=0:1:2:3\nweight.3=0\n`;
     const { config, warnings } = load({ text, myid: '1' });
     expect(config.members.map(({ role }) => role)).toEqual(['voter', 'voter', 'learner', 'voter']);
     expect(warnings).toEqual([]);
   });
 
-  test('that bear a loss which a majority does not are refused', () => {
+  test('that tolerate a loss which a majority does not are rejected', () => {
     const text = `${base}${serversOf(7)}group.1=0:1:2:3:4\ngroup.2=5\ngroup.3=6\n`;
-    expect(mistakesOf({ text, myid: '1' })).toEqual([
+    expect(errorsOf({ text, myid: '1' })).toEqual([
       [10, 'these groups survive the loss of servers 0, 1, 2, 3, 4 together'],
     ]);
   });
@@ -233,13 +233,13 @@ describe('groups and weights', () => {
     ['group.1=0:1:2\ngroup.2=2', 'group.2 is "2"'],
     ['group.1=0:1', 'server 2 is in no group'],
     ['weight.1=heavy', 'weight.1 is "heavy"'],
-  ])('%s is a mistake', (lines, expected) => {
+  ])('%s is an error', (lines, expected) => {
     const text = `${base}${serversOf(3)}${lines}\n`;
-    expect(mistakesOf({ text, myid: '1' }).map(([, what]) => what)).toEqual([expected]);
+    expect(errorsOf({ text, myid: '1' }).map(([, what]) => what)).toEqual([expected]);
   });
 });
 
-describe('a server on its own', () => {
+describe('a standalone server', () => {
   test('needs neither server lines nor myid', () => {
     const { config } = load({ text: 'dataDir=DATA\nclientPort=2181\nclientPortAddress=::1\n' });
     expect(config).toMatchObject({
@@ -264,7 +264,7 @@ describe('a server on its own', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('is the only server line whatever its myid says, unless there are to be more', () => {
+  test("takes the only server line's id whatever its myid says, unless standalone mode is off", () => {
     const text = 'dataDir=DATA\nclientPort=2181\nstandaloneEnabled=false\nserver.0=a:2888:3888\n';
     expect(load({ text, myid: '1' }).config).toMatchObject({
       nodeId: nodeIdOf(0),
@@ -279,7 +279,7 @@ describe('a server on its own', () => {
 describe('values', () => {
   const base = 'dataDir=DATA\nclientPort=2181\n';
 
-  test('session bounds, connection limits and words are taken over', () => {
+  test('session bounds, connection limits and words are carried over', () => {
     const text = `${base}minSessionTimeout=1500\nmaxSessionTimeout=-1\nmaxClientCnxns=0\nmaxCnxns=9
 4lw.commands.whitelist=stat, ruok ,mntr\n`;
     expect(load({ text }).config).toMatchObject({
@@ -290,7 +290,7 @@ describe('values', () => {
     });
   });
 
-  test('limits of ZooKeeper are taken over, or raised to what one connection may have', () => {
+  test("ZooKeeper's limits are carried over, or raised above the per-connection limit", () => {
     const limitsOf = (lines: string) => load({ text: `${base}${lines}\n` }).config.limits;
     expect(limitsOf('jute.maxbuffer=2000000\nglobalOutstandingLimit=5000')).toMatchObject({
       frameBytesMax: 2_000_000,
@@ -303,7 +303,7 @@ describe('values', () => {
     });
   });
 
-  test('a longer buffer than there can be is as long as it can be, and said', () => {
+  test('a buffer above the maximum is lowered to it, with a warning', () => {
     const text = `${base}jute.maxbuffer=0x7fffffff\n`;
     const { frameBytesMaxMax } = SERVER_LIMITS;
     expect(load({ text }).config.limits.frameBytesMax).toBe(frameBytesMaxMax);
@@ -327,7 +327,7 @@ describe('values', () => {
     });
   });
 
-  test('the admin server has to be asked for, and is reached from this machine only', () => {
+  test('the admin server is off by default, and listens only on loopback', () => {
     const adminOf = (lines: string) => load({ text: `${base}${lines}\n` }).config.admin;
     expect(adminOf('')).toBeUndefined();
     expect(adminOf('admin.enableServer=false\nadmin.serverPort=9090')).toBeUndefined();
@@ -343,18 +343,18 @@ describe('values', () => {
     });
   });
 
-  test('when containers go is set as in ZooKeeper', () => {
+  test('container expiry is configured as in ZooKeeper', () => {
     const text = `${base}znode.container.checkIntervalMs=500\nznode.container.maxNeverUsedIntervalMs=7000\n`;
     const { limits } = load({ text }).config;
     expect(limits).toMatchObject({ containerCheckMs: 500, containerNeverUsedMsMax: 7_000 });
     expect(warningsOf({ text })).toEqual([]);
-    expect(mistakesOf({ text: `${base}znode.container.checkIntervalMs=99\n` })).toHaveLength(1);
+    expect(errorsOf({ text: `${base}znode.container.checkIntervalMs=99\n` })).toHaveLength(1);
   });
 
-  test('mistakes in the limits and in the admin server are reported', () => {
+  test("errors in the limits and the admin server's settings are reported", () => {
     const text = `${base}jute.maxbuffer=0x10\nadmin.serverPort=8080\nadmin.serverAddress=a b
 admin.commandURL=commands\n`;
-    expect(mistakesOf({ text })).toEqual([
+    expect(errorsOf({ text })).toEqual([
       [3, 'jute.maxbuffer is "0x10"'],
       [5, 'admin.serverAddress is "a b"'],
       [6, 'admin.commandURL is "commands"'],
@@ -370,7 +370,7 @@ admin.commandURL=commands\n`;
     expect(config.session.timeoutMsMin).toBe(200);
   });
 
-  test('the last of two lines with the same key holds, with a warning', () => {
+  test('the last of two lines with the same key wins, with a warning', () => {
     const input = { text: `${base}tickTime=10\ntickTime=20\n` };
     expect(load(input).config.session.timeoutMsMin).toBe(40);
     expect(warningsOf(input)[0]?.slice(0, 2)).toEqual([
@@ -389,19 +389,19 @@ admin.commandURL=commands\n`;
     expect(load({ text }).config.digest).toEqual({ algorithm, superUser: undefined });
   });
 
-  test('the super user is known, and a hash of another length is a mistake', () => {
+  test('the super user is read, and a hash of the wrong length is an error', () => {
     const key = 'DigestAuthenticationProvider.superDigest';
     const text = `${base}${key}=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n`;
     expect(load({ text }).config.digest.superUser).toBe('super:D/InIHSb7yEEbrWz8b9l71RjZJU=');
     const stronger = `${text}DigestAuthenticationProvider.digestAlg=SHA-256\n`;
-    expect(mistakesOf({ text: stronger })).toEqual([[3, 'no password can match this super user']]);
+    expect(errorsOf({ text: stronger })).toEqual([[3, 'no password can match this super user']]);
     const weaker = `${base}DigestAuthenticationProvider.digestAlg=MD5\n`;
-    expect(mistakesOf({ text: weaker })).toEqual([
+    expect(errorsOf({ text: weaker })).toEqual([
       [3, 'DigestAuthenticationProvider.digestAlg is "MD5"'],
     ]);
   });
 
-  test('what will be missed is warned about with what happens instead, once for each reason', () => {
+  test('unsupported keys cause one warning per reason, with what happens instead', () => {
     const text = `${base}skipACL=yes\nmetricsProvider.className=org.X\nmetricsProvider.httpPort=7000
 leaderServes=no\naudit.impl.class=org.X\n`;
     expect(warningsOf({ text })).toEqual([
@@ -420,20 +420,20 @@ leaderServes=no\naudit.impl.class=org.X\n`;
     ]);
   });
 
-  test('the port for Prometheus is opened as by its provider, in clear only if that was asked for', () => {
+  test("the Prometheus port opens as with ZooKeeper's provider, in plaintext only if configured", () => {
     const provider = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
     const text = `${base}metricsProvider.className=${provider}\n`;
     const { config, notes, warnings } = load({ text });
     expect(config.metrics).toMatchObject({ port: 7000, prefix: '', process: 'included' });
     expect([...notes, ...warnings]).toEqual([]);
     const secure = `${text}metricsProvider.httpsPort=7443\n`;
-    expect(mistakesOf({ text: secure })).toEqual([[4, 'metricsProvider.httpsPort is 7443']]);
+    expect(errorsOf({ text: secure })).toEqual([[4, 'metricsProvider.httpsPort is 7443']]);
     const both = `${secure}metricsProvider.httpPort=7001\nmetricsProvider.exportJvmInfo=false\n`;
     expect(load({ text: both }).config.metrics).toMatchObject({ port: 7001, process: 'excluded' });
     const named = `${text}metricsProvider.prefix=zk_\n`;
     expect(load({ text: named }).config.metrics?.prefix).toBe('zk_');
     const wrong = `${text}metricsProvider.prefix=zk-\n`;
-    expect(mistakesOf({ text: wrong })).toEqual([[4, 'metricsProvider.prefix is "zk-"']]);
+    expect(errorsOf({ text: wrong })).toEqual([[4, 'metricsProvider.prefix is "zk-"']]);
     expect(warningsOf({ text: both }).map(([line]) => line)).toEqual([4]);
   });
 
@@ -447,13 +447,13 @@ leaderServes=no\naudit.impl.class=org.X\n`;
       [3, 'bellwether.healthAddress has no effect', 'add bellwether.healthPort'],
     ]);
     const wrong = `${base}bellwether.healthPort=http\nbellwether.healthAddress=a:1\n`;
-    expect(mistakesOf({ text: wrong })).toEqual([
+    expect(errorsOf({ text: wrong })).toEqual([
       [3, 'bellwether.healthPort is "http"'],
       [4, 'bellwether.healthAddress is "a:1"'],
     ]);
   });
 
-  test('what nobody will miss is one line of information', () => {
+  test('unneeded keys are listed in one note', () => {
     const text = `${base}initLimit=5\nautopurge.purgeInterval=1\nskipACL=no\nleaderServes=yes
 snapshot.compression.method=gz\nclient.secure=true\nsslQuorum=false\n`;
     const { notes, warnings } = load({ text });
@@ -467,7 +467,7 @@ snapshot.compression.method=gz\nclient.secure=true\nsslQuorum=false\n`;
     ]);
   });
 
-  test('a key in another case, or called as a property of Java, is what it means', () => {
+  test('a key in another case, or with the system property prefix, takes effect', () => {
     const text = `dataDir=DATA\nclientport=2182\nzookeeper.maxClientCnxns=7\nMaxCnxns=8\nmaxCnxns=9\n`;
     const { config } = load({ text });
     expect(config.client.port).toBe(2182);
@@ -502,7 +502,7 @@ describe('mistakes', () => {
   test('are all reported at once', () => {
     const text = `tickTime=fast\nclientPort=0x10\nclientPortAddress=a b\nminSessionTimeout=-2
 server.4294967296=a:1:2\nserver.1=a:1:2\nserver.2=a:1:2\ndynamicConfigFile=/does/not/exist\n`;
-    expect(mistakesOf({ text })).toEqual([
+    expect(errorsOf({ text })).toEqual([
       [1, 'dataDir is missing'],
       [1, 'tickTime is "fast"'],
       [2, 'clientPort is "0x10"'],
@@ -517,25 +517,25 @@ server.4294967296=a:1:2\nserver.1=a:1:2\nserver.2=a:1:2\ndynamicConfigFile=/does
   const ensemble = `dataDir=DATA\nclientPort=2181\n${SERVERS}`;
 
   test('a missing myid says where it belongs', () => {
-    expect(mistakesOf({ text: ensemble })).toEqual([
+    expect(errorsOf({ text: ensemble })).toEqual([
       [1, expect.stringMatching(/data\/myid does not exist$/)],
     ]);
   });
 
   test.each(['', 'one', '1 2', '-1'])('myid %j is refused', (myid) => {
-    expect(mistakesOf({ text: ensemble, myid })).toEqual([[1, `"${myid}" is not a valid node id`]]);
+    expect(errorsOf({ text: ensemble, myid })).toEqual([[1, `"${myid}" is not a valid node id`]]);
   });
 
   test('myid must be one of the servers', () => {
-    expect(mistakesOf({ text: ensemble, myid: '9' })).toEqual([[1, 'node 9 is not a member']]);
+    expect(errorsOf({ text: ensemble, myid: '9' })).toEqual([[1, 'node 9 is not a member']]);
   });
 
   test('the client port must be the same in both places, and not the port of the peers', () => {
-    expect(mistakesOf({ text: ensemble, myid: '2' })).toEqual([
+    expect(errorsOf({ text: ensemble, myid: '2' })).toEqual([
       [2, "clientPort is 2181, but this node's server line says 2182"],
     ]);
-    expect(mistakesOf({ text: 'dataDir=DATA\nclientPort=5\nserver.1=a:5:6\n', myid: '1' })).toEqual(
-      [[2, 'port 5 is used for both clients and peers']],
-    );
+    expect(errorsOf({ text: 'dataDir=DATA\nclientPort=5\nserver.1=a:5:6\n', myid: '1' })).toEqual([
+      [2, 'port 5 is used for both clients and peers'],
+    ]);
   });
 });

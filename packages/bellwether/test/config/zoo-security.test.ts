@@ -13,8 +13,8 @@ function load(lines: string): ServerConfig {
   return loadConfig(join(scratchDirectory({ 'zoo.cfg': text }), 'zoo.cfg')).config;
 }
 
-/** `line: what: advice` of every mistake. */
-function mistakesOf(lines: string): readonly string[] {
+/** `line: what: advice` of every error. */
+function errorsOf(lines: string): readonly string[] {
   try {
     load(lines);
   } catch (error) {
@@ -41,7 +41,7 @@ describe('protection that a zoo.cfg asks for', () => {
 quorum.auth.learnerRequireSasl=true
 authProvider.1=${AUTH}.SASLAuthenticationProvider
 authProvider.2=com.example.Own`;
-    expect(mistakesOf(lines)).toEqual([
+    expect(errorsOf(lines)).toEqual([
       `3: ${REFUSED}: SASL between nodes without TLS (quorum.auth.enableSasl, quorum.auth.learnerRequireSasl); ` +
         `custom Java authentication classes (authProvider.2). ${END}`,
     ]);
@@ -49,13 +49,13 @@ authProvider.2=com.example.Own`;
 
   test.each([
     'sslQuorum=false\nquorum.auth.enableSasl=false\nsecureClientPort=',
-    // Where there is no admin server, nobody speaks to it in clear.
+    // Without an admin server there is no plaintext access to it.
     'admin.forceHttps=true',
     `authProvider.1=${AUTH}.DigestAuthenticationProvider\nauthProvider.x509=${AUTH}.X509AuthenticationProvider`,
     'requireClientAuthScheme=sasl',
     `sslQuorum=true\n${QUORUM_STORES}\nquorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true`,
-  ])('is no obstacle when it is off, is there, or asks for nothing: %s', (lines) => {
-    expect(mistakesOf(lines)).toEqual([]);
+  ])('is accepted when it is off, supported or harmless: %s', (lines) => {
+    expect(errorsOf(lines)).toEqual([]);
   });
 
   test('is TLS for clients, on a port of its own or on one for both', () => {
@@ -77,7 +77,7 @@ authProvider.2=com.example.Own`;
     });
   });
 
-  test('opens no port in clear where there was none', () => {
+  test('opens no plaintext port where ZooKeeper had none', () => {
     const directory = scratchDirectory();
     const text = `dataDir=${directory}\nsecureClientPort=2281\n${STORES}\n`;
     const { config } = loadConfig(join(scratchDirectory({ 'zoo.cfg': text }), 'zoo.cfg'));
@@ -119,11 +119,11 @@ authProvider.2=com.example.Own`;
     [`secureClientPort=2281\n${STORES}\nssl.ocsp=true`, 'ssl.ocsp is true'],
     [`secureClientPort=2281\n${STORES}\nssl.clientAuth=maybe`, 'ssl.clientAuth is "maybe"'],
     ['admin.serverPort=8080\nadmin.needClientAuth=true', 'admin.needClientAuth is true'],
-  ])('is a mistake where it can’t be had: %s', (lines, expected) => {
-    expect(mistakesOf(lines)).toEqual([expect.stringContaining(expected)]);
+  ])('is an error where it is unavailable: %s', (lines, expected) => {
+    expect(errorsOf(lines)).toEqual([expect.stringContaining(expected)]);
   });
 
-  test('counts too where the properties of a JVM ask for it; the zoo.cfg wins', () => {
+  test('is also read from JVM properties; the zoo.cfg wins', () => {
     const directory = scratchDirectory({
       'java.env':
         'SERVER_JVMFLAGS="-Dzookeeper.ssl.clientAuth=none -Dzookeeper.secureClientPort=2281 -Xmx1g"\n' +
@@ -153,7 +153,7 @@ sessionRequireClientSASLAuth=true\nsuperUser=ann\nSASLAuthenticationProvider.sup
     expect(config).toMatchObject({ saslSuperUsers: ['super', 'ann'], requiredSchemes: ['sasl'] });
   });
 
-  test('is there where it needs no TLS', () => {
+  test('works without TLS where it needs none', () => {
     expect(load('DigestAuthenticationProvider.enabled=false').digest.enabled).toBe(false);
     const schemes = 'enforce.auth.schemes=digest, sasl';
     expect(load(`enforce.auth.enabled=true\n${schemes}`).requiredSchemes).toEqual([
@@ -169,9 +169,9 @@ sessionRequireClientSASLAuth=true\nsuperUser=ann\nSASLAuthenticationProvider.sup
       'enforce.auth.enabled=true\nenforce.auth.schemes=kerberos',
       '4: "kerberos" is not a supported scheme',
     ],
-  ])('that nobody could satisfy is a mistake: %s', (lines, expected) => {
+  ])('that no client could satisfy is an error: %s', (lines, expected) => {
     const advice = 'list those that clients may use: digest, sasl, x509, ip';
-    expect(mistakesOf(lines)).toEqual([`${expected}: ${advice}`]);
+    expect(errorsOf(lines)).toEqual([`${expected}: ${advice}`]);
   });
 });
 

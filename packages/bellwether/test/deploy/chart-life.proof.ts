@@ -32,7 +32,7 @@ describe('the life of a release, while a client writes', () => {
     witness = await Witness.start(`_client._tcp.${HEADLESS}`);
   });
 
-  it('grows to five, and restarts nobody', async () => {
+  it('grows to five without restarting any pod', async () => {
     const before = firstThree();
     await outputOf(release('replicaCount=5'));
     await untilVoters(5);
@@ -57,7 +57,7 @@ describe('the life of a release, while a client writes', () => {
     await untilVoters(5);
   });
 
-  it('shrinks to three, though the leader is among those that go', async () => {
+  it('shrinks to three, even though the leader is removed', async () => {
     await makeLeader(4);
     await outputOf(release('replicaCount=3'));
     await untilVoters(3);

@@ -82,7 +82,7 @@ describe.each([
     expect((await check(manifests.replace('httpGet', 'httpGot'))).output).toContain('Invalid: 1');
   });
 
-  it('makes settings that a node takes', async () => {
+  it('generates a valid node configuration', async () => {
     const { data } = objectIn(render(...values), 'Secret', 'zk-config') as Secret;
     const text = atob(data['node.yaml']!).replace('hostname', '0').replace('/auth/', '');
     const directory = scratchDirectory({ 'node.yaml': text, password: 'word' });
@@ -112,7 +112,7 @@ describe('the chart', () => {
     }
   });
 
-  it('has the board, and the alerts for its own job', async () => {
+  it('has the dashboard, and the alerts for its own job', async () => {
     const manifests = render(...MONITORED);
     const { spec } = objectIn(manifests, 'PrometheusRule', 'zk') as {
       spec: { groups: { rules: { expr: string }[] }[] };

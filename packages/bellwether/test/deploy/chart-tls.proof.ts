@@ -20,7 +20,7 @@ const VALUES = [
 const addSecret = (name: string, stringData: object): Promise<string> =>
   plane.ask('POST', `${IN_NAMESPACE}/secrets`, { metadata: { name }, stringData });
 
-describe('a release that speaks only TLS', () => {
+describe('a TLS-only release', () => {
   let witness: Witness;
   afterAll(() => witness?.stop());
 

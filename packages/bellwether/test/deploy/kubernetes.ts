@@ -67,7 +67,7 @@ export async function health(): Promise<ClusterHealth> {
   return JSON.parse(output) as ClusterHealth;
 }
 
-/** Exactly so many pods run, and all of them are ready, vote and serve. */
+/** Waits until exactly this many pods are running, ready, voting and serving. */
 export async function untilVoters(count: number): Promise<void> {
   await until(`${count} pods are the voters`, async () => {
     const pods = runner.history.filter(({ container }) => container.isRunning);

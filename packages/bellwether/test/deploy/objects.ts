@@ -1,4 +1,4 @@
-/** As much of Kubernetes' objects as the proofs read. */
+/** The parts of Kubernetes objects that the proofs read. */
 
 export interface Metadata {
   readonly name: string;

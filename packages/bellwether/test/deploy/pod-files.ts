@@ -2,7 +2,7 @@ import { chownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod, Secret, Volume } from './objects.ts';
 
-/** Makes what a pod mounts below `volumes`; what it claims lies below `claims`, and outlives it. */
+/** Creates a pod's mounts below `volumes`. Its claims are below `claims`, and outlive it. */
 export function layVolumes(
   { spec }: Pod,
   secrets: readonly Secret[],

@@ -18,7 +18,7 @@ export interface PodRunnerParts {
 }
 
 /**
- * In place of kubelets and the cluster's DNS: runs the pods that the scheduler has placed, reports how they are, and
+ * Stands in for the kubelets and cluster DNS: runs the scheduled pods, reports their status, and
  * publishes the records of headless services. Each pod gets the address that has been free longest.
  */
 export class PodRunner {
@@ -47,7 +47,7 @@ export class PodRunner {
     this.#running = this.#run();
   }
 
-  /** The newest pod whose name begins so. */
+  /** The newest pod whose name has this prefix. */
   pod(name: string): RunningPod {
     return this.history.findLast((one) => one.name.startsWith(name))!;
   }

@@ -3,7 +3,7 @@ import { parseAllDocuments } from 'yaml';
 import { NAMESPACE } from './control-plane.ts';
 import { CHART } from './tools.ts';
 
-/** The chart's manifests with these values. @throws with what Helm has against them */
+/** The chart's manifests with these values. @throws with Helm's error */
 export function render(...values: readonly string[]): string {
   const set = `--set=${['fullnameOverride=zk', ...values].join(',')}`;
   const args = ['template', 'zk', CHART, `--namespace=${NAMESPACE}`, '--kube-version=1.30.0', set];

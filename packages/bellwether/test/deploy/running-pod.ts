@@ -14,7 +14,10 @@ export interface PodPlace {
   readonly etc: string;
 }
 
-/** The container of one pod, with its probes and its hook. It is never restarted: what would cause that is a flaw. */
+/**
+ * The container of one pod, with its probes and hook. It is never restarted: any reason to restart
+ * it is a bug.
+ */
 export class RunningPod {
   readonly pod: Pod;
   readonly host: number;

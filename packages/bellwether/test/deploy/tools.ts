@@ -10,7 +10,7 @@ export interface Ended {
   readonly output: string;
 }
 
-/** Runs a program to its end, while this process goes on serving. */
+/** Runs a program to completion without blocking this process. */
 export async function runTool(command: readonly [string, ...string[]], input = ''): Promise<Ended> {
   const child = new ServerProcess(command);
   child.writeLine(input);

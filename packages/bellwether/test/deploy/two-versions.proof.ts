@@ -71,7 +71,7 @@ describe(`this checkout beside ${EARLIER}`, () => {
           await cluster.startAll();
           await writers.waitUntilEachWrites();
           await witness.expectUnharmed(`node ${id} upgraded`);
-          // A leader that is alone with its version can only be followed by one of the other.
+          // If the leader is the only node of its version, its successor has the other version.
           const alone = cluster.nodes.find((one) =>
             cluster.nodes.every((other) => other === one || other.program !== one.program),
           );

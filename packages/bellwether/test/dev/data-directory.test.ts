@@ -11,7 +11,7 @@ import { checkPorts } from '../../src/tools/dev/ports.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 describe('the number of nodes', () => {
-  test('is three unless another one is asked for', () => {
+  test('is three by default', () => {
     const directory = scratchDirectory();
     expect(numberOfNodes(directory, undefined)).toBe(3);
     expect(numberOfNodes(directory, 5)).toBe(5);
@@ -27,14 +27,14 @@ describe('the number of nodes', () => {
     );
   });
 
-  test.each(['', '{}', '{"nodes": "3"}'])('%j is not what was written there', (text) => {
+  test.each(['', '{}', '{"nodes": "3"}'])('%j is rejected as damaged', (text) => {
     const directory = scratchDirectory({ 'cluster.json': text });
     expect(() => numberOfNodes(directory, 3)).toThrow(/cluster\.json is damaged/);
   });
 });
 
 describe('the layout', () => {
-  test('has the ports of the nodes behind those of the clients', () => {
+  test('has the peer ports after the client ports', () => {
     const ports = layOut(3, 2181, 'd').map(({ clientPort, peerPort }) => [clientPort, peerPort]);
     expect(ports).toEqual([
       [2181, 2184],
@@ -48,7 +48,7 @@ describe('the layout', () => {
     expect(layOut(3, 65_530, 'd')).toHaveLength(3);
   });
 
-  test('the settings that are written for the nodes are good ones', () => {
+  test('the generated node configurations are valid', () => {
     const directory = scratchDirectory();
     const nodes = layOut(3, 2181, directory);
     prepareDirectory(directory, nodes);
@@ -78,7 +78,7 @@ describe('ports', () => {
     return address.port;
   }
 
-  test('one that is taken is named, with --port', async () => {
+  test('a port in use is named, with a hint at --port', async () => {
     const port = await takenPort();
     const nodes = [{ ...layOut(1, 1024, 'd')[0]!, clientPort: port, peerPort: port }];
     await expect(checkPorts(nodes)).rejects.toThrow(

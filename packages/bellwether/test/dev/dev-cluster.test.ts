@@ -8,7 +8,7 @@ import { layOut } from '../../src/tools/dev/dev-layout.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const FAKE = fileURLToPath(new URL('fake-node.mjs', import.meta.url));
-/** The fake nodes listen nowhere, so any number does. */
+/** The fake nodes do not listen, so any port works. */
 const PORT = 40_000;
 
 /** A screen whose lines can be waited for. */
@@ -77,7 +77,7 @@ function start(whenChildEnds: 'report' | 'restart', leader = '1 1'): Run {
 const READY = /^cluster ready: /;
 
 describe('the local cluster', () => {
-  test('says when it is ready, once, and who leads', async () => {
+  test('reports readiness once, and the leader', async () => {
     const { screen, lead } = start('report');
     expect(await screen.until(READY)).toBe(
       'cluster ready: leader 1, clients 127.0.0.1:40000,127.0.0.1:40001,127.0.0.1:40002',
@@ -97,7 +97,7 @@ describe('the local cluster', () => {
     expect(await screen.until(READY)).toContain('leader 2');
   });
 
-  test('reports a process that is killed, and leaves it at that', async () => {
+  test('reports a killed process without restarting it', async () => {
     const { screen, pidOf, lead } = start('report');
     await screen.until(READY);
     const pid = pidOf(1);
@@ -111,7 +111,7 @@ describe('the local cluster', () => {
     expect(screen.rows[2]).toMatch(/^2 +\d+ +127\.0\.0\.1:40001 +leader +2 +0xa +0 +serving$/);
   });
 
-  test('starts it again when it is to', async () => {
+  test('restarts it with --restart', async () => {
     const { screen, pidOf } = start('restart');
     await screen.until(READY);
     const pid = pidOf(2);
@@ -121,7 +121,7 @@ describe('the local cluster', () => {
     expect(pidOf(2)).not.toBe(pid);
   });
 
-  test('stops every process, and then takes their ids away', async () => {
+  test('stops every process, and then removes the pid file', async () => {
     const { screen, cluster, ended, pidOf, directory } = start('report');
     await screen.until(READY);
     const pids = [1, 2, 3].map(pidOf);
@@ -131,7 +131,7 @@ describe('the local cluster', () => {
     expect(existsSync(join(directory, 'pids'))).toBe(false);
   });
 
-  test('a node that cannot start ends all of it, with the end of its log', async () => {
+  test('a node that cannot start stops the cluster, and the end of its log is shown', async () => {
     const { screen, ended } = start('report', 'fail');
     expect(await ended).toBe(1);
     expect(screen.lines.join('\n')).toMatch(

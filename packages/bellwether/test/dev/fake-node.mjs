@@ -1,5 +1,5 @@
-// Stands in for `bellwether serve --supervised`: reports what the file "leader" beside the nodes'
-// directories says, and nothing else. "fail" in that file makes it fail at its start.
+// Stands in for `bellwether serve --supervised`. It reports the leader named in the file "leader"
+// next to the nodes' directories; "fail" in that file makes it fail at startup.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';

@@ -48,7 +48,7 @@ describe('who leads', () => {
     expect(isReady([leader, view(2, {}), view(3, { leaderId: 2 })])).toBe(false);
   });
 
-  test('is told when it changes, and figures are not', () => {
+  test('is printed when it changes, unlike the counters', () => {
     const before = [view(1, { role: 'leader' }), view(2, {})];
     const more = [view(1, { role: 'leader', appliedIndex: 300 }), view(2, {})];
     const after = [view(1), view(2, { role: 'leader', term: 2, leaderId: 2 })];
@@ -87,7 +87,7 @@ describe('the screen', () => {
     vi.useRealTimers();
   });
 
-  test('of anything else gets the lines alone', () => {
+  test('of a pipe gets only the lines', () => {
     let out = '';
     const screen = screenFor({ write: (text: string) => (out += text) });
     screen.table(['one']);

@@ -9,10 +9,10 @@ const DOCS = fileURLToPath(new URL('../../../../docs/concepts/', import.meta.url
 const PAGE = join(DOCS, 'availability.md');
 const PLOTS = join(DOCS, 'availability');
 const BLOCK = /```console\n\$ bellwether ([^\n]+)\n([^]*?)```/g;
-/** REWRITE=1 writes what the tool says now into the page and its plots. */
+/** REWRITE=1 writes the tool's current output into the page and its plots. */
 const REWRITE = process.env['REWRITE'] === '1';
 
-/** The list of assumptions at the end is in the page only as a word. */
+/** The page abbreviates the final list of assumptions. */
 async function outputOf(command: string): Promise<string> {
   const { code, out } = await outcomeOf(...command.split(' '));
   expect(code).toBe(0);
@@ -26,7 +26,7 @@ describe('the page about availability', () => {
     expect(commands.length).toBeGreaterThanOrEqual(2);
   });
 
-  it.each(commands)('shows what "%s" says', async (command) => {
+  it.each(commands)('shows the output of "%s"', async (command) => {
     const output = await outputOf(command);
     const page = readFileSync(PAGE, 'utf8');
     const shown = [...page.matchAll(BLOCK)].find(([, each]) => each === command)![2]!;

@@ -7,7 +7,7 @@ import { EXAMPLES } from '../../src/cli/examples.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 
 const PAGE = fileURLToPath(new URL('../../../../docs/reference/commands.md', import.meta.url));
-/** What is below it is written by this test, with REWRITE=1. */
+/** With REWRITE=1, this test generates everything below the mark. */
 const MARK = '<!-- one section for each command -->\n';
 
 interface Named {
@@ -95,7 +95,7 @@ function sectionOf({ name, command }: Named): string {
 }
 
 describe('docs/reference/commands.md', () => {
-  test('has every command with its options as --help tells them', async () => {
+  test('lists every command with the options that --help shows', async () => {
     const text = readFileSync(PAGE, 'utf8');
     const head = text.slice(0, text.indexOf(MARK) + MARK.length);
     const sections = [overview(), sharedSection(), ...commands.map(sectionOf)].join('\n\n');
@@ -105,7 +105,7 @@ describe('docs/reference/commands.md', () => {
     else expect(text, 'REWRITE=1 writes it anew').toBe(written);
   });
 
-  test.each(commands.map(({ name }) => name))('%s has an example that is taken', async (name) => {
+  test.each(commands.map(({ name }) => name))('%s has an example that parses', async (name) => {
     const program = buildProgram(() => undefined);
     const { command } = commandsOf(program).find((one) => one.name === name)!;
     let isTaken = false;
@@ -117,7 +117,7 @@ describe('docs/reference/commands.md', () => {
     expect(isTaken).toBe(true);
   });
 
-  test('a default is told in the way one would type it', () => {
+  test('a default is shown as the user would type it', () => {
     for (const { command } of commands) {
       const help = command.createHelp();
       for (const option of command.options) {

@@ -47,7 +47,7 @@ describe('the program of docs/guides/embedding.md', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('keeps accounts, refuses an overdraft, and goes on without one node', async () => {
+  it('keeps accounts, refuses an overdraft, and survives the loss of one node', async () => {
     const [peer1, peer2, peer3, ...http] = await findFreePorts(6);
     for (const [name, code] of programsOf('embedding.md')) {
       const ours = code

@@ -11,13 +11,13 @@ import { Programs } from './programs.ts';
 import { commandsIn, tryCommand, type TestServer } from './shell.ts';
 
 /*
- * Every block of every page runs, or could: programs are compiled against the built packages, and
- * some run; commands ask a server that the test starts, or have their arguments checked;
- * configurations are checked. What can't run says so before the block: <!-- not run: WHY -->.
- * Blocks of `text` are drawings, and what programs say.
+ * Tests every code block of every page. Programs are compiled against the built packages, and some
+ * are run. Commands run against a test server, or have their arguments checked. Configurations are
+ * validated. A block that cannot run is preceded by <!-- not run: WHY -->. `text` blocks are
+ * diagrams and program output.
  */
 
-/** Blocks that a test of their own runs, by how they begin. */
+/** Blocks that have their own test, identified by their first characters. */
 const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegExp])[] = [
   ['docs/concepts/availability.md', 'console', /^\$ bellwether plan/],
   ['docs/guides/bundling.md', 'js', /^\/\/ \S+\.js\n/],
@@ -119,7 +119,7 @@ describe('every block of the pages', () => {
   }
 });
 
-/** The heads of a table's columns, which is what a page must show as the command does. */
+/** The column headings of a table, which a page must show exactly as the command does. */
 function headOf(text: string): string | undefined {
   const line = text
     .split('\n')

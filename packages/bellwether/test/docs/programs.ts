@@ -11,7 +11,7 @@ const SETTINGS = {
     declaration: false,
     declarationMap: false,
     sourceMap: false,
-    // A program on a page shows what there is, and need not use it.
+    // An example may declare things that it does not use.
     noUnusedLocals: false,
     noUnusedParameters: false,
     noImplicitAny: false,
@@ -63,13 +63,13 @@ export class Programs {
     if (others.length > 0) throw new Error(others.join('\n'));
   }
 
-  /** What the compiler has against a program, with lines as in its block. */
+  /** The compiler's errors for a program, with line numbers relative to its block. */
   mistakesIn(block: Block): readonly string[] {
     const name = `${this.#names.get(block)}.ts(`;
     return this.#output.split('\n').filter((line) => line.startsWith(name));
   }
 
-  /** Runs it to its end; returns what was wrong. A program that names other hosts does not run. */
+  /** Runs a program, and returns its errors. A program that names other hosts is not run. */
   run(block: Block): string {
     const name = this.#names.get(block)!;
     if (this.#naming.has(name)) return 'it names a host that is not the server of the test';

@@ -24,7 +24,10 @@ const HELP: Readonly<Record<string, string>> = {
   'simulate cluster': 'packages/simulator/src/cli-options.ts',
   'simulate recipes': 'packages/simulator/test/recipes/main.ts',
 };
-/** They end soon, and change a znode at most. Of all others only the arguments are checked. */
+/**
+ * Commands that finish quickly and change at most one znode. For all others, only the arguments are
+ * checked.
+ */
 const ASKS: ReadonlySet<string> = new Set(['create', 'get', 'health', 'status', 'failovers']);
 /** What runs in a shell, as a whole: nothing that a page says may reach another host than the test's. */
 const IN_SHELL = [
@@ -76,7 +79,7 @@ async function tryBellwether(
     args.map((arg, i) => (args[i - 1] === '--server' && arg.includes('._tcp.') ? clients : arg)),
   );
   if (name === 'certificates') return outputOf(args);
-  // The server speaks in clear.
+  // The test server has no TLS.
   if (!ASKS.has(name) || args.includes('--ca')) return '';
   const at = args.indexOf('--server');
   return outputOf([...(at < 0 ? args : args.toSpliced(at, 2)), '--server', clients]);
@@ -84,7 +87,7 @@ async function tryBellwether(
 
 async function outputOf(args: readonly string[]): Promise<string> {
   const { code, out, err } = await outcomeOf(...args);
-  // 1: somebody should look after the cluster, since it has one node only.
+  // 1: degraded, since the cluster has only one node.
   expect(code, err).toBeLessThanOrEqual(args[0] === 'health' ? 1 : 0);
   return out;
 }

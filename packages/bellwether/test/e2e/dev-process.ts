@@ -74,7 +74,7 @@ export function startDev(directory: string, port: number, ...args: string[]): De
   return dev;
 }
 
-/** A first port from which on enough are free. */
+/** Finds a first port with enough free ports after it. */
 export async function freePort(): Promise<number> {
   return PORTS_BELOW + (await findFreePortBlock(PORTS_BELOW + PORTS_NEEDED));
 }

@@ -63,7 +63,7 @@ describe('bellwether dev', { timeout: 60_000 }, () => {
     for (const pid of pids) await untilGone(pid);
   });
 
-  test('starts again on its data, with as many nodes, and with no other number', async () => {
+  test('restarts on its data, and only with the same number of nodes', async () => {
     const directory = scratchDirectory();
     const port = await freePort();
     const first = startDev(directory, port);
@@ -74,7 +74,7 @@ describe('bellwether dev', { timeout: 60_000 }, () => {
     await startDev(directory, port).until(READY);
   });
 
-  test('names a port that is taken, and the way out, before anything starts', async () => {
+  test('names a port in use, and an alternative, before anything starts', async () => {
     const port = await freePort();
     const server = createServer();
     onTestFinished(() => void server.close());

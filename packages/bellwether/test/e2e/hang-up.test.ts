@@ -11,12 +11,12 @@ const missing = ['bash', 'nohup', 'script'].find(
   (program) => spawnSync(program, ['--version']).status !== 0,
 );
 
-/** A server on its own that somebody starts on a terminal, in a shell. */
+/** A standalone server, started from a shell on a terminal. */
 class OnTerminal {
   readonly #directory = scratchDirectory();
   readonly #terminal;
 
-  /** @param prefix what stands before the command, such as `nohup` */
+  /** @param prefix precedes the command, such as `nohup` */
   constructor(prefix: string) {
     const config = join(this.#directory, 'node.yaml');
     const client = { address: '127.0.0.1', port: 0 };
@@ -57,16 +57,17 @@ class OnTerminal {
 const title = missing === undefined ? '' : ` (skipped: there is no ${missing})`;
 
 describe.skipIf(missing !== undefined)(`a server whose terminal goes${title}`, LONG, () => {
-  test('ends as after any other signal', async () => {
+  test('stops as it does on any other signal', async () => {
     const server = new OnTerminal('');
     await server.hangUp();
     await server.ended();
     expect(server.log).toContain('stopping because=SIGHUP');
-    // The last line: neither was its consensus killed, nor did Node.js abort for want of the terminal.
+    // The last line shows that its consensus was not killed, and Node.js did not abort without a
+    // terminal.
     expect(server.log).toMatch(/INFO {2}serve: stopped event=stopped\n$/);
   });
 
-  test('stays when it was started with nohup', async () => {
+  test('keeps running when it was started with nohup', async () => {
     const server = new OnTerminal('nohup');
     await server.hangUp();
     // To the whole group, as a shell sends it.

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { singleNode } from './single-node.ts';
 
-test('a node that leads before it has its port says that it serves', async () => {
+test('a node that becomes leader before it opens its port reports that it is serving', async () => {
   const { port, start } = await singleNode();
   const holder = createServer().listen(port, '127.0.0.1').unref();
   await once(holder, 'listening');

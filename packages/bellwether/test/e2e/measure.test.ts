@@ -14,7 +14,7 @@ async function measure(...args: readonly string[]): Promise<MeasureReport> {
 }
 
 describe('bellwether measure', { timeout: 90_000 }, () => {
-  test('kills leaders, measures until writes are taken again, and predicts the same', async () => {
+  test('kills leaders, measures the time until writes resume, and predicts the same', async () => {
     const dev = startDev(scratchDirectory(), await freePort(), '--restart');
     await dev.until(READY);
     const server = ['--server', dev.clients(), '--rate', '20', '--settle', '200ms'];

@@ -11,8 +11,8 @@ import { type DevProcess, freePort, READY, startDev } from './dev-process.ts';
 
 const AUTH = ['--auth', DEV_SUPER_USER];
 
-/** Nobody waits for this long: an answer has to come before. */
-const PATIENCE = ['--timeout', '60000'];
+/** Long enough that a test fails if a command waits for it. */
+const LONG_TIMEOUT = ['--timeout', '60000'];
 
 const on = (dev: DevProcess, ...args: readonly string[]): Promise<Outcome> =>
   outcomeOf(...args, '--server', `127.0.0.1:${dev.port}`);
@@ -29,7 +29,7 @@ async function untilWell(dev: DevProcess, voters: number): Promise<void> {
   await expect.poll(seen, { timeout: 30_000 }).toBe(`well, ${voters} voters`);
 }
 
-/** Leadership goes to a node that there is. */
+/** Transfers leadership to an existing node. */
 async function handOver(dev: DevProcess): Promise<void> {
   const { leader } = await healthOf(dev);
   const next = ((leader?.node ?? 0) % 3) + 1;
@@ -40,7 +40,7 @@ async function handOver(dev: DevProcess): Promise<void> {
   expect(refused.err).toBe('bellwether: there is no node 9: the members are 1, 2, 3\n');
 }
 
-/** A node joins and leaves, for those who know the password. */
+/** Adds and removes a node, which needs the password. */
 async function changeMembers(dev: DevProcess): Promise<void> {
   const [clients, peers] = [dev.port + 9, dev.port + 10];
   const add = ['members', 'add', '4', `127.0.0.1:${peers}`, '--client', `127.0.0.1:${clients}`];
@@ -58,7 +58,7 @@ async function changeMembers(dev: DevProcess): Promise<void> {
   expect((await on(dev, 'members', 'remove', '4', ...AUTH)).out).toMatch(/: 1, 2, 3$/m);
 }
 
-/** With two of three nodes gone, everything says so instead of waiting. */
+/** With two of three nodes down, every command reports that instead of waiting. */
 async function loseQuorum(dev: DevProcess): Promise<void> {
   for (const id of [2, 3]) {
     // Both processes: a consensus that outlives its service still makes a majority for a moment.
@@ -67,18 +67,18 @@ async function loseQuorum(dev: DevProcess): Promise<void> {
   }
   const why = 'no quorum: 1 of 3 voters answers';
   await expect.poll(async () => (await on(dev, 'health')).code, { timeout: 30_000 }).toBe(2);
-  const list = await on(dev, 'members', ...PATIENCE);
+  const list = await on(dev, 'members', ...LONG_TIMEOUT);
   expect(list.code).toBe(1);
   expect(list.out).toContain(why);
   expect(list.out).toMatch(/^2 .* no answer \(connection refused\)$/m);
   for (const args of [['members', 'remove', '2', ...AUTH], ['transfer']]) {
-    const { code, err } = await on(dev, ...args, ...PATIENCE);
+    const { code, err } = await on(dev, ...args, ...LONG_TIMEOUT);
     expect(code).toBe(1);
     expect(err).toContain(why);
   }
 }
 
-test('all that an operator does can be tried on a local cluster', { timeout: 90_000 }, async () => {
+test('all administrative commands work on a local cluster', { timeout: 90_000 }, async () => {
   const dev = startDev(scratchDirectory(), await freePort());
   await dev.until(READY);
   await untilWell(dev, 3);

@@ -5,7 +5,7 @@ import { dataOf, type TestClient } from '../server/support/test-client.ts';
 
 const HOME = '/bystander';
 
-/** A client that behaves, and that must be served as if nobody else was there. */
+/** A well-behaved client, which must be served as if it were the only one. */
 export class Bystander {
   readonly #client: TestClient;
   #round = 0;
@@ -14,18 +14,18 @@ export class Bystander {
     this.#client = client;
   }
 
-  /** What it makes is closed to everybody else. */
+  /** Its znodes are inaccessible to other clients. */
   static async join(server: TestServer): Promise<Bystander> {
     const client = await server.client();
     await client.auth('digest', 'bystander:secret');
     const acls = [{ perms: Permission.all, scheme: 'auth', id: '' }];
     strictEqual((await client.create(HOME, 'home', 0, acls)).error, ErrorCode.ok);
-    // Nobody can delete a znode that has children.
+    // A znode with children cannot be deleted.
     strictEqual((await client.create(`${HOME}/anchor`, '', 0, acls)).error, ErrorCode.ok);
     return new Bystander(client);
   }
 
-  /** @throws Error when anything is not as it would be without the others */
+  /** @throws Error if the other clients have affected it */
   async lives(): Promise<void> {
     const client = this.#client;
     const path = `${HOME}/${this.#round++}`;

@@ -39,7 +39,7 @@ const KINDS = [
   { name: 'zoo.cfg', text: ZOO_CFG, file: '/nonexistent/zoo.cfg', read: readZooConfig },
 ] as const;
 
-/** Settings as a hurried hand, or a broken template, writes them. */
+/** Configurations with typos and broken templates. */
 export class ConfigFuzz {
   readonly #random: Random;
   readonly #counts: Counts;
@@ -49,7 +49,7 @@ export class ConfigFuzz {
     this.#counts = counts;
   }
 
-  /** @throws FuzzFailure when a text is neither understood nor refused with its mistakes */
+  /** @throws FuzzFailure if a text is neither accepted nor rejected with findings */
   run(texts: number): void {
     for (let done = 0; done < texts; done++) this.#one();
   }

@@ -43,7 +43,7 @@ const IDENTITIES = [
 /** The frame before all others, and what clients read. */
 const OTHER_CODECS = [...RESPONSE_CODECS.values(), CONNECT_REQUEST, CONNECT_RESPONSE, EVENT_CODEC];
 const SESSIONS_MAX = 20;
-/** Out of so many frames one is looked at in this way, which takes longer than all the rest. */
+/** This check is slower than all the rest, so it runs on one frame in this many. */
 const TRACE_CHECKED_ONE_IN = 300;
 const SNAPSHOT_CHECKED_ONE_IN = 10_000;
 const WRITTEN_AGAIN_ONE_IN = 8;
@@ -90,7 +90,7 @@ export class DecoderFuzz {
   #decodeAs(codec: RecordCodec, bytes: Uint8Array): void {
     const value = this.#read((reader) => codec.read(reader), bytes);
     if (value === undefined || !this.#random.oneIn(WRITTEN_AGAIN_ONE_IN)) return;
-    // What is odd in the bytes, such as a flag of 7, is gone once it was read and written.
+    // Decoding and re-encoding normalizes odd bytes, such as a flag of 7.
     const once = encode(codec, value);
     const again = encode(codec, codec.read(new JuteReader(once)));
     if (Buffer.compare(once, again) !== 0) {

@@ -8,13 +8,15 @@ import {
 
 const FRAME_BYTES_MAX = 0xf_ffff;
 const GREETING_BYTES_MAX = 4 * 1024;
-/** Longer requests up to this are answered, and passed over: no stream here has all of one. */
+/**
+ * Longer requests up to this size are answered and skipped; no stream here contains a whole one.
+ */
 const PASSED_OVER_BYTES_MAX = 256 * 1024 * 1024;
 const HEADER_BYTES = 8;
-/** Watch events have it, so a reply that has it too can't be told from them. */
+/** The xid of watch events; a reply with it cannot be distinguished from them. */
 const EVENT_XID = -1;
 
-/** Requests after which a server may hang up. */
+/** Requests after which a server may close the connection. */
 const ENDING: ReadonlySet<number> = new Set([OpCode.closeSession, OpCode.auth, OpCode.sasl]);
 /** Answered before their turn. */
 const OUT_OF_TURN: ReadonlySet<number> = new Set([OpCode.ping, OpCode.auth, OpCode.sasl]);
@@ -28,17 +30,17 @@ const KNOWN: ReadonlySet<number> = new Set(
   ),
 );
 
-/** What a server owes to who sends it such a stream. */
+/** The required behaviour of a server for one stream. */
 export interface Expectation {
   /** Frames that come whole, the first one included. */
   readonly frames: number;
-  /** The first frame: undefined when cannot be read as one. */
+  /** The first frame; undefined if it is not a valid connect request. */
   readonly greeting: ConnectRequest | undefined;
   /** xids in the order in which they are to be answered. */
   readonly inTurn: readonly number[];
   /** xids that may be answered sooner. */
   readonly outOfTurn: readonly number[];
-  /** Something in the stream is a reason to hang up. */
+  /** Something in the stream allows the server to close the connection. */
   readonly mayEnd: boolean;
 }
 

@@ -8,7 +8,7 @@ const DIRECTORY = 'data';
 const OPTIONS = { directory: DIRECTORY, clusterId: 'flock', nodeId: 1 };
 const LIMITS = { segmentBytes: 8192, writeBufferBytes: 512, cacheBytesMax: 0, cacheEntriesMax: 1 };
 const ENTRIES = 60;
-/** Entries in one batch: so many may be taken for torn with the last one. */
+/** Entries per batch; this many may be discarded as a torn write. */
 const BATCH = 3;
 
 const dataOf = (index: number): Uint8Array => new Uint8Array(150 + (index % 9)).fill(index);
@@ -52,7 +52,7 @@ function newestSegment(disk: FaultyFileSystem): string {
   return paths.findLast(isWritten) ?? '';
 }
 
-/** Files of the data directory with faults in them: what opens holds nothing but what was written. */
+/** Damaged data files: whatever opens must contain only what was written. */
 export class FilesFuzz {
   readonly #random: Random;
   readonly #counts: Counts;
@@ -93,7 +93,7 @@ export class FilesFuzz {
     }
   }
 
-  /** `isNewest`: its end may be gone cleanly, as if it had never been written; nothing on this disk tells. */
+  /** `isNewest`: its end may be cleanly missing, which nothing on this disk can reveal. */
   #read(disk: FaultyFileSystem, isNewest: boolean): string {
     const store = LogStore.open({ ...OPTIONS, fileSystem: disk, limits: LIMITS });
     const last = store.lastIndex();

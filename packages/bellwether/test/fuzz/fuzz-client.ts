@@ -9,7 +9,7 @@ const REPLY_HEADER_BYTES = 16;
 /** Only a test that fails waits this long. */
 const SILENCE_MS_MAX = 20_000;
 
-/** Plays one script, and holds the server to what it owes. */
+/** Plays one script, and checks the server's responses. */
 export class FuzzClient {
   readonly #script: Script;
   readonly #counts: Counts;
@@ -32,10 +32,10 @@ export class FuzzClient {
   }
 
   /**
-   * Resolves when the connection is closed, with the session that it has left, if any.
+   * Resolves when the connection is closed, with the session that it left open, if any.
    *
-   * @throws FuzzFailure when the server did not answer and did not close either, or closed for no
-   *   reason, or answered something else than was asked
+   * @throws FuzzFailure if the server neither answered nor closed, closed without a reason, or gave
+   *   a wrong answer
    */
   play(): Promise<LeftSession | undefined> {
     return new Promise((resolve, reject) => {
@@ -72,7 +72,7 @@ export class FuzzClient {
   }
 
   #onData(chunk: Buffer): void {
-    // Behind what is no frame may stand the text of a four-letter word.
+    // An invalid frame may be followed by the text of a four-letter word.
     if (this.#expected.frames === 0) return this.#socket.end() as unknown as undefined;
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     while (this.#bytes.length >= 4) {
@@ -118,7 +118,7 @@ export class FuzzClient {
     );
   }
 
-  /** What is left over of the stream is no whole frame, and nothing can be asked of the server. */
+  /** The rest of the stream is an incomplete frame, which needs no response. */
   #endWhenAnswered(): void {
     if (this.#script.ending === 'wait' && this.#isAnswered && !this.#isLeaving) {
       this.#isLeaving = true;

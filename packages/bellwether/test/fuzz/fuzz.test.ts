@@ -15,7 +15,7 @@ it('decodes and applies whatever comes, and throws nothing but ProtocolError', (
   }
 });
 
-it('answers or closes every connection, whatever it sends, and serves those beside it', async () => {
+it('answers or closes every connection, whatever it sends, and keeps serving other clients', async () => {
   const counts: Counts = new Map();
   for (const seed of [1, 2]) await new ServerFuzz(new Random(seed), counts).run(3_000);
   for (const what of ['replies', 'events', 'sessions', 'connections ended by the server']) {
@@ -23,7 +23,7 @@ it('answers or closes every connection, whatever it sends, and serves those besi
   }
 });
 
-it('reads or refuses what comes from other nodes, in words of its own', () => {
+it('decodes peer messages, or rejects them with its own error', () => {
   const counts: Counts = new Map();
   new PeerFuzz(new Random(1), counts).run(20_000);
   for (const what of ['read: AppendEntries', 'refused: PEER_PROTOCOL', 'malformed batches']) {
@@ -43,7 +43,7 @@ it('opens no damaged data directory with a wrong answer', () => {
   }
 });
 
-it('understands settings or names every mistake in them', () => {
+it('accepts a configuration or reports every error in it', () => {
   const counts: Counts = new Map();
   new ConfigFuzz(new Random(1), counts).run(1_000);
   for (const kind of ['yaml', 'zoo.cfg']) {

@@ -9,7 +9,7 @@ import { Random } from './random.ts';
 import type { Script } from './script.ts';
 import { ServerFuzz } from './server-target.ts';
 
-/** Each epoch begins with nothing, so that it can be repeated by itself. */
+/** Each epoch starts from scratch, so that it can be replayed alone. */
 const EPOCH_FRAMES = {
   decoder: 50_000,
   server: 20_000,
@@ -21,7 +21,7 @@ const PROGRESS_INTERVAL_MS = 5_000;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** What is running, for when it ends in an exception that nobody catches. */
+/** The current run, for the report of an uncaught exception. */
 const now = { command: '', playing: (): readonly Script[] => [] };
 
 async function runEpoch(target: Target, seed: number, frames: number, counts: Counts) {

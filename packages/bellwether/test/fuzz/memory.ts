@@ -4,13 +4,13 @@ import { runInNewContext } from 'node:vm';
 const MIB = 1024 * 1024;
 /** What the first epochs leave behind: compiled code, pools, buffers that are kept. */
 const WARM_UP_EPOCHS = 5;
-/** What may be more after any later epoch: far less than what a leak of each frame would be. */
+/** The allowed growth after any later epoch: far less than a leak per frame would cause. */
 const GROWTH_BYTES_MAX = 48 * MIB;
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
-/** Looks after each epoch whether what is left behind grows. */
+/** Checks after each epoch that retained memory does not grow. */
 export class MemoryCheck {
   #epochs = 0;
   #firstBytes = 0;

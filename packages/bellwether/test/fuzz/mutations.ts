@@ -24,7 +24,7 @@ const setByte: Mutation = (bytes, random) => {
   return changed;
 };
 
-/** A length or a count that lies. */
+/** Writes a wrong length or count. */
 const setInt: Mutation = (bytes, random) => {
   if (bytes.length < 4) return bytes;
   const changed = Buffer.from(bytes);

@@ -21,7 +21,7 @@ snapshots (files), settings (config). Without --target, one after the other, wit
   --frames N    default 1000000
 `;
 
-/** What is wrong with the arguments, for people. */
+/** An invalid argument. */
 export class UsageError extends Error {}
 
 /** @returns undefined when help was asked for. @throws UsageError */

@@ -69,7 +69,7 @@ function written(write: (writer: ByteWriter) => void): Uint8Array {
 const BODIES = MESSAGES.map((message) => written((writer) => writeMessage(writer, message)));
 const HELLO_BODIES = HELLOS.map((hello) => written((writer) => writeHello(writer, hello)));
 
-/** What another node, or somebody who says to be one, may send: frames, greetings, messages. */
+/** Frames, handshakes and messages that a peer or an impostor may send. */
 export class PeerFuzz {
   readonly #random: Random;
   readonly #counts: Counts;

@@ -164,7 +164,7 @@ export const REQUESTS: readonly { readonly opCode: number; readonly write: Write
     opCode: OpCode.setACL,
     write: (writer, random) => {
       const path = pathOf(random);
-      // Were the root closed to everybody, nothing would happen any more.
+      // If no client could access the root, nothing more would happen.
       const acls = path === '/' ? OPEN_ACL : random.pick(ACLS);
       writeSetAclRequest(writer, { path, acls, version: random.pick(VERSIONS) });
     },
@@ -243,7 +243,7 @@ function isWrite(opCode: number): boolean {
 
 export interface Sample {
   readonly opCode: number;
-  /** What stands behind the header. */
+  /** The bytes after the header. */
   readonly body: Uint8Array;
 }
 

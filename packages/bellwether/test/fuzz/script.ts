@@ -86,7 +86,7 @@ function requestPart(random: Random, xid: number): Uint8Array {
   return framed(mutate(whole.subarray(4), random, sampleOf(random).body));
 }
 
-/** The length in front is not that of what follows. */
+/** The length prefix does not match the body. */
 function lyingFrame(random: Random, xid: number): Uint8Array {
   const { opCode, body } = sampleOf(random);
   const frame = Buffer.from(request(opCode, xid, body));
@@ -94,7 +94,7 @@ function lyingFrame(random: Random, xid: number): Uint8Array {
   return frame;
 }
 
-/** Often a name that nobody has had: a connection takes only so many. */
+/** Often a new name, since a connection accepts only a limited number. */
 function authBody(random: Random): Uint8Array {
   const scheme = random.oneIn(10)
     ? random.pick(['world', 'nonsense'])

@@ -23,7 +23,7 @@ const SETTINGS = [
 ] as const;
 
 /** Half of the servers have members, which a super user may change. */
-const FOUNDERS = [
+const INITIAL_MEMBERS = [
   { id: 1, host: '10.0.0.1', port: 2888, role: 'voter', priority: 1, note: '3888;0.0.0.0:2181' },
 ] as const;
 
@@ -40,7 +40,7 @@ export class ServerFuzz {
     this.#counts = counts;
   }
 
-  /** What was being sent when something went wrong that no single connection is to blame for. */
+  /** The scripts in progress, for a failure that no single connection caused. */
   get playing(): readonly Script[] {
     return this.#playing;
   }
@@ -52,7 +52,7 @@ export class ServerFuzz {
    */
   async run(frames: number): Promise<void> {
     const server = await TestServer.start(this.#random.pick(SETTINGS));
-    if (this.#random.oneIn(2)) server.consensus.found(FOUNDERS);
+    if (this.#random.oneIn(2)) server.consensus.found(INITIAL_MEMBERS);
     try {
       const bystander = await Bystander.join(server);
       for (let sent = 0; sent < frames;) sent += await this.#round(server, bystander);
@@ -82,7 +82,7 @@ export class ServerFuzz {
     return scripts.reduce((sum, { bytes }) => sum + Math.max(1, expectationOf(bytes).frames), 0);
   }
 
-  /** Each from an address of its own, since ports are few and closed ones rest for a while. */
+  /** Each uses its own address, since ports are few and closed ones stay in TIME_WAIT. */
   #client(server: TestServer, script: Script): FuzzClient {
     const number = this.#connections++;
     const address = `127.0.${1 + (number % 200)}.${1 + (Math.floor(number / 200) % 200)}`;

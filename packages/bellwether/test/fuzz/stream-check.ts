@@ -5,13 +5,13 @@ import type { Random } from './random.ts';
 const FRAME_BYTES_MAX = 500;
 const LENGTHS = [0, 1, 4, 7, 20, 100, FRAME_BYTES_MAX, FRAME_BYTES_MAX + 1, -1, 0x7fff_ffff];
 
-/** What a stream consists of: frames, up to a length that is none. */
+/** A stream's frames, up to the first invalid length. */
 interface Split {
   readonly frames: readonly string[];
   readonly badLength: number | undefined;
 }
 
-/** A stream of frames and of lengths that lie. */
+/** A stream of valid frames and wrong lengths. */
 function streamOf(random: Random): Buffer {
   const parts: Uint8Array[] = [];
   for (let i = random.below(12); i >= 0; i--) {
@@ -23,7 +23,7 @@ function streamOf(random: Random): Buffer {
   return Buffer.concat(parts);
 }
 
-/** The same in the simplest way there is. */
+/** The simplest possible reference implementation. */
 function splitSimply(stream: Buffer): Split {
   const frames: string[] = [];
   let at = 0;
@@ -69,7 +69,7 @@ function splitInChunks(stream: Buffer, random: Random): Split {
   return { frames, badLength };
 }
 
-/** @throws FuzzFailure when the server's frame reader finds other frames than are there */
+/** @throws FuzzFailure if the server's frame reader disagrees with the reference */
 export function checkFraming(random: Random): void {
   const stream = streamOf(random);
   const simple = JSON.stringify(splitSimply(stream));

@@ -5,7 +5,7 @@ import { healthText } from '../../src/remote/cluster-check/health-text.ts';
 import type { ServerAnswer } from '../../src/remote/server-answer.ts';
 import { answerOf, configurationOf, silence, viewOf } from './support.ts';
 
-/** As far as the members are known, the first answer tells them. */
+/** The member list comes from the first answer. */
 function healthOf(...answers: readonly ServerAnswer[]): Promise<ClusterHealth> {
   const view = answers.find((answer) => answer.view !== undefined)?.view;
   return healthIn({ list: view && memberListOf(view), answers });
@@ -30,14 +30,14 @@ describe('the health of a cluster', () => {
     expect(await after(600_000)).toMatch(/no quorum for 10 minutes: .*"bellwether recover"/);
   });
 
-  test('that is well', async () => {
+  test('that is healthy', async () => {
     const health = await healthOf(answerOf(1), answerOf(2), answerOf(3));
     expect(health).toMatchObject({ status: 'well', problems: [] });
     expect(health.leader).toMatchObject({ node: 1, sinceMs: 1_700_000_000_000 });
     expect(health).toMatchObject({ voters: 3, votersAlive: 3, tolerance: 1, toleranceMax: 1 });
   });
 
-  test('with a node that is down: what is left to lose, and what to do', async () => {
+  test('with a node that is down shows the remaining tolerance and the remedy', async () => {
     const health = await healthOf(lost(3), answerOf(2), silence(3));
     expect(health).toMatchObject({ status: 'impaired', votersAlive: 2, tolerance: 0 });
     expect(problemsIn(health)).toEqual([
@@ -46,7 +46,7 @@ describe('the health of a cluster', () => {
     ]);
   });
 
-  test('with a node that only the leader reaches is as good as any', async () => {
+  test('with a node that only the leader can reach is healthy', async () => {
     const health = await healthOf(answerOf(1), answerOf(2), silence(3, 'no answer in 1.5 s'));
     expect(health).toMatchObject({ status: 'well', votersAlive: 3 });
     expect(health.nodes[2]).toMatchObject({ node: 3, state: 'heard' });
@@ -65,14 +65,14 @@ describe('the health of a cluster', () => {
     ]);
   });
 
-  test('with a quorum that elects nobody points to the ways between the nodes', async () => {
+  test('with a quorum but no leader points to the peer connections', async () => {
     const alone = { mode: null, leader: null };
     const health = await healthOf(answerOf(1, alone), answerOf(2, alone), silence(3));
     expect(health).toMatchObject({ status: 'down', tolerance: 0 });
     expect(problemsIn(health)[0]).toMatch(/^no leader, though 2 of 3 voters answer: /);
   });
 
-  test('names who lags, whose disk hangs or fills, and who is cut off from whom', async () => {
+  test('names lagging nodes, stalled or full disks, and broken connections', async () => {
     const disk = { freeBytes: 2 ** 30, totalBytes: 2 ** 40 };
     const cut = viewOf(3).peers.map((peer) => ({ ...peer, connected: peer.node !== 2 }));
     const health = await healthOf(
@@ -91,7 +91,7 @@ describe('the health of a cluster', () => {
     ]);
   });
 
-  test('counts who joins only once it votes, and who leaves as long as it does', async () => {
+  test('counts a joining node only once it votes, and a leaving one while it still does', async () => {
     const change = {
       configuration: configurationOf([1, 2, 4], 'a'),
       leaving: configurationOf([3]).split('\n')[0] ?? '',
@@ -110,7 +110,7 @@ describe('the health of a cluster', () => {
     );
   });
 
-  test('tells a server of another cluster from a member', async () => {
+  test('distinguishes a server of another cluster from a member', async () => {
     const stranger = answerOf(7, { configuration: '', mode: 'standalone', voters: [7] });
     const health = await healthOf(answerOf(1), answerOf(2), answerOf(3), stranger);
     expect(health.voters).toBe(3);
@@ -120,7 +120,7 @@ describe('the health of a cluster', () => {
     ]);
   });
 
-  test('when nobody answers is what is wrong with each server that was named', async () => {
+  test('lists the error of each given server when none answers', async () => {
     const health = await healthOf(silence(1, 'unknown host'), silence(2));
     expect(health.status).toBe('down');
     expect(problemsIn(health)).toEqual([
@@ -131,13 +131,13 @@ describe('the health of a cluster', () => {
 });
 
 describe('Apache ZooKeeper', () => {
-  /** It tells neither its id nor how it sees the others; its zxid begins anew in each epoch. */
+  /** It reports neither its id nor its peers, and its zxid counter restarts in each epoch. */
   const apache = (id: number, mode: string, epoch: number, entries: number): ServerAnswer => {
     const untold = { view: undefined, id: undefined, leadingSinceMs: undefined };
     return { ...answerOf(id), mode, progress: { epoch, entries }, ...untold };
   };
 
-  test('is told of as far as it says anything', async () => {
+  test('is described as far as it reports anything', async () => {
     const list = readMemberList(configurationOf([1, 2, 3]));
     const answers = [apache(1, 'follower', 2, 7), apache(2, 'leader', 2, 9)];
     const health = await healthIn({ list, answers: [...answers, apache(3, 'follower', 1, 5_000)] });
@@ -145,7 +145,7 @@ describe('Apache ZooKeeper', () => {
     expect(health.nodes.map(({ behind }) => behind)).toEqual([2, 0, 9]);
   });
 
-  test('on one host, where nobody says which server is which', async () => {
+  test('on one host, where the servers cannot be told apart', async () => {
     const lines = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:288${id}:388${id}:participant`);
     const list = readMemberList([...lines, 'version=0'].join('\n'));
     const here = (id: number, mode: string): ServerAnswer => {
@@ -190,7 +190,7 @@ describe('connections between nodes without TLS', () => {
   const thirdLine = async (...answers: readonly ServerAnswer[]): Promise<string | undefined> =>
     healthText(await healthOf(...answers)).split('\n')[2];
 
-  test('are named once, whoever tells of them', async () => {
+  test('are listed once, whichever node reports them', async () => {
     const moving = [
       answerOf(1, { peersInClear: [3, 2] }),
       answerOf(2, { peersInClear: [1] }),
@@ -207,7 +207,7 @@ describe('connections between nodes without TLS', () => {
     );
   });
 
-  test('are no matter where there is no TLS, and none where all is TLS', async () => {
+  test('are not mentioned without TLS, and absent when all use TLS', async () => {
     expect(await thirdLine(answerOf(1), answerOf(2), answerOf(3))).toBe('');
     const secure = [1, 2, 3].map((id) => answerOf(id, { peersInClear: [] }));
     expect(await thirdLine(...secure)).toBe('all known connections between nodes use TLS');

@@ -46,7 +46,7 @@ async function handingOver(outdated: readonly number[]): Promise<Server[]> {
   return servers;
 }
 
-describe('asking a cluster how it is', () => {
+describe('observing a cluster', () => {
   test.each([
     ['the new leader takes over between two questions', [1, 0, 0]],
     ['the old leader steps down between two questions', [0, 0, 1]],
@@ -76,7 +76,7 @@ describe('asking a cluster how it is', () => {
     expect(new Set(answers.map(({ view }) => view?.node))).toEqual(new Set([1, 2, 3]));
   });
 
-  test('is not held up by a server that says nothing', async () => {
+  test('is not delayed by a silent server', async () => {
     const silent = await serverThat(() => undefined);
     const ports = [0, 0, silent.port];
     for (const id of [1, 2])
@@ -91,7 +91,7 @@ describe('asking a cluster how it is', () => {
     expect(answers.map(({ state }) => state).sort()).toEqual(['serving', 'serving', 'silent']);
   });
 
-  test('does not take entries that are on their way for a lag', async () => {
+  test('does not mistake entries in flight for lag', async () => {
     let asked = 0;
     const ports: number[] = [];
     ports.push(
@@ -137,7 +137,7 @@ describe('asking a cluster how it is', () => {
     expect((await observe([server], 15_000)).answers).toMatchObject([{ id: 7 }]);
   });
 
-  test('spares Apache ZooKeeper words that it would take for broken frames', async () => {
+  test('does not send Apache ZooKeeper words that it would log as broken frames', async () => {
     const words: string[] = [];
     const server = await serverThat((word) => {
       words.push(word);

@@ -13,7 +13,7 @@ function fiveWithout(...down: number[]) {
 }
 
 describe('a change of size', () => {
-  it('removes voters, alive or dead, only while those that stay are well', async () => {
+  it('removes voters, alive or dead, only while the remaining ones are healthy', async () => {
     expect(resizeObstacle(await fiveWithout(), [1, 2, 3])).toBeUndefined();
     expect(resizeObstacle(await fiveWithout(4, 5), [1, 2, 3])).toBeUndefined();
     expect(resizeObstacle(await fiveWithout(2), [1, 2, 3])?.reason).toContain('node 2 does not');
@@ -24,7 +24,7 @@ describe('a change of size', () => {
     expect(resizeObstacle(await fiveWithout(...FIVE), [...FIVE, 6, 7])).toBeDefined();
   });
 
-  it('does not exchange all voters', async () => {
+  it('does not replace all voters', async () => {
     expect(resizeObstacle(await fiveWithout(), [6, 7, 8])?.reason).toContain('none of the voters');
   });
 

@@ -31,7 +31,7 @@ function cluster(size: number, change: Readonly<Record<number, ServerAnswer>> = 
   return ids.map((id) => change[id] ?? answerOf(id, { ...seen, peers: peersOf(id) }));
 }
 
-test('a node can be stopped when the others are well, the leader last', async () => {
+test('a node can be stopped when the others are healthy, the leader last', async () => {
   const follower = await verdictOn(2, cluster(3));
   expect(follower).toEqual({
     node: 2,
@@ -59,7 +59,7 @@ test('not while another one is down, behind or without a leader', async () => {
   expect(lost).toMatchObject({ canStop: false, reason: 'node 3 has no leader yet' });
 });
 
-test('of five, two at once only when that is asked for', async () => {
+test('of five, two at once only if requested', async () => {
   const one = cluster(5, { 5: silence(5) });
   expect(await verdictOn(2, one)).toMatchObject({ canStop: false });
   expect(await verdictOn(2, one, 0)).toMatchObject({ canStop: true });
@@ -82,7 +82,7 @@ test('says what is wrong when there is no leader', async () => {
   expect(verdict).toMatchObject({ canStop: false, reason: 'no quorum: 1 of 3 voters answers' });
 });
 
-test('takes the word of the others for a node that can not be asked', async () => {
+test("relies on the peers' reports for an unreachable node", async () => {
   const unreached = silence(3, 'no answer in 1.5 s');
   const leaderThat = (committed: number | undefined): ServerAnswer =>
     answerOf(1, {

@@ -4,7 +4,7 @@ import type { ServerAnswer } from '../../src/remote/server-answer.ts';
 
 const IDS = [1, 2, 3];
 
-/** Where node `id` takes clients, in a cluster that is nowhere. */
+/** The client port of node `id` in an imaginary cluster. */
 const portOf = (id: number): number => 2180 + id;
 
 export function configurationOf(ids: readonly number[], version = '0'): string {
@@ -12,7 +12,7 @@ export function configurationOf(ids: readonly number[], version = '0'): string {
   return [...lines, `version=${version}`].join('\n');
 }
 
-/** A follower of node 1 that is well, in a cluster of three. */
+/** A healthy follower of node 1, in a cluster of three. */
 export function viewOf(node: number, change: Partial<NodeView> = {}): NodeView {
   return {
     node,

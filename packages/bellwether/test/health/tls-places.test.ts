@@ -5,7 +5,7 @@ import { configurationOf } from './support.ts';
 const placesOf = (list: ReturnType<typeof readMemberList>): readonly (string | undefined)[] =>
   (list?.members ?? []).map(({ clients }) => clients && `${clients.host}:${clients.port}`);
 
-test('who answers by TLS at another port than the listed one has that port on all hosts', () => {
+test('a TLS port that differs from the listed one is assumed for all hosts', () => {
   const list = readMemberList(configurationOf([1, 2, 3]))!;
   const asked = { host: 'db1.test', port: 2281 };
   expect(placesOf(withTlsPort(list, asked, 1))).toEqual([
@@ -15,7 +15,7 @@ test('who answers by TLS at another port than the listed one has that port on al
   ]);
 });
 
-test('where one port takes both, the list is right; on one host nobody knows', () => {
+test('the list is kept if one port accepts both; on a shared host the ports stay unknown', () => {
   const list = readMemberList(configurationOf([1, 2]))!;
   const both = { host: '10.0.0.1', port: 2181 };
   expect(placesOf(withTlsPort(list, both, 1))).toEqual(['10.0.0.1:2181', '10.0.0.2:2182']);

@@ -36,7 +36,7 @@ describe('zones', () => {
     });
   });
 
-  it('are not spoken of where nobody has one', () => {
+  it('are not mentioned if no node has one', () => {
     expect(zonesReport(layoutOf('- - -'))).toBeNull();
   });
 
@@ -48,7 +48,7 @@ describe('zones', () => {
     ]);
   });
 
-  it('are in the health of a cluster whose leader tells none, which stays well', async () => {
+  it('are shown even if the leader reports none, and the cluster stays healthy', async () => {
     const answers = [answerOf(1), answerOf(2, { layout: layoutOf('b a a') }), answerOf(3)];
     const health = await healthIn({ list: memberListOf(viewOf(1)), answers });
     expect(health.status).toBe('well');

@@ -9,7 +9,7 @@ interface Reading {
   readonly complaints: readonly string[];
 }
 
-/** What each agent makes of a server. */
+/** What each agent reads from a server. */
 type Readings = Readonly<Record<'telegraf' | 'opentelemetry', Reading>>;
 
 async function readingsOf(servers: readonly string[]): Promise<readonly Readings[]> {

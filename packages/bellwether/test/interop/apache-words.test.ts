@@ -14,18 +14,18 @@ const title = missing === undefined ? 'beside an Apache ZooKeeper' : `(skipped: 
 const START_MS_MAX = 30_000;
 const EPHEMERAL = 1;
 
-/** What Bellwether alone tells. */
+/** Values that only Bellwether reports. */
 const OWN_VALUES = ['followers', 'large_responses_refused'];
 /** How long failovers took, by upper bounds. */
 const OWN_HISTOGRAM = 'failover_time_le_';
 /** As ZooKeeper calls them when its provider for Prometheus is on. */
 const WITH_PROMETHEUS = ['_count', '_sum'];
-/** What comes first behind the gauges, in 3.8 and in 3.9. */
+/** The first counter after the gauges, in 3.8 and in 3.9. */
 const FIRST_COUNTERS = ['proposal_count', 'watch_bytes'];
-/** What ZooKeeper 3.8 does not tell yet, or only where something was measured. */
+/** Values that ZooKeeper 3.8 lacks, or reports only once it has samples. */
 const NEWER_VALUES = ['sum_', 'cnt_', 'avg_', 'min_', 'max_'];
 
-/** A server of its own with one session, an ephemeral and a watch. */
+/** A standalone server with one session, an ephemeral and a watch. */
 interface Standalone {
   readonly port: number;
   readonly process: ServerProcess;

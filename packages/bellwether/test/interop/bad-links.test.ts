@@ -7,7 +7,7 @@ import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
 
 const DEADLINE_MS = 20_000;
-/** What this is to be is 300; the bound allows for a busy machine. */
+/** The target is 300; the bound allows for a busy machine. */
 const GAP_MS_MAX = 2_000;
 const WRITES = 50;
 
@@ -36,7 +36,7 @@ describe.skipIf(SERVER === 'zookeeper' || reason !== undefined)(title, { timeout
     network.destroy();
   });
 
-  /** One writer at each of the nodes, on its way. */
+  /** Starts one writer on each of the nodes. */
   async function startWriters(nodes: readonly TestNode[]): Promise<readonly SteadyWriter[]> {
     tests += 1;
     const writers = await Promise.all(

@@ -14,7 +14,7 @@ export class CClient {
   }
 
   static async connect(server: string): Promise<CClient> {
-    // Answers go to standard output, which it keeps back when that is no terminal.
+    // It buffers standard output if that is not a terminal.
     const client = new CClient(new ServerProcess(['stdbuf', '-oL', cliMt.program, server]));
     await client.expect(/state = CONNECTED_STATE\n/);
     return client;
@@ -30,7 +30,7 @@ export class CClient {
     await this.expect(answer);
   }
 
-  /** The next output that matches, behind what was expected before. */
+  /** The next matching output after the previous match. */
   async expect(pattern: RegExp): Promise<void> {
     const behind = new RegExp(`^[^]{${this.#seen},}?(${pattern.source})`);
     const output = () => this.#process.output;

@@ -14,8 +14,8 @@ import { kazooPython } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 
 /*
- * Clients that come to a server with something that proves who they are, or without. What becomes of one is a
- * text: "refused", or "nobody", or its identities as an ACL has them, and ", super" when it may read /private.
+ * Clients that connect with or without credentials. The outcome for each is a string: "refused",
+ * "nobody", or its identities in ACL notation, followed by ", super" if it may read /private.
  */
 
 const programOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

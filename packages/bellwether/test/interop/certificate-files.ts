@@ -10,7 +10,7 @@ const DAY_MS = 86_400_000;
 const EXPIRED = { from: new Date(Date.now() - 2 * DAY_MS), to: new Date(Date.now() - DAY_MS) };
 const HOST = '127.0.0.1';
 
-/** What a client can show. */
+/** The certificates that a client can present. */
 export type Shown = 'good' | 'expired' | 'foreign' | 'revoked' | 'leaving';
 
 /** Files with keys and certificates of one authority, in a directory. PEM unless the name says otherwise. */
@@ -45,13 +45,13 @@ export class CertificateFiles {
     };
   }
 
-  /** Revokes the certificate of the client `leaving`, and publishes the list anew. */
+  /** Revokes the certificate of the client `leaving`, and republishes the list. */
   revokeLeaving(): void {
     this.#authority.revoke(this.#leaving);
     writeFileSync(this.revocationList, this.#authority.revocationList());
   }
 
-  /** A key store with what stands in a PEM file. */
+  /** A key store with the contents of a PEM file. */
   async pkcs12(pem: string): Promise<string> {
     const store = `${pem}.p12`;
     const what = ['-export', '-in', pem, '-inkey', pem, '-name', 'server', '-out', store];
@@ -59,7 +59,7 @@ export class CertificateFiles {
     return store;
   }
 
-  /** By Java's keytool: a key store with what stands in a PEM file. */
+  /** A JKS key store with the contents of a PEM file, created by keytool. */
   async jks(pem: string): Promise<string> {
     const store = `${pem}.jks`;
     const from = ['-srckeystore', await this.pkcs12(pem), '-srcstorepass', STORE_PASSWORD];

@@ -14,7 +14,7 @@ const TEST_TIMEOUT_MS = 90_000;
 const { missing } = java;
 
 describe('the differences that crosscheck knows of', () => {
-  it('stand in the document, but for those of older ZooKeepers', () => {
+  it('are documented, except those of older ZooKeepers', () => {
     const { stdout } = spawnSync(process.execPath, [PROGRAM, '--differences'], {
       encoding: 'utf8',
     });
@@ -32,7 +32,7 @@ describe.skipIf(missing !== undefined)(
     : `every answer is that of Apache ZooKeeper (skipped: ${missing})`,
   () => {
     it(
-      'in the rounds written by hand, and in some random ones',
+      'in the scripted rounds, and in some random ones',
       async () => {
         const program = new ServerProcess([
           process.execPath,

@@ -17,7 +17,7 @@ const title = `nodes and clients that know one name${RUNS_ALL ? '' : ' (skipped:
 
 // Other systems have one address on loopback.
 describe.runIf(process.platform === 'linux' && RUNS_ALL && SERVER === 'bellwether')(title, () => {
-  it('found a cluster, and follow it to other addresses', { timeout: 180_000 }, async () => {
+  it('bootstrap a cluster, and follow it to other addresses', { timeout: 180_000 }, async () => {
     const [port = 0, peerPort] = await findFreePorts(2);
     const directory = scratchDirectory({ password: 'secret\n' });
     const start = (id: number, address: string, name: string): TestNode => {
@@ -43,7 +43,7 @@ describe.runIf(process.platform === 'linux' && RUNS_ALL && SERVER === 'bellwethe
     const clients = await Promise.all([SERVICE, `zk.test:${port}`].map(connect));
     const sessions = clients.map(({ sessionId }) => sessionId);
     try {
-      // Node 1 moves, and node 2 takes the place of node 0: no address of before is left.
+      // Node 1 moves, and node 2 replaces node 0, so none of the old addresses is left.
       await founders[1]!.stop();
       publish({ 'db1.test': '127.0.0.21', 'db2.test': '127.0.0.22' }, port);
       start(2, '127.0.0.22', SERVICE);

@@ -5,12 +5,12 @@ import { SERVER } from './server-command.ts';
 import { SteadyWriter } from './steady-writer.ts';
 
 const STOPS = Number(process.env['BELLWETHER_STOPS'] ?? 3);
-/** What this is to be on a quiet machine is a few; the bound allows for a busy one. */
+/** A quiet machine takes a few ms; the bound allows for a busy one. */
 const GAP_MS_MAX = 300;
 
 describe.skipIf(SERVER === 'zookeeper')('a leader that is stopped', () => {
   it(
-    'hands over: writers of the others go on almost without a pause, and none of them fails',
+    'transfers leadership: writers on the other nodes barely pause, and none fails',
     () =>
       withCluster(async (cluster) => {
         const gapsMs: number[] = [];
@@ -27,7 +27,7 @@ describe.skipIf(SERVER === 'zookeeper')('a leader that is stopped', () => {
           gapsMs.push(Math.max(...others.map((writer) => writer.gapMsMax)));
           await Promise.all(writers.map((writer) => writer.stop()));
           for (const { failure } of others) expect(failure).toBeUndefined();
-          // Its own client was told by the end of its connection, with nothing of it open.
+          // Its own client saw the connection close, with no request pending.
           const own = writers.find((writer) => writer.node === leader);
           expect(own?.failure).toBeInstanceOf(ConnectionLost);
           expect(leader.output).toContain('event=handedOver');

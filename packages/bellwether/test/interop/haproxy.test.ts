@@ -27,7 +27,7 @@ function configFor(cluster: TestCluster, health: readonly number[], doors: reado
 
 describe.skipIf(!RUNS_ALL || haproxy.missing !== undefined)(titleOfLong(haproxy), () => {
   it(
-    'leads clients to nodes that serve, and writers to whoever leads',
+    'routes clients to serving nodes, and writers to the leader',
     { timeout: 90_000 },
     async () => {
       const [health, doors] = [await findFreePorts(3), await findFreePorts(2)];
@@ -56,7 +56,7 @@ describe.skipIf(!RUNS_ALL || haproxy.missing !== undefined)(titleOfLong(haproxy)
             await first.kill();
             await leads();
             await poll('clients are served', NOTICED_MS, () => askMode(clients!));
-            // Without a majority nobody is sent anywhere, and nobody needs a restart.
+            // Without a majority no client is routed anywhere, and no node needs a restart.
             const second = await cluster.waitForLeader();
             await second.kill();
             const last = cluster.nodes.find((node) => node.isRunning)!;

@@ -10,7 +10,7 @@ import { SERVER } from './server-command.ts';
 import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
 
-/** A server cuts who has said nothing whole for 30 s. */
+/** A server disconnects a client that sends no complete frame for 30 s. */
 const POLL = { timeout: 20_000 };
 const CUT_DEADLINE_MS = 60_000;
 const BYTE_INTERVAL_MS = 1_000;
@@ -45,8 +45,8 @@ function lengthOnly(length: number): Buffer {
   return bytes;
 }
 
-/** Somebody who speaks to the client port, and what became of it. */
-class Stranger {
+/** A raw connection to the client port, and its outcome. */
+class RawConnection {
   readonly socket: Socket;
   readonly closed: Promise<void>;
   received = 0;
@@ -74,7 +74,7 @@ class Stranger {
     return this;
   }
 
-  /** A byte a second, as long as it is listened to. */
+  /** Sends one byte per second until it is disconnected. */
   dribble(bytes: Uint8Array): this {
     let at = 0;
     const timer = setInterval(() => {
@@ -95,7 +95,7 @@ function residentMib({ pid }: TestNode): number {
 }
 
 describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
-  'a server to whom strangers talk',
+  'a server with hostile clients',
   { timeout: CUT_DEADLINE_MS + 60_000 },
   () => {
     let cluster: TestCluster;
@@ -113,9 +113,9 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
       await cluster.destroy();
     });
 
-    const strangers = (count: number): Stranger[] =>
-      Array.from({ length: count }, () => new Stranger(node.clientPort));
-    const allClosed = (all: readonly Stranger[]): Promise<unknown> =>
+    const strangers = (count: number): RawConnection[] =>
+      Array.from({ length: count }, () => new RawConnection(node.clientPort));
+    const allClosed = (all: readonly RawConnection[]): Promise<unknown> =>
       Promise.all(all.map(({ closed }) => closed));
 
     async function expectServed(): Promise<void> {
@@ -127,7 +127,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
       expect(writer.gapMsMax).toBeLessThan(GAP_MS_MAX);
     }
 
-    it('hangs up on other protocols and on frames that are too long, and serves on', async () => {
+    it('disconnects other protocols and oversized frames, and keeps serving', async () => {
       const before = residentMib(node);
       writer.begin();
       const spoken = [
@@ -136,7 +136,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         Buffer.from('\u0000\u0000\u0000\u0000'),
         lengthOnly(-1),
         lengthOnly(0x7fff_ffff),
-        // What a client with a session may send, a stranger may not.
+        // A client without a session may not send frames as long as one with a session.
         Buffer.concat([lengthOnly(1_000_000), Buffer.alloc(100_000)]),
       ];
       await allClosed(spoken.flatMap((bytes) => strangers(50).map((one) => one.say(bytes))));
@@ -147,7 +147,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
       expect(residentMib(node) - before).toBeLessThan(GROWTH_MIB_MAX);
     });
 
-    it('keeps a thousand silent ones and many slow ones waiting, cuts them, and serves on', async () => {
+    it('holds a thousand silent and many slow connections, times them out, and keeps serving', async () => {
       const before = residentMib(node);
       writer.begin();
       const silent = strangers(1_000);
@@ -161,7 +161,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
           flags: 0,
         });
       });
-      // They have sessions, and a long request that never comes to its end.
+      // They have sessions, and a long request that never completes.
       const patient = strangers(100).map((one) => one.say(CONNECT).dribble(create));
       await expect.poll(() => patient.every(({ received }) => received > 0), POLL).toBe(true);
       await expectServed();

@@ -8,7 +8,7 @@ import { SERVER } from './server-command.ts';
 const TEST_TIMEOUT_MS = 120_000;
 const WORDS = ['conf', 'fovr', 'hlth', 'mntr', 'srvr', 'stat'];
 const COMMANDS = ['configuration', 'failovers', 'health', 'initial_configuration', 'leader'];
-/** What stands for server 0 between nodes. */
+/** The internal node id of server 0. */
 const INTERNAL = '4294967295';
 
 /** All that operators can read of these nodes. */
@@ -24,7 +24,7 @@ async function reportsOn(cluster: TestCluster, admin: readonly string[]): Promis
   return [...all, ...cluster.nodes.map(({ output }) => output)].join('\n');
 }
 
-/** Node 0 leads, whoever did before. */
+/** Makes node 0 the leader. */
 async function haveNode0Lead(cluster: TestCluster, admin: readonly string[]): Promise<void> {
   const leader = await cluster.waitForLeader();
   if (leader.id === 0) return;
@@ -51,7 +51,7 @@ async function replaceNode0({ nodes, connectString }: TestCluster): Promise<stri
 
 describe.skipIf(SERVER !== 'bellwether')('a cluster whose ids begin at 0', () => {
   it(
-    'has a server 0 that leads, leaves and comes back, and is called so everywhere',
+    'has a server 0 that leads, leaves and rejoins, and is called 0 everywhere',
     async () => {
       const ports = await findFreePorts(3);
       const admin = ports.map((port) => `127.0.0.1:${port}`);

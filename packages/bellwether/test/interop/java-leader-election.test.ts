@@ -62,7 +62,7 @@ describe.skipIf(java.missing !== undefined)(titleOf(java), () => {
   afterAll(() => rmSync(classes, { recursive: true, force: true }));
 
   it(
-    'elects the lowest znode, and tells the next one when its process is killed or closes',
+    'elects the lowest znode, and notifies the next one when its process is killed or closes',
     () =>
       withCluster(async (cluster) => {
         const candidates: Candidate[] = [];

@@ -33,12 +33,12 @@ export function findReferenceClasspath(): string | undefined {
 export function findMissingJava(): string | undefined {
   const missing = findMissingPrograms(['javac', 'java']);
   if (missing !== undefined || findZooKeeperClasspath() !== undefined) return missing;
-  return `${DEBIAN_JAR} is not there and ZOOKEEPER_CLASSPATH is not set`;
+  return `${DEBIAN_JAR} does not exist and ZOOKEEPER_CLASSPATH is not set`;
 }
 
 /** The same for a ZooKeeper 3.9 with its admin server. */
 export function findMissingAdminServer(): string | undefined {
-  if (!existsSync(COPIED_JARS)) return `${COPIED_JARS} is not there`;
+  if (!existsSync(COPIED_JARS)) return `${COPIED_JARS} does not exist`;
   return findMissingPrograms(['java']);
 }
 

@@ -16,7 +16,7 @@ const isMissing = kafka.missing !== undefined || whyNoCertificates() !== undefin
 
 describe.skipIf(!RUNS_ALL || isMissing)(titleOfLong(kafka), () => {
   it(
-    'comes by TLS with a certificate, and keeps its znodes to itself',
+    'connects over TLS with a certificate, and protects its znodes',
     async () => {
       const directory = mkdtempSync(join(tmpdir(), 'bellwether-kafka-tls-'));
       const files = new CertificateFiles(directory);

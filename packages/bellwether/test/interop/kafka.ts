@@ -9,7 +9,7 @@ log4j.appender.out.layout=org.apache.log4j.PatternLayout
 log4j.appender.out.layout.ConversionPattern=[%d] %p %m (%c)%n
 `;
 
-/** Brokers of Apache Kafka that keep what they know of each other in the cluster under test. */
+/** Apache Kafka brokers that keep their metadata in the cluster under test. */
 export class KafkaBrokers {
   readonly brokers: readonly ServerProcess[];
   readonly #ports: readonly number[];
@@ -71,7 +71,7 @@ export class KafkaBrokers {
     await this.tool('kafka.tools.ConsoleProducer', args, messages);
   }
 
-  /** All messages of the topic, in order, once there are so many. */
+  /** All messages of the topic in order, once there are `count` of them. */
   async consume(topic: string, count: number): Promise<readonly string[]> {
     const args = ['--topic', topic, '--from-beginning', '--max-messages', String(count)];
     const output = await this.tool('org.apache.kafka.tools.consumer.ConsoleConsumer', args);

@@ -32,7 +32,7 @@ describe("outcomes of kazoo's tests", () => {
     expect(compareOutcomes(seen, REFERENCE, { 'a::T::x': 'known' })).toEqual([]);
   });
 
-  it('differ unexpectedly: the test is run again, and its later outcome holds', () => {
+  it('differ unexpectedly: the test is run again, and its later outcome counts', () => {
     const seen = [outcome('a::T::x', 'failed'), outcome('a::T::y', 'passed')];
     expect(unexpectedTests(seen, REFERENCE, {})).toEqual(['a::T::x']);
     expect(unexpectedTests(seen, REFERENCE, { 'a::T::x': 'known' })).toEqual([]);

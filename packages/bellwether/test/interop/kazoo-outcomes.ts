@@ -85,7 +85,7 @@ export function unexpectedTests(
     .map(({ test }) => test);
 }
 
-/** The later outcome of each test holds. */
+/** The later outcome of each test wins. */
 export function replaceOutcomes(
   seen: readonly KazooOutcome[],
   later: readonly KazooOutcome[],
@@ -95,8 +95,8 @@ export function replaceOutcomes(
 }
 
 /**
- * Sentences about each test that did not end as it should: as on Apache ZooKeeper, or as the list of
- * differences says. A difference that is none any more is reported too.
+ * A message for each test whose outcome differs from Apache ZooKeeper's or from the list of
+ * differences. A listed difference that no longer occurs is reported too.
  */
 export function compareOutcomes(
   seen: readonly KazooOutcome[],

@@ -81,7 +81,8 @@ async function runModules(
       await environment(outcomesFile, only),
     );
     await pytest.waitForEnd();
-    // 1: some tests have failed, which the outcomes tell. Anything else is no run at all.
+    // 1 means that some tests failed, which the outcomes show. Any other code means that the run
+    // failed.
     if (pytest.exitCode !== 0 && pytest.exitCode !== 1) throw new Error(pytest.output);
     return readOutcomes(outcomesFile);
   } finally {

@@ -32,7 +32,7 @@ async function peersOf(cluster: TestCluster) {
   return listing.members.map(({ id, host, port }) => ({ id, host, port }));
 }
 
-/** A node that lists the members and itself, and is none yet. */
+/** A node that lists the members and itself, but is not yet a member. */
 async function newcomer(cluster: TestCluster, id: number): Promise<Newcomer> {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-test-'));
   const [clientPort = 0, peerPort = 0] = await findFreePorts(2);
@@ -83,7 +83,7 @@ function versionIn({ out }: { readonly out: string }): number {
 
 describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
   it(
-    'takes a node in for one that is dead, and then survives the loss of another',
+    'replaces a dead node with a new one, and then survives the loss of another',
     () =>
       withCluster(
         async (cluster) => {
@@ -118,7 +118,7 @@ describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
   );
 
   it(
-    'lets the node go that leads, which sends its clients away, and restores without it',
+    'removes the leader, which disconnects its clients, and restores without it',
     () =>
       withCluster(
         async (cluster) => {

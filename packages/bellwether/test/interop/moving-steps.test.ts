@@ -16,7 +16,7 @@ import { ServerProcess } from './server-process.ts';
 
 const IDS = [1, 2, 3];
 const JAVA = 'java -Xmx128m -XX:TieredStopAtLevel=1 -Dzookeeper.extendedTypesEnabled=true';
-/** Empty containers would go between two looks at the tree. */
+/** Otherwise empty containers could be deleted between two reads of the tree. */
 const RARELY = 'znode.container.checkIntervalMs=3600000';
 
 /** The numbered steps below a heading of docs/migrating/import.md. */

@@ -23,7 +23,7 @@ const SEED = Date.now() % 2 ** 31;
 /** The installed one, and those that Maven has fetched: see interop/zookeeper/pom.xml. */
 const releases = RUNS_ALL ? findReleases() : [];
 
-describe.skipIf(releases.length === 0)('an ensemble of ZooKeeper that moves here', () => {
+describe.skipIf(releases.length === 0)('a ZooKeeper ensemble that is imported', () => {
   it.each(releases)(
     'from $version, killed under load: every client sees what it saw',
     async (release) => {
@@ -51,7 +51,7 @@ describe.skipIf(releases.length === 0)('an ensemble of ZooKeeper that moves here
   );
 
   it.skipIf(kazoo.missing !== undefined)(
-    'a client of kazoo keeps its session and its lock, and numbers go on',
+    'a kazoo client keeps its session and its lock, and sequence numbers continue',
     async () => {
       const data = join(scratchDirectory(), 'zookeeper');
       const apache = await ApacheServer.start(releases.at(-1)!, data);
@@ -72,7 +72,7 @@ describe.skipIf(releases.length === 0)('an ensemble of ZooKeeper that moves here
   );
 });
 
-describe.skipIf(!RUNS_ALL)('an import that one of three founders has', () => {
+describe.skipIf(!RUNS_ALL)('an import that one of three initial members has', () => {
   const { directory, expected } = RECORDED.at(-1)!;
 
   async function giveToFirst(cluster: TestCluster): Promise<void> {

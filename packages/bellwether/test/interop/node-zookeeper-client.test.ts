@@ -165,7 +165,7 @@ describe('node-zookeeper-client', () => {
   );
 
   it(
-    'is told by its watches what another session does on another server',
+    'gets watch events for changes by another session on another server',
     () =>
       withCluster(async (cluster) => {
         const [one, two] = cluster.nodes;
@@ -210,7 +210,7 @@ describe('node-zookeeper-client', () => {
   );
 
   it(
-    'goes on when the leader is killed: with its session, its ephemeral znode and its watch',
+    'survives a killed leader with its session, its ephemeral znode and its watch',
     () =>
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();

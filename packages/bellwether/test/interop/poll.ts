@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const INTERVAL_MS = 20;
 
 /**
- * Asks again and again until there is an answer: for what another process does not announce. The
- * deadline only ends a test that would never end.
+ * Polls until there is a result, for events that another process does not announce. The deadline
+ * only stops a test that would hang.
  */
 export async function poll<T>(
   what: string,

@@ -88,11 +88,11 @@ export class RawClient {
   }
 
   /**
-   * Opens a session, or goes on with one.
+   * Opens a session, or resumes one.
    *
-   * @param server host:port, or a port of loopback
-   * @param before what the server said of it, and the last zxid that was seen
-   * @throws ConnectionLost when the server is not there or refuses it
+   * @param server host:port, or a loopback port
+   * @param before the earlier connect response, and the last zxid seen
+   * @throws ConnectionLost if the server is unreachable or rejects the session
    */
   static async connect(
     server: string | number,

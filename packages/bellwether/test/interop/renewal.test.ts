@@ -30,7 +30,9 @@ class Renewals {
   readonly #certified: readonly Certified[];
   /** The TLS options of a client. */
   readonly tls: TlsOptions;
-  /** TLS between the nodes, and for clients on the port that answers the tests in clear. */
+  /**
+   * TLS between the nodes, and for clients on the port that also answers the tests in plaintext.
+   */
   readonly config: readonly string[];
 
   /** They are made now: the command that signs them would hold up the writes. */
@@ -57,7 +59,7 @@ class Renewals {
   }
 }
 
-/** Resolves once the node has taken so many renewals, for its clients and for its peers. */
+/** Resolves once the node has applied `count` renewals, for both clients and peers. */
 async function hasTaken(node: TestNode, count: number): Promise<void> {
   await poll(`node ${node.id} uses renewal ${count}`, USED_DEADLINE_MS, async () => {
     const timesFor = (use: string): number => node.output.split(`are used for=${use} `).length - 1;
@@ -85,7 +87,7 @@ class Writes {
   private constructor(client: Client, path: string) {
     this.#client = client;
     this.#done = this.#run(path);
-    // It is told by `stop`.
+    // `stop` reports the error.
     this.#done.catch(() => undefined);
   }
 
@@ -104,7 +106,7 @@ class Writes {
   async #run(path: string): Promise<void> {
     for (; !this.#isStopped; this.count++) {
       const startedMs = performance.now();
-      // A version tells of a write that was done twice.
+      // The version reveals a write that was applied twice.
       await this.#client.setData(path, String(this.count), { version: this.count });
       this.gapMsMax = Math.max(this.gapMsMax, performance.now() - startedMs);
       await sleep(WRITE_PAUSE_MS);
@@ -149,7 +151,7 @@ it.skipIf(noCertificates !== undefined)(
           expect(await leader.term()).toBe(term);
         }
 
-        // The nodes shake hands anew, by the certificates that they have now.
+        // The nodes reconnect with their current certificates.
         const [follower] = await cluster.followers();
         await follower!.stop();
         follower!.start();

@@ -1,6 +1,8 @@
 import { REQUIREMENTS } from './requirements.ts';
 
-/** Before the tests of `npm run proof -- interop`: what can't be tried on this machine, and how it could. */
+/**
+ * Before `npm run proof -- interop`: lists the tests that cannot run here, and how to enable them.
+ */
 export function setup(): void {
   const present = REQUIREMENTS.filter(({ missing }) => missing === undefined);
   const absent = REQUIREMENTS.filter(({ missing }) => missing !== undefined);

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { isInstalled } from '@bellwether/testbed';
 import { findMissingJava, findMissingPrograms } from './java.ts';
 
-/** Our own programs that drive other people's clients. */
+/** Our programs that drive third-party clients. */
 export const PROGRAMS = fileURLToPath(new URL('../../../../interop/', import.meta.url));
 
 const ZKCLI = process.env['ZKCLI'] ?? '/usr/share/zookeeper/bin/zkCli.sh';
@@ -27,7 +27,7 @@ export interface Requirement {
 export const RUNS_ALL = process.env['INTEROP'] === 'all';
 
 function isThere(file: string, variable: string): string | undefined {
-  return existsSync(file) ? undefined : `${file} is not there, ${variable} is not set`;
+  return existsSync(file) ? undefined : `${file} does not exist, ${variable} is not set`;
 }
 
 /** A python3 that can import all of these modules. */
@@ -89,7 +89,7 @@ export const curator: Requirement = {
   name: 'Curator',
   missing:
     curatorClasspath === undefined
-      ? 'interop/curator/target/dependency is not there, CURATOR_CLASSPATH is not set'
+      ? 'interop/curator/target/dependency does not exist, CURATOR_CLASSPATH is not set'
       : findMissingJava(),
   howToGet:
     'apt-get install maven default-jdk-headless && ' +
@@ -100,7 +100,7 @@ export const kafka: Requirement = {
   name: 'Kafka',
   missing:
     kafkaClasspath === undefined
-      ? 'interop/kafka/target/dependency is not there, KAFKA_CLASSPATH is not set'
+      ? 'interop/kafka/target/dependency does not exist, KAFKA_CLASSPATH is not set'
       : findMissingPrograms(['java']),
   howToGet:
     'apt-get install maven default-jdk-headless && ' +

@@ -8,7 +8,7 @@ import { SERVER } from './server-command.ts';
 
 const title = `a rolling restart${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
 
-/** Writes until it is told to end; what broke off with a connection is written again. */
+/** Writes until `isOver`, and retries writes that lost their connection. */
 async function writeUntil(client: Client, isOver: () => boolean): Promise<number> {
   let writes = 0;
   while (!isOver()) {

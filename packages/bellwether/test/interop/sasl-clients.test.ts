@@ -31,9 +31,9 @@ const JAAS_OF_CLIENTS = Object.entries(USERS)
   )
   .join('\n');
 
-/** Somebody who logs in, or does not, and what becomes of it. */
+/** A login attempt, and its outcome. */
 interface Visit {
-  /** strict: by TLS with a certificate, to a server that needs SASL too. */
+  /** strict: over TLS with a certificate, to a server that also requires SASL. */
   readonly to: 'open' | 'strict';
   readonly as?: keyof typeof USERS;
   readonly outcome: string;
@@ -49,7 +49,7 @@ const VISITS: readonly Visit[] = [
   { to: 'strict', as: 'eve', outcome: 'refused' },
   { to: 'strict', outcome: 'needs SASL' },
 ];
-/** kazoo does not know the error by which it is told. */
+/** kazoo does not know this error code. */
 const KAZOO_VISITS = VISITS.filter(({ outcome }) => outcome !== 'needs SASL');
 
 const titled = (visits: readonly Visit[], outcomes: readonly string[]): readonly string[] =>

@@ -21,7 +21,7 @@ const HOST = '127.0.0.1';
 const TIMEOUT_MS = 120_000;
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
-/** Nobody may find one of these in anything that a node writes. */
+/** None of these may appear in anything that a node writes. */
 const SECRETS = {
   'key store': STORE_PASSWORD,
   'wrong key store': 'wrong-store-2QmX',

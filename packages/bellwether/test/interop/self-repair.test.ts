@@ -100,7 +100,7 @@ describe.skipIf(SERVER === 'zookeeper')(
       expect(await metricsOf(node)).toContain(`bellwether_repairs_total{cause="${cause}"} 1`);
     });
 
-    it('hands over on a full disk, reports it, and resumes; also when it starts on one', async ({
+    it('transfers leadership on a full disk, reports it, and resumes; also when it starts on one', async ({
       skip,
     }) => {
       if (!cluster.deployment.environment.mountPoint) skip('it needs a file system of its own');

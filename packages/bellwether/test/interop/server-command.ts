@@ -16,7 +16,8 @@ export function serverCommand(
 ): readonly [string, ...string[]] {
   if (SERVER === 'zookeeper') return zooKeeperCommand(configFile);
   const program = bellwether.at(-1) ?? '';
-  if (!existsSync(program)) throw new Error(`${program} is not there: build first (npm run build)`);
+  if (!existsSync(program))
+    throw new Error(`${program} does not exist: build first (npm run build)`);
   return [...bellwether, 'serve', configFile];
 }
 

@@ -9,7 +9,7 @@ const NOT_CONNECTED_DEADLINE_MS = 10_000;
 
 describe('a session that is attached to another server', () => {
   it(
-    'goes on there with its ephemerals, and what still comes from the first server does not happen',
+    'continues there with its ephemerals, and late requests through the first server are not applied',
     () =>
       withCluster(async ({ nodes }) => {
         const first = await TestClient.open(nodes[0]!.clientPort);

@@ -45,7 +45,7 @@ describe.skipIf(!RUNS_ALL)(
   'clients are spread (npm run proof -- interop)',
   { timeout: 240_000 },
   () => {
-    it('after two kills, and by hand, and ours notice nothing', async () => {
+    it('after two kills and on request, without our clients noticing', async () => {
       const { configOf, shedAll } = await adminOfNode1();
       await withCluster(
         async (cluster) => {

@@ -8,10 +8,10 @@ import type { TestNode } from './test-node.ts';
 
 /** A leader is given some seconds before it counts as stalled. */
 const HAND_OVER_DEADLINE_MS = 15_000;
-/** What this is to be is 500; the bound allows for a busy machine. */
+/** The target is 500; the bound allows for a busy machine. */
 const GAP_MS_MAX = 2_000;
 
-/** How a leader is made useless, and well again. */
+/** Injects a fault into a leader, and removes it. */
 interface Fault {
   readonly name: string;
   begin(node: TestNode): void;
@@ -61,12 +61,12 @@ async function strike(cluster: TestCluster, fault: Fault): Promise<number> {
   return Math.max(...writers.map(({ gapMsMax }) => gapMsMax));
 }
 
-describe.skipIf(SERVER === 'zookeeper')('a leader that is of no use', () => {
+describe.skipIf(SERVER === 'zookeeper')('a stalled leader', () => {
   it.each<[NodeFault, string]>([
     ['diskStuck', 'its writes to disk never return'],
     ['serviceBusy', 'its main thread is busy with nothing'],
   ])(
-    'hands over, and clients of the others notice nothing: %s, %s',
+    'transfers leadership, and clients of the other nodes notice nothing: %s, %s',
     { timeout: 90_000 },
     (fault) => {
       return withCluster(async (cluster) => {

@@ -27,7 +27,7 @@ describe.skipIf(!RUNS_ALL || systemd.missing !== undefined)(titleOfLong(systemd)
   beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'bellwether-systemd-'))));
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  it('finds nothing wrong with the unit, and few rights', () => {
+  it('finds no errors in the unit, and few privileges', () => {
     const text = readFileSync(join(ROOT, 'deploy/systemd/bellwether.service'), 'utf8');
     const unit = join(directory, 'bellwether.service');
     // The command need not be installed here.
@@ -40,7 +40,7 @@ describe.skipIf(!RUNS_ALL || systemd.missing !== undefined)(titleOfLong(systemd)
     expect(judged.status, judged.stdout + judged.stderr).toBe(0);
   });
 
-  it('hears when the node serves, how it is, that it lives, and that it stops', async () => {
+  it("receives the node's readiness, status, watchdog and stop notifications", async () => {
     const socket = join(directory, 'notify');
     const listener = new ServerProcess(['python3', '-c', LISTENER, socket]);
     await listener.waitForOutput(/listening/);

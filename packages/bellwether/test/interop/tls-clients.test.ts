@@ -18,12 +18,12 @@ const TIMEOUT_MS = 120_000;
 const USED_DEADLINE_MS = 15_000;
 const SERVERS = ['need', 'want', 'none'] as const;
 
-/** Somebody who comes to one of the servers, and what becomes of it. */
+/** A connection attempt, and its outcome. */
 interface Visit {
   readonly to: (typeof SERVERS)[number];
   readonly shows?: Shown;
-  /** Whether it looks at the name in the server's certificate; it does when absent. */
-  readonly looksAtName?: false;
+  /** Whether it verifies the name in the server's certificate; true by default. */
+  readonly checksName?: false;
   readonly outcome: string;
 }
 
@@ -38,11 +38,11 @@ const VISITS: readonly Visit[] = [
   { to: 'want', shows: 'revoked', outcome: 'refused' },
   // The certificate of this server is for another host.
   { to: 'none', shows: 'good', outcome: 'refused' },
-  { to: 'none', shows: 'good', looksAtName: false, outcome: 'nobody' },
-  { to: 'none', looksAtName: false, outcome: 'nobody' },
+  { to: 'none', shows: 'good', checksName: false, outcome: 'nobody' },
+  { to: 'none', checksName: false, outcome: 'nobody' },
 ];
 
-/** What each server's log has of those that were turned away. */
+/** The reasons for rejected clients in each server's log. */
 const REASONS = [
   [
     "the client's certificate expired on",
@@ -99,7 +99,7 @@ describe.skipIf(noCertificates !== undefined)(
       rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
     });
 
-    /** No port in clear at all; stores as Java's keytool writes them. */
+    /** No plaintext port; the stores are in keytool's format. */
     async function ownPort(): Promise<string> {
       const [key, trust] = hasKeytool
         ? await Promise.all([files.jks(files.server), files.trustJks()])
@@ -140,13 +140,13 @@ tls:
       ].join('\n');
     }
 
-    function ownCaller({ to, shows, looksAtName }: Visit): Caller<ClientOptions> {
-      const lenient = looksAtName === false && { checkServerIdentity: () => undefined };
+    function ownCaller({ to, shows, checksName }: Visit): Caller<ClientOptions> {
+      const lenient = checksName === false && { checkServerIdentity: () => undefined };
       return { port: ports[to], options: { tls: { ...files.ownOptions(shows), ...lenient } } };
     }
 
-    function javaCaller({ to, shows, looksAtName }: Visit): Caller<Record<string, string>> {
-      const lenient = looksAtName === false && { 'zookeeper.ssl.hostnameVerification': 'false' };
+    function javaCaller({ to, shows, checksName }: Visit): Caller<Record<string, string>> {
+      const lenient = checksName === false && { 'zookeeper.ssl.hostnameVerification': 'false' };
       return { port: ports[to], options: { ...files.javaOptions(shows), ...lenient } };
     }
 
@@ -176,7 +176,7 @@ tls:
           options: files.kazooOptions(shows),
         }));
         const outcomes = await callByKazoo(callers);
-        // It never looks at the server's name.
+        // It never verifies the server's name.
         const itsOwn = VISITS.map(({ to, outcome }) => (to === 'none' ? 'nobody' : outcome));
         expect(titled(outcomes)).toEqual(titled(itsOwn));
       },
@@ -207,9 +207,9 @@ tls:
     });
 
     it('openssl s_client, with four-letter words', async () => {
-      const answers = VISITS.map(async ({ to, shows, looksAtName }) => {
+      const answers = VISITS.map(async ({ to, shows, checksName }) => {
         const own = shows && ['-cert', files.clients[shows], '-key', files.clients[shows]];
-        const name = looksAtName === false ? [] : ['-verify_ip', HOST, '-verify_return_error'];
+        const name = checksName === false ? [] : ['-verify_ip', HOST, '-verify_return_error'];
         const args = ['-connect', `${HOST}:${ports[to]}`, '-CAfile', files.ca, '-quiet'];
         const client = new ServerProcess([
           ...(['openssl', 's_client'] as const),

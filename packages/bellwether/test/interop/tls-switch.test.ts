@@ -9,11 +9,11 @@ import { SERVER } from './server-command.ts';
 import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
 
-/** As docs/operating/security.md has them, with what `hlth` says of each node behind the step. */
+/** The steps of docs/operating/security.md, with each node's `hlth` output after each. */
 const STEPS = [
-  { lines: ['portUnification=true', 'sslQuorum=false'], inClear: /peers in clear: \d, \d/ },
-  { lines: ['portUnification=true', 'sslQuorum=true'], inClear: /peers in clear: none/ },
-  { lines: ['sslQuorum=true'], inClear: /peers in clear: none/ },
+  { lines: ['portUnification=true', 'sslQuorum=false'], plaintext: /peers in clear: \d, \d/ },
+  { lines: ['portUnification=true', 'sslQuorum=true'], plaintext: /peers in clear: none/ },
+  { lines: ['sslQuorum=true'], plaintext: /peers in clear: none/ },
 ];
 
 function storesIn(directory: string): string[] {
@@ -45,14 +45,14 @@ describe.skipIf(SERVER === 'zookeeper' || !RUNS_ALL)(title, () => {
         const { nodes } = cluster;
         const stores = storesIn(dirname(nodes[0]!.configFile));
         const settings = nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
-        for (const [step, { lines, inClear }] of STEPS.entries()) {
+        for (const [step, { lines, plaintext }] of STEPS.entries()) {
           for (const [at, node] of nodes.entries()) {
             writeFileSync(node.configFile, [settings[at], ...stores, ...lines].join('\n'));
             await restartUnderWrites(cluster, node, `/step-${step}-${at}`);
           }
           for (const node of nodes) {
-            await poll(`node ${node.id} says ${inClear.source}`, 20_000, async () => {
-              return inClear.exec((await node.fourLetterWord('hlth')) ?? '') ?? undefined;
+            await poll(`node ${node.id} says ${plaintext.source}`, 20_000, async () => {
+              return plaintext.exec((await node.fourLetterWord('hlth')) ?? '') ?? undefined;
             });
           }
         }

@@ -47,7 +47,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
   'a node of two processes',
   { timeout: 120_000 },
   () => {
-    it('hands over when its service is killed, and starts again', () =>
+    it('transfers leadership when its service is killed, and restarts', () =>
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
         const other = cluster.nodes.find((node) => node !== leader)!;
@@ -64,7 +64,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         await cluster.waitUntilServing();
       }));
 
-    it('is missed at once when both are killed together', () =>
+    it('is detected as down at once when both are killed together', () =>
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
         const other = cluster.nodes.find((node) => node !== leader)!;
@@ -105,7 +105,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         await cluster.waitUntilServing();
       }));
 
-    it('is waited for by itself when it is started again before all of it has ended', () =>
+    it('waits for its old process when it is restarted before that has exited', () =>
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
         const { service, consensus } = processesOf(leader);
@@ -148,7 +148,7 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         await cluster.waitUntilServing();
       }));
 
-    it('takes a signal to the whole group for one to the node', () =>
+    it('treats a signal to the process group as one signal to the node', () =>
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
         const { service, consensus } = processesOf(leader);

@@ -97,7 +97,7 @@ export class Writer {
     return this.#indeterminate;
   }
 
-  /** What is wrong with the tree as `client` sees it, in words; empty when nothing is. */
+  /** The violations in the tree as `client` sees it; empty if there are none. */
   async verify(client: RawClient): Promise<readonly string[]> {
     const wrongCreates = await Promise.all(this.#created.map((path) => verifyCreate(client, path)));
     const wrongSets = await Promise.all(
@@ -162,7 +162,7 @@ export class Writer {
     }
   }
 
-  /** The connection, made anew when the last one was lost; the lanes share it. */
+  /** The connection that the lanes share, reopened if it was lost. */
   #connection(): Promise<RawClient> {
     this.#connecting ??= this.#connect();
     return this.#connecting;

@@ -54,7 +54,7 @@ describe.skipIf(zkCli.missing !== undefined)(titleOf(zkCli), () => {
   );
 
   it(
-    'watches, and is told in its own session',
+    'watches, and gets events in its own session',
     () =>
       withCluster(async (cluster) => {
         const output = await runZkCli(cluster.nodes[0]!.address, [

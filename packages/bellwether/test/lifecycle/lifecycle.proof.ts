@@ -85,7 +85,10 @@ async function untilWorkersWrite(): Promise<void> {
     .toEqual([]);
 }
 
-/** Each worker writes on; then every node has every acknowledged write, and no holds overlap. */
+/**
+ * Waits for each worker to write, then checks that every node has every acknowledged write and that
+ * no holds overlap.
+ */
 async function expectUnharmed(): Promise<void> {
   await untilWorkersWrite();
   const journals = workers.journals();
@@ -241,7 +244,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     });
   });
 
-  it('refills a wiped disk by itself', async () => {
+  it('refills a wiped disk automatically', async () => {
     await site.end(2, 'SIGKILL');
     site.wipe(2);
     site.start(2);
@@ -250,7 +253,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     await expectUnharmed();
   });
 
-  it('repairs a flipped bit in its log and in its journal by itself', async () => {
+  it('repairs a flipped bit in its log and in its journal automatically', async () => {
     expect(await site.end(3, 'SIGTERM')).toBe(0);
     site.flipBit(3, '.');
     site.flipBit(3, 'groups');
@@ -261,7 +264,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(readdirSync(join(site.dataOf(3), 'damaged'))).not.toEqual([]);
   });
 
-  it("goes on while the leader's disk is full, which resumes when there is space", async () => {
+  it("continues while the leader's disk is full, which resumes when there is space", async () => {
     const leader = await leaderAt(PORTS.groups[0]);
     const disk = site.disks.get(leader)!;
     // The node frees space whenever it removes an old segment or snapshot.

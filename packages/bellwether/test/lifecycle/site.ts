@@ -160,7 +160,7 @@ export class Site {
     return Client.connect(servers, { tls: this.tls, ...timeouts });
   }
 
-  /** @throws when a node has ended by itself */
+  /** @throws if a node has exited unexpectedly */
   assertRunning(): void {
     for (const [id, { isRunning, output }] of this.#running) {
       if (!isRunning)

@@ -38,7 +38,7 @@ function measurement(
 }
 
 describe('a measurement without kills', () => {
-  it('has no windows while all is well', () => {
+  it('has no windows while the cluster is healthy', () => {
     const calm = measurement([...probesOf(0, 30_000, 2), ...probesOf(1, 30_000, 3)], [], 30_000);
     expect(windowsOf(calm)).toEqual([]);
     expect(unavailability(calm)).toMatchObject({ value: 0, low: 0 });
@@ -96,7 +96,7 @@ describe('a measurement with kills', () => {
   });
 });
 
-describe('what is told of samples', () => {
+describe('the statistics of samples', () => {
   it('leaves out what failed', () => {
     const probes: readonly Probe[] = [
       { node: 0, kind: 'write', sentMs: 0, endedMs: 4, outcome: 'done' },
@@ -108,7 +108,7 @@ describe('what is told of samples', () => {
     expect(samplesOf([1, 2, 9])).toMatchObject({ count: 3, meanMs: 4, medianMs: 2, maxMs: 9 });
   });
 
-  it('tells messages, hops and flushes apart', () => {
+  it('separates messages, hops and flushes', () => {
     // Reads 0.4 ms; a flush 0.5 ms; hops 0.1 ms each; a message between nodes 0.3 ms.
     const atLeaderMs = 0.4 + 2 * 0.1 + 2 * 0.3 + 0.5;
     const probes = [

@@ -29,7 +29,7 @@ export function findReleases(directory = RELEASES): readonly Release[] {
   return classpath === undefined ? fetched : [...fetched, { version: 'installed', classpath }];
 }
 
-/** A server on its own, in a directory that stays. */
+/** A standalone server, in a directory that is kept. */
 export class ApacheServer {
   readonly port: number;
   readonly #process: ServerProcess;

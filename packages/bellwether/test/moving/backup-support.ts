@@ -8,7 +8,7 @@ import { TestServer, type TestSettings } from '../server/support/test-server.ts'
 
 export const SAMPLE_ZXID = 0x7_0020_0000;
 
-/** A snapshot with so many znodes besides the root, a thousand to a parent. */
+/** A snapshot with this many znodes besides the root, a thousand per parent. */
 export function sampleBackup(znodes: number, dataBytes = 100): Buffer {
   const writer = new SnapshotWriter({ sessions: new Map(), acls: new Map() });
   const znode = new ZnodeRecord();

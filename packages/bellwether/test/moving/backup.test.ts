@@ -57,7 +57,7 @@ describe('bellwether backup', () => {
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('is no backup') });
   });
 
-  test('leaves the last backup as it was when the next one is not whole', async () => {
+  test('leaves the last backup unchanged when the next one is incomplete', async () => {
     const root = scratchDirectory({ file: 'last' });
     const chunks = Readable.from([sampleBackup(10).subarray(0, 500)]);
     const saving = saveBackup({ zxid: 1, bytes: 500, chunks }, join(root, 'file'));
@@ -103,15 +103,18 @@ describe('bellwether restore', () => {
     expect([readFileSync(file), server.consensus.proposed]).toEqual([sampleBackup(3), []]);
   });
 
-  test.each(RECORDED)('makes the same of a snapshot of $version both ways', async ({ version }) => {
-    const { server, url } = await startWithAdmin();
-    const root = join(copyOf(version), 'version-2');
-    const file = join(root, readdirSync(root).toSorted().at(-1)!);
-    await done('restore', file, '--admin', url, '--yes');
-    const { stateDigest } = await done('restore', file, '--to', join(root, 'new'));
-    expect(server.server.coordinator.digest()).toBe(stateDigest);
-    expect(server.server.coordinator.znodeCount).toBeGreaterThan(20);
-  });
+  test.each(RECORDED)(
+    'restores a snapshot of $version identically in both ways',
+    async ({ version }) => {
+      const { server, url } = await startWithAdmin();
+      const root = join(copyOf(version), 'version-2');
+      const file = join(root, readdirSync(root).toSorted().at(-1)!);
+      await done('restore', file, '--admin', url, '--yes');
+      const { stateDigest } = await done('restore', file, '--to', join(root, 'new'));
+      expect(server.server.coordinator.digest()).toBe(stateDigest);
+      expect(server.server.coordinator.znodeCount).toBeGreaterThan(20);
+    },
+  );
 
   test('makes new nodes, whose last write is in a backup after kill -9', async () => {
     const at = join.bind(undefined, scratchDirectory());

@@ -22,7 +22,7 @@ import { hashOf, linesOf, treeLines } from './tree-lines.ts';
 
 const progress = { begin: () => undefined, add: () => undefined };
 
-/** Imports, and returns the new directory with what was said of it. */
+/** Imports, and returns the new directory with the report. */
 async function imported(...paths: readonly string[]): Promise<{ to: string; report: Report }> {
   const to = join(scratchDirectory(), 'data');
   const told = await outcomeOf('import', ...paths, '--to', to, '--sessions', 'keep', '--json');
@@ -65,7 +65,7 @@ describe('bellwether import', () => {
     expect(await identityOf(other)).not.toEqual(identity);
   });
 
-  test('clients go on with their sessions, and no zxid goes back', async () => {
+  test('clients resume their sessions, and no zxid goes backwards', async () => {
     const { directory, expected } = RECORDED.find(({ version }) => version === '3.9.3')!;
     const { out } = await outcomeOf('inspect', directory, '--json');
     const [session] = (JSON.parse(out) as { sessions: { id: string; ephemerals: number }[] })
@@ -96,7 +96,7 @@ describe('bellwether import', () => {
     other.drop();
   });
 
-  test('sessions of long ago are dropped, with their ephemerals', async () => {
+  test('old sessions are dropped, with their ephemerals', async () => {
     const to = join(scratchDirectory(), 'data');
     const { directory, expected } = RECORDED[0]!;
     const { out } = await outcomeOf(
@@ -113,7 +113,7 @@ describe('bellwether import', () => {
     expect(report.ephemeralsDeleted).toBe(expected.ephemerals);
   });
 
-  test('of several servers the one that an election would take', async () => {
+  test('of several servers uses the one that would win an election', async () => {
     const [older, newer] = [copyOf('3.8.4'), copyOf('3.8.4')];
     writeFileSync(join(older, 'version-2', 'currentEpoch'), '3');
     writeFileSync(join(newer, 'version-2', 'currentEpoch'), '4\n');
@@ -125,7 +125,7 @@ describe('bellwether import', () => {
     expect(alone.notes[0]).toContain('give the directories of a majority');
   });
 
-  test('a server whose last log is still empty is not taken for one that lags', async () => {
+  test('a server whose last log is still empty is not mistaken for a lagging one', async () => {
     const [lagging, ahead] = [copyOf('3.9.3'), copyOf('3.9.3')];
     rmSync(join(lagging, 'version-2', 'log.606'));
     const header = readFileSync(join(ahead, 'version-2', 'log.606')).subarray(0, 16);
@@ -133,7 +133,7 @@ describe('bellwether import', () => {
     expect((await imported(lagging, ahead)).report.source).toBe(ahead);
   });
 
-  test('the last write has its time also when an election has left a snapshot behind it', async () => {
+  test('the last write keeps its time even if an election wrote a later snapshot', async () => {
     const directory = copyOf('3.9.3');
     const lastChange = async (): Promise<unknown> =>
       JSON.parse((await outcomeOf('inspect', directory, '--json')).out).lastChange;
@@ -154,7 +154,7 @@ describe('bellwether import', () => {
     expect(err).toMatch(/snapshot\.600: .+\(offset \d+, zxid 0x600\)/);
   });
 
-  test('--check says the same and makes nothing', async () => {
+  test('--check gives the same report and writes nothing', async () => {
     const { directory } = RECORDED[0]!;
     const root = scratchDirectory();
     const { code, out } = await outcomeOf('import', directory, '--to', join(root, 'd'), '--check');

@@ -73,7 +73,7 @@ describe('bellwether inspect', () => {
     },
   );
 
-  test('tells a person the same, and who changed a znode', async () => {
+  test('prints the same as text, and who changed a znode', async () => {
     const [{ directory }] = RECORDED as [(typeof RECORDED)[0]];
     const { out } = await outcomeOf('inspect', directory, '--path', '/a');
     expect(out).toMatch(/^last zxid {2}0x64a, 20/m);

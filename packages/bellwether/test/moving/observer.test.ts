@@ -84,7 +84,7 @@ describe.each(['3.4.14', '3.5.10', '3.6.4', '3.9.3'])(
 );
 
 describe('an observer', () => {
-  it('goes on with its copy after DIFF, and applies only what is committed', () => {
+  it('keeps its copy after DIFF, and applies only what is committed', () => {
     const copy = newCopy();
     const difference = [
       create('proposal', 1),
@@ -116,7 +116,7 @@ describe('an observer', () => {
     expect(() => observe(parts, newCopy())).toThrow(text);
   });
 
-  it('knows whose an ephemeral is after many other sessions', () => {
+  it("knows an ephemeral's owner after many other sessions", () => {
     const copy = new LiveReplay(new ImportedState(), 0);
     copy.beginEmpty();
     const apply = (sessionId: bigint, change: Change): boolean =>

@@ -6,15 +6,15 @@ const failingAt = (segments: number[]) => (): string => {
   throw new Error(`segment ${segments.shift()} is missing`);
 };
 
-it('tries again while the trouble moves', () => {
+it('retries while the error changes', () => {
   expect(openWithRetries(failingAt([3, 5, 6]))).toBe('opened');
 });
 
-it('reports trouble that stays where it is', () => {
+it('reports an error that repeats', () => {
   expect(() => openWithRetries(failingAt([3, 5, 5]))).toThrow('segment 5 is missing');
 });
 
-it('does not try for ever', () => {
+it('does not retry forever', () => {
   const segments = Array.from({ length: 100 }, (_, at) => at + 1);
   expect(() => openWithRetries(failingAt(segments))).toThrow('segment 20 is missing');
 });

@@ -6,7 +6,7 @@ import { ServerProcess } from '../interop/server-process.ts';
 
 const CLI = fileURLToPath(new URL('../../dist/cli.js', import.meta.url));
 
-/** A node as people start it. */
+/** A node started as users start it. */
 export interface OwnNode {
   readonly port: number;
   readonly process: ServerProcess;

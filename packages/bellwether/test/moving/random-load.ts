@@ -40,7 +40,7 @@ export class RandomLoad {
     this.#seed = seed;
   }
 
-  /** Sends so many; clients come and go meanwhile, and four are left. */
+  /** Sends this many requests while clients come and go. Four clients are left open. */
   async run(requests: number): Promise<readonly RawClient[]> {
     while (this.#clients.length < CLIENTS) this.#clients.push(await RawClient.connect(this.#port));
     for (let sent = 0; sent < requests; sent += CLIENTS * WINDOW) {

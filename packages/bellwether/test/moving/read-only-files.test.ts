@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { ReadOnlyFiles } from '../../src/tools/migrate/read-only-files.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-it('goes on reading the files that a running node removes and frees', async () => {
+it('keeps reading files that a running node deletes and truncates', async () => {
   const directory = scratchDirectory({ snapshot: 'the state', segment: 'the entries' });
   const files = new ReadOnlyFiles();
   const snapshot = files.open(`${directory}/snapshot`, 'read');

@@ -1,8 +1,9 @@
 /*
- * Has servers of Apache ZooKeeper write the files in testdata/, under load, and ends them by kill -9. Run from the
- * root of the repository: `npm run generate -- zookeeper-files`, or with releases behind `--`. Get them first:
+ * Records the files in testdata/ from Apache ZooKeeper servers under load, which are stopped with
+ * kill -9. Run from the repository's root: `npm run generate -- zookeeper-files`, optionally
+ * followed by releases. Fetch them first:
  *
- *   mvn -q -B -f interop/zookeeper/pom.xml -Dzookeeper=3.5.10 dependency:copy-dependencies
+ * mvn -q -B -f interop/zookeeper/pom.xml -Dzookeeper=3.5.10 dependency:copy-dependencies
  */
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,10 +15,10 @@ import { hashOf, treeLines } from './tree-lines.ts';
 const TESTDATA = 'packages/bellwether/test/moving/testdata';
 const JARS = 'interop/zookeeper/target';
 const REQUESTS = 1_600;
-/** So many transactions are in a log, more or less. */
+/** The approximate number of transactions per log. */
 const SNAP_COUNT = 120;
 const SNAPSHOTS_KEPT = 2;
-/** Releases that know them pack their snapshots, each in its way. */
+/** Snapshot compression, for the releases that support it. */
 const PACKING: Readonly<Record<string, string>> = { '3.7': 'snappy', '3.8': 'gz' };
 
 async function record(release: Release): Promise<void> {

@@ -23,7 +23,7 @@ function lineOf(path: string, stat: Stat, data: Uint8Array | null, acls: readonl
   return [path, ...numbers, owner, content, acl].join(' ');
 }
 
-/** Who the members are is each cluster's own affair, and so is what the system keeps there. */
+/** /zookeeper holds each cluster's own members and system data. */
 const isCompared = (path: string): boolean => !path.startsWith('/zookeeper');
 
 /** All znodes as a client of the server sees them, in the order of their paths. */

@@ -9,7 +9,7 @@ import { TestServer } from '../server/support/test-server.ts';
 
 type Answers = Readonly<Record<string, unknown>>;
 
-/** An admin server that says what it is told to. */
+/** An admin server with canned answers. */
 async function saying(answers: Answers, port = 0): Promise<string> {
   const server = createServer((request, response) => {
     const name = request.url?.split('/').at(-1) ?? '';
@@ -57,7 +57,7 @@ describe('the figures of a live cluster', () => {
       silenceMsMax: 900,
     });
     expect(scenario.machine.flushMs).toBe(0.7);
-    // 300 ms of silence are borne: three heartbeats, and 1.5 times the jitter.
+    // A timeout of 300 ms: three heartbeats, and 1.5 times the jitter.
     expect(scenario.machine.jitterMs).toBeCloseTo(80, 9);
     // A write through a follower takes a flush and four messages.
     expect(scenario.machine.rttMs / 2 + scenario.machine.hopMs).toBeCloseTo(0.5, 9);
@@ -65,7 +65,7 @@ describe('the figures of a live cluster', () => {
     expect(notes).toEqual(['this node has seen no failover since it was started']);
   });
 
-  it('take the way between nodes from past failovers where there are some', async () => {
+  it('derive the peer latency from past failovers, if there are any', async () => {
     const failovers = [failover(2), failover(90), failover(1.6), failover(0)];
     const url = await saying({ figures: FIGURES, monitor: MONITOR, failovers: { failovers } });
     const { scenario, notes } = await withLiveCluster(assumedScenario(), `${url}/commands/`);
@@ -96,11 +96,11 @@ describe('the figures of a live cluster', () => {
     ['nonsense', /use the admin server's URL/],
     ['ftp://a', /must begin with http/],
     ['http://127.0.0.1:1', /http:\/\/127\.0\.0\.1:1\/commands\/figures cannot be read/],
-  ])('cannot be had of %s, and the message says why', async (url, message) => {
+  ])('cannot be read from %s, and the message says why', async (url, message) => {
     await expect(withLiveCluster(assumedScenario(), url)).rejects.toThrow(message);
   });
 
-  it('cannot be had of something else that speaks HTTP', async () => {
+  it('cannot be read from another kind of HTTP server', async () => {
     const url = await saying({});
     await expect(withLiveCluster(assumedScenario(), url)).rejects.toThrow(
       /is not a Bellwether admin server: Unknown command: figures/,

@@ -30,7 +30,7 @@ async function json(...args: readonly string[]): Promise<PlanJson> {
 }
 
 describe('bellwether plan', () => {
-  it('says all that somebody who plans wants to know', async () => {
+  it('prints all sections of the report', async () => {
     const { code, out: output } = await plan('--nodes', '5', '--mtbf', '90d', '--mttr', '5m');
     expect(code).toBe(0);
     expect(output).toMatch(/^5 nodes: quorum 3, tolerates 2 failures$/m);
@@ -50,7 +50,7 @@ describe('bellwether plan', () => {
     expect(byVoters[2]!.nines).toBeGreaterThan(byVoters[1]!.nines);
   });
 
-  it('says first what decides: causes that all nodes have in common', async () => {
+  it('shows the dominant factor first: common causes', async () => {
     const { out } = await plan('--nodes', '5');
     expect(out).toMatch(
       /^common cause {2}5 % of failures stop all nodes at once \(--common, assum/m,
@@ -87,7 +87,7 @@ describe('bellwether plan', () => {
     expect((await plan('--model', 'textbook')).out).toMatch(/^availability {2}96 %$/m);
   });
 
-  it('reads a configuration, and what is given goes before it', async () => {
+  it('reads a configuration, and options override it', async () => {
     const directory = scratchDirectory({ 'node.yaml': CONFIG });
     const file = join(directory, 'node.yaml');
     const configured = await json('--config', file);
@@ -101,7 +101,7 @@ describe('bellwether plan', () => {
     expect(given.prediction.voters).toBe(3);
   });
 
-  it('lets the bounds of silence follow from the heartbeats, as a configuration does', async () => {
+  it('derives the silence bounds from the heartbeat, as a configuration does', async () => {
     const { timing } = (await json('--heartbeat', '200ms')).scenario;
     expect(timing).toMatchObject({ silenceMsMin: 800, silenceMsMax: 3_200 });
     const fixed = (await json('--heartbeat', '200ms', '--timeout', '500ms')).scenario.timing;
@@ -121,20 +121,20 @@ describe('bellwether plan', () => {
     ['--mttr never', /--mttr is never: it must be above 0/],
     ['--nodes three', /--nodes is "three": use a whole number/],
     ['--model textbook --period 2s', /--period is 2 s, but one failure takes 4 s/],
-  ])('explains why %s cannot be', async (args, message) => {
+  ])('explains why %s is invalid', async (args, message) => {
     const outcome = await plan(...args.split(' '));
     expect(outcome.code).toBe(2);
     expect(outcome.out).toBe('');
     expect(outcome.err).toMatch(message);
   });
 
-  it('names all mistakes at once', async () => {
+  it('reports all errors at once', async () => {
     const { err: errors } = await plan('--nodes', '4', '--mttr', '0', '--flush', '-1ms');
     expect(errors).toMatch(/--nodes[^]*--mttr|--mttr[^]*--nodes/);
     expect(errors).toMatch(/--flush/);
   });
 
-  it('writes a report that needs nothing else', async () => {
+  it('writes a self-contained report', async () => {
     const file = join(scratchDirectory(), 'report.html');
     const { code, out: output } = await plan('--html', file);
     expect(code).toBe(0);

@@ -22,9 +22,12 @@ describe('durations', () => {
     expect(parseDuration(text)).toBeCloseTo(ms, 9);
   });
 
-  it.each(['', '30', 'ms', '5 ms', '1h-3m', '1e3s', '5parsecs', 'NaN'])('"%s" is none', (text) => {
-    expect(parseDuration(text)).toBeUndefined();
-  });
+  it.each(['', '30', 'ms', '5 ms', '1h-3m', '1e3s', '5parsecs', 'NaN'])(
+    '"%s" is invalid',
+    (text) => {
+      expect(parseDuration(text)).toBeUndefined();
+    },
+  );
 
   it.each([
     [0.35, '350 us'],

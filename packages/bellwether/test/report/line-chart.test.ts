@@ -50,16 +50,16 @@ describe('a chart', () => {
     expect(open).toEqual([]);
   });
 
-  it('takes text for text', () => {
+  it('escapes text', () => {
     expect(svg).toContain('Sheep &amp; bells &lt;&gt;');
   });
 
-  it('keeps names apart whose lines end together', () => {
+  it('separates the labels of lines that end together', () => {
     const [first = 0, second = 0] = heights(svg, 'label').toSorted((a, b) => a - b);
     expect(second - first).toBeGreaterThanOrEqual(15);
   });
 
-  it('marks where the reader is', () => {
+  it("marks the user's configuration", () => {
     expect(svg).toContain('class="here"');
     expect(lineChart({ ...CHART, here: undefined })).not.toContain('class="here"');
   });
@@ -75,7 +75,7 @@ describe('a scale', () => {
     expect(scaleOf('log', { from: 1, to: 100, pixels: [0, 10] }).at(10)).toBeCloseTo(5, 9);
   });
 
-  it('has marks that people like', () => {
+  it('has round tick values', () => {
     const marks = (kind: 'linear' | 'log', from: number, to: number): readonly number[] =>
       scaleOf(kind, { from, to, pixels: [0, 1] }).marks;
     expect(marks('linear', 0, 1)).toEqual([0, 0.2, 0.4, 0.6, 0.8, 1]);

@@ -50,7 +50,7 @@ async function audited(
   return readFileSync(file, 'utf8');
 }
 
-it('tells who changed what, as ZooKeeper does: the same keys, with tabs, in the same order', async () => {
+it('records who changed what as ZooKeeper does: the same keys, with tabs, in the same order', async () => {
   const text = await audited([], async (server) => {
     const client = await server.client();
     await client.auth('digest', 'ann:secret');
@@ -120,7 +120,7 @@ it('what a client writes into a name forges neither a field nor a line', async (
   expect(rest).toHaveLength(1);
 });
 
-it('tells of logins and sessions where that is asked for', async () => {
+it('records logins and sessions if configured', async () => {
   const text = await audited(['logins', 'sessions'], async (server) => {
     const client = await server.client();
     await client.send(OpCode.closeSession, () => undefined);
@@ -139,7 +139,7 @@ it('tells of logins and sessions where that is asked for', async () => {
   ]);
 });
 
-it('a long file is put aside, and the oldest goes', async () => {
+it('a large file is rotated, and the oldest is deleted', async () => {
   const file = join(scratchDirectory(), 'audit.log');
   const troubles: string[] = [];
   const log = new AuditFile({ file, fileBytesMax: 20, filesKept: 2 }, (text) =>

@@ -24,7 +24,7 @@ async function make(directory: string, ...args: readonly string[]) {
 const daysOf = (certificate: X509Certificate): number =>
   Math.round((Date.parse(certificate.validTo) - Date.now()) / DAY_MS);
 
-/** Connects the two, and tells what each sees of the other. */
+/** Connects the two, and returns what each sees of the other. */
 async function shakeHands(server: KeyFiles, client: KeyFiles, servername = 'localhost') {
   const options = { ...contextOptions(loadKeys(server).material), requestCert: true };
   const listener = createServer({ ...options, rejectUnauthorized: false }).listen(0, '127.0.0.1');
@@ -46,7 +46,7 @@ async function shakeHands(server: KeyFiles, client: KeyFiles, servername = 'loca
 }
 
 describe('bellwether certificates', () => {
-  test('makes a CA, and certificates by which nodes and clients know each other', async () => {
+  test('creates a CA, and certificates with which nodes and clients authenticate each other', async () => {
     const directory = join(scratchDirectory(), 'new');
     await make(directory, '--node', 'db1,localhost,127.0.0.1,::1', 'db2', '--client', 'web');
     expect(readdirSync(directory).toSorted()).toEqual([
@@ -78,7 +78,7 @@ describe('bellwether certificates', () => {
     await expect(toOther).rejects.toThrow('db2');
   });
 
-  test('prints settings that a configuration takes as they are', async () => {
+  test('prints settings that work unchanged in a configuration', async () => {
     const directory = scratchDirectory();
     const { out } = await outcomeOf('certificates', '--out', directory, '--node', 'db1');
     const [, yaml = '', zoo = ''] = /In YAML:\n([^]*)or in zoo.cfg:\n([^]*)/.exec(out) ?? [];
@@ -99,7 +99,7 @@ describe('bellwether certificates', () => {
     expect(err).toContain('the certificate of CN=db1 expires in 2 days');
   });
 
-  test('uses a CA again, renews what it made, and ends nothing later than the CA', async () => {
+  test('reuses a CA, renews its certificates, and never outlasts the CA', async () => {
     const directory = scratchDirectory();
     const first = await make(directory, '--node', 'db1');
     expect([first.ca.isNew, first.certificates[0]?.isRenewed]).toEqual([true, false]);
@@ -112,7 +112,7 @@ describe('bellwether certificates', () => {
     expect(daysOf(node)).toBe(3650);
   });
 
-  test('touches no file of somebody else, and says what is missing', async () => {
+  test('overwrites no foreign file, and reports what is missing', async () => {
     const directory = scratchDirectory();
     await make(directory, '--client', 'web');
     const other = scratchDirectory();

@@ -22,7 +22,7 @@ async function refusalOf(material: Partial<KeyMaterial>): Promise<string | undef
   return socket.authorized ? undefined : String(socket.authorizationError);
 }
 
-test('who trusts nobody does not get the public CAs', async () => {
+test('an empty trust store does not fall back to the public CAs', async () => {
   expect(contextOptions(NOTHING).ca).toEqual([]);
   expect(await refusalOf({})).toContain('UNABLE_TO');
 });
@@ -31,7 +31,7 @@ test('a CA that has another one above it is enough, as in Java', async () => {
   expect(await refusalOf({ ca: [storeText('below.crt')] })).toBeUndefined();
 });
 
-test('revocation is looked at when there are lists, and then every CA needs one', async () => {
+test('revocation is checked if there are lists, and then every CA needs one', async () => {
   const ca = [storeText('above.crt')];
   const root = storeText('root.crl');
   expect(await refusalOf({ ca })).toBeUndefined();

@@ -10,7 +10,7 @@ const certificate: DatedCertificate = {
   endMs: END_MS,
 };
 
-test('a certificate is spoken of at 30, 14, 7 and 1 days, when it ends, and not in between', () => {
+test('a certificate is reported at 30, 14, 7 and 1 days and when it expires, but not in between', () => {
   const said: string[] = [];
   let sinceMs = 0;
   for (let nowMs = END_MS - 40 * DAY_MS; nowMs < END_MS + 5 * DAY_MS; nowMs += DAY_MS / 24) {
@@ -32,7 +32,7 @@ test('a certificate is spoken of at 30, 14, 7 and 1 days, when it ends, and not 
   ]);
 });
 
-test('a start tells once how things are', () => {
+test('the current state is reported once at startup', () => {
   const nowMs = END_MS - 5.5 * DAY_MS;
   const [notice, ...others] = expiryNotices([certificate], 0, nowMs);
   expect(notice?.text).toContain('expires in 5 days');

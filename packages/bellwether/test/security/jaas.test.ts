@@ -53,7 +53,7 @@ describe('a JAAS file', () => {
     [`Server { ${DIGEST} required user_a "secret"; };`, '1:1: expected "=", found another word'],
     [`Server { ${DIGEST} user_a="secret"; };`, '1:1: expected "required", found another word'],
     [`Server { ${DIGEST} required user_a=@; };`, '1:1: expected a value in quotes, found "@"'],
-  ])('with a mistake says where, and shows no password: %s', (text, expected) => {
+  ])('with an error gives its position, and shows no password: %s', (text, expected) => {
     const { findings } = usersIn(text);
     expect(findings).toEqual([expect.stringContaining(`jaas.conf:${expected}`)]);
     expect(findings.join()).not.toContain('secret');

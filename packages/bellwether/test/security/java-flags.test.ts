@@ -16,7 +16,7 @@ function flagsOf(variables: JavaEnvironment['variables'], text?: string) {
 }
 
 describe('properties of the JVM', () => {
-  test('come from both variables; the last of a name holds', () => {
+  test('come from both variables; the last of a name wins', () => {
     const { properties, values } = flagsOf({
       SERVER_JVMFLAGS: '-Xmx1g -Da=1 -Dzookeeper.ssl.keyStore.location=/a.jks',
       JVMFLAGS: ' -Da=2  -Dempty -Djava.security.auth.login.config=/etc/zk/jaas.conf',
@@ -61,7 +61,7 @@ JVMFLAGS+=" -Dd='4'"
     expect(properties[0]?.place).toEqual({ file: '/conf/java.env', line: 6, column: 1 });
   });
 
-  test('what takes a shell to know is left out, and said', () => {
+  test('values that need a shell are skipped, with a warning', () => {
     const text = `JVMFLAGS="-Da=$(cat /etc/secret)"
 if [ -f /etc/x ]; then
   JVMFLAGS="-Db=1"

@@ -17,7 +17,7 @@ function namesIn(pem = ''): readonly string[] {
 const isSameKey = (one: string | undefined, other: string): boolean =>
   createPublicKey(createPrivateKey(one ?? '')).equals(createPublicKey(createPrivateKey(other)));
 
-function mistakeOf(files: KeyFiles): string {
+function errorOf(files: KeyFiles): string {
   try {
     loadKeys(files);
   } catch (error) {
@@ -79,7 +79,7 @@ describe('a key with its chain', () => {
     expect(namesIn(material.cert)).toEqual(['ec']);
   });
 
-  test('the password is in a file, which wins and may end by a line end', () => {
+  test('the password may be in a file, which takes precedence and may end with a newline', () => {
     const directory = scratchDirectory({ unix: `${PASSWORD}\n`, windows: `${PASSWORD}\r\n` });
     for (const name of ['unix', 'windows']) {
       const passwordPath = join(directory, name);
@@ -90,7 +90,7 @@ describe('a key with its chain', () => {
   });
 });
 
-describe('those who are trusted', () => {
+describe('trusted certificates', () => {
   test.each(['trust.PKCS12', 'trust.JKS', 'openssl-nokeys.p12', 'above.crt'])(
     'are read from %s',
     (name) => {
@@ -129,7 +129,7 @@ test('revocation lists are read as PEM and as DER', () => {
   expect(material.crl.map((each) => each.trim())).toEqual([pem.trim(), pem.trim()]);
 });
 
-describe('a mistake is one sentence that names the file and what to do', () => {
+describe('an error is one sentence that names the file and the remedy', () => {
   const write = (name: string, content: string | Buffer): string => {
     const path = join(scratchDirectory(), name);
     writeFileSync(path, content);
@@ -147,68 +147,68 @@ describe('a mistake is one sentence that names the file and what to do', () => {
     'ec-encrypted-3des.key',
   ])('a wrong password, or none: %s', (name) => {
     const path = storePath(name);
-    expect(mistakeOf({ keyStore: { path, password: 'hunter2' } })).toBe(
+    expect(errorOf({ keyStore: { path, password: 'hunter2' } })).toBe(
       `${path}: the password is wrong: correct it in the settings`,
     );
-    expect(mistakeOf({ keyStore: { path } })).toBe(
+    expect(errorOf({ keyStore: { path } })).toBe(
       `${path}: it is protected by a password: set the password in the settings`,
     );
   });
 
-  test('a file that is not there, or may not be read', () => {
+  test('a file that does not exist, or may not be read', () => {
     const path = join(scratchDirectory(), 'none.pem');
-    expect(mistakeOf({ keyStore: { path } })).toBe(
+    expect(errorOf({ keyStore: { path } })).toBe(
       `${path}: cannot be read (no such file or directory): ` +
         'correct the path in the settings, or let this user read the file',
     );
     const keyStore = { path: storePath('keytool.p12'), passwordPath: path };
-    expect(mistakeOf({ keyStore })).toContain(path);
+    expect(errorOf({ keyStore })).toContain(path);
     writeFileSync(path, 'hunter2');
-    expect(mistakeOf({ keyStore })).toBe(
+    expect(errorOf({ keyStore })).toBe(
       `${keyStore.path}: the password is wrong: correct it in ${path}`,
     );
   });
 
-  test.skipIf(process.getuid?.() === 0)('a file of somebody else', () => {
+  test.skipIf(process.getuid?.() === 0)('a file of another user', () => {
     const path = write('key.pem', storeText('ec.key'));
     chmodSync(path, 0);
-    expect(mistakeOf({ keyStore: { path } })).toContain('permission denied');
+    expect(errorOf({ keyStore: { path } })).toContain('permission denied');
   });
 
   test('no private key, no certificate, one of another key', () => {
     const [key, crt] = [storePath('ec.key'), storePath('ec.crt')];
-    expect(mistakeOf({ keyStore: { path: crt } })).toContain('it contains no private key');
-    expect(mistakeOf({ keyStore: { path: key } })).toContain('it contains no certificate');
+    expect(errorOf({ keyStore: { path: crt } })).toContain('it contains no private key');
+    expect(errorOf({ keyStore: { path: key } })).toContain('it contains no certificate');
     const path = write('both.pem', storeText('ec.key') + storeText('rsa.crt'));
-    expect(mistakeOf({ keyStore: { path } })).toBe(
+    expect(errorOf({ keyStore: { path } })).toBe(
       `${path}: the certificate does not match the private key: ` +
         'use the certificate that was issued for this key',
     );
   });
 
-  test('nobody to trust', () => {
+  test('no trusted certificate', () => {
     const path = write('trust.pem', storeText('ec.key'));
-    expect(mistakeOf({ trustStore: { path } })).toContain('contains no trusted certificate');
+    expect(errorOf({ trustStore: { path } })).toContain('contains no trusted certificate');
   });
 
   test('other formats, with the command that converts them', () => {
-    expect(mistakeOf({ keyStore: { path: storePath('keytool.bcfks') } })).toBe(
+    expect(errorOf({ keyStore: { path: storePath('keytool.bcfks') } })).toBe(
       `${storePath('keytool.bcfks')}: the BCFKS format is not supported: ` +
         `convert it with: keytool -importkeystore -srckeystore ${storePath('keytool.bcfks')} ` +
         `-srcstoretype BCFKS -destkeystore ${storePath('keytool.bcfks')}.p12 -deststoretype PKCS12 ` +
         '-providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider ' +
         '-providerpath bc-fips.jar',
     );
-    expect(mistakeOf({ keyStore: { path: storePath('keytool.jceks') } })).toContain(
+    expect(errorOf({ keyStore: { path: storePath('keytool.jceks') } })).toContain(
       '-srcstoretype JCEKS',
     );
-    expect(mistakeOf({ keyStore: { path: write('a.p12', 'hello') } })).toContain('unknown format');
-    expect(mistakeOf({ keyStore: { path: write('a.p12', '') } })).toContain('it is empty');
+    expect(errorOf({ keyStore: { path: write('a.p12', 'hello') } })).toContain('unknown format');
+    expect(errorOf({ keyStore: { path: write('a.p12', '') } })).toContain('it is empty');
     const cut = (storeText('ec.key') + storeText('ec.crt')).slice(0, -20);
-    expect(mistakeOf({ keyStore: { path: write('a.pem', cut) } })).toContain('incomplete');
+    expect(errorOf({ keyStore: { path: write('a.pem', cut) } })).toContain('incomplete');
   });
 
-  test('what is cut off or damaged, wherever that is', () => {
+  test('truncation or damage at any position', () => {
     for (const name of ['openssl.p12', 'openssl-nomac.p12', 'keytool.jks', 'rsa-encrypted.key']) {
       const whole = readFileSync(storePath(name));
       const path = write(name, '');

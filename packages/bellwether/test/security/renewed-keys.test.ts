@@ -9,7 +9,7 @@ import { PASSWORD, storeText } from './stores.ts';
 
 const pairOf = (kind: 'ec' | 'rsa'): string => storeText(`${kind}.key`) + storeText(`${kind}.crt`);
 
-/** Keys that are watched, with what they have told. */
+/** Watches keys, and records their callbacks. */
 function watch(files: KeyFiles) {
   const renewed: KeyMaterial[] = [];
   const troubles: string[] = [];
@@ -33,7 +33,7 @@ function watch(files: KeyFiles) {
 }
 
 describe('files that are replaced', () => {
-  test('are used by themselves, and through links that Kubernetes swaps', async () => {
+  test('are reloaded automatically, also through links that Kubernetes swaps', async () => {
     const directory = scratchDirectory({
       'one/tls.pem': pairOf('ec'),
       'two/tls.pem': pairOf('rsa'),
@@ -101,7 +101,7 @@ describe('files that are replaced', () => {
   });
 });
 
-test('who can not use new files says so by an error, and the old ones stay', async () => {
+test('a consumer that throws on the new files keeps the old ones', async () => {
   const path = join(scratchDirectory({ 'tls.pem': pairOf('ec') }), 'tls.pem');
   const troubles: string[] = [];
   const keys = new RenewedKeys({
@@ -119,7 +119,7 @@ test('who can not use new files says so by an error, and the old ones stay', asy
   expect(keys.material).toBe(before);
 });
 
-test('what is broken at the start is an error at once', () => {
+test('that are broken at startup cause an immediate error', () => {
   const directory = scratchDirectory();
   mkdirSync(join(directory, 'tls.pem'));
   const files = { keyStore: { path: join(directory, 'tls.pem') } };

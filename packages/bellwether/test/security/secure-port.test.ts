@@ -86,7 +86,7 @@ describe('a port for TLS', () => {
     expect((await root.getData('/own')).data.toString()).toBe('x');
   });
 
-  it('turns away whoever has no certificate, or one that nobody trusts, and says why', async () => {
+  it('rejects a missing or untrusted certificate, and says why', async () => {
     await start();
     await expect(client(certificates.tlsFor())).rejects.toMatchObject({
       code: 'cannotConnect',
@@ -106,7 +106,7 @@ describe('a port for TLS', () => {
     ]);
   });
 
-  it('lets clients come without a certificate where they may', async () => {
+  it('accepts clients without a certificate if that is allowed', async () => {
     await start({ callers: 'want' });
     const nobody = await client(certificates.tlsFor());
     await nobody.create('/open', 'x');
@@ -127,7 +127,7 @@ describe('a port for TLS', () => {
     }
   });
 
-  it('says of a client in clear what is wrong with it', async () => {
+  it('reports a plaintext client', async () => {
     await start({ otherPort: 'plain', listen: { address: HOST, port: 0 } });
     const socket = connectPlain({ host: HOST, port: server.server.secureAddress!.port });
     socket.write('ruok');
@@ -143,7 +143,7 @@ describe('a port for TLS', () => {
     );
   });
 
-  it('uses renewed certificates for those who come then', async () => {
+  it('uses renewed certificates for new connections', async () => {
     await start();
     const before = await client(certificates.tlsFor('ann'));
     server.wallAheadMs = Date.now() - server.wallMs;
@@ -160,7 +160,7 @@ describe('a port for TLS', () => {
   });
 });
 
-describe('the admin server by TLS', () => {
+describe('the admin server over TLS', () => {
   it('takes changes from the super user, by certificate or password', async () => {
     const certificates = new Certificates();
     const files = {

@@ -2,7 +2,7 @@ import { JuteWriter, OPEN_ACL, OpCode, writeAcls } from '@bellwether/protocol';
 import { SnapshotWriter, UNSAFE_ACL_ID, ZnodeRecord } from '@bellwether/zookeeper-files';
 import { deflateSync } from 'node:zlib';
 
-/** Written a second time here, so that the tests do not share a mistake with the code. */
+/** Duplicated on purpose, so that the tests do not share a mistake with the code. */
 const TYPES = {
   proposal: 2,
   commit: 4,
@@ -36,7 +36,7 @@ export function packet(
   });
 }
 
-/** SNAP, and behind it what a file has between its header and its first seal. */
+/** SNAP, followed by the part of a snapshot file between its header and its first seal. */
 export function snap(zxid: number, file: Buffer = emptySnapshot()): Buffer {
   // The path that ends the znodes, and the first half of a checksum.
   const end = file.indexOf('\0\0\0\u0001/\0\0\0\0', -72) + 5;
@@ -77,7 +77,7 @@ export function creation(zxid: number, path: string, digest?: number): Buffer {
 
 export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\u0002\0\0\0\0\0\0\0\0');
 
-/** As it stands in a log. */
+/** The record as it appears in a log. */
 export function logged(record: Buffer): Buffer {
   return bytesOf((writer) => {
     // A stream of zlib ends with the Adler-32 of its content.

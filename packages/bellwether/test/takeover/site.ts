@@ -68,7 +68,7 @@ export class Site {
     writeFileSync(this.path(id, 'zoo.cfg'), `${all.join('\n')}\n`);
   }
 
-  /** What both commands are told on a machine. */
+  /** The flags of both commands on one machine. */
   flags(id: number): readonly string[] {
     const secret = join(this.directory, 'takeover.key');
     return ['--config', this.path(id, 'zoo.cfg'), '--secret-file', secret, '--port-offset', '1'];

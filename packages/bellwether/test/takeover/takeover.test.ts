@@ -76,7 +76,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     await again.waitForOutput(/serving=true/);
   });
 
-  it('takes what an election that nobody saw has decided, also at a second attempt', async () => {
+  it('keeps the result of an election that no node saw, also at a second attempt', async () => {
     const site = await Site.make();
     const old = new ScriptedEnsemble(site);
     await old.start();
@@ -93,7 +93,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
       squatter.close(),
     );
 
-    // Its ports refuse connections, as behind a firewall, and it goes on writing.
+    // Its ports refuse connections, as behind a firewall, while it keeps writing.
     const { config } = loadConfig(site.path(1, 'zoo.cfg'));
     const key = readControlKey(join(site.directory, 'takeover.key'));
     const node = new RemoteNode(config.members[0]!, { config, key, portOffset: 1 });

@@ -23,7 +23,7 @@ const DEADLINE_MS = 30_000;
 const EPHEMERAL = 1;
 const RULES = join(DEPLOY, 'alerts.yaml');
 const PROVIDER = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
-/** What `promtool` has against names that ZooKeeper has given. */
+/** The complaints of `promtool` about ZooKeeper's metric names. */
 const NAMES_OF_ZOOKEEPER = /^(?!bellwether_)\w+ (counter metrics should|.*"_count"|.*units$)/;
 
 /** Parts of ZooKeeper's server that are not here. */
@@ -92,7 +92,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
     });
 
-    /** Resolves once Prometheus has asked every node so many times more. */
+    /** Resolves once Prometheus has scraped every node `count` more times. */
     async function scrapes(count: number): Promise<void> {
       const asked = 'min(count_over_time(bellwether_info[10m]))';
       const known = await numberOf(asked);
@@ -126,7 +126,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       return queries.filter(({ text }) => unanswered.has(text));
     }
 
-    it('every query of public boards and alerts has a value, or a reason to have none', async () => {
+    it('every query of public dashboards and alerts has a value, or a reason to have none', async () => {
       expect(PUBLIC_QUERIES.length).toBeGreaterThan(300);
       const withoutReason = PUBLIC_QUERIES.filter(
         ({ text }) => whyWithoutValue(text) === undefined,
@@ -136,7 +136,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       expect(await empty(withReason)).toEqual(withReason);
     });
 
-    it('every query of our own board and alerts has a value', async () => {
+    it('every query of our own dashboard and alerts has a value', async () => {
       const { groups } = parse(readFileSync(RULES, 'utf8')) as {
         readonly groups: readonly { readonly rules: readonly { readonly expr: string }[] }[];
       };
@@ -150,7 +150,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       expect(await prometheus.badRules()).toEqual([]);
     });
 
-    it('the failover was counted once by each who saw it, and one of them knows its cause', async () => {
+    it('each node that saw the failover counted it once, and one of them knows its cause', async () => {
       const counted = 'bellwether_failover_seconds_count';
       expect(await numberOf(`sum(${counted})`)).toBe(NODES - 1);
       expect(await numberOf(`max(${counted}{cause="connection closed"})`)).toBe(1);
@@ -168,7 +168,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
       expect(zero.filter((name) => !ABSENT.has(name))).toEqual(DID_NOT_HAPPEN);
     });
 
-    it('only the leader has what boards tell it by', async () => {
+    it('only the leader has the metrics by which dashboards identify it', async () => {
       const ofLeader = names.gaugeOfLeader.map((name) => `count(${name}) == 1`);
       const queries = ofLeader.map((text) => ({ from: 'names of a leader', text }));
       expect(await empty(queries)).toEqual([]);
@@ -186,7 +186,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
   },
 );
 
-/** A port by TLS, whose certificates are told of. */
+/** A TLS port, whose certificates appear in the metrics. */
 function secureLines(directory: string): readonly string[] {
   const authority = new CertificateAuthority();
   const { key, cert } = authority.issue(['127.0.0.1']);

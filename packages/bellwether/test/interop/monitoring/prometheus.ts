@@ -61,7 +61,10 @@ export class Prometheus {
     return poll(text, READY_MS_MAX, async () => (await this.query(text))[0]?.value[0]);
   }
 
-  /** From now on everything is asked of this moment: whoever is busy with queries may come late to scrape. */
+  /**
+   * Evaluates all later queries at this moment, since Prometheus may scrape late while it is busy
+   * with queries.
+   */
   lookAt(moment: number): void {
     this.#moment = moment;
   }

@@ -6,7 +6,7 @@ import published from './public-queries.json' with { type: 'json' };
 /** What is shipped for Prometheus and Grafana. */
 export const DEPLOY = fileURLToPath(new URL('../../../../../deploy/monitoring/', import.meta.url));
 
-/** What a board or an alert asks Prometheus. */
+/** A query of a dashboard or an alert. */
 export interface Query {
   readonly from: string;
   readonly text: string;
@@ -30,7 +30,7 @@ const VARIABLES = {
 /** Comparisons at the end of an alert's condition: without them there is a value on a good day too. */
 const COMPARISONS = /( (==|[<>]=?) [\d.]+)+$/;
 
-/** The queries of boards and alerts that others have published. */
+/** The queries of third-party dashboards and alerts. */
 export const PUBLIC_QUERIES: readonly Query[] = [
   ...Object.entries(published.boards).flatMap(([from, board]) =>
     Object.entries(board).flatMap(([how, metrics]) =>
@@ -42,7 +42,7 @@ export const PUBLIC_QUERIES: readonly Query[] = [
   ),
 ];
 
-/** Those of our own board. */
+/** The queries of our own dashboard. */
 export function ownQueries(): readonly Query[] {
   const file = 'grafana-dashboard.json';
   const { panels } = JSON.parse(readFileSync(join(DEPLOY, file), 'utf8')) as Dashboard;

@@ -65,7 +65,7 @@ describe.skipIf(releases.length === 0)('nodes that follow ZooKeeper', { timeout:
     },
   );
 
-  it('speak TLS to an ensemble with sslQuorum, and say so when they do not', async () => {
+  it('use TLS with an ensemble that has sslQuorum, and report a mismatch', async () => {
     const { server, ca } = new CertificateFiles(scratchDirectory());
     const site = await Site.make([
       'sslQuorum=true',

@@ -1,7 +1,8 @@
 /*
- * A holder takes the lock /NAME/lock, makes the ephemeral /NAME/alive, and watches data and children of /signal. Then it
- * creates /NAME/writes/0, 1, 2 ... one at a time until both watches have fired, and tells what it has seen. Apart from
- * the session's timeout, every client has its default settings.
+ * A holder takes the lock /NAME/lock, creates the ephemeral /NAME/alive, and watches the data and
+ * children of /signal. Then it creates /NAME/writes/0, 1, 2 ... one at a time until both watches
+ * have fired, and reports what it saw. Apart from the session timeout, every client has its default
+ * settings.
  */
 import { fileURLToPath } from 'node:url';
 import { Client } from '@bellwether/client';

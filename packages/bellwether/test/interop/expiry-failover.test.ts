@@ -19,7 +19,7 @@ const CHECK_INTERVAL_MS = 1_000;
 const CONFIG = [`znode.container.checkIntervalMs=${CHECK_INTERVAL_MS}`];
 const TTL_MS = 3_000;
 const LONG_TTL_MS = 600_000;
-/** A look at the latest, the loss of a leader, and a machine that is busy with other tests. */
+/** Allows for one check interval, a failover, and a busy machine. */
 const LATE_MS_MAX = CHECK_INTERVAL_MS + 5_000;
 const GONE_DEADLINE_MS = TTL_MS + LATE_MS_MAX;
 /** The longest that the servers grant: a `TestClient` sends no pings. */
@@ -73,8 +73,8 @@ function goneFor(client: TestClient, paths: readonly string[]): Promise<true> {
   });
 }
 
-/** Resolves when the leader has begun another look, and ended it, since this was called. */
-async function nextLook(client: TestClient): Promise<void> {
+/** Resolves when the leader has run a complete expiry check since this call. */
+async function nextCheck(client: TestClient): Promise<void> {
   for (const path of ['/m/tick-1', '/m/tick-2']) {
     await createTtl(client, path, 1);
     await poll(`${path} is gone`, LATE_MS_MAX, async () =>
@@ -84,9 +84,9 @@ async function nextLook(client: TestClient): Promise<void> {
 }
 
 // Apache's server takes the interval as a system property only.
-describe.skipIf(SERVER === 'zookeeper')('what goes by itself', () => {
+describe.skipIf(SERVER === 'zookeeper')('a container or TTL znode', () => {
   it(
-    'goes once, on time and on all nodes, though its leader is killed before',
+    'expires once, on time and on all nodes, even though the leader is killed first',
     () =>
       withCluster(
         async (cluster) => {
@@ -116,11 +116,11 @@ describe.skipIf(SERVER === 'zookeeper')('what goes by itself', () => {
           expect(goneAfterMs).toBeLessThan(TTL_MS + LATE_MS_MAX);
           await Promise.all(watchers.map((watcher) => goneFor(watcher, DYING)));
 
-          // Whoever comes after them under the same name is not taken for them.
+          // Later znodes with the same names must not be mistaken for them.
           await Promise.all(mortals.map((path) => createTtl(client, path, LONG_TTL_MS)));
           leader.start();
           await cluster.waitUntilServing();
-          await nextLook(client);
+          await nextCheck(client);
           const [first, ...others] = await cluster.digestsAtSameZxid();
           expect(others).toEqual([first, first]);
           for (const node of cluster.nodes) {
