@@ -23,7 +23,7 @@ async function leaderOf(nodes: readonly LaunchedNode[]): Promise<LaunchedNode> {
 }
 
 it(
-  'keeps what was written, through any node, when its leader is killed',
+  'keeps writes made through any node when the leader is killed',
   { timeout: 60_000 },
   async () => {
     const { nodes, stop } = await launch(program);

@@ -3,7 +3,7 @@ import { simulate } from '@bellwether/simulator';
 import { expect, it } from 'vitest';
 import { Store, type Command, type Entry } from '../src/store.ts';
 
-/** What the store should do, without a map and without mercy for speed. */
+/** A reference model of the store, written for clarity rather than speed. */
 class Model {
   readonly #writes: Command[] = [];
 
@@ -25,7 +25,7 @@ class Model {
   }
 }
 
-it('does what it should, whatever happens to its nodes', () => {
+it('matches the model under injected faults', () => {
   const report = simulate({
     stateMachine: () => new Store(),
     model: () => new Model(),

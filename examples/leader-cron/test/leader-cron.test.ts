@@ -9,7 +9,7 @@ const slotOf = ({ line }: { readonly line: string }): number =>
   Number(/^slot (\d+)/.exec(line)?.[1]);
 
 it(
-  'goes on when leaders freeze and die, and none of them comes back to write',
+  'continues when leaders freeze or die, and fences deposed leaders',
   { timeout: 60_000 },
   async () => {
     const log = await fencedLog();
@@ -35,7 +35,7 @@ it(
     const tokens = lines.map(({ token }) => token);
     expect(tokens).toEqual(tokens.toSorted((a, b) => a - b));
     expect(new Set(tokens).size).toBeGreaterThanOrEqual(3);
-    // A slot is run again only when its leader did not live to say that it was done.
+    // A slot runs again only if its leader died before recording it as done.
     const again = lines.filter((line, i) => i > 0 && slotOf(line) === slotOf(lines[i - 1]!));
     expect(again.length).toBeLessThanOrEqual(2);
     for (const [i, line] of lines.entries()) {

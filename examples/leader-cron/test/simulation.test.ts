@@ -2,7 +2,7 @@ import { simulate } from '@bellwether/simulator';
 import { expect, it } from 'vitest';
 import { Schedule } from '../src/schedule.ts';
 
-it('begins no slot that is over, whatever happens to its nodes', () => {
+it('never starts a past slot under injected faults', () => {
   const report = simulate({
     stateMachine: () => new Schedule(),
     workload: ({ random, step }) => {

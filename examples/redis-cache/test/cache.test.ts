@@ -13,7 +13,7 @@ const set = (key: string, ttlMs?: number): Command => ({
 });
 
 describe('the cache', () => {
-  it('has keys expire by the time of commands, and of whoever reads', () => {
+  it("expires keys by the command's timestamp, or by the reader's clock", () => {
     const cache = new Cache();
     cache.apply(set('a', 10), at(100));
     expect(cache.query({ keys: ['a'], nowMs: 109 })).toMatchObject([{ key: 'a', value: 'v' }]);
@@ -22,7 +22,7 @@ describe('the cache', () => {
     expect(cache.apply({ ...set('a'), only: 'new' } as Command, at(110))).toBe(1);
   });
 
-  it('lets go of what has expired, and of the oldest when it is full', () => {
+  it('evicts expired keys, and the oldest keys when full', () => {
     const cache = new Cache(3);
     cache.apply(set('a', 10), at(100));
     cache.apply(set('b'), at(101));
@@ -33,7 +33,7 @@ describe('the cache', () => {
     expect(keys).toEqual(['b', 'd', 'e']);
   });
 
-  it('is the same on all nodes, whatever happens to them', () => {
+  it('stays identical on all nodes under injected faults', () => {
     const report = simulate({
       stateMachine: () => new Cache(5),
       workload: ({ random }) => {
@@ -57,7 +57,7 @@ describe('the cache', () => {
 });
 
 describe('RESP', () => {
-  it('is read however its bytes are cut', () => {
+  it('is parsed however its bytes are split', () => {
     const bytes = Buffer.from('*2\r\n$4\r\nECHO\r\n$4\r\n\r\n\0x\r\nPING  now\r\n', 'latin1');
     for (let size = 1; size <= bytes.length; size++) {
       const reader = new RequestReader();
@@ -72,7 +72,7 @@ describe('RESP', () => {
     }
   });
 
-  it('is written for everything that a command answers', () => {
+  it('encodes every kind of reply', () => {
     expect(encodeReply(['a', 1, null, [Buffer.of(0)]]).toString('latin1')).toBe(
       '*4\r\n$1\r\na\r\n:1\r\n$-1\r\n*1\r\n$1\r\n\0\r\n',
     );

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const program = new URL('../dist/main.js', import.meta.url).href;
 
-/** Bytes to a node, and the bytes of its answer, until that is as long as expected. */
+/** Sends bytes to a node and reads the reply until it has the expected length. */
 async function talk({ place }: LaunchedNode, request: string, answer: string): Promise<string> {
   const socket = connect(place.port, '127.0.0.1');
   socket.setEncoding('latin1').write(request, 'latin1');
@@ -17,7 +17,7 @@ async function talk({ place }: LaunchedNode, request: string, answer: string): P
 }
 
 it(
-  'speaks to clients of Redis, and goes on when its leader is killed',
+  'serves Redis clients, and continues when the leader is killed',
   { timeout: 60_000 },
   async () => {
     const { nodes, stop } = await launch(program, { scheme: 'redis' });
@@ -29,8 +29,7 @@ it(
       role: 'master',
       sentinelRetryStrategy: () => 20,
       retryStrategy: () => 20,
-      // What was under way when the connection broke is sent again: these commands may be done
-      // twice.
+      // Commands in flight are resent after a disconnect; these ones are idempotent.
       maxRetriesPerRequest: null,
       autoResendUnfulfilledCommands: true,
     });
@@ -54,7 +53,7 @@ it(
     expect(await redis.dbsize()).toBe(2);
     await expect(redis.call('HSET', 'h', 'f', 'v')).rejects.toThrow("ERR unknown command 'HSET'");
 
-    // A read sees the write right before it, and not the one right behind it.
+    // A read sees the write just before it, but not the one just after it.
     const mixed = await Promise.all([
       redis.incr('n'),
       redis.get('n'),

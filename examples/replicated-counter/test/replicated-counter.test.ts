@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 
-it('counts on after its leader was stopped', async () => {
+it('keeps counting after the leader is stopped', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [main]);
   const lines = stdout.trim().split('\n');
   expect(lines.map((line) => line.replace(/node \d/, 'node N'))).toEqual([

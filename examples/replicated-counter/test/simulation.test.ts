@@ -2,7 +2,7 @@ import { simulate } from '@bellwether/simulator';
 import { expect, it } from 'vitest';
 import { CounterMachine } from '../src/counter.ts';
 
-it('counts what it should, whatever happens to its nodes', () => {
+it('counts correctly under injected faults', () => {
   const report = simulate({
     stateMachine: () => new CounterMachine(),
     workload: ({ random }) =>

@@ -11,7 +11,7 @@ it('loses no write to a range that moves while a node stops', { timeout: 60_000 
   expect(stdout).toMatch(/^[1-9]\d* keys were written to the range meanwhile, 0 are lost$/m);
 });
 
-it('has one owner for a slot, also when the steps of a move come twice and late', () => {
+it('keeps one owner per slot when the steps of a move are repeated or delayed', () => {
   const [source, target] = [new Shard(0), new Shard(9)];
   const key = { slot: 3, key: 'a' };
   source.apply({ type: 'put', ...key, value: 'old' });

@@ -4,7 +4,7 @@ import { Pool, type Command } from '../src/pool.ts';
 
 const KINDS = ['beat', 'beat', 'assign', 'assign', 'release', 'recall', 'expire'] as const;
 
-it('gives no shard to two workers, whatever happens to its nodes', () => {
+it('never gives a shard to two workers under injected faults', () => {
   const report = simulate({
     stateMachine: () => new Pool(),
     workload: ({ random }) => {

@@ -8,14 +8,14 @@ const SHARDS = 6;
 
 const workerOf = ({ line }: FencedLine): number => Number(/worker (\d)$/.exec(line)?.[1]);
 
-/** Who wrote last for each shard. */
+/** The last writer of each shard. */
 function owners(lines: readonly FencedLine[]): readonly number[] {
   const newest = new Map(lines.map((line) => [line.resource, workerOf(line)]));
   return [...newest.values()].sort((a, b) => a - b);
 }
 
 it(
-  'has every shard worked on by somebody, one at a time, whoever dies or freezes',
+  'keeps exactly one worker on every shard while processes die or freeze',
   { timeout: 60_000 },
   async () => {
     const log = await fencedLog();
@@ -57,7 +57,7 @@ describe('the leader', () => {
     isRecalled,
   });
 
-  it('gives shards without an owner to whoever has least', () => {
+  it('gives unowned shards to the least loaded worker', () => {
     const state = { workers: workers('a', 'b'), shards: [shard(0, 'a')] };
     expect(nextSteps(state, 3)).toEqual([
       { kind: 'assign', worker: 'b', shard: 1 },
@@ -65,7 +65,7 @@ describe('the leader', () => {
     ]);
   });
 
-  it('recalls one at a time from whoever has too many', () => {
+  it('recalls one shard at a time from an overloaded worker', () => {
     const shards = [shard(0, 'a'), shard(1, 'a'), shard(2, 'a')];
     const state = { workers: workers('a', 'b'), shards };
     expect(nextSteps(state, 3)).toEqual([{ kind: 'recall', worker: 'a', shard: 0 }]);

@@ -33,7 +33,7 @@ function refuse(error: Error): () => never {
 }
 
 describe('a worker', () => {
-  it('goes on when nobody has heard it, and when what it releases is not its own any more', async () => {
+  it('continues after a failed heartbeat, and after releasing a shard that it has lost', async () => {
     const answers = [
       () => owned(1, true),
       refuse(new CommandRejected("0 is not a's")),
@@ -45,7 +45,7 @@ describe('a worker', () => {
     expect(said).toEqual(['beat', 'release', 'beat', 'beat', 'beat', 'beat']);
   });
 
-  it('does not begin a second time when an earlier task of the same shard ends late', async () => {
+  it('does not start a shard twice when its earlier task ends late', async () => {
     const begun: number[] = [];
     let endFirst = (): void => undefined;
     const work: Work = (_shard, epoch) => {

@@ -82,7 +82,7 @@ function rebuildTimers(): Pick<RealTime, 'setTimeout' | 'setInterval' | 'setImme
   };
 }
 
-/** Node.js does not document these constructors; `test:packages` runs them on each major version. */
+/** Node.js does not document these constructors; the packages proof checks each major version. */
 interface TimerClasses {
   readonly Timeout: new (
     action: () => void,

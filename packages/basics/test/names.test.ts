@@ -27,8 +27,8 @@ class SlowNames {
   }
 }
 
-describe('a book of addresses', () => {
-  it('waits for the first answer, however long that takes, and asks once for all who wait', async () => {
+describe('the address cache', () => {
+  it('waits for the first answer without a timeout, and shares one lookup among callers', async () => {
     const servers = new SlowNames();
     const book = new AddressBook(servers.lookup);
     const found = Promise.all([book.find('a'), book.find('a')]);
@@ -40,7 +40,7 @@ describe('a book of addresses', () => {
     await expect(missing).rejects.toThrow('EAI_AGAIN');
   });
 
-  it('asks again each time, and goes by what was said last when that fails or takes long', async () => {
+  it('looks up each time, and falls back to the last answer on failure or delay', async () => {
     onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
     const servers = new SlowNames();
@@ -59,14 +59,14 @@ describe('a book of addresses', () => {
     expect(await find(() => servers.fail())).toEqual(['10.0.0.3']);
   });
 
-  it('has nothing to ask about an address', async () => {
+  it('does not look up an IP address', async () => {
     const servers = new SlowNames();
     expect(await new AddressBook(servers.lookup).find('::1')).toEqual(['::1']);
     expect(servers.asked).toEqual([]);
   });
 });
 
-describe('a limit of time', () => {
+describe('a connection timeout', () => {
   async function listen(answer: RequestListener): Promise<number> {
     const server = createServer(answer).listen(0, '127.0.0.1');
     onTestFinished(() => server.closeAllConnections());
@@ -75,7 +75,7 @@ describe('a limit of time', () => {
     return (server.address() as AddressInfo).port;
   }
 
-  it('begins when the name was looked up', async () => {
+  it('starts after the name lookup', async () => {
     const port = await listen(() => undefined);
     const servers = new SlowNames();
     const lookup = lookupIn(new AddressBook(servers.lookup));
@@ -95,7 +95,7 @@ describe('a limit of time', () => {
     end();
   });
 
-  it('begins at once for an address, and can be ended', async () => {
+  it('starts immediately for an IP address, and can be cancelled', async () => {
     const port = await listen(() => undefined);
     onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });

@@ -13,7 +13,7 @@ function distanceByDefinition(a: string, b: string): number {
 }
 
 describe('suggestions', () => {
-  test('the distance is that of its definition', () => {
+  test('the edit distance matches its definition', () => {
     const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 5 });
     fc.assert(
       fc.property(word, word, (a, b) => {
@@ -23,7 +23,7 @@ describe('suggestions', () => {
     );
   });
 
-  test('a slip of the finger or of the case is recognised, anything else is not', () => {
+  test('only typos and differences in case get a suggestion', () => {
     const known = ['nodeId', 'dataDir', 'client'];
     expect(closest('nodeid', known)).toBe('nodeId');
     expect(closest('dataDri', known)).toBe('dataDir');
@@ -32,6 +32,6 @@ describe('suggestions', () => {
     expect(closest('adminPort', ports)).toBe('admin.serverPort');
     expect(closest('client_port', ports)).toBe('clientPort');
     expect(closest('peerPort', ports)).toBeUndefined();
-    expect(suggestion('zzz', known)).toBe('known are nodeId, dataDir, client');
+    expect(suggestion('zzz', known)).toBe('expected one of nodeId, dataDir, client');
   });
 });

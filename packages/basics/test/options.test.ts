@@ -26,34 +26,34 @@ describe('options', () => {
     { ttlMs: -3, countMax: Infinity },
     { ttlMs: Infinity },
     Object.create({ acls: [] }),
-  ])('%o are fine', (given) => {
+  ])('%o are accepted', (given) => {
     expect(mistakeInOptions(given, KNOWN)).toBeUndefined();
   });
 
   it.each([
     [{ acl: [] }, 'unknown option "acl": did you mean "acls"?'],
     [{ ttl: 5 }, 'unknown option "ttl": did you mean "ttlMs"?'],
-    [{ owner: undefined }, `unknown option "owner": known are ${ALL}`],
-    [{ toString: 1 }, `unknown option "toString": known are ${ALL}`],
+    [{ owner: undefined }, `unknown option "owner": expected one of ${ALL}`],
+    [{ toString: 1 }, `unknown option "toString": expected one of ${ALL}`],
     [Object.create({ acl: [] }), 'unknown option "acl": did you mean "acls"?'],
     [null, `options must be an object with ${ALL}, not null`],
     [3, `options must be an object with ${ALL}, not a number`],
-    [['acls'], `options must be an object with ${ALL}, not a list`],
+    [['acls'], `options must be an object with ${ALL}, not an array`],
     [() => undefined, `options must be an object with ${ALL}, not a function`],
     [{ ttlMs: NaN }, 'ttlMs is NaN: it must be a number of milliseconds, or Infinity'],
     [{ ttlMs: 'secret' }, 'ttlMs is a string: it must be a number of milliseconds, or Infinity'],
     [{ countMax: 0 }, 'countMax is 0: it must be a number above 0'],
     [{ layout: 'Curator' }, 'layout is "Curator": did you mean "curator"?'],
-    [{ layout: true }, 'layout is a boolean: known are kazoo, curator'],
+    [{ layout: true }, 'layout is a boolean: expected one of kazoo, curator'],
     [
       { signal: new AbortController() },
       'signal is an object: it must be an AbortSignal, such as the `signal` of an AbortController',
     ],
-  ])('%o are refused with a sentence', (given, sentence) => {
+  ])('%o are rejected with a message', (given, sentence) => {
     expect(mistakeInOptions(given, KNOWN)).toBe(sentence);
   });
 
-  it('have defaults, which only what is there replaces', () => {
+  it('have defaults, which only defined values replace', () => {
     const defaults = { a: 1, b: 2, c: 3 };
     const given = { a: 5, b: undefined, c: null as never, d: 'more' };
     expect(withDefaults(defaults, given)).toEqual({ a: 5, b: 2, c: 3, d: 'more' });

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { Summary } from '../src/summary.ts';
 
-it('has no quantiles while nothing was measured', () => {
+it('has no quantiles when empty', () => {
   const { count, sum, min, max, p50 } = new Summary().measured;
   expect([count, sum, min, max, p50]).toEqual([0, 0, 0, 0, Number.NaN]);
 });
 
-it('has quantiles that are right to a quarter, never too low', () => {
+it('has quantiles at most 25% too high, and never too low', () => {
   const summary = new Summary();
   for (let value = 0.1; value <= 1_000; value += 0.1) summary.add(value);
   const { p50, p90, p95, p99, p999 } = summary.measured;
@@ -16,18 +16,15 @@ it('has quantiles that are right to a quarter, never too low', () => {
   }
 });
 
-it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12])(
-  'tells %d, a small whole number, as it is',
-  (value) => {
-    const summary = new Summary();
-    summary.add(0);
-    summary.add(value, 8);
-    summary.add(1_000);
-    expect(summary.measured.p50).toBe(value);
-  },
-);
+it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12])('reports the small integer %d exactly', (value) => {
+  const summary = new Summary();
+  summary.add(0);
+  summary.add(value, 8);
+  summary.add(1_000);
+  expect(summary.measured.p50).toBe(value);
+});
 
-it('takes values beyond every bucket, and knows nothing of them after a reset', () => {
+it('accepts values beyond the last bucket, and forgets them on reset', () => {
   const summary = new Summary();
   summary.add(1e12, 3);
   expect(summary.measured.p50).toBeLessThanOrEqual(1e12);

@@ -9,14 +9,14 @@ const count = (): void => void (calls += 1);
 
 beforeEach(() => {
   calls = 0;
-  // As Node.js: what is set to more than 2^31 - 1 ms goes off at once.
+  // As in Node.js, a delay above 2^31 - 1 ms fires immediately.
   onTestFinished(followFakeTimers(realTime));
   vi.useFakeTimers();
 });
 afterEach(() => vi.useRealTimers());
 
 it.each([1, DAY_MS, 2 ** 31 - 1, 2 ** 31, 30 * DAY_MS, 365 * DAY_MS])(
-  'a timer of %i ms goes off once, and not before',
+  'a timer of %i ms fires once, and not early',
   (delayMs) => {
     setTimer(count, delayMs);
     vi.advanceTimersByTime(delayMs - 1);
@@ -27,13 +27,13 @@ it.each([1, DAY_MS, 2 ** 31 - 1, 2 ** 31, 30 * DAY_MS, 365 * DAY_MS])(
   },
 );
 
-it('one that is set to Infinity never does, and keeps nothing', () => {
+it('a timer of Infinity never fires, and holds no handle', () => {
   const timer = setTimer(count, Infinity);
   expect(vi.getTimerCount()).toBe(0);
   clearTimer(timer);
 });
 
-it('one that is cleared does not, however far it had come', () => {
+it('a cleared timer never fires, however long it has run', () => {
   for (const passedMs of [0, 25 * DAY_MS]) {
     const timer = setTimer(count, 60 * DAY_MS);
     vi.advanceTimersByTime(passedMs);

@@ -49,15 +49,15 @@ function fixture(earlier: readonly Entry[], firstIndex = 1) {
 
 const EARLIER = [entryOf(1, 2, 1, 500), entryOf(2, 2, 2, 5000), entryOf(3, 3, 9, 5000)];
 
-describe('what a new leader is sent', () => {
-  it('by who has seen the first entry of its term, is new', () => {
+describe('commands sent to a new leader', () => {
+  it('are new if their origin has seen the first entry of the term', () => {
     const { queue, add, take, termStartIndex } = fixture(EARLIER);
     queue.onElected(TERM, 0);
     expect(add(TERM, termStartIndex, batchOf(2, 7, 1, 2, 3))).toBe(true);
     expect(take()).toEqual([1, 2, 3]);
   });
 
-  it('early, is taken unless its own log has it', () => {
+  it('that arrive early are admitted unless the log has them', () => {
     const { queue, add, take } = fixture(EARLIER);
     queue.onElected(TERM, 0);
     add(TERM, 0, batchOf(2, 7, 1, 2, 3));
@@ -68,7 +68,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([10, 1, 1]);
   });
 
-  it('after a batch that overtook the hand-over, is taken only in order', () => {
+  it('after a batch that overtook the transfer are admitted only in order', () => {
     const { queue, add, take, core, termStartIndex } = fixture(EARLIER);
     core.role = 'follower';
     add(TERM, 0, batchOf(2, 7, 3));
@@ -80,7 +80,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([3, 4]);
   });
 
-  it('after a dropped batch, waits for the no-op that follows the first member list', () => {
+  it('after a dropped batch wait for the no-op that follows the first member list', () => {
     const { queue, add, take, core } = fixture([]);
     Object.assign(core, { state: { bootstrapIndex: 0 }, commitIndex: 2 });
     queue.onElected(TERM, 0);
@@ -91,7 +91,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([1, 2]);
   });
 
-  it('early, and again later, is taken once', () => {
+  it('that arrive early and again later are admitted once', () => {
     const { queue, add, take, termStartIndex } = fixture(EARLIER);
     queue.onElected(TERM, 0);
     add(TERM, 0, batchOf(2, 7, 1, 2, 3));
@@ -99,7 +99,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([3, 4]);
   });
 
-  it('early, by who is behind what its log has dropped, is not taken before it is sent again', () => {
+  it('that arrive early from an origin behind the compacted log wait for a resend', () => {
     const earlier = [entryOf(8, 2, 2, 500)];
     const { queue, add, take, termStartIndex } = fixture(earlier, 8);
     queue.onElected(TERM, 7);
@@ -110,7 +110,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([3, 4]);
   });
 
-  it('early, by who is far behind, is not looked up', () => {
+  it('that arrive early from an origin far behind are not looked up', () => {
     const earlier = Array.from({ length: LIMITS.earlierEntriesMax + 1 }, (_, i) => {
       return entryOf(i + 1, 2, i + 1, 500);
     });
@@ -122,7 +122,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([1]);
   });
 
-  it('early, by who lacks more bytes than can be looked through at once, is not looked up', () => {
+  it('that arrive early are not looked up if too many bytes would have to be scanned', () => {
     const large = entryOf(1, 2, 1, 500);
     const data = Buffer.concat([large.data, Buffer.alloc(LIMITS.earlierBytesMax / 2)]);
     const earlier = [1, 2].map((index) => ({ ...large, index, data }));
@@ -132,7 +132,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([]);
   });
 
-  it('waits for the first entry of the term while the state is being restored', () => {
+  it('wait for the first entry of the term while the state is being restored', () => {
     const { queue, add, take, termStartIndex } = fixture([]);
     queue.onElected(TERM, undefined);
     add(TERM, termStartIndex, batchOf(2, 7, 1));
@@ -142,14 +142,14 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([1]);
   });
 
-  it('is not stamped before what its log of earlier terms says, of which it has not delivered all', () => {
+  it('are not stamped earlier than undelivered entries of earlier terms', () => {
     const { queue, add, proposed } = fixture(EARLIER);
     queue.onElected(TERM, 1);
     add(TERM, 3, batchOf(4, 7, 1));
     expect(proposed.map((data) => commandTimeMs(data))).toEqual([5000]);
   });
 
-  it('waits for the first entry of the term if not all times before it can be known', () => {
+  it('wait for the first entry of the term if earlier timestamps are unknown', () => {
     const { queue, add, take, termStartIndex } = fixture([entryOf(8, 2, 1, 500)], 8);
     queue.onElected(TERM, 3);
     add(TERM, termStartIndex, batchOf(2, 7, 2));
@@ -160,7 +160,7 @@ describe('what a new leader is sent', () => {
     expect(take()).toEqual([2]);
   });
 
-  it('for another term, or in pieces, is not taken', () => {
+  it('are dropped if they are for another term, or truncated', () => {
     const { queue, add, take } = fixture(EARLIER);
     queue.onElected(TERM, 0);
     expect(add(TERM - 1, 3, batchOf(2, 7, 3))).toBe(true);
@@ -170,7 +170,7 @@ describe('what a new leader is sent', () => {
   });
 });
 
-describe('what a candidate is sent along with votes', () => {
+describe('commands piggybacked on votes', () => {
   const campaign = (earlier: readonly Entry[]) => {
     const stage = fixture(earlier);
     stage.core.role = 'candidate';
@@ -181,7 +181,7 @@ describe('what a candidate is sent along with votes', () => {
     return { ...stage, elect };
   };
 
-  it('is taken when it is elected, unless its own log has it, and once', () => {
+  it('are admitted once after the election, unless the log has them', () => {
     const { add, elect, take } = campaign(EARLIER);
     add(TERM, 0, batchOf(2, 7, 1, 2, 3));
     add(TERM, 0, batchOf(4, 7, 1));
@@ -193,7 +193,7 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([5]);
   });
 
-  it('is taken from the vote that decided, before the queue was told', () => {
+  it('are admitted from the deciding vote, before the queue knows of the election', () => {
     const { core, add, elect, take } = campaign([]);
     core.role = 'leader';
     add(TERM, 0, batchOf(2, 7, 1));
@@ -202,7 +202,7 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([1]);
   });
 
-  it('is not taken after a dropped batch of the same origin, until that is sent again', () => {
+  it('are not admitted after a dropped batch of the same origin, until it is resent', () => {
     const { queue, add, elect, take } = campaign([]);
     queue.onDropped({ term: TERM, seenIndex: 0, batch: batchOf(2, 7, 1) });
     add(TERM, 0, batchOf(2, 7, 2));
@@ -212,7 +212,7 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([1, 2]);
   });
 
-  it('is not taken in another term', () => {
+  it('are not admitted in another term', () => {
     const { core, queue, add, take } = campaign([]);
     add(TERM, 0, batchOf(2, 7, 1));
     Object.assign(core, { role: 'leader', term: TERM + 1 });
@@ -220,7 +220,7 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([]);
   });
 
-  it('is not kept beyond a bound, nor what comes behind that: it is taken in its order', () => {
+  it('are dropped from the limit onwards, to preserve their order', () => {
     const { add, elect, take } = campaign([]);
     const large = Buffer.concat([batchOf(2, 7, 2), Buffer.alloc(LIMITS.piggybackedBytesMax)]);
     add(TERM, 0, batchOf(2, 7, 1));
@@ -234,7 +234,7 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([2, 3, 4]);
   });
 
-  it('is not taken behind what came before it knew of that term, as after a restart', () => {
+  it('are not admitted after a batch that arrived before the term was known', () => {
     const { core, add, elect, take, termStartIndex } = campaign([]);
     Object.assign(core, { role: 'follower', term: TERM - 1 });
     add(TERM, 0, batchOf(2, 7, 1));
@@ -249,7 +249,7 @@ describe('what a candidate is sent along with votes', () => {
     expect(take()).toEqual([1, 2, 3]);
   });
 
-  it('is taken in a later term, whatever it has missed of the ones before', () => {
+  it('are admitted in a later term, whatever was missed in earlier ones', () => {
     const { core, add, elect, take } = campaign([]);
     Object.assign(core, { role: 'follower', term: TERM - 2 });
     add(TERM - 1, 0, batchOf(2, 7, 1));

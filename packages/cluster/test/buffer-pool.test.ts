@@ -5,7 +5,7 @@ import { isPooled, TravellingBuffers } from '../src/channel/buffer-pool.ts';
 const { pooledBytesMin, pooledBytesKept } = LIMITS;
 
 describe('buffers between the threads', () => {
-  it('uses a buffer that has come back again, for anything that fits it', () => {
+  it('reuses a returned buffer for anything that fits', () => {
     const buffers = new TravellingBuffers();
     const first = buffers.take(pooledBytesMin + 1);
     expect(isPooled(first.buffer)).toBe(true);
@@ -16,13 +16,13 @@ describe('buffers between the threads', () => {
     expect(buffers.take(2 * pooledBytesMin).buffer).not.toBe(first.buffer);
   });
 
-  it('gives a small batch a buffer of its own, which stays where it goes', () => {
+  it('gives a small batch its own buffer, which is not returned', () => {
     const { buffer } = new TravellingBuffers().take(pooledBytesMin);
     expect(buffer.byteLength).toBe(pooledBytesMin);
     expect(isPooled(buffer)).toBe(false);
   });
 
-  it('never gives out one that is too short, whatever has come back', () => {
+  it('never provides a buffer that is too short', () => {
     const buffers = new TravellingBuffers();
     buffers.giveBack([new ArrayBuffer(pooledBytesMin + 1000)]);
     expect(buffers.take(pooledBytesMin + 2000).length).toBe(pooledBytesMin + 2000);

@@ -13,7 +13,7 @@ import { raftConfig } from './raft-config.ts';
 
 const OLD_LEADER = 9;
 
-/** One follower of node 9 among others, in term 1, whose timers the test lets run. */
+/** A follower of node 9 in term 1, with timers under the test's control. */
 class Fixture {
   readonly core: RaftNode;
   readonly plan: CampaignPlan;
@@ -54,15 +54,15 @@ const preVote = (to: NodeId, lastIndex: number, term = 2): Message => {
   return { type: 'RequestPreVote', from: 3, to, term, lastIndex, lastTerm: lastIndex };
 };
 
-describe('who campaigns when the leader is lost', () => {
-  it('is the first in order, at once', () => {
+describe('the campaign order after a leader is lost', () => {
+  it('starts with the first node, immediately', () => {
     const first = new Fixture(3, [1, 2]);
     first.plan.onDisconnected(OLD_LEADER);
     expect(first).toMatchObject({ campaigns: 1, timers: [] });
     expect(first.core.role).toBe('preCandidate');
   });
 
-  it('is each other one a step later', () => {
+  it('delays each further node by one step', () => {
     const last = new Fixture(1, [2, 3]);
     last.plan.onDisconnected(OLD_LEADER);
     expect(last.campaigns).toBe(0);
@@ -71,13 +71,13 @@ describe('who campaigns when the leader is lost', () => {
     expect(last.campaigns).toBe(1);
   });
 
-  it('is the next when the first can not be reached', () => {
+  it('skips an unreachable node', () => {
     const second = new Fixture(2, [1]);
     second.plan.onDisconnected(OLD_LEADER);
     expect(second.campaigns).toBe(1);
   });
 
-  it('is somebody else at once when the one that was appointed is lost before it was heard', () => {
+  it('moves on immediately if the appointed successor is lost before it is heard', () => {
     const second = new Fixture(2, [1]);
     const word = { term: 2, successor: 3, lastIndex: 0, lastTerm: 1 };
     second.receive({ type: 'HandOver', from: OLD_LEADER, to: 2, ...word });
@@ -88,7 +88,7 @@ describe('who campaigns when the leader is lost', () => {
     expect(second.core.role).toBe('preCandidate');
   });
 
-  it('is nobody else once somebody has asked for votes', () => {
+  it('stops once a node has requested votes', () => {
     const last = new Fixture(1, [2, 3]);
     last.plan.onDisconnected(OLD_LEADER);
     const log = { lastIndex: 0, lastTerm: 0 };
@@ -97,14 +97,14 @@ describe('who campaigns when the leader is lost', () => {
     expect(last.campaigns).toBe(0);
   });
 
-  it('is who has more of the log than the one who asks, without delay', () => {
+  it('lets a node with a longer log than the candidate campaign without delay', () => {
     const longer = new Fixture(1, [2, 3], [1]);
     longer.plan.onDisconnected(OLD_LEADER);
     longer.receive(preVote(1, 0));
     expect(longer.campaigns).toBe(1);
   });
 
-  it('is not a node that has voted, when one with less of the log asks', () => {
+  it('excludes a node that has voted, even if the candidate has a shorter log', () => {
     const voter = new Fixture(1, [2, 3], [1]);
     voter.plan.onDisconnected(OLD_LEADER);
     const vote = { term: electionTermAfter(1), lastIndex: 1, lastTerm: 1, isTransfer: false };
@@ -114,7 +114,7 @@ describe('who campaigns when the leader is lost', () => {
     expect(voter.campaigns).toBe(0);
   });
 
-  it('is nobody while the leader is heard', () => {
+  it('does not start while the leader is heard', () => {
     const longer = new Fixture(1, [2, 3], [1]);
     longer.receive(preVote(1, 0));
     longer.plan.onDisconnected(2);
@@ -142,7 +142,7 @@ describe('a candidate', () => {
     return node;
   }
 
-  /** The time until it asks again, when its vote takes `flushMs` to flush. */
+  /** The time until it campaigns again, if flushing its vote takes `flushMs`. */
   function retryMs(node: Fixture, flushMs = 0): number {
     const sinceMs = node.nowMs;
     while (node.core.role === 'candidate') {

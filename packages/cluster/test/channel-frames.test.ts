@@ -19,7 +19,7 @@ import { ReusedInput } from '../src/channel/reused-input.ts';
 import { ByteWriter } from '../src/wire/bytes.ts';
 import { writeFrame } from '../src/wire/frame.ts';
 
-/** Long bodies are compared quickly this way. */
+/** A short fingerprint, to compare long bodies quickly. */
 const gist = (body: Uint8Array): string => `${body.length} bytes, crc ${crc32(body)}`;
 
 const node = { nodeId: 1, incarnation: 1 };
@@ -36,8 +36,8 @@ function back(message: ToService): ToService {
   return readToService(writer.view().slice());
 }
 
-describe('what the two processes of a node say to each other', () => {
-  it('is read as it was written', () => {
+describe('the channel between the two processes of a node', () => {
+  it('round-trips messages', () => {
     const batch = Uint8Array.of(1, 2, 3);
     expect(there({ type: 'commands', batch })).toEqual({ type: 'commands', batch });
     expect(there({ type: 'applied', index: 2 ** 40, buffers: [new ArrayBuffer(8)] })).toEqual({
@@ -68,7 +68,7 @@ describe('what the two processes of a node say to each other', () => {
   });
 
   it.each(['follower', 'preCandidate', 'candidate', 'leader'] as const)(
-    'tells who leads, to a %s',
+    'reports the leader to a %s',
     (role) => {
       const leadership = { role, term: 2 ** 40, leaderId: 0xffff_ffff, isServing: true };
       const message = { type: 'leadership', leadership } as const;
@@ -89,7 +89,7 @@ describe('what the two processes of a node say to each other', () => {
     }
   });
 
-  it('keeps nothing of the buffer that it was read from, but committed entries', () => {
+  it('keeps no reference to the read buffer, except in committed entries', () => {
     const writer = new ByteWriter();
     writeToService(writer, { type: 'message', from: 2, bytes: Uint8Array.of(7, 7) });
     const frame = writer.view().slice();
@@ -119,7 +119,7 @@ describe('what the two processes of a node say to each other', () => {
   });
 });
 
-describe('a buffer that is read into again and again', () => {
+describe('a reused read buffer', () => {
   /** Feeds `bytes` in pieces, as a socket would, and returns the bodies that came out. */
   function cut(bytes: Uint8Array, pieces: readonly number[]): string[] {
     const bodies: string[] = [];
@@ -143,7 +143,7 @@ describe('a buffer that is read into again and again', () => {
     return writer.view();
   }
 
-  it('cuts any stream into its frames, however it comes', () => {
+  it('splits any stream into its frames, however it is chunked', () => {
     const lengths = fc.array(fc.oneof(fc.nat(300), fc.integer({ min: 200_000, max: 700_000 })), {
       maxLength: 12,
     });
@@ -154,7 +154,7 @@ describe('a buffer that is read into again and again', () => {
     fc.assert(
       fc.property(lengths, pieces, (sizes, steps) => {
         const bodies = sizes.map((size, i) => new Uint8Array(size).fill(i + 1));
-        // Tiny steps through large frames would take for ever.
+        // Tiny steps through large frames would take too long.
         const usable = sizes.some((size) => size > 1_000) ? [...steps, 100_000] : steps;
         expect(cut(framesOf(bodies), usable)).toEqual(bodies.map(gist));
       }),
@@ -162,7 +162,7 @@ describe('a buffer that is read into again and again', () => {
     );
   });
 
-  it('grows for a frame that is longer than it is, and shrinks again', () => {
+  it('grows for a long frame, and shrinks again', () => {
     const bodies = [new Uint8Array(3 * 2 ** 20).fill(1), new Uint8Array(5).fill(2)];
     expect(cut(framesOf(bodies), [2 ** 20])).toEqual(bodies.map(gist));
   });

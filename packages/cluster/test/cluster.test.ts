@@ -94,7 +94,7 @@ const propose = async (member: Member, line: string): Promise<string> =>
   decode(await member.cluster.propose(encode(line)));
 
 describe('a cluster of one', () => {
-  it('serves by itself, and has everything after a restart', async () => {
+  it('serves alone, and keeps everything across a restart', async () => {
     const { start } = await fixture(1);
     const first = await start(1);
     expect(await propose(first, 'a')).toBe('1: a');
@@ -105,7 +105,7 @@ describe('a cluster of one', () => {
     expect(second.journal.lines).toEqual(['a', 'b']);
   });
 
-  it('takes its log along to a directory that it is given later', async () => {
+  it('moves its log to a log directory that is configured later', async () => {
     const { start } = await fixture(1);
     const first = await start(1);
     await propose(first, 'a');
@@ -118,7 +118,7 @@ describe('a cluster of one', () => {
     await expect(start(1)).rejects.toThrow(dataLogDir);
   });
 
-  it('tells whoever waits that the outcome is unknown when it is stopped', async () => {
+  it('reports an unknown outcome to pending callers when it is stopped', async () => {
     const { start } = await fixture(3);
     const { cluster } = await start(1);
     const waiting = cluster.propose(encode('never ordered: two of three are missing'));
@@ -137,7 +137,7 @@ describe('a cluster of one', () => {
     await signal.until(() => member.failures.length === 1);
   });
 
-  it('names every mistake in its options at once', async () => {
+  it('reports all invalid options together', async () => {
     const stateMachine = new Journal(() => undefined);
     const peers = [{ id: 0, host: 'h', port: 1 }];
     await expect(
@@ -169,7 +169,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  it('loses nothing and doubles nothing when the leader stops under load', async () => {
+  it('neither loses nor duplicates commands when the leader stops under load', async () => {
     const { startAll, start, signal } = await fixture(3);
     const members = await startAll();
     await Promise.all(members.map((member, i) => propose(member, `first ${i}`)));
@@ -197,7 +197,7 @@ describe('a cluster of three', () => {
     await signal.until(() => target?.cluster.leadership.role === 'leader');
   });
 
-  it('brings a member that was away for long up by a snapshot', async () => {
+  it('catches up a long-absent member with a snapshot', async () => {
     const retention = { snapshotAfterBytes: 2_000, entriesKept: 5, segmentBytes: 16_384 };
     const { startAll, start, signal, events } = await fixture(3, { retention });
     const members = await startAll();
@@ -221,7 +221,7 @@ describe('a cluster of three', () => {
     const back = await start(1);
     const count = rest[0]?.journal.lines.length;
     await signal.until(() => back.journal.lines.length === count);
-    // Events are told a moment later, together.
+    // Events are reported together, after a short delay.
     const received: unknown = expect.stringMatching(/^1: receiving snapshot/);
     await expect.poll(() => events).toContainEqual(received);
     expect(back.journal.lines).toEqual(rest[0]?.journal.lines);

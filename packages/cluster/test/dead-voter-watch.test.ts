@@ -11,7 +11,7 @@ const learner = (id: number, zone: string, priority = 1): Member =>
   member(id, { role: 'learner', zone, priority });
 const REPLACE = { replaceDeadAfterMs: 100 };
 
-/** When `dead` have been away for 100 ms. */
+/** The remedy after the `dead` voters have been down for 100 ms. */
 function remedyOf(rules: DeadVoterRules, learners: readonly Member[], dead = [1]) {
   const watch = new DeadVoterWatch(rules);
   const isAlive = (id: number): boolean => !dead.includes(id);
@@ -47,7 +47,7 @@ describe('a dead voter', () => {
     expect(remedyOf(rules, [learner(6, 'b')])).toMatchObject({ dead: 1, standby: undefined });
   });
 
-  it('has all its time again once it was back', () => {
+  it('gets the full timeout again after it was back', () => {
     const watch = new DeadVoterWatch(REPLACE);
     for (const nowMs of [0, 50, 60]) watch.check(IDS, (id) => id !== 1 || nowMs === 50, nowMs);
     const at = (nowMs: number) => watch.remedy([...VOTERS, learner(6, 'a')], () => true, nowMs);

@@ -10,17 +10,17 @@ beforeEach(() => {
   watch = new DuplicateIdWatch();
 });
 
-describe('somebody who comes in the name of a node that is connected', () => {
-  it('is a second one when the first goes on speaking', () => {
+describe('a caller with the ID of a connected node', () => {
+  it('is a duplicate if the first keeps sending', () => {
     expect(watch.refusalOf(7, { caller, present }, 50, 1_000)).toContain('still open');
     const reason = watch.refusalOf(7, { caller, present }, 51, 1_200);
     expect(reason).toContain('two nodes have the id 7');
-    expect(reason).toContain('10.0.0.1:2888 is connected, the one at 10.0.0.2:2888 is not let in');
-    // However long that lasts, it is said in the same words, which are logged once.
+    expect(reason).toContain('10.0.0.1:2888 is connected, the one at 10.0.0.2:2888 is refused');
+    // The message stays the same however long this lasts, so that it is logged once.
     expect(watch.refusalOf(7, { caller, present }, 9_000, 100_000)).toBe(reason);
   });
 
-  it('takes its place when the first has died with its machine', () => {
+  it('replaces the first if that one died with its machine', () => {
     const both = { caller, present };
     expect(watch.refusalOf(7, both, 50, 1_000)).toContain('still open');
     expect(watch.refusalOf(7, both, 50, 1_100)).toContain('still open');
@@ -28,7 +28,7 @@ describe('somebody who comes in the name of a node that is connected', () => {
     expect(watch.refusalOf(7, both, 50, lateMs)).toBeUndefined();
   });
 
-  it('is the same one come back, or of a build that does not say who it is', () => {
+  it('is accepted if it is the same process, or a release that does not identify itself', () => {
     const again = { caller: present, present };
     expect(watch.refusalOf(7, again, 50, 1_000)).toBeUndefined();
     const older = { run: undefined, address: '10.0.0.2' };

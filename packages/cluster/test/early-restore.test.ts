@@ -13,7 +13,7 @@ const clusterId = 'early';
 const CHUNKS = ['restoreBegin', 'first', 'second'];
 const WHOLE_RESTORE = [...CHUNKS, 'restoreEnd'];
 
-/** A directory with a snapshot at index 7, and a service that notes what it is told. */
+/** A directory with a snapshot at index 7, and a service that records its calls. */
 async function node() {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-early-'));
   const log = LogStore.open({ fileSystem: new RealFileSystem(), directory, clusterId, nodeId: 1 });
@@ -35,7 +35,7 @@ async function node() {
   return { options: { dataDirectory: directory, clusterId }, told, post, restorer, onDone };
 }
 
-describe('a service that reads the snapshot by itself', () => {
+describe('a service that reads the snapshot directly', () => {
   it('gets the chunks of the state, and leaves the end to the consensus', async () => {
     const { options, told, post } = await node();
     const early = EarlyRestore.open(options)!;
@@ -55,7 +55,7 @@ describe('a service that reads the snapshot by itself', () => {
     expect(told).toEqual(['restoreBegin', 'first']);
   });
 
-  it('says nothing more once it is stopped', async () => {
+  it('makes no more calls once it is stopped', async () => {
     const { options, told, post } = await node();
     const early = EarlyRestore.open(options)!;
     early.run(post, (outcome) => told.push(outcome));

@@ -3,10 +3,9 @@ import * as built from '@bellwether/cluster';
 import { ClusterError, CommandRejected, isClusterError } from '../src/errors.ts';
 import { Machine } from '../src/embedding/machine.ts';
 
-// The sources and the build are two copies, as where a program has its own and bellwether brings
-// one.
+// The sources and the build are two copies, as when an application installs the package twice.
 
-test('an error is known to another copy of the package', () => {
+test('an error is recognized by another copy of the package', () => {
   const foreign = new built.ClusterError('STOPPED', 'this node was stopped');
   expect(foreign).not.toBeInstanceOf(ClusterError);
   expect(isClusterError(foreign)).toBe(true);
@@ -16,7 +15,7 @@ test('an error is known to another copy of the package', () => {
 });
 
 test.each([undefined, null, 'STOPPED', new Error('x'), { code: 'STOPPED' }])(
-  '%j is no ClusterError',
+  '%j is not a ClusterError',
   (value) => {
     expect(isClusterError(value)).toBe(false);
   },

@@ -56,7 +56,7 @@ const voteRequest = (isTransfer: boolean): RequestVote => {
 };
 
 describe('the timeline of failovers', () => {
-  it('records the start as what it is', () => {
+  it('records startup as a start', () => {
     const fixture = new Fixture().at(10);
     fixture.see({ leaderId: 3, isServing: true });
     const [start] = fixture.failovers;
@@ -64,7 +64,7 @@ describe('the timeline of failovers', () => {
     expect(start).toMatchObject({ oldTerm: 4, newTerm: 5, beganAtMs: WALL_MS, totalMs: 10 });
   });
 
-  it('tells how long each phase took after the connection was closed', () => {
+  it('reports the duration of each phase after the connection closed', () => {
     const fixture = Fixture.following();
     fixture.at(100).timeline.onSuspected('connection closed');
     fixture.at(101).timeline.onCampaign();
@@ -110,14 +110,14 @@ describe('the timeline of failovers', () => {
       (fixture: Fixture) => fixture.timeline.onMessage(voteRequest(false)),
     ],
     ['the next term', (fixture: Fixture) => fixture.see({ term: 6 })],
-  ])('counts a silence that a peer has noticed first, and tells by %s', (_how, notify) => {
+  ])('counts a silence that a peer noticed first, and announced by %s', (_how, notify) => {
     const fixture = Fixture.following();
     notify(fixture.at(210));
     fixture.at(212).see({ term: 6, leaderId: 2, isServing: true });
     expect(fixture.failovers).toMatchObject([{ cause: 'silence', totalMs: 202 }]);
   });
 
-  it('counts the silence of a group at rest from when its leader’s node was heard', () => {
+  it("counts a quiescent group's silence from when its leader's node was last heard", () => {
     const fixture = Fixture.following();
     fixture.silentMs = 200;
     fixture.at(60_000).timeline.onSuspected('silence');
@@ -125,7 +125,7 @@ describe('the timeline of failovers', () => {
     expect(fixture.failovers[0]).toMatchObject({ cause: 'silence', totalMs: 202 });
   });
 
-  it('forgets the word of a hand-over that comes when the successor serves', () => {
+  it('ignores a transfer message that arrives once the successor serves', () => {
     const fixture = Fixture.following();
     fixture.at(20).timeline.onMessage({ ...voteRequest(true), term: 5 });
     fixture.timeline.afterWork({ leaderId: 3, term: 5, transferTarget: 0 });
@@ -134,14 +134,14 @@ describe('the timeline of failovers', () => {
     expect(fixture.failovers).toMatchObject([{ cause: 'connection closed', totalMs: 4 }]);
   });
 
-  it('knows an election time-out that nobody announced as silence', () => {
+  it('classifies an unannounced election timeout as silence', () => {
     const fixture = Fixture.following();
     fixture.at(700).see({ role: 'preCandidate' });
     fixture.at(702).see({ role: 'leader', term: 6, leaderId: 1, isServing: true });
     expect(fixture.failovers[0]).toMatchObject({ cause: 'silence', totalMs: 692 });
   });
 
-  it('knows a hand-over by the request for a vote', () => {
+  it('recognizes a transfer by its vote request', () => {
     const fixture = Fixture.following();
     fixture.at(20).timeline.onMessage(voteRequest(true));
     fixture.at(21).see({ term: 6 });
@@ -149,7 +149,7 @@ describe('the timeline of failovers', () => {
     expect(fixture.failovers[0]).toMatchObject({ cause: 'transfer', newLeaderId: 2, totalMs: 2 });
   });
 
-  it('knows the campaign of another that it had no reason for itself', () => {
+  it("records another node's campaign when it suspected nothing itself", () => {
     const fixture = Fixture.following();
     fixture.at(20).timeline.onMessage(voteRequest(false));
     fixture.see({ term: 6 });
@@ -169,7 +169,7 @@ describe('the timeline of failovers', () => {
     expect(fixture.failovers[0]).toMatchObject({ cause: 'campaign', totalMs: 1 });
   });
 
-  it('tells a leader that lost its quorum from one that handed over', () => {
+  it('distinguishes a lost quorum from a transfer', () => {
     const fixture = new Fixture();
     const lead = { role: 'leader', leaderId: 1, isServing: true } as const;
     fixture.at(1).see(lead);
@@ -197,7 +197,7 @@ describe('the timeline of failovers', () => {
     expect(fixture.failovers[1]).toMatchObject({ cause: 'lost quorum', totalMs: 1 });
   });
 
-  it('goes on until a leader stays, and shows by the terms that there was more than one round', () => {
+  it('lasts until a leader is stable, and shows several rounds by their terms', () => {
     const fixture = Fixture.following();
     fixture.at(100).timeline.onSuspected('connection closed');
     fixture.at(101).timeline.onCampaign();

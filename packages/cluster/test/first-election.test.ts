@@ -28,7 +28,7 @@ describe('an empty founder', () => {
     expect([answers(1), counts(1), answers(IMPORTED)]).toEqual([false, false, true]);
   });
 
-  it('that expects an import waits until all are known to be empty, and says for whom', () => {
+  it('that expects an import waits until all are known to be empty, and names the missing', () => {
     const { hears, answers, counts, lines } = founder('all');
     hears(2, 1);
     expect([answers(1), counts(1)]).toEqual([false, false]);

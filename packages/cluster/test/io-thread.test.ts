@@ -48,7 +48,7 @@ it('flushes again after its idle thread has ended', async () => {
   const own = new DedicatedIo();
   for (let round = 0; round < 2; round += 1) {
     const flushed = new Promise((resolve) => own.flush(descriptor, resolve));
-    // A thread that is at work stays.
+    // A busy thread is not stopped.
     vi.advanceTimersByTime(LIMITS.flusherIdleMs);
     expect(await flushed).toBeUndefined();
     vi.advanceTimersByTime(LIMITS.flusherIdleMs);

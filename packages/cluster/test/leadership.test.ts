@@ -19,7 +19,7 @@ function fixture(
     onSeen: (leadership) => seen.push(leadership),
     onTold: (leadership) => told.push(leadership),
   });
-  /** The core and the service are as `now` says, and the driver has done its work. */
+  /** Sets the state of the core and the service, and lets the driver work. */
   const work = (now: Partial<Leadership> = {}): void => {
     const { isServing: serves = isServing, ...rest } = now;
     Object.assign(core, rest);
@@ -33,7 +33,7 @@ function fixture(
   return { watch, seen, told, work };
 }
 
-it('tells the service of another leader once, when that one serves', () => {
+it('reports a new leader to the service once, when that leader serves', () => {
   const { watch, seen, told, work } = fixture();
   work({ term: 2, leaderId: 0, isServing: false });
   work({ leaderId: 3 });
@@ -47,7 +47,7 @@ it('tells the service of another leader once, when that one serves', () => {
   expect(told).toHaveLength(1);
 });
 
-it('tells at once that it leads', () => {
+it('reports immediately that it leads', () => {
   const { told, work } = fixture();
   work({ role: 'candidate', term: 2, leaderId: 0, isServing: false });
   expect(told).toEqual([]);
@@ -57,7 +57,7 @@ it('tells at once that it leads', () => {
   expect(told.slice(1)).toEqual([{ role: 'leader', term: 2, leaderId: 1, isServing: true }]);
 });
 
-it('tells at once that it leads no longer, and what follows when that is over', () => {
+it('reports immediately that it stepped down, and the result when the change is over', () => {
   const { told, work } = fixture({ role: 'leader', term: 1, leaderId: 1 });
   work({ role: 'follower', term: 2, leaderId: 0, isServing: false });
   expect(told).toEqual([{ role: 'follower', term: 2, leaderId: 0, isServing: false }]);
@@ -67,13 +67,13 @@ it('tells at once that it leads no longer, and what follows when that is over', 
   expect(told.slice(1)).toEqual([{ role: 'follower', term: 2, leaderId: 2, isServing: true }]);
 });
 
-it('tells at once that it was deposed and leads again', () => {
+it('reports immediately that it was deposed and leads again', () => {
   const { told, work } = fixture({ role: 'leader', term: 1, leaderId: 1 });
   work({ term: 3, isServing: false });
   expect(told).toEqual([{ role: 'leader', term: 3, leaderId: 1, isServing: false }]);
 });
 
-it('tells of a change that takes long in the midst of it', () => {
+it('reports a slow change while it is in progress', () => {
   const { watch, told, work } = fixture();
   work({ leaderId: 0, isServing: false });
   for (let tick = 1; tick <= LIMITS.changeTicks; tick += 1) {

@@ -39,7 +39,7 @@ describe.each(['RequestPreVote', 'RequestVote'])('%s with a proposed identity', 
     expect(takes(type)).toBe(false);
   });
 
-  it('is taken from a candidate that was seen empty', () => {
+  it('is accepted from a candidate that was seen empty', () => {
     const { identity, meet, takes } = emptyVoter();
     meet(CANDIDATE, EMPTY);
     identity.onDisconnected(CANDIDATE);
@@ -47,7 +47,7 @@ describe.each(['RequestPreVote', 'RequestVote'])('%s with a proposed identity', 
     expect(takes(type)).toBe(true);
   });
 
-  it('is taken when no initial voter has committed data', () => {
+  it('is accepted when no initial voter has committed data', () => {
     const { meet, takes } = emptyVoter();
     meet(CANDIDATE, PROPOSED);
     meet(4, EMPTY);

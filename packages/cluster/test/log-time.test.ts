@@ -26,7 +26,7 @@ beforeEach(() => {
   time = new LogTime(machine);
 });
 
-/** What would be stamped after `ms` more as this. */
+/** Advances by `ms` in this role, and returns the next timestamp. */
 function pass(ms: number, role: 'leader' | 'other'): number {
   for (let passedMs = 0; passedMs < ms; passedMs += TICK_MS) {
     machine.awakeMs += TICK_MS;
@@ -36,26 +36,26 @@ function pass(ms: number, role: 'leader' | 'other'): number {
 }
 
 describe('the time that a leader stamps', () => {
-  it('is that of its wall clock when nobody knows another', () => {
+  it('is its wall clock if no other time is known', () => {
     expect(time.sharedMs).toBeUndefined();
     expect(pass(5000, 'leader')).toBe(5000);
     expect(time.sharedMs).toBe(WALL_MS + 5000);
   });
 
-  it.each([-HOUR_MS, HOUR_MS])('goes on when the wall clock is set by %i ms', (ms) => {
+  it.each([-HOUR_MS, HOUR_MS])('runs steadily when the wall clock jumps by %i ms', (ms) => {
     pass(1000, 'leader');
     machine.wallAheadMs = ms;
     const hundredth = Math.sign(ms) * 600;
     expect(pass(60_000, 'leader')).toBeCloseTo(61_000 + hundredth, -1);
   });
 
-  it('comes to agree with the wall clock', () => {
+  it('converges to the wall clock', () => {
     pass(1000, 'leader');
     machine.wallAheadMs = 500;
     expect(pass(60_000, 'leader')).toBe(61_500);
   });
 
-  it('goes on from the latest in the log, though the wall clock has been set back', () => {
+  it('continues from the latest in the log, even if the wall clock was set back', () => {
     machine.wallAheadMs = -HOUR_MS;
     time = new LogTime(machine);
     expect(time.after(WALL_MS)).toBe(WALL_MS);
@@ -70,8 +70,8 @@ describe('the time that a leader stamps', () => {
   });
 });
 
-describe('what others say', () => {
-  it('counts if this node knows nothing, or if it is the leader', () => {
+describe('the time reported by a peer', () => {
+  it('is adopted if this node has none, or if the peer is the leader', () => {
     machine.wallAheadMs = HOUR_MS;
     time = new LogTime(machine);
     time.onHeard(undefined, 'leader');
@@ -84,7 +84,7 @@ describe('what others say', () => {
     expect(time.sharedMs).toBe(WALL_MS + 9);
   });
 
-  it('is what the time goes on from when this node leads, wherever its wall clock is', () => {
+  it('is continued when this node leads, whatever its wall clock says', () => {
     machine.wallAheadMs = -HOUR_MS;
     time = new LogTime(machine);
     time.onHeard(WALL_MS, 'leader');

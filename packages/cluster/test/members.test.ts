@@ -21,7 +21,7 @@ const membership = (voters: number[], learners: number[] = []): Membership => {
 const nobody = (): boolean => false;
 const everybody = (): boolean => true;
 
-describe('the next step to other members', () => {
+describe('the next step of a membership change', () => {
   const three = membership([1, 2, 3]);
   const targetOf = (...ids: number[]): Member[] => ids.map((id) => member(id));
 
@@ -47,18 +47,18 @@ describe('the next step to other members', () => {
     expect(step).toEqual({ voters: [1, 2, 3, 4], learners: [5] });
   });
 
-  it('removes and demotes at once when nobody joins', () => {
+  it('removes and demotes immediately if no node joins', () => {
     const target = [member(1), member(2, 'learner')];
     expect(nextStep(three, target, nobody)).toEqual({ voters: [1], learners: [2] });
   });
 
-  it('waits for a change that is under way', () => {
+  it('waits for a change in progress', () => {
     const joint = { ...three, votersOutgoing: [1] };
     expect(nextStep(joint, targetOf(1), everybody)).toBeUndefined();
     expect(isReached(joint, targetOf(1, 2, 3))).toBe(false);
   });
 
-  it('always arrives, never with fewer voters on the way than at its ends', () => {
+  it('always finishes, never with fewer voters than at its start or end', () => {
     const id = fc.integer({ min: 1, max: 7 });
     const voters = fc.uniqueArray(id, { minLength: 1 });
     const roles = fc.uniqueArray(fc.tuple(id, fc.constantFrom('voter', 'learner')), {
@@ -91,7 +91,7 @@ describe('the next step to other members', () => {
   });
 });
 
-describe('who keeps up', () => {
+describe('a member', () => {
   const at = (match: number) =>
     [
       {
@@ -113,7 +113,7 @@ describe('who keeps up', () => {
   const LAG_MS = 500;
   const CHECKS = LIMITS.promotionChecks;
 
-  it('is a member that has, check after check, what was committed the allowed lag earlier', () => {
+  it('keeps up if, at each check, it has what was committed the allowed lag earlier', () => {
     const watch = new CatchUpWatch();
     follow(watch, [0, 1], 0);
     follow(watch, [1, CHECKS - 1], 100);
@@ -124,7 +124,7 @@ describe('who keeps up', () => {
     expect(watch.hasKeptUp(4)).toBe(false);
   });
 
-  it('is not a member that is gone', () => {
+  it('does not keep up if it is gone', () => {
     const watch = new CatchUpWatch();
     follow(watch, [0, CHECKS], 0);
     expect(watch.hasKeptUp(4)).toBe(true);
@@ -133,7 +133,7 @@ describe('who keeps up', () => {
   });
 });
 
-/** A watch whose checks say who is to be removed. */
+/** A watch whose checks return the voter to remove. */
 function removalAfter(removeDeadAfterMs: number) {
   const watch = new DeadVoterWatch({ removeDeadAfterMs });
   const check = (voters: number[], isAlive: (id: number) => boolean, nowMs: number) => {
@@ -153,7 +153,7 @@ describe('a voter that is dead', () => {
     (id: number) =>
       !dead.includes(id);
 
-  it('is removed after its time, if it leaves a whole cluster behind', () => {
+  it('is removed after its timeout, if a healthy cluster remains', () => {
     const watch = removalAfter(1_000);
     expect(watch.check([1, 2, 3, 4], aliveBut(4), 0)).toBeUndefined();
     expect(watch.check([1, 2, 3, 4], aliveBut(4), 999)).toBeUndefined();
@@ -162,7 +162,7 @@ describe('a voter that is dead', () => {
     expect(watch.check([1, 2, 3], aliveBut(3), 9_000)).toBeUndefined();
   });
 
-  it('counts its time anew after every sign of life, and every change of leader', () => {
+  it('restarts its timeout on every sign of life and every leader change', () => {
     const watch = removalAfter(1_000);
     watch.check([1, 2, 3, 4], aliveBut(4), 0);
     watch.check([1, 2, 3, 4], aliveBut(), 900);
@@ -172,7 +172,7 @@ describe('a voter that is dead', () => {
     expect(watch.check([1, 2, 3, 4], aliveBut(4), 3_900)).toBe(4);
   });
 
-  it('stays for ever where nothing else was said', () => {
+  it('stays forever by default', () => {
     const watch = removalAfter(Infinity);
     watch.check([1, 2, 3, 4], aliveBut(4), 0);
     expect(watch.check([1, 2, 3, 4], aliveBut(4), 1e15)).toBeUndefined();
@@ -181,15 +181,15 @@ describe('a voter that is dead', () => {
 
 describe('a list of members', () => {
   it.each([
-    [[], /nobody votes/],
-    [[member(1, 'learner')], /nobody votes/],
-    [[{ ...member(1), priority: 0 }], /nobody may lead/],
+    [[], /there is no voter/],
+    [[member(1, 'learner')], /there is no voter/],
+    [[{ ...member(1), priority: 0 }], /no node may lead/],
     [[member(1), member(1)], /node 1 occurs twice/],
     [
       [member(1), { ...member(2), port: 2001 }],
       /nodes 1 and 2 have the same address 127.0.0.1:2001/,
     ],
-    [[member(0)], /id 0 is not a whole number/],
+    [[member(0)], /id 0 is not an integer/],
     [[{ ...member(1), host: '' }], /host of node 1/],
     [[{ ...member(1), port: 70_000 }], /port 70000 of node 1/],
     [[member(1), { ...member(2), port: 0 }], /node 2 has no port/],
@@ -233,7 +233,7 @@ describe('members in the log and on the wire', () => {
     expect(decodeMembersMessage(encodeMembersMessage(message))).toEqual(message);
   });
 
-  it('anything else is no message and no members, and never throws', () => {
+  it('arbitrary bytes are rejected without throwing', () => {
     const texts = fc.oneof(fc.json(), fc.string()).map((text) => new TextEncoder().encode(text));
     fc.assert(
       fc.property(fc.oneof(texts, fc.uint8Array()), (bytes) => {

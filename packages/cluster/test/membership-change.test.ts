@@ -7,7 +7,7 @@ import type { ClusterOptions, RestoreSink, StateMachine } from '@bellwether/clus
 import { Cluster } from '@bellwether/cluster';
 import { Signal, temporaryDirectory } from './support.ts';
 
-/** Counts what it is given. */
+/** Counts the commands that it applies. */
 class Counter implements StateMachine<Uint8Array, Uint8Array> {
   count = 0;
   readonly #onChange: () => void;
@@ -40,7 +40,7 @@ interface Node {
   readonly counter: Counter;
 }
 
-/** `founders` nodes, from `first` on, found a cluster; the others are known to the test alone. */
+/** `founders` nodes, from ID `first` on, bootstrap a cluster; only the test knows the others. */
 async function fixture(founders: number, more: number, first: NodeId = 1) {
   const directory = temporaryDirectory();
   const ports = await findFreePorts(founders + more);
@@ -84,7 +84,7 @@ const addressOf = (all: readonly { id: number; host: string; port: number }[], i
   all.find((one) => one.id === id) ?? { id, host: '', port: 0 };
 
 describe('a cluster that grows and shrinks while it runs', () => {
-  it('takes in a node, which votes once it has kept up', async () => {
+  it('adds a node, which votes once it has kept up', async () => {
     const { all, found, joining, seen, signal } = await fixture(1, 2);
     const [one] = await found();
     await propose(one);
@@ -132,8 +132,8 @@ describe('a cluster that grows and shrinks while it runs', () => {
     expect(raft?.membership.voters).toEqual([1, 2, 3]);
     const four = await joining(4);
     await seen('the membership advances to voters 1, 2, 4, learners none');
-    await seen('the members are as decided');
-    // Now two of the three are enough again, whoever they are.
+    await seen('the membership has reached version');
+    // Now any two of the three are enough again.
     await two?.cluster.stop();
     await Promise.all([propose(one), propose(four)]);
     const again = await start(2);
@@ -145,7 +145,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     ['a higher id', 4, 1, 1],
     ['a lower id', 1, 4, 2],
   ])(
-    'brings up a member that was away while the one joined that leads now, under %s',
+    'catches up a member that was away while the current leader joined, under %s',
     { timeout: 60_000 },
     async (_what, newcomer, away, first) => {
       const { all, start, found, joining, signal, seen } = await fixture(3, 1, first);
@@ -167,7 +167,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
         await Promise.race([signal.until(leads), sleep(500)]);
       }
       await propose(one);
-      // Neither its settings nor its log tell it of the newcomer.
+      // Neither its options nor its log mention the newcomer.
       const back = await start(away);
       await signal.until(() => back.counter.count === 2);
       await two.cluster.stop();
@@ -176,7 +176,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     },
   );
 
-  it('removes a voter that is dead for long, where it was told to, and no further', async () => {
+  it('removes a long-dead voter if configured to, and no others', async () => {
     const { start, all, seen, events } = await fixture(4, 0);
     const options = { removeDeadAfterMs: 300 };
     // Node 1 never starts: with all four, whichever starts late would be the dead one.
@@ -184,7 +184,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     await Promise.all(nodes.map(propose));
     const [second, ...rest] = nodes;
     await seen('node 1 is removed: it has been down for too long');
-    await seen('the members are as decided');
+    await seen('the membership has reached version');
     await second?.cluster.stop();
     await Promise.all(rest.map(propose));
     expect(events).toContainEqual(
@@ -210,7 +210,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     await Promise.all([4, 5].map((id) => startIn(id, 300)));
     const [two, three] = await Promise.all([2, 3].map((id) => startIn(id, 300)));
     await seen('node 1 is replaced by its standby, node 5');
-    // A request that knows nothing of zones leaves them as they are.
+    // A request without zones leaves them unchanged.
     const decided = await three?.cluster.addNode({ ...addressOf(all, 1), role: 'learner' });
     expect(decided?.members.map(({ zone }) => zone)).toEqual(zones);
     await two?.cluster.stop();
@@ -218,7 +218,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     expect(three?.counter.count).toBe(6);
   }, 60_000);
 
-  it('refuses what can not be, and says why', async () => {
+  it('refuses invalid changes, with a reason', async () => {
     const { all, found, seen } = await fixture(3, 2);
     const nodes = await found();
     await Promise.all(nodes.map(propose));
@@ -237,7 +237,7 @@ describe('a cluster that grows and shrinks while it runs', () => {
     await seen(`${leader?.id}: lost node ${gone?.id}`);
     const learner = { ...addressOf(all, left?.id ?? 0), role: 'learner' as const };
     await expect(left?.cluster.addNode(learner)).rejects.toMatchObject(
-      refused(/no majority is alive/),
+      refused(/no majority of the voters .* is alive/),
     );
     await propose(left);
   });

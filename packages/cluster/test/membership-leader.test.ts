@@ -60,7 +60,7 @@ describe('a change of the members', () => {
     expect(steps).toEqual([ids]);
   });
 
-  it('does not wait for an empty voter that its quorum can do without', () => {
+  it('does not wait for an empty voter that its quorum does not need', () => {
     const { steps, ask } = leaderBesideEmptyVoter();
     ask(1, 2);
     expect(steps).toEqual([[1, 2]]);

@@ -11,7 +11,7 @@ function membershipOf(version: number, voters: number[], votersOutgoing: number[
   return { voters, votersOutgoing, learners: [], context };
 }
 
-it('is no member once it is dismissed, though its log ends with the joint entry', () => {
+it('is not a member once it is dismissed, though its log ends with the joint entry', () => {
   const core = { membership: membershipOf(7, [1], [1, 2, 3]) };
   const node = { id: 3, core, transport: { setPeers: () => undefined } } as unknown as LocalNode;
   const view = new MembershipView(node, [], new Map(), () => undefined);

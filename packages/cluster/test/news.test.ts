@@ -16,7 +16,7 @@ function fixture() {
   return { told, reports: new DeferredReports((message) => told.push(message), status) };
 }
 
-it('tells all news of a moment together, and the status once, as it is then', () => {
+it('sends deferred reports together, with the current status once', () => {
   const { told, reports } = fixture();
   reports.addStatus();
   reports.add(event('lost'));
@@ -33,7 +33,7 @@ it('tells all news of a moment together, and the status once, as it is then', ()
   expect(told.slice(3)).toEqual([event('lost again')]);
 });
 
-it('tells at once what there is when it is asked to, and not again', () => {
+it('flushes pending reports on request, and only once', () => {
   const { told, reports } = fixture();
   reports.add(event('last'));
   reports.flush();

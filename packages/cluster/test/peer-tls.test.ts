@@ -74,7 +74,7 @@ async function talk(signal: Signal, one: Node, two: Node): Promise<void> {
 }
 
 describe.skipIf(reason !== undefined)(title, () => {
-  it('carries messages both ways, whatever their size, and nobody speaks in clear', async () => {
+  it('carries messages of any size both ways, with no plaintext', async () => {
     const { start, signal } = await fixture();
     const one = await start(1, { material: material() });
     const two = await start(2, { material: material() });
@@ -121,7 +121,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(seen).toEqual(inClear.map((ids, i) => (at([called, calling][i]!) ? ids : undefined)));
   });
 
-  it('streams snapshots by TLS too', async () => {
+  it('streams snapshots over TLS too', async () => {
     const { start, signal } = await fixture();
     const one = await start(1, { material: material() });
     const two = await start(2, { material: material() });
@@ -165,7 +165,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     [
       'has another name',
       () => material(issue(['node-7', '10.0.0.7'])),
-      'is for node-7, 10.0.0.7, and not for 127.0.0.1, where the members have it',
+      'is for node-7, 10.0.0.7, not for 127.0.0.1, its host in the member list',
     ],
   ])('refuses a certificate that %s, and both sides say why', async (_what, bad, why) => {
     for (const [first, second] of [
@@ -220,13 +220,13 @@ describe.skipIf(reason !== undefined)(title, () => {
     await told(`2: node 1: refused: the caller's certificate ${why}`);
   });
 
-  it('refuses one node that comes in the name of another', async () => {
+  it("refuses a node that claims another node's ID", async () => {
     const { start, told } = await fixture();
     const one = await start(1, { material: material() });
     one.transport.setPeers([{ id: 2, host: 'node-2', port: 1 }]);
     await start(2, { material: material(issue(['node-3', HOST])) });
     await told(
-      "1: refused node 2: the caller's certificate is for node-3, 127.0.0.1, and not for node-2",
+      "1: refused node 2: the caller's certificate is for node-3, 127.0.0.1, not for node-2",
     );
   });
 
@@ -260,25 +260,25 @@ describe.skipIf(reason !== undefined)(title, () => {
     one.recorder.guests = [2];
     await talk(signal, one, await start(2, { material: material() }));
     one.transport.setPeers([{ id: 2, host: 'node-2', port: 1 }]);
-    await told("1: lost node 2: the caller's certificate is for 127.0.0.1, and not for node-2");
+    await told("1: lost node 2: the caller's certificate is for 127.0.0.1, not for node-2");
   });
 
-  it('compares no names where that is not wanted', async () => {
+  it('compares no names if name checks are disabled', async () => {
     const { start, signal } = await fixture();
     const tls = { material: material(issue(['elsewhere'])), checkNames: false };
     await talk(signal, await start(1, tls), await start(2, tls));
   });
 
-  it('names who speaks in clear where TLS is expected, at both ends', async () => {
+  it('reports a plaintext caller where TLS is required, at both ends', async () => {
     const { start, told } = await fixture();
     await start(1, { material: material() });
     await start(2, undefined);
-    const why = 'the caller speaks in clear, and this node takes calls by TLS only';
+    const why = 'the caller uses plaintext, but this node accepts only TLS';
     await told(`1: refused a caller at 127.0.0.1: ${why}`);
     await told(`2: node 1: refused: ${why}`);
   });
 
-  it('names it once, however often it calls', async () => {
+  it('reports it once, however often it calls', async () => {
     const { start, ports, events } = await fixture();
     await start(1, { material: material() });
     for (let call = 0; call < 3; call += 1) {
@@ -286,10 +286,10 @@ describe.skipIf(reason !== undefined)(title, () => {
       socket.resume().write('ruok');
       await new Promise((resolve) => socket.on('close', resolve));
     }
-    expect(events.filter((event) => event.includes('speaks in clear'))).toHaveLength(1);
+    expect(events.filter((event) => event.includes('uses plaintext'))).toHaveLength(1);
   });
 
-  it('names several callers at one address once each, though their reasons take turns', async () => {
+  it('reports several callers at one address once each, even if their reasons alternate', async () => {
     const { start, ports, events } = await fixture();
     await start(1, { material: material() });
     const to = { host: HOST, port: ports[0]!, rejectUnauthorized: false };
@@ -303,28 +303,28 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(events.filter((event) => event.includes('refused a caller'))).toHaveLength(2);
   });
 
-  it('names who expects to be called in clear', async () => {
+  it('reports a peer that expects plaintext', async () => {
     const { start, told } = await fixture();
     await start(1, undefined);
     await start(2, { material: material() });
     await told(
-      '1: refused a caller at 127.0.0.1: the caller speaks TLS, and this node takes calls in clear only',
+      '1: refused a caller at 127.0.0.1: the caller uses TLS, but this node accepts only plaintext',
     );
     await told('2: node 1: it answers in plaintext: make it accept both TLS and plaintext first');
   });
 
-  it('says what a node of an older build does that is called by TLS', async () => {
+  it('explains how an older release reacts to a TLS connection', async () => {
     const { start, told, ports } = await fixture();
     const older = createServer((socket) => socket.once('data', () => socket.destroy()));
     onTestFinished(() => void older.close());
     await new Promise<void>((resolve) => older.listen(ports[0], HOST, resolve));
     await start(2, { material: material() });
     await told(
-      '2: node 1: it closed the connection during the TLS handshake. If it has no TLS, let it accept both before',
+      '2: node 1: it closed the connection during the TLS handshake. If it has no TLS, make it accept both TLS and plaintext first',
     );
   });
 
-  describe('a caller that is no node', () => {
+  describe('a caller that is not a node', () => {
     const call = async (options: ConnectionOptions) => {
       const { start, told, ports, signal } = await fixture();
       const one = await start(1, { material: material() });
@@ -337,13 +337,13 @@ describe.skipIf(reason !== undefined)(title, () => {
       return { told, heard, one, signal };
     };
 
-    it('and shows no certificate is told so', async () => {
+    it('and presents no certificate is rejected for that', async () => {
       const { told, heard } = await call({});
-      expect(heard).toContain('the caller shows no certificate');
-      await told('refused a caller at 127.0.0.1: the caller shows no certificate');
+      expect(heard).toContain('the caller presented no certificate');
+      await told('refused a caller at 127.0.0.1: the caller presented no certificate');
     });
 
-    it('and speaks an old version only is named', async () => {
+    it('and supports only an old TLS version is reported', async () => {
       const old = {
         minVersion: 'TLSv1',
         maxVersion: 'TLSv1.1',
@@ -355,7 +355,7 @@ describe.skipIf(reason !== undefined)(title, () => {
       );
     });
 
-    it('and has other ciphers is named', async () => {
+    it('and has no cipher in common is reported', async () => {
       const { told } = await call({
         maxVersion: 'TLSv1.2',
         ciphers: 'ECDHE-RSA-AES128-GCM-SHA256',
@@ -371,7 +371,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     await told('2: node 1: no cipher in common');
   });
 
-  it('uses renewed certificates for new connections, and leaves those that stand', async () => {
+  it('uses renewed certificates for new connections, and keeps existing ones', async () => {
     const { start, signal, told, members } = await fixture();
     const one = await start(1, { material: material() });
     const two = await start(2, { material: material() });
@@ -395,7 +395,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     await told("1: refused a caller at 127.0.0.1: the caller's certificate is not signed by a CA");
   });
 
-  it('gives those who begin a handshake and say no more the time and the room of strangers', async () => {
+  it('applies the limits for unidentified connections to stalled handshakes', async () => {
     const { start, signal, ports } = await fixture();
     const one = await start(1, { material: material() });
     let alive = 500;

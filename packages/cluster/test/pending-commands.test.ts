@@ -62,7 +62,7 @@ describe('commands that wait to be seen in the log', () => {
     expect(take()).toEqual(['2@5: 1 2', '2@5: 3']);
   });
 
-  it('go along with a vote, once if it was for who leads then, and again to another leader', () => {
+  it('are piggybacked on a vote, and resent only if another node wins', () => {
     const { commands, take } = fixture();
     commands.add(batchOf(1, 2));
     commands.onLeader(0, 5);
@@ -79,7 +79,7 @@ describe('commands that wait to be seen in the log', () => {
     expect(take()).toEqual(['4@7: 1 2', '4@7: 3']);
   });
 
-  it('do not go along with a vote whose term is over, or decided', () => {
+  it('are not piggybacked on a vote whose term is over or decided', () => {
     const { commands, take } = fixture();
     commands.add(batchOf(1));
     commands.onLeader(0, 5);
@@ -93,7 +93,7 @@ describe('commands that wait to be seen in the log', () => {
     expect(commands.isOpen).toBe(true);
   });
 
-  it('are held until then behind so many that are sent early', () => {
+  it('beyond the limit for early sends are held until the first entry commits', () => {
     const { commands, take } = fixture();
     commands.onLeader(2, 5);
     const large = largeBatchOf(1, LIMITS.earlyCommandBytesMax - 10);
@@ -151,7 +151,7 @@ describe('commands that wait to be seen in the log', () => {
     expect(commands.bytes).toBe(0);
   });
 
-  it('are given up when a snapshot may hide their entries, unless they were only held', () => {
+  it('are abandoned when a snapshot may hide their entries, unless they were never sent', () => {
     const { commands, take } = fixture();
     commands.onLeader(2, 5);
     commands.onTermOpened(5);
@@ -179,7 +179,7 @@ describe('commands that wait to be seen in the log', () => {
     expect(commands.isOpen).toBe(true);
   });
 
-  it('are sent with how much of the log was seen: all that was told, and what a snapshot stands for', () => {
+  it('are sent with the index seen so far, from delivered entries or a snapshot', () => {
     const { commands, take } = fixture();
     commands.add(batchOf(1, 2));
     commands.onSeen(3);
@@ -232,7 +232,7 @@ describe('the leader admits a command', () => {
 });
 
 describe('a batch of commands', () => {
-  it('that is cut off anywhere is recognised as malformed', () => {
+  it('that is truncated anywhere is recognized as malformed', () => {
     const batch = batchOf(1, 2);
     for (let length = 1; length < batch.length; length++) {
       const isWhole = forEachCommand(batch.subarray(0, length), () => undefined);

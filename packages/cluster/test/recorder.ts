@@ -3,13 +3,13 @@ import type { SnapshotSink, TransportHandler } from '../src/transport/transport.
 import type { PeerMessage } from '../src/wire/peer-message.ts';
 import type { Signal } from './support.ts';
 
-/** Remembers what a transport tells. */
+/** Records a transport's events. */
 export class Recorder implements TransportHandler {
   readonly messages: PeerMessage[] = [];
   readonly connections: string[] = [];
   parts = 0;
   sink: SnapshotSink | undefined;
-  /** Who is let in without being a peer. */
+  /** Nodes that are accepted without being peers. */
   guests: readonly NodeId[] = [];
   readonly #signal: Signal;
 

@@ -18,14 +18,14 @@ async function socketPair(): Promise<readonly [Socket, Socket]> {
 
 const WORD = Buffer.from('word');
 
-describe.skipIf(process.platform === 'win32')('writing past the stream', () => {
+describe.skipIf(process.platform === 'win32')('bypassing the stream for writes', () => {
   it('works with this version of Node.js', async () => {
     const [near, far] = await socketPair();
     expect(new DirectOutput(near).write(WORD)).toBe(WORD.length);
     expect(await once(far, 'data')).toEqual([WORD]);
   });
 
-  it('does not overtake what waits in the stream', async () => {
+  it('does not overtake data queued in the stream', async () => {
     const [near] = await socketPair();
     near.cork();
     near.write(WORD);
@@ -45,7 +45,7 @@ describe.skipIf(process.platform === 'win32')('writing past the stream', () => {
     expect(new DirectOutput(Object.assign(near, { encrypted: true })).write(WORD)).toBe(0);
   });
 
-  it('keeps frames whole and in order when the kernel takes a part', async () => {
+  it('keeps frames intact and in order after a partial write', async () => {
     const [near, far] = await socketPair();
     const sender = new FrameSocket(near, { onFrame: () => undefined, onClose: () => undefined });
     const sent: number[] = [];
@@ -64,8 +64,8 @@ describe.skipIf(process.platform === 'win32')('writing past the stream', () => {
   });
 });
 
-describe('reading past the stream', () => {
-  it('holds back what comes during a pause, and tells the end behind it', async () => {
+describe('bypassing the stream for reads', () => {
+  it('holds back data during a pause, and emits the end after it', async () => {
     const [near, far] = await socketPair();
     let text = '';
     readDirectly(far);
@@ -83,7 +83,7 @@ describe('reading past the stream', () => {
   });
 });
 
-describe('reading into a lent buffer', () => {
+describe('reading into the shared buffer', () => {
   it('works with this version of Node.js', async () => {
     const [near, far] = await socketPair();
     let text = '';
@@ -93,14 +93,14 @@ describe('reading into a lent buffer', () => {
     expect(text).toBe('word');
   });
 
-  it('leaves alone TLS, and a stream in which something waits', async () => {
+  it('skips TLS sockets, and streams with queued data', async () => {
     const [near, far] = await socketPair();
     far.unshift(WORD);
     expect(readIntoLent(far, () => undefined)).toBe(false);
     expect(readIntoLent(Object.assign(near, { encrypted: true }), () => undefined)).toBe(false);
   });
 
-  it('hands out frames that stay as they are, while two sockets share it', async () => {
+  it('delivers frames that stay intact while two sockets share it', async () => {
     const lengths = [1, 70, 300_000, 5, 60_000, 700_000, 2];
     const carry = async (mark: number): Promise<boolean[]> => {
       const [near, far] = await socketPair();
@@ -110,7 +110,7 @@ describe('reading into a lent buffer', () => {
       sender.end();
       const kept: Uint8Array[] = [];
       await new Promise((resolve) => {
-        // As after a handshake: in the midst of a chunk.
+        // As after a handshake: in the middle of a chunk.
         const onFrame = (body: Uint8Array): void => {
           if (kept.push(body) === 1) receiver.onIntroduced();
         };

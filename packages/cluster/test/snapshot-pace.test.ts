@@ -9,7 +9,7 @@ it.each<[string, (pace: SnapshotPace) => unknown]>([
   ['its time is over', () => vi.advanceTimersByTime(2 * LIMITS.snapshotPauseMs)],
   ['much is committed', (pace) => pace.onCommitted(LIMITS.snapshotPauseBytesMax)],
   ['another snapshot begins', (pace) => pace.onBegin()],
-])('a rest between chunks ends once when %s', (_, end) => {
+])('a pause between chunks ends once when %s', (_, end) => {
   const pace = new SnapshotPace();
   let chunks = 0;
   pace.onBegin();
@@ -22,7 +22,7 @@ it.each<[string, (pace: SnapshotPace) => unknown]>([
   expect(chunks).toBe(1);
 });
 
-it('an idle node does not rest until somebody writes', () => {
+it('an idle node does not pause until a client writes', () => {
   const pace = new SnapshotPace();
   let chunks = 0;
   for (let asked = 0; asked < 20; asked += 1) {

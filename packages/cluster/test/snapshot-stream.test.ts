@@ -12,7 +12,7 @@ const IGNORE = { onFrame: () => {}, onClose: () => {} };
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** A connection whose far end does nothing by itself. */
+/** A connection whose far end is passive. */
 async function connection() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { ServicePort } from '../src/driver/service-port.ts';
 import { SnapshotTaker } from '../src/driver/snapshot-taker.ts';
 
-it('no snapshot is asked for while the service is being restored, but as soon as it has been', () => {
+it('a snapshot is not requested during a restore, but immediately after it', () => {
   const asked: string[] = [];
   const service: ServicePort = {
     deliver: () => undefined,

@@ -12,7 +12,7 @@ function offerOf(index: number, term: number): InstallSnapshot {
   return { type: 'InstallSnapshot', from: 2, to: 1, term, snapshot };
 }
 
-/** A node whose core only takes down what it is told. */
+/** A node whose core only records its calls. */
 function openNode() {
   const completions: (() => void)[] = [];
   const fileSystem = new FaultyFileSystem({
@@ -37,7 +37,7 @@ function receive(node: ReturnType<typeof openNode>, offer: InstallSnapshot): str
 }
 
 describe('a snapshot that a peer streams', () => {
-  it('is told to the core once it is durable', () => {
+  it('is passed to the core once it is durable', () => {
     const node = openNode();
     const outcomes = receive(node, offerOf(20, 3));
     expect(node.steps).toEqual([]);
@@ -46,20 +46,20 @@ describe('a snapshot that a peer streams', () => {
     expect(outcomes).toEqual(['installed', 'done']);
   });
 
-  it('is refused when it is no news, or comes from a leader of the past', () => {
+  it('is refused if it is outdated, or comes from a deposed leader', () => {
     const node = openNode();
     expect(receive(node, offerOf(5, 3))).toEqual(['refused']);
     expect(receive(node, offerOf(20, 2))).toEqual(['refused']);
   });
 
-  it('makes the core say how far it is when it is refused, so that it is not offered for ever', () => {
+  it('makes the core report its index when it is refused, so that it is not offered forever', () => {
     const node = openNode();
     const offer = offerOf(5, 3);
     receive(node, offer);
     expect(node.steps).toEqual([offer]);
   });
 
-  it('does so too when it is no news any more at its end', () => {
+  it('does the same if it is outdated by the time it ends', () => {
     const node = openNode();
     const offer = offerOf(20, 3);
     const sink = receiveSnapshot(node.owner, offer, () => {});

@@ -3,17 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** Has something cleaned up at an end, of the test unless said otherwise. */
+/** Registers a cleanup, by default for the end of the test. */
 export type AtEnd = (cleanUp: () => void | Promise<void>) => void;
 
-/** A directory that is gone in the end. */
+/** A directory that is removed at the end. */
 export function temporaryDirectory(atEnd: AtEnd = onTestFinished): string {
   const path = mkdtempSync(join(tmpdir(), 'bellwether-cluster-'));
   atEnd(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
 
-/** A condition to be awaited, told about every change. */
+/** A condition variable, notified of every change. */
 export class Signal {
   readonly #waiting: { readonly holds: () => boolean; readonly resolve: () => void }[] = [];
 

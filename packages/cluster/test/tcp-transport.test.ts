@@ -56,10 +56,10 @@ const command = (size: number, to: NodeId): PeerMessage => ({
   batch: new Uint8Array(size).fill(to),
 });
 
-describe('an address that a node cannot have', () => {
+describe('an address that a node cannot bind', () => {
   const alone = async (need: 'always' | 'ifFree', peers: number): Promise<readonly string[]> => {
     const events: string[] = [];
-    // No machine has an address of this net: it is for documentation.
+    // This network is reserved for documentation, so no machine has the address.
     const listenOn = { host: '192.0.2.1', port: 2888, need };
     const onEvent = (text: string): void => void events.push(text);
     const options = { id: 1, clusterId: 'c', listenOn, onEvent };
@@ -71,13 +71,15 @@ describe('an address that a node cannot have', () => {
     return events;
   };
 
-  it('is no obstacle to one that is alone and can do without', async () => {
+  it('is tolerated by a single node for which listening is optional', async () => {
     expect(await alone('ifFree', 1)).toEqual([
-      expect.stringMatching(/^cannot listen for peers on 192\.0\.2\.1:2888: .*This node is alone/),
+      expect.stringMatching(
+        /^cannot listen for peers on 192\.0\.2\.1:2888: .*This node has no peers/,
+      ),
     ]);
   });
 
-  it('stops one that has peers, or is to have some', async () => {
+  it('stops a node that has or expects peers', async () => {
     await expect(alone('ifFree', 2)).rejects.toMatchObject({ code: 'LISTEN_FAILED' });
     await expect(alone('always', 1)).rejects.toMatchObject({ code: 'LISTEN_FAILED' });
   });
@@ -99,7 +101,7 @@ describe('the transport between two nodes', () => {
     expect(received).toEqual(sizes);
   });
 
-  it('tells that a long message is on its way before it is there', async () => {
+  it('reports progress while a long message is arriving', async () => {
     const { one, two, signal } = await connected();
     one.transport.send(command(LIMITS.proposalBytesMax, 2));
     one.transport.flush();
@@ -108,7 +110,7 @@ describe('the transport between two nodes', () => {
     expect(one.recorder.parts).toBe(0);
   });
 
-  it('sends nothing before it is told to', async () => {
+  it('sends nothing before a flush', async () => {
     const { one, two, signal } = await connected();
     one.transport.send(command(1, 2));
     two.transport.send(command(1, 1));
@@ -117,7 +119,7 @@ describe('the transport between two nodes', () => {
     expect(two.recorder.messages).toEqual([]);
   });
 
-  it('says when the other side is gone, and connects again when it is back', async () => {
+  it('reports a disconnect, and reconnects when the peer is back', async () => {
     const { one, two, signal, start } = await connected();
     two.transport.close();
     await signal.until(() => one.recorder.connections.at(-1) === '-2');
@@ -126,7 +128,7 @@ describe('the transport between two nodes', () => {
     expect(one.recorder.connections).toEqual(['+2', '-2', '+2']);
   });
 
-  it('gives a connection up that fell silent, and makes it anew', async () => {
+  it('closes a silent connection, and reconnects', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
     const { one, two, signal } = await connected();
@@ -140,7 +142,7 @@ describe('the transport between two nodes', () => {
     expect(two.recorder.connections).toEqual(['+1', '-1', '+1']);
   });
 
-  it('keeps one over which nothing is due', async () => {
+  it('keeps a connection on which no traffic is expected', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
     const { one, two, signal } = await connected();
@@ -168,7 +170,7 @@ describe('the transport between two nodes', () => {
     await signal.until(() => events.includes(`2: node 1: refused: ${why}`));
   });
 
-  it('parts from a node that is no peer any more, and takes it back', async () => {
+  it('disconnects a removed peer, and reconnects when it is added again', async () => {
     const { one, two, signal, events, members } = await connected();
     two.transport.send(command(7, 1));
     one.transport.send(command(3, 2));
@@ -183,7 +185,7 @@ describe('the transport between two nodes', () => {
     expect(events.filter((event) => event.includes('2: node 1: refused'))).toHaveLength(1);
   });
 
-  it('hears who is no peer where it may be a member, and parts from it when it may not', async () => {
+  it('accepts a guest that may be a member, and disconnects it when it cannot be', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
     const { one, two, signal, events, members } = await connected();
@@ -213,7 +215,7 @@ describe('the transport between two nodes', () => {
     await signal.until(() => two.recorder.connections.at(-1) === '-1');
   });
 
-  it('dials who should dial and does not, because it may not know this node', async () => {
+  it('dials a peer that should dial but may not know this node', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
     const { start, signal } = await fixture();
@@ -268,7 +270,7 @@ describe('the transport between two nodes', () => {
     await signal.until(() => one.transport.isConnected(2) && two.transport.isConnected(1));
   });
 
-  it('keeps the one that is there when a second node has its id, and says where both are', async ({
+  it('keeps the existing connection when a second node has its ID, and reports both addresses', async ({
     skip,
   }) => {
     skip(whyNoLoopbackAliases() !== undefined, whyNoLoopbackAliases());
@@ -333,7 +335,7 @@ describe('the transport between two nodes', () => {
     answer?.(['127.0.0.1']);
     await signal.until(() => two.isConnected(1));
     vi.useRealTimers();
-    // What it said is good enough when it can't be asked.
+    // The last answer is used when the lookup fails.
     lookup = () => Promise.reject(new Error('EAI_AGAIN'));
     one.transport.close();
     await signal.until(() => !two.isConnected(1));
@@ -342,7 +344,7 @@ describe('the transport between two nodes', () => {
   });
 
   it.runIf(process.platform === 'linux')(
-    'gets past an address of a name that is not its peer',
+    'skips a resolved address that is not its peer',
     async () => {
       const { start, signal, ports } = await fixture();
       const [port = 0] = ports;
@@ -365,7 +367,7 @@ describe('the transport between two nodes', () => {
     },
   );
 
-  it('says which port is taken', async () => {
+  it('reports which port is in use', async () => {
     const { start, ports } = await fixture();
     await start(1);
     await expect(start(1)).rejects.toMatchObject({
@@ -392,13 +394,13 @@ describe('builds of different releases', () => {
     await signal.until(() => one.recorder.messages.length === 1);
   });
 
-  it('that share no version say so in the words of both', async () => {
+  it('that share no version both report it', async () => {
     const later = { version: version + 5, oldest: version + 4 };
     const { start, signal, events } = await fixture(undefined, [PEER_PROTOCOL, later]);
     await start(1);
     await start(2);
-    const theirs = `version ${version + 4} to ${version + 5} of the peers' protocol`;
-    const why = `${theirs}, but this node speaks ${oldest === version ? version : `${oldest} to ${version}`}`;
+    const theirs = `version ${version + 4} to ${version + 5} of the peer protocol`;
+    const why = `${theirs}, but this node supports ${oldest === version ? version : `${oldest} to ${version}`}`;
     await signal.until(() =>
       events.some((event) => event.startsWith(`1: refused node of another`)),
     );
@@ -406,7 +408,7 @@ describe('builds of different releases', () => {
     expect(events.filter((event) => event.includes(why))).toHaveLength(2);
   });
 
-  it('are understood as far as they say what is known', async () => {
+  it('ignore the fields and messages that they do not know', async () => {
     const { start, ports, signal } = await fixture();
     const one = await start(1);
     const socket = connect({ host: '127.0.0.1', port: ports[0]! });
@@ -431,7 +433,7 @@ describe('builds of different releases', () => {
   });
 });
 
-describe('a snapshot on the side', () => {
+describe('a snapshot on its own connection', () => {
   const membership = { voters: [1, 2], votersOutgoing: [], learners: [] };
   const metadata = { index: 9, term: 3, membership };
   const offer: InstallSnapshot = {
@@ -470,7 +472,7 @@ describe('a snapshot on the side', () => {
     );
   });
 
-  it('that is not wanted, can not be kept, or has no receiver, fails', async () => {
+  it('fails if it is unwanted, cannot be stored, or has no receiver', async () => {
     const { one, two } = await connected();
     const stream = (to: NodeId) =>
       new Promise((resolve) => {
@@ -487,7 +489,7 @@ describe('a snapshot on the side', () => {
     expect(await stream(2)).toBe('failed');
   });
 
-  it('that breaks off is thrown away by the receiver', async () => {
+  it('that is interrupted is discarded by the receiver', async () => {
     const { one, two } = await connected();
     const aborted = new Promise<void>((resolve) => {
       two.recorder.sink = {
@@ -511,8 +513,8 @@ describe('a snapshot on the side', () => {
   });
 });
 
-describe('strangers at the port', () => {
-  /** Connections that were opened, and how many of them are still there. */
+describe('unidentified connections', () => {
+  /** Opens connections, and counts those that are still open. */
   function crowd(port: number, count: number): { sockets: Socket[]; alive: () => number } {
     const sockets = Array.from({ length: count }, () => connect({ host: '127.0.0.1', port }));
     let alive = count;
@@ -526,7 +528,7 @@ describe('strangers at the port', () => {
     return { sockets, alive: () => alive };
   }
 
-  it('that say nothing are few, and go; those who are known are served beside them', async () => {
+  it('that send nothing are limited and time out, while peers are still served', async () => {
     const { start, signal, ports } = await fixture();
     const one = await start(1);
     const { alive } = crowd(ports[0]!, 1000);
@@ -542,7 +544,7 @@ describe('strangers at the port', () => {
     await signal.until(() => one.recorder.messages.length === 1);
   });
 
-  it('that send a byte now and then are cut as well', async () => {
+  it('that trickle bytes are closed too', async () => {
     const { start, ports } = await fixture();
     await start(1);
     const { sockets, alive } = crowd(ports[0]!, 3);
@@ -553,7 +555,7 @@ describe('strangers at the port', () => {
     await vi.waitFor(() => expect(alive()).toBe(0), 15_000);
   });
 
-  it('that announce a long frame, or another version, are cut at once', async () => {
+  it('that announce a long frame, or another version, are closed immediately', async () => {
     const { start, ports, events, signal } = await fixture();
     await start(1);
     const { sockets, alive } = crowd(ports[0]!, 2);
@@ -567,6 +569,6 @@ describe('strangers at the port', () => {
     sockets[1]!.write(writer.view());
     await signal.until(() => alive() === 0 || events.length === 2);
     expect(events.join('\n')).toContain('is too long');
-    expect(events.join('\n')).toContain("version 70 to 77 of the peers' protocol");
+    expect(events.join('\n')).toContain('version 70 to 77 of the peer protocol');
   });
 });

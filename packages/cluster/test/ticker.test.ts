@@ -24,7 +24,7 @@ it('does not tick early when the timer does', () => {
   expect(fixture()(9.5, 19.7)).toBe(1);
 });
 
-it('makes up for all of it as long as that counts', () => {
+it('makes up for all lost time while that is required', () => {
   let ticks = 0;
   let leadsUntil = 500;
   const ticker = new Ticker(
@@ -40,7 +40,7 @@ it('makes up for all of it as long as that counts', () => {
   leadsUntil = 0;
 });
 
-it('makes up for no more than a few ticks when the thread was away', () => {
+it('makes up for only a few ticks after the thread was frozen', () => {
   const fire = fixture();
   expect(fire(10)).toBe(1);
   expect(fire(60_010)).toBe(1 + LIMITS.ticksMadeUpMax);

@@ -57,7 +57,7 @@ class Fixture {
     this.transfers.add({ target, whenUnfit, onOutcome: (outcome) => this.outcomes.push(outcome) });
   }
 
-  /** The node is told that another one leads, and whether that one serves. */
+  /** Tells the node that another one leads, and whether that one serves. */
   follow(leaderId: NodeId, isServing: boolean): void {
     this.role = 'follower';
     this.leaderId = leaderId;
@@ -66,7 +66,7 @@ class Fixture {
   }
 }
 
-describe('a leader that is to hand over', () => {
+describe('a leader that is asked to hand over', () => {
   it('does so to the voter that may lead and has the most of the log', () => {
     const fixture = new Fixture();
     fixture.want();
@@ -80,7 +80,7 @@ describe('a leader that is to hand over', () => {
     expect(fixture.successors).toEqual([3]);
   });
 
-  it('passes over who is not heard, not well, or has said nothing of itself', () => {
+  it('skips voters that are silent, unhealthy, or have sent no vitals', () => {
     const fixture = new Fixture();
     fixture.silent.add(3);
     fixture.want();
@@ -105,7 +105,7 @@ describe('a leader that is to hand over', () => {
     expect(fixture.outcomes).toEqual(['transferred']);
   });
 
-  it('says at once what can not be', () => {
+  it('rejects an impossible transfer immediately', () => {
     const fixture = new Fixture();
     fixture.silent.add(2);
     for (const target of [1, 9, 4, 5, 2]) fixture.want(target);
@@ -114,7 +114,7 @@ describe('a leader that is to hand over', () => {
     expect(fixture.successors).toEqual([]);
   });
 
-  it('goes on when too few are there for any leader', () => {
+  it('gives up when too few voters are left for any leader', () => {
     const fixture = new Fixture();
     for (const id of [3, 5]) fixture.silent.add(id);
     fixture.want();
@@ -122,7 +122,7 @@ describe('a leader that is to hand over', () => {
     expect(fixture.successors).toEqual([]);
   });
 
-  it('turns to another one when the first is gone, and asks each once', () => {
+  it('tries another voter when the first is gone, and asks each once', () => {
     const fixture = new Fixture();
     fixture.want();
     fixture.transfers.tick();
@@ -133,7 +133,7 @@ describe('a leader that is to hand over', () => {
     expect(fixture.successors).toEqual([3, 2]);
   });
 
-  it('waits for the one that is wanted, where that is asked for, and not for ever', () => {
+  it('waits for the requested target if asked to, but not forever', () => {
     const fixture = new Fixture();
     fixture.vitals.delete(2);
     fixture.want(2, 'wait');
@@ -157,7 +157,7 @@ describe('a leader that is to hand over', () => {
   });
 });
 
-describe('a node that leads no more', () => {
+describe('a node that has stepped down', () => {
   it('waits for no other leader when all others are gone', () => {
     const fixture = new Fixture();
     fixture.want();
@@ -171,7 +171,7 @@ describe('a node that leads no more', () => {
 });
 
 describe('a node that does not lead', () => {
-  it('says so, unless the one that is wanted leads', () => {
+  it('reports that, unless the requested target already leads', () => {
     const fixture = new Fixture();
     fixture.follow(2, true);
     fixture.want();

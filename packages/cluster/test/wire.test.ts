@@ -164,7 +164,7 @@ describe('messages between peers', () => {
     );
   });
 
-  it('that are cut off are refused with a typed error', () => {
+  it('that are truncated are refused with a typed error', () => {
     fc.assert(
       fc.property(message, fc.nat(), (value, cut) => {
         const body = encode(value);
@@ -176,7 +176,7 @@ describe('messages between peers', () => {
     );
   });
 
-  it('with fields behind those that are known are read as without them', () => {
+  it('with unknown trailing fields are read without them', () => {
     fc.assert(
       fc.property(message, fc.uint8Array({ minLength: 1, maxLength: 50 }), (value, more) => {
         const body = new Uint8Array(Buffer.concat([encode(value), more]));
@@ -185,7 +185,7 @@ describe('messages between peers', () => {
     );
   });
 
-  it('of a type that is not known are passed over', () => {
+  it('of an unknown type are skipped', () => {
     fc.assert(
       fc.property(fc.integer({ min: 21, max: 255 }), bytes, (code, rest) => {
         expect(readMessage(Buffer.concat([Uint8Array.of(code), rest]), 1, 2)).toBeUndefined();
@@ -193,7 +193,7 @@ describe('messages between peers', () => {
     );
   });
 
-  it('with an entry of a kind that is not known are refused: it must not be left out', () => {
+  it('with an entry of an unknown kind are refused, because it must not be skipped', () => {
     const entry = { index: 1, term: 1, kind: 'noop', data: new Uint8Array(0) } as const;
     const rest = { term: 1, prevIndex: 0, prevTerm: 0, commit: 0, entries: [entry] };
     const body = encode({ type: 'AppendEntries', from: 1, to: 2, ...rest });
@@ -204,7 +204,7 @@ describe('messages between peers', () => {
 });
 
 describe('frames', () => {
-  it('are found again however the stream is cut into chunks', () => {
+  it('are reassembled however the stream is chunked', () => {
     fc.assert(
       fc.property(fc.array(message), fc.array(fc.integer({ min: 1, max: 50 })), (values, cuts) => {
         const stream = framesOf(...values);
@@ -252,7 +252,7 @@ describe('the handshake', () => {
     return writer.view().slice();
   };
 
-  it('tells who calls whom, of which cluster, and what for', () => {
+  it('carries both node IDs, the cluster and the purpose', () => {
     expect(readHello(written((w) => writeHello(w, hello)))).toEqual({ kind: 'hello', hello });
     const membership = { voters: [1, 2], votersOutgoing: [], learners: [] };
     const snapshot = { index: 9, term: 3, membership };
@@ -267,11 +267,11 @@ describe('the handshake', () => {
     expect(greeting).toEqual({ kind: 'hello', hello: withRun });
   });
 
-  it('refuses strangers', () => {
+  it('refuses other protocols', () => {
     expect(() => readHello(new Uint8Array([1, 2, 3, 4, 5, 6]))).toThrow(/not a Bellwether peer/);
   });
 
-  it('goes by the newest version that both know, and passes over what is added behind', () => {
+  it('uses the newest common version, and skips unknown trailing fields', () => {
     const range = (oldest: number, version: number): PeerProtocol => ({ oldest, version });
     expect(commonVersion(range(3, 3), range(3, 4))).toBe(3);
     expect(commonVersion(range(3, 5), range(4, 4))).toBe(4);
@@ -282,10 +282,10 @@ describe('the handshake', () => {
   });
 
   it.each([
-    [{ version: 3, oldest: 3 }, { version: 9, oldest: 7 }, 'version 7 to 9', 'speaks 3;'],
-    [{ version: 9, oldest: 7 }, { version: 3, oldest: 3 }, 'version 3 ', 'speaks 7 to 9;'],
-  ])('refuses in words: %j is called by %j', (own, protocol, theirs, ours) => {
-    // Whatever such a build says behind its versions.
+    [{ version: 3, oldest: 3 }, { version: 9, oldest: 7 }, 'version 7 to 9', 'supports 3;'],
+    [{ version: 9, oldest: 7 }, { version: 3, oldest: 3 }, 'version 3 ', 'supports 7 to 9;'],
+  ])('refuses with a reason: %j is called by %j', (own, protocol, theirs, ours) => {
+    // Arbitrary fields that such a release sends after its versions.
     const body = written((w) => writeHello(w, { ...hello, protocol })).subarray(0, 8);
     const greeting = readHello(body, own);
     if (greeting.kind === 'hello') return expect.unreachable();
@@ -295,11 +295,14 @@ describe('the handshake', () => {
     expect(() => readAnswer(accept, own)).toThrow(greeting.reason);
   });
 
-  it('understands the versions of builds that did not say which they also spoke', () => {
+  it('understands releases that did not send their oldest version', () => {
     const body = written((w) => writeHello(w, { ...hello, protocol: { version: 2, oldest: 0 } }));
     const greeting = readHello(body);
     expect(greeting).toMatchObject({ kind: 'otherVersion' });
-    expect(greeting).toHaveProperty('reason', expect.stringContaining('version 2 of the peers'));
+    expect(greeting).toHaveProperty(
+      'reason',
+      expect.stringContaining('version 2 of the peer protocol'),
+    );
   });
 
   it('carries the reason of a refusal back', () => {

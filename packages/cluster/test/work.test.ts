@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { FollowedEntry } from '../src/work/followed-entry.ts';
 import { FollowerSyncs } from '../src/work/follower-syncs.ts';
 
-describe('the entry that is followed', () => {
+describe('the sampled entry', () => {
   const PEERS = new Set([2, 3]);
 
   function follow() {
@@ -19,7 +19,7 @@ describe('the entry that is followed', () => {
     };
   }
 
-  it('tells how long it took a majority, and each peer, the slowest too', () => {
+  it('reports the replication time of the majority and of each peer, including the slowest', () => {
     const { sent, committed, acknowledged, sumOf, clock, entry } = follow();
     sent(10);
     clock.ms = 3;
@@ -36,7 +36,7 @@ describe('the entry that is followed', () => {
     expect(entry.majorityMs.sum).toBe(7);
   });
 
-  it('is given up when a peer is gone for long', () => {
+  it('is abandoned when a peer is gone for long', () => {
     const { sent, committed, acknowledged, sumOf, clock } = follow();
     sent(1);
     committed(1);
@@ -49,7 +49,7 @@ describe('the entry that is followed', () => {
   });
 });
 
-describe('how followers come level', () => {
+describe('the catch-up time of followers', () => {
   it('is counted once for each time that one comes back', () => {
     const syncs = new FollowerSyncs();
     syncs.onAsked(2);
@@ -61,7 +61,7 @@ describe('how followers come level', () => {
     expect([syncs.byEntries, syncs.bySnapshot]).toEqual([1, 1]);
   });
 
-  it('is not known of those who had not when the leader went', () => {
+  it('is not recorded for followers that were still behind when the leader was lost', () => {
     const syncs = new FollowerSyncs();
     syncs.onAsked(2);
     syncs.reset();

@@ -30,7 +30,7 @@ function append(from: number, term: number, prev: Entry | undefined, entries: En
   return { type: 'AppendEntries', from, to: 3, term, prevIndex, prevTerm, entries, commit: 0 };
 }
 
-describe('several batches on their way to the disk', () => {
+describe('several batches in flight to the disk', () => {
   it('an entry that was overwritten and brought back is durable only with the last batch', () => {
     const { node, work } = follower();
     const first = entry(1, 1);
@@ -49,7 +49,7 @@ describe('several batches on their way to the disk', () => {
     expect(node.status().persistedIndex).toBe(1);
   });
 
-  it('what a later batch left standing is durable with the earlier one', () => {
+  it('entries that a later batch keeps are durable with the earlier batch', () => {
     const { node, work } = follower();
     node.step(append(1, 1, undefined, [entry(1, 1), entry(1, 2), entry(1, 3)]));
     const one = work();
@@ -80,7 +80,7 @@ describe('several batches on their way to the disk', () => {
     expect(() => node.onPersisted(one.number)).toThrow(/each once/);
   });
 
-  it('a batch under way when a snapshot replaces the log vouches for nothing', () => {
+  it('a batch in flight when a snapshot replaces the log makes nothing durable', () => {
     const { node, log, work } = follower();
     const indexes = [1, 2, 3, 4, 5, 6, 7, 8];
     node.step(
@@ -104,12 +104,12 @@ describe('several batches on their way to the disk', () => {
     node.onPersisted(two.number);
     expect(node.status()).toMatchObject({ persistedIndex: 5, commitIndex: 5, appliedIndex: 5 });
     expect(log.firstIndex()).toBe(6);
-    // Applying what came before the snapshot may end after it: that is no step back.
+    // Entries before the snapshot may finish applying after it; the index must not go back.
     node.onApplied(4);
     expect(node.appliedIndex).toBe(5);
   });
 
-  it('entries of one step and a hint of the next leave at their own times', () => {
+  it('acknowledgements and rejection hints are each sent at the right time', () => {
     const { node, work } = follower();
     node.step(append(1, 1, undefined, [entry(1, 1)]));
     node.step(append(1, 1, entry(1, 5), [entry(1, 6)]));
@@ -136,7 +136,7 @@ describe('a candidate', () => {
     log.write(ready);
     expect(ready).toMatchObject({ hardState: { term: 1, vote: 3 }, mustFlush: true });
     expect(node.role).toBe('candidate');
-    // A higher term comes by before the flush is done.
+    // A higher term arrives before the flush completes.
     const refusal = { accepted: false, index: 0, hintIndex: 0, hintTerm: 0 };
     node.step({ type: 'AppendEntriesResponse', from: 2, to: 3, term: 2, ...refusal });
     node.onPersisted(ready.number);
@@ -150,7 +150,7 @@ describe('a term', () => {
     return { type: 'RequestVote', from: 1, to: 3, term, ...log };
   };
 
-  it('needs no flush when it is only heard of, and is flushed with the first promise in it', () => {
+  it('needs no flush when only observed, and is flushed with the first promise in it', () => {
     const { node, work } = follower();
     node.step({ type: 'Heartbeat', from: 1, to: 3, term: 1, commit: 0, round: 1 });
     const heard = work();
@@ -165,7 +165,7 @@ describe('a term', () => {
     expect(work().mustFlush).toBe(false);
   });
 
-  it('is flushed with a vote in it, also for whom it voted before', () => {
+  it('is flushed with a vote, even for the same candidate as before', () => {
     const { node, work } = follower();
     node.step(ask(1));
     const first = work();
@@ -177,7 +177,7 @@ describe('a term', () => {
 });
 
 describe('hasReady', () => {
-  it('says no after ready, until something happens', () => {
+  it('is false after ready, until something happens', () => {
     const { node, work } = follower();
     expect(node.hasReady()).toBe(false);
     node.step(append(1, 1, undefined, [entry(1, 1)]));

@@ -7,8 +7,8 @@ const FIRST_SEED = Number(process.env['RAFT_SEED'] ?? 1);
 const STEPS = 3000;
 
 /**
- * Runs many seeds; a failure names its seed, and RAFT_SEED=<seed> RAFT_SEEDS=1 runs that one alone.
- * What happened in all runs together is returned, so that a test can tell that it was not idle.
+ * Runs many seeds. A failure names its seed; RAFT_SEED=<seed> RAFT_SEEDS=1 reruns it. Returns
+ * totals over all runs, so that a test can check that the faults occurred.
  */
 function runSeeds(options: Omit<RandomClusterOptions, 'seed'>): {
   elections: number;
@@ -34,28 +34,28 @@ function runSeeds(options: Omit<RandomClusterOptions, 'seed'>): {
   return { elections, reads };
 }
 
-describe('whatever the network, the disks and the operators do', () => {
-  it('three nodes stay safe, and come back to life', () => {
+describe('under random network, disk and operator faults', () => {
+  it('three nodes stay safe, and recover', () => {
     const config = {};
     const seen = runSeeds({ voters: 3, config, clocks: 'independent', membershipChanges: 'no' });
     expect(seen.elections).toBeGreaterThan(SEEDS);
     expect(seen.reads).toBeGreaterThan(SEEDS);
   });
 
-  it('five nodes stay safe with little room in messages and windows', () => {
+  it('five nodes stay safe with small messages and windows', () => {
     const config = { appendBytesMax: 4, inflightMessagesMax: 2, committedBytesMax: 8 };
     const seen = runSeeds({ voters: 5, config, clocks: 'independent', membershipChanges: 'no' });
     expect(seen.elections).toBeGreaterThan(SEEDS);
   });
 
-  it('memberships change meanwhile', () => {
+  it('membership changes stay safe', () => {
     const config = {};
     const seen = runSeeds({ voters: 3, config, clocks: 'independent', membershipChanges: 'yes' });
     expect(seen.elections).toBeGreaterThan(SEEDS);
   });
 
   it.each(['no', 'yes'] as const)(
-    'followers commit by themselves; members change: %s',
+    'follower commits stay safe; members change: %s',
     (membershipChanges) => {
       const config = { commitsItself: true };
       const seen = runSeeds({ voters: 3, config, clocks: 'independent', membershipChanges });
@@ -64,13 +64,13 @@ describe('whatever the network, the disks and the operators do', () => {
     },
   );
 
-  it('lease reads are as good as any, while clocks run alike', () => {
+  it('lease reads are linearizable while clocks run at the same rate', () => {
     const config = { leaseReads: true };
     const seen = runSeeds({ voters: 3, config, clocks: 'alike', membershipChanges: 'no' });
     expect(seen.reads).toBeGreaterThan(SEEDS);
   });
 
-  it('priorities are no matter of safety', () => {
+  it('priorities do not affect safety', () => {
     const config = {
       priorities: new Map([
         [1, 3],

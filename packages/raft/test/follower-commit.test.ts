@@ -10,7 +10,7 @@ function acknowledge(lone: LoneNode, from: NodeId, index = lone.node.lastIndex):
   lone.receive('AppendEntriesResponse', from, { term: lone.node.term, ...answer });
 }
 
-/** Node 2 has said that it commits by itself; the others have not. */
+/** Node 2 has announced that it commits locally; the others have not. */
 function leader(options: LoneOptions = {}): LoneNode {
   const lone = new LoneNode(options).lead();
   acknowledge(lone, 2);
@@ -37,17 +37,17 @@ describe('a leader', () => {
   it.each([
     ['two are no majority', { voters: [1, 2, 3, 4] }],
     ['it reads by a lease', { config: { leaseReads: true } }],
-  ])('does not tell of its flush where %s', (_, options) => {
+  ])('sends no flush notice where %s', (_, options) => {
     expect(notices(write(leader(options)))).toEqual([]);
   });
 
-  it('does not before an entry of its own term is committed', () => {
+  it('sends no flush notice before an entry of its own term is committed', () => {
     const lone = new LoneNode({ log: [1, 1], hardState: { term: 1, vote: 0, commit: 0 } });
     acknowledge(lone.lead('elected'), 2, 2);
     expect(notices(write(lone))).toEqual([]);
   });
 
-  it('does not while the members change, nor to a learner', () => {
+  it('sends no flush notice during a membership change, or to a learner', () => {
     const lone = leader();
     lone.node.changeMembership({ voters: [1, 3], learners: [2] });
     expect(notices(write(lone))).toEqual([]);
@@ -58,7 +58,7 @@ describe('a leader', () => {
     expect(notices(write(lone))).toEqual([]);
   });
 
-  it('answers a read with all that a follower may have committed, once it has too', () => {
+  it('answers a read only after committing all that a follower may have committed', () => {
     const lone = write(leader());
     const { term, lastIndex } = lone.node;
     lone.receive('ReadIndexRequest', 3, { term, requestId: 7, basis: 'quorum' });
@@ -71,7 +71,7 @@ describe('a leader', () => {
 describe('a follower', () => {
   const append = { term: 2, prevIndex: 0, prevTerm: 0, entries: entries(1, 2, 2), commit: 0 };
 
-  it('says that it commits by itself, and does as far as the leader has flushed', () => {
+  it('announces local commits, and commits as far as the leader has flushed', () => {
     const lone = new LoneNode({ config }).receive('AppendEntries', 2, append);
     expect(lone.take()).toMatchObject([{ accepted: true, commitsItself: true }]);
     lone.receive('CommitNotice', 2, { term: 2, commit: 0, flushed: 1 });

@@ -23,7 +23,7 @@ describe('a node that refused a pre-vote because it heard the leader', () => {
     expect(lone.take()).toMatchObject([granted]);
   });
 
-  it('does so once', () => {
+  it('grants it only once', () => {
     const lone = asked();
     forgetLeader(lone.node);
     lone.work().take();
@@ -33,7 +33,7 @@ describe('a node that refused a pre-vote because it heard the leader', () => {
     expect(lone.work().take()).toEqual([]);
   });
 
-  it('does not when it was asked long ago', () => {
+  it('does not grant a stale request', () => {
     const lone = asked();
     lone.tick(4).receive('Heartbeat', 2, BEAT);
     lone.take();
@@ -41,7 +41,7 @@ describe('a node that refused a pre-vote because it heard the leader', () => {
     expect(lone.work().take()).toEqual([]);
   });
 
-  it('does not when its log has become longer', () => {
+  it('does not grant it after its own log has grown', () => {
     const lone = asked();
     const entries = [{ term: 1, index: 1, kind: 'noop', data: new Uint8Array(0) }] as const;
     lone.receive('AppendEntries', 2, { term: 1, prevIndex: 0, prevTerm: 0, commit: 0, entries });

@@ -9,7 +9,7 @@ const APPOINTMENT = { term: 2, successor: 1, lastIndex: 0, lastTerm: 0 };
 
 const one = (): Uint8Array => new Uint8Array([1]);
 
-/** Node 1 has this one entry of the leader's, node 2's, and follows it. */
+/** Node 1 follows node 2, and has one entry from it. */
 const follower = (): LoneNode => {
   const lone = new LoneNode();
   const entries = [{ term: 1, index: 1, kind: 'noop', data: new Uint8Array(0) }] as const;
@@ -19,7 +19,7 @@ const follower = (): LoneNode => {
 };
 
 describe('terms', () => {
-  it('come in blocks, each begun by an election', () => {
+  it('come in blocks, each starting with an election', () => {
     expect([0, 1, 15, 16, 17, 32, 33].map(electionTermAfter)).toEqual([1, 17, 17, 17, 33, 33, 49]);
     expect([1, 2, 16, 17, 33].map(isElectionTerm)).toEqual([true, false, false, true, true]);
     expect([1, 15, 16, 17, 32].map(mayAppoint)).toEqual([true, true, false, true, false]);
@@ -28,7 +28,7 @@ describe('terms', () => {
 });
 
 describe('a leader that hands over', () => {
-  it('tells everybody right behind its last entry, and then leads no more', () => {
+  it('notifies all peers right after its last entry, then steps down', () => {
     const lone = new LoneNode().lead();
     lone.take();
     const { term } = lone.node;
@@ -46,7 +46,7 @@ describe('a leader that hands over', () => {
     expect(lone.node.propose(one())).toEqual({ outcome: 'notLeader', leaderId: 0 });
   });
 
-  it('goes on while its successor is far behind', () => {
+  it('keeps leading while its successor is far behind', () => {
     const lone = new LoneNode().lead('elected').accept(3);
     lone.take();
     lone.node.transferLeadership(2);
@@ -57,7 +57,7 @@ describe('a leader that hands over', () => {
     expect(lone.take().filter(({ type }) => type === 'HandOver')).toHaveLength(2);
   });
 
-  it('appoints nobody in the last term of a block: the successor campaigns', () => {
+  it('makes no appointment in the last term of a block: the successor campaigns', () => {
     const lone = new LoneNode({ hardState: { term: 15, vote: 0, commit: 0 }, log: [15] });
     lone.receive('HandOver', 2, { term: 16, successor: 1, lastIndex: 1, lastTerm: 15 });
     expect(lone.node).toMatchObject({ role: 'leader', term: 16 });
@@ -73,8 +73,8 @@ describe('a leader that hands over', () => {
   });
 });
 
-describe('who is appointed', () => {
-  it('leads at once, and sends its first entry without asking anybody', () => {
+describe('the appointed successor', () => {
+  it('leads immediately, and sends its first entry without an election', () => {
     const lone = follower();
     lone.receive('HandOver', 2, { ...APPOINTMENT, lastIndex: 1, lastTerm: 1 });
     expect(lone.node).toMatchObject({ role: 'leader', term: 2, vote: 0 });
@@ -90,7 +90,7 @@ describe('who is appointed', () => {
   it.each([
     ['lacks an entry', { lastIndex: 2, lastTerm: 1 }],
     ['has one that its leader does not have', { lastIndex: 0, lastTerm: 1 }],
-  ])('does not lead when it %s, and nobody else can', (_, end) => {
+  ])('does not lead when it %s, and no other node can', (_, end) => {
     const lone = follower();
     lone.receive('HandOver', 2, { ...APPOINTMENT, ...end });
     expect(lone.node).toMatchObject({ role: 'follower', term: 2, leaderId: 0 });
@@ -111,17 +111,17 @@ describe('who is appointed', () => {
     expect(lone.node).toMatchObject({ role: 'leader', term: 2 });
   });
 
-  it('leads once: the same word again, in the same term, changes nothing', () => {
+  it('ignores a duplicate appointment in the same term', () => {
     const lone = follower();
     const word = { ...APPOINTMENT, lastIndex: 1, lastTerm: 1 };
     lone.receive('HandOver', 2, word).receive('HandOver', 2, word);
     expect(lone.node).toMatchObject({ role: 'leader', lastIndex: 2 });
-    // It hears nobody for a time-out, and leads no more.
+    // It hears from no peer for an election timeout, and steps down.
     lone.tick(10).receive('HandOver', 2, word);
     expect(lone.node).toMatchObject({ role: 'follower', term: 2, lastIndex: 2 });
   });
 
-  it('can be nobody in a term in which votes decide', () => {
+  it('cannot be appointed to an elected term', () => {
     const lone = new LoneNode({ hardState: { term: 16, vote: 0, commit: 0 }, log: [16] });
     lone.receive('HandOver', 2, { term: 17, successor: 1, lastIndex: 1, lastTerm: 16 });
     expect(lone.node.role).toBe('follower');
@@ -135,8 +135,8 @@ describe('who is appointed', () => {
   });
 });
 
-describe('who is not the successor', () => {
-  it('awaits it, vouches for nobody meanwhile, and follows it once it is heard', () => {
+describe('a node other than the successor', () => {
+  it('waits for the successor, grants no lease meanwhile, and then follows it', () => {
     const lone = follower();
     lone.receive('HandOver', 2, { ...APPOINTMENT, successor: 3, lastIndex: 1, lastTerm: 1 });
     expect(lone.node).toMatchObject({ term: 2, leaderId: 0, awaitedLeaderId: 3 });
@@ -147,7 +147,7 @@ describe('who is not the successor', () => {
     expect(lone.node).toMatchObject({ term: 2, leaderId: 3, awaitedLeaderId: 0 });
   });
 
-  it('keeps to the leader that it has heard in that term', () => {
+  it('keeps the leader that it has heard from in that term', () => {
     const lone = follower();
     lone.receive('Heartbeat', 3, { ...BEAT, term: 2 });
     lone.receive('HandOver', 2, { ...APPOINTMENT, successor: 3, lastIndex: 1, lastTerm: 1 });

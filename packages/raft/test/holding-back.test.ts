@@ -5,7 +5,7 @@ import { LoneNode } from './support/lone-node.ts';
 const BEAT = { term: 1, commit: 0, round: 1 };
 
 describe('a node that is held back', () => {
-  it('does not campaign, neither after its time-out nor when the leader is suspected', () => {
+  it('does not campaign after a timeout, or when the leader is suspected', () => {
     const lone = new LoneNode();
     lone.node.holdBack();
     lone.tick(100);
@@ -15,7 +15,7 @@ describe('a node that is held back', () => {
     expect(lone.take()).toEqual([]);
   });
 
-  it('takes over from nobody', () => {
+  it('does not accept a leadership transfer', () => {
     const lone = new LoneNode().receive('Heartbeat', 2, BEAT);
     lone.node.holdBack();
     lone.receive('HandOver', 2, { term: 2, successor: 1, lastIndex: 0, lastTerm: 1 });
@@ -31,7 +31,7 @@ describe('a node that is held back', () => {
     expect(lone.node.vote).toBe(2);
   });
 
-  it('goes on leading if it leads', () => {
+  it('keeps leading if it is the leader', () => {
     const lone = new LoneNode().lead();
     lone.node.holdBack();
     expect(lone.node.propose(new Uint8Array(1)).outcome).toBe('accepted');

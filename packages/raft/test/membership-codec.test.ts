@@ -41,7 +41,7 @@ describe('the data of a membership entry', () => {
     expect(encodeMembership(mixed)).toEqual(encodeMembership(ordered));
   });
 
-  it('has this very format', () => {
+  it('has a fixed format', () => {
     const value = { voters: [1, 300], votersOutgoing: [1], learners: [128] };
     expect([...encodeMembership(value)]).toEqual([1, 2, 1, 0xac, 2, 1, 1, 1, 0x80, 1]);
     const withContext = { ...value, context: Uint8Array.of(7, 8) };
@@ -70,7 +70,7 @@ describe('the data of a membership entry', () => {
     expect(decoding).toEqual({ outcome: 'malformed', reason });
   });
 
-  it('any bytes are decoded to something well formed that encodes to them, or are malformed', () => {
+  it('arbitrary bytes either round-trip or are reported as malformed', () => {
     const small = fc.array(fc.integer({ min: 0, max: 4 }), { maxLength: 12 });
     const any = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),

@@ -7,7 +7,7 @@ const NOTHING = { prevIndex: 0, prevTerm: 0, entries: [], commit: 0 };
 
 describe('section 5.1: terms', () => {
   it.each(['follower', 'candidate', 'leader'] as const)(
-    'whoever sees a later term adopts it and follows (%s)',
+    'a node that sees a later term adopts it and follows (%s)',
     (role) => {
       const lone = new LoneNode();
       if (role === 'leader') lone.lead();
@@ -24,8 +24,8 @@ describe('section 5.1: terms', () => {
     const lone = new LoneNode({ hardState: { term: 5, vote: 0, commit: 0 }, log: [1] });
     lone.receive('AppendEntries', 2, { ...NOTHING, term: 4, entries: entries(1, 4) });
     expect(lone.take()).toMatchObject([
-      // Not a refusal: the sender may lead term 5 by now, and would take it for its newest
-      // message's.
+      // Not a rejection: the sender may lead term 5 by now, and would apply it to its latest
+      // append.
       { type: 'HeartbeatResponse', term: 5, round: 0 },
     ]);
     const asks = { lastIndex: 9, lastTerm: 4, isTransfer: false };
@@ -36,18 +36,18 @@ describe('section 5.1: terms', () => {
 });
 
 describe('section 5.2: elections', () => {
-  it('everybody starts as a follower', () => {
+  it('every node starts as a follower', () => {
     expect(new LoneNode().node).toMatchObject({ role: 'follower', leaderId: 0 });
   });
 
-  it('a leader sends heartbeats all the time, so that nobody else campaigns', () => {
+  it('a leader keeps sending heartbeats, so that no follower campaigns', () => {
     const lone = new LoneNode().lead();
     lone.tick(3);
     const beats = lone.take().filter((message) => message.type === 'Heartbeat');
     expect(beats.map(({ to }) => to)).toEqual([2, 3, 2, 3, 2, 3]);
   });
 
-  it('who hears from a valid leader stays a follower', () => {
+  it('a node that hears from a valid leader stays a follower', () => {
     const lone = new LoneNode();
     for (let i = 0; i < 10; i += 1) {
       lone.tick(9).receive('Heartbeat', 2, { term: 1, commit: 0, round: i });
@@ -55,7 +55,7 @@ describe('section 5.2: elections', () => {
     expect(lone.node).toMatchObject({ role: 'follower', leaderId: 2, term: 1 });
   });
 
-  it('a candidate lets none in between that is no better, and one with a longer log at once', () => {
+  it('a candidate yields only to a better one, and immediately to a longer log', () => {
     const lone = new LoneNode({ log: [1, 1], hardState: { term: 1, vote: 0, commit: 0 } });
     lone.tick(10).receive('RequestPreVoteResponse', 2, { term: 17, granted: true });
     expect(lone.node).toMatchObject({ role: 'candidate', term: 17 });
@@ -103,7 +103,7 @@ describe('section 5.2: elections', () => {
     },
   );
 
-  it('a vote is given once in a term, to who comes first, and to that one again', () => {
+  it('a node votes once per term, for the first candidate, and repeats that vote', () => {
     const lone = new LoneNode();
     const ask = { term: 17, lastIndex: 0, lastTerm: 0, isTransfer: false };
     lone
@@ -128,7 +128,7 @@ describe('section 5.2: elections', () => {
     expect(lone.log.hardState().vote).toBe(1);
   });
 
-  it('time-outs are drawn from the whole range, and only from it', () => {
+  it('election timeouts cover exactly the configured range', () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (draw) => {
         const lone = new LoneNode({ random: () => draw });
@@ -156,7 +156,7 @@ describe('section 5.3: log replication', () => {
     ]);
   });
 
-  it('an entry is committed once a majority has it, with all before it, and all are told', () => {
+  it('an entry and its predecessors commit once a majority has it, and all are notified', () => {
     const lone = new LoneNode({ hardState: { term: 2, vote: 0, commit: 0 }, log: [1, 2] });
     lone.lead('elected');
     expect(lone.node.commitIndex).toBe(0);
@@ -192,7 +192,7 @@ describe('section 5.3: log replication', () => {
     expect(lone.take().map(({ type }) => type)).not.toContain('HeartbeatResponse');
   });
 
-  it('only as far as the message shows: what is behind it may still be another leader’s', () => {
+  it('a follower commits only what the message verified: later entries may be stale', () => {
     const lone = new LoneNode({ hardState: { term: 1, vote: 0, commit: 0 }, log: [1, 1, 1] });
     lone.receive('AppendEntries', 2, { ...NOTHING, term: 2, prevIndex: 1, prevTerm: 1, commit: 3 });
     expect(lone.node.commitIndex).toBe(1);
@@ -201,7 +201,7 @@ describe('section 5.3: log replication', () => {
   it.each([
     ['longer than the leader’s at that place', [1, 1], 3, 1],
     ['different in term there', [1, 2], 2, 3],
-  ])('an append is refused where the logs do not meet: %s', (_, log, prevIndex, prevTerm) => {
+  ])('an append is rejected if the logs do not match: %s', (_, log, prevIndex, prevTerm) => {
     const lone = new LoneNode({ hardState: { term: 3, vote: 0, commit: 0 }, log });
     const append = { term: 3, prevIndex, prevTerm, entries: entries(prevIndex + 1, 3), commit: 0 };
     lone.receive('AppendEntries', 2, append);
@@ -215,7 +215,7 @@ describe('section 5.3: log replication', () => {
     [[1, 1, 1], 0, [1, 1], [1, 1, 1]],
     [[1, 2, 2, 2], 1, [2, 3], [1, 2, 3]],
   ])(
-    'a log %j that differs from the leader’s behind %i (%j there) becomes %j',
+    "a log %j that differs from the leader's after %i (%j there) becomes %j",
     (log, prevIndex, sent, expected) => {
       const lone = new LoneNode({ hardState: { term: 2, vote: 0, commit: 0 }, log });
       const prevTerm = prevIndex === 0 ? 0 : (log[prevIndex - 1] as number);
@@ -234,7 +234,7 @@ describe('section 5.3: log replication', () => {
     expect(lone.take()).toMatchObject([{ to: 2, prevIndex: 3, prevTerm: 1 }]);
   });
 
-  it('a leader sends on to who voted for it without waiting for the first answer', () => {
+  it('a leader pipelines entries to its voters without waiting for the first response', () => {
     const lone = new LoneNode().lead('elected');
     lone.take();
     lone.node.propose(new Uint8Array([1]));
@@ -243,7 +243,7 @@ describe('section 5.3: log replication', () => {
     expect(lone.take()).toMatchObject([{ type: 'AppendEntries', to: 2, prevIndex: 2 }]);
   });
 
-  it('who voted for it and lacks entries is sent them from where it says, once', () => {
+  it('a voter that lacks entries is sent them once, from the index that it reports', () => {
     const log = [1, 1, 1, 4, 4];
     const lone = new LoneNode({ hardState: { term: 6, vote: 0, commit: 0 }, log }).lead('elected');
     const { term } = lone.node;
@@ -256,7 +256,7 @@ describe('section 5.3: log replication', () => {
     expect(lone.take()).toEqual([]);
   });
 
-  it('whose refusal was lost is asked from what it was assumed to have', () => {
+  it('a follower whose rejection was lost is probed from its assumed index', () => {
     const log = [1, 1, 1, 4, 4];
     const lone = new LoneNode({ hardState: { term: 6, vote: 0, commit: 0 }, log }).lead('elected');
     const { term } = lone.node;
@@ -318,7 +318,7 @@ describe('section 6: membership', () => {
     expect(lone.node.membership).toMatchObject({ voters: [1, 4, 5], votersOutgoing: [] });
   });
 
-  it('what the runtime keeps with a membership comes and goes with it', () => {
+  it("the runtime's data in a membership is applied and rolled back with it", () => {
     const [before, after] = [Uint8Array.of(1), Uint8Array.of(2)];
     const initialMembership = {
       voters: [1, 2, 3],
@@ -349,14 +349,14 @@ describe('section 6: membership', () => {
     lone.node.changeMembership({ voters: [2, 3], learners: [] });
     lone.work().accept(2).accept(3);
     expect(lone.node.role).toBe('leader');
-    // It does not count itself any more: one of two is no majority.
+    // It does not count itself any more, and one of two is not a majority.
     lone.accept(2);
     expect(lone.node.role).toBe('leader');
     lone.accept(3);
     expect(lone.node.role).toBe('follower');
   });
 
-  it('a removed leader takes no further change before it goes, though it were to be in it', () => {
+  it('a removed leader accepts no further change, even one that adds it back', () => {
     const lone = new LoneNode().lead();
     lone.node.changeMembership({ voters: [2, 3], learners: [] });
     lone.work().accept(2).accept(3).accept(2);
@@ -372,7 +372,7 @@ describe('section 6: membership', () => {
     expect(lone.node.role).toBe('follower');
   });
 
-  it('whoever hears a leader lets removed nodes not disturb it (also dissertation 4.2.3)', () => {
+  it('a node that hears its leader ignores removed nodes (also dissertation 4.2.3)', () => {
     const lone = new LoneNode().receive('Heartbeat', 2, { term: 1, commit: 0, round: 1 });
     lone.take();
     const ask = { term: 17, lastIndex: 50, lastTerm: 8 };
@@ -409,7 +409,7 @@ describe('section 8 and dissertation 6.4: reads', () => {
 });
 
 describe('dissertation 10.2.1: the leader writes its disk in parallel', () => {
-  it('its entries leave before they are durable here, and may be committed without it', () => {
+  it('its entries are sent before they are durable, and may commit without it', () => {
     const lone = new LoneNode().lead();
     lone.node.propose(bytes('x'));
     const ready = lone.node.ready();

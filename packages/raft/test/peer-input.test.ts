@@ -100,7 +100,7 @@ const messages: fc.Arbitrary<Message> = fc.oneof(
   }),
 );
 
-describe('whatever a peer sends', () => {
+describe('arbitrary messages from a peer', () => {
   it.each(['follower', 'preCandidate', 'leader'] as const)(
     'a %s does not throw, and its term and commit never fall',
     (role) => {
@@ -124,7 +124,7 @@ describe('whatever a peer sends', () => {
     },
   );
 
-  it('a message for somebody else, of an unknown type, or from itself does nothing', () => {
+  it('a message for another node, of an unknown type, or from itself is ignored', () => {
     const lone = new LoneNode();
     const before = lone.node.status();
     const beat = { type: 'Heartbeat', from: 2, to: 1, term: 5, commit: 0, round: 1 } as const;
@@ -136,7 +136,7 @@ describe('whatever a peer sends', () => {
     expect(lone.node.hasReady()).toBe(false);
   });
 
-  it('an append that contradicts what is committed is not acted upon', () => {
+  it('an append that contradicts committed entries is ignored', () => {
     const lone = new LoneNode({ hardState: { term: 3, vote: 0, commit: 2 }, log: [1, 2, 3] });
     const forged = { index: 2, term: 4, kind: 'noop' as const, data: new Uint8Array(0) };
     const body = { prevIndex: 1, prevTerm: 1, entries: [forged], commit: 2 };

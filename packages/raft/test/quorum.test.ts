@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { jointValue, majorityValue, majorityVote, voteResult } from '../src/quorum.ts';
 
-/** By the definition: try every value, from the top, and ask who has reached it. */
+/** By the definition: tries every value from the top, and counts the voters that reached it. */
 function dumbMajorityValue(values: readonly number[]): number {
   if (values.length === 0) return Number.POSITIVE_INFINITY;
   const candidates = [...new Set(values)].sort((a, b) => b - a);
@@ -74,7 +74,7 @@ describe('quorum mathematics, against the definitions', () => {
     );
   });
 
-  it('nobody is elected by nobody', () => {
+  it('an empty set of voters elects no leader', () => {
     const nobody = { voters: [], votersOutgoing: [], learners: [] };
     expect(voteResult(nobody, new Map([[1, true]]))).toBe('lost');
   });

@@ -6,8 +6,8 @@ import { testConfig } from './support/test-node.ts';
 
 const MEMBERSHIP = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };
 
-describe('a node whose snapshot became durable before the term in which it came', () => {
-  it('begins in the term of the snapshot, in which it has promised nothing', () => {
+describe("a node whose snapshot became durable before the snapshot's term did", () => {
+  it("starts in the snapshot's term, without a vote", () => {
     const log = new MemoryLog();
     log.setHardState({ term: 1, vote: 2, commit: 0 });
     log.restore({ index: 232, term: 17, membership: MEMBERSHIP });

@@ -38,7 +38,7 @@ function render(block: Block): string {
 
 describe('transcripts', () => {
   for (const file of readdirSync(DIRECTORY).filter((name) => name.endsWith('.txt'))) {
-    it(`${file} goes as it is written (REWRITE=1 writes it anew)`, () => {
+    it(`${file} matches its transcript (REWRITE=1 regenerates it)`, () => {
       const path = join(DIRECTORY, file);
       const content = readFileSync(path, 'utf8');
       const transcript = new Transcript();

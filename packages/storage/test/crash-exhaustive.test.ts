@@ -1,8 +1,7 @@
 /*
- * At every operation of a scenario the power is cut, and everything that was not flushed then may
- * have reached the disk or not: each sector, each size, each name on its own, in any combination.
- * Where there are few of them all combinations are tried, otherwise a sample. `STORAGE_SUBSETS`
- * sets how many.
+ * Cuts the power at every operation of a scenario. Each unflushed sector, size and name may or may
+ * not have reached the disk. All combinations are tried if there are few, otherwise a sample of
+ * `STORAGE_SUBSETS`.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { checkReopened, operationsOfScenario, playUntil } from './crash-scenario.ts';
@@ -10,12 +9,12 @@ import { seeded } from './harness.ts';
 
 vi.setConfig({ testTimeout: 600_000 });
 
-/** So many combinations for each operation: all of them where there are no more. */
+/** Maximum combinations tried per operation. */
 const SUBSETS_MAX = Number(process.env['STORAGE_SUBSETS'] ?? '64');
-/** More undecided than that are never all tried. */
+/** With more undecided writes than this, combinations are sampled. */
 const EXHAUSTIVE_MAX = Math.log2(SUBSETS_MAX);
 
-/** Decides by the bits of a number, and counts how often it is asked. */
+/** Decides by the bits of a number, and counts its calls. */
 class Decisions {
   asked = 0;
   readonly #decide: (at: number) => boolean;
@@ -24,7 +23,7 @@ class Decisions {
     this.#decide = decide;
   }
 
-  /** Below a half: it has reached the disk. */
+  /** A value below 0.5 means that the write reached the disk. */
   readonly next = (): number => (this.#decide(this.asked++) ? 0 : 1);
 }
 
@@ -35,8 +34,7 @@ function* combinations(undecided: number, seed: number): Generator<(at: number) 
   }
   yield () => false;
   yield () => true;
-  // Every prefix is a permitted order of its own: what was written first got there, the rest did
-  // not.
+  // Also try every prefix: the earlier writes reached the disk, and the rest did not.
   for (let length = 1; length < undecided && length <= SUBSETS_MAX / 4; length++) {
     yield (at) => at < length;
   }
@@ -45,7 +43,7 @@ function* combinations(undecided: number, seed: number): Generator<(at: number) 
 }
 
 describe('a power cut at every operation', () => {
-  it('leaves what was acknowledged, whichever of the unflushed writes have reached the disk', () => {
+  it('keeps acknowledged data, whichever unflushed writes reached the disk', () => {
     const total = operationsOfScenario();
     let tried = 0;
     let exhausted = 0;

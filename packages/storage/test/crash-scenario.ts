@@ -13,9 +13,7 @@ import {
   readAll,
 } from './harness.ts';
 
-/**
- * What the log should be after a change: the last index, and the term of each entry of the model.
- */
+/** The expected log after a change: its last index and the term of each entry. */
 interface Version {
   readonly terms: ReadonlyMap<number, number>;
   readonly last: number;
@@ -23,8 +21,8 @@ interface Version {
 }
 
 /**
- * Goes through changes of the log and keeps every version it should have had. `acknowledged` is the
- * newest that was flushed: after a crash the log must be that one, or a later one.
+ * Applies changes to a log and records each expected version. `acknowledged` is the newest flushed
+ * version; after a crash, the log must equal it or a later one.
  */
 export class Scenario {
   readonly queue: Machine['queue'];
@@ -58,7 +56,7 @@ export class Scenario {
     this.store.setHardState(hardState);
   }
 
-  /** Acknowledged when it completes; several may be under way. */
+  /** The version is acknowledged when the flush completes; several may be in flight. */
   flush(): void {
     const version = this.versions.length - 1;
     this.store.flush((error) => {
@@ -159,7 +157,7 @@ function sameEntries(actual: readonly Entry[], terms: ReadonlyMap<number, number
   return actual.every(({ index, term }) => terms.get(index) === term);
 }
 
-/** What recovery makes of a version and the newest snapshot. */
+/** The log that recovery should produce from a version and the newest snapshot. */
 function reconciled(version: Version, snapshot: SnapshotMetadata): Version {
   const term = version.terms.get(snapshot.index);
   const conflicts = term !== undefined && term !== snapshot.term;
@@ -178,14 +176,14 @@ function matches(store: LogStore, entries: readonly Entry[], version: Version): 
   );
 }
 
-/** The entry is the one that was appended at this index, in the term that it says. */
+/** Checks that the entry is the one appended at its index in its term. */
 function isRight(store: LogStore, { index, term, kind, data }: Entry, expected: number): boolean {
   const [wanted] = entriesOf(expected, expected, term, 180);
   if (wanted === undefined || index !== expected || kind !== wanted.kind) return false;
   return store.term(index) === term && Buffer.compare(data, wanted.data) === 0;
 }
 
-/** Everything acknowledged is there, nothing replaced is back. */
+/** Checks that all acknowledged entries exist and that no replaced entry has returned. */
 export function check(store: LogStore, scenario: Scenario, what: string): void {
   const entries = readAll(store);
   expect(entries.length).toBe(store.lastIndex() - store.firstIndex() + 1);
@@ -214,14 +212,14 @@ function checkSnapshot(store: LogStore, { snapshots, snapshotsAcknowledged }: Sc
   reader?.close();
 }
 
-/** Plays until the machine stops at an operation; undefined when it had ended before. */
+/** Runs until the machine stops at an operation. Returns undefined if the scenario ends first. */
 export function playUntil(seed: number, operation: number): [Machine, Scenario | undefined] {
   const running = machine(seed);
   if (operation > 0) running.disk.stopAt(operation);
   return playOn(running, isCrash);
 }
 
-/** The same with an operation that fails: the process ends for it, or would do without. */
+/** Like `playUntil`, but the operation fails. The process then exits or carries on without it. */
 export function playUntilFailure(seed: number, operation: number): [Machine, Scenario | undefined] {
   const running = machine(seed);
   running.disk.failAt(operation, 'EIO');

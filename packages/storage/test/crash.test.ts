@@ -18,7 +18,7 @@ const FATES: readonly CrashFate[] = [
   'random',
 ];
 
-// Takes few seconds, but the machine may be busy with other tests.
+// Takes a few seconds, but the machine may be busy with other tests.
 vi.setConfig({ testTimeout: 60_000 });
 
 describe('a crash at every single operation', () => {
@@ -33,7 +33,7 @@ describe('a crash at every single operation', () => {
     expect(Number(names[0]?.slice(4, -4))).toBeGreaterThan(3);
   });
 
-  it('keeps what was acknowledged, and what was replaced stays away (power cut)', () => {
+  it('keeps acknowledged entries and never restores replaced ones (power cut)', () => {
     for (let operation = 1; operation <= total; operation += 1) {
       const [{ disk }, scenario] = playUntil(operation, operation);
       for (const fate of FATES) {
@@ -52,7 +52,7 @@ describe('a crash at every single operation', () => {
     }
   });
 
-  it('keeps what recovery has said to be there, even if the power fails after a kill', () => {
+  it('keeps what recovery reported, even if the power fails after a kill', () => {
     for (let operation = 1; operation <= total; operation += 1) {
       const [{ disk }, scenario] = playUntil(operation, operation);
       disk.killProcess();
@@ -88,7 +88,7 @@ describe('a crash at every single operation', () => {
     }
   });
 
-  it('goes on after the crash: new entries are durable and old ones stay replaced', () => {
+  it('continues after the crash: new entries are durable and old ones stay replaced', () => {
     for (let operation = 1; operation <= total; operation += 3) {
       const [running, scenario] = playUntil(operation, operation);
       running.disk.crash();

@@ -1,8 +1,7 @@
 /*
- * One bit of one byte of every file of a small data directory is flipped, every byte in turn:
- * either the log opens and holds exactly what it held, or it refuses with a message that says which
- * file, where, what is lost and what to do, and has changed nothing. `STORAGE_STRIDE=1` looks at
- * every byte; otherwise bytes that say nothing are passed over in steps.
+ * Flips one bit in each byte of a small data directory, in turn. The log must either open
+ * unchanged, or fail without modifying anything and report the file, offset, loss and remedy.
+ * `STORAGE_STRIDE=1` tests every byte; by default, padding is sampled.
  */
 import { createHash } from 'node:crypto';
 import type { HardState } from '@bellwether/raft';
@@ -36,10 +35,7 @@ interface Content {
   readonly hardState: HardState;
 }
 
-/**
- * A directory with everything in it: four segments, a conflict, votes, two snapshots, one that is
- * prepared.
- */
+/** A directory with four segments, a prepared one, a conflict, votes and two snapshots. */
 function smallDirectory(last: 'confirmed' | 'unconfirmed'): FaultyFileSystem {
   const { disk, queue } = machine();
   const store = openOn(disk, { limits: LIMITS });
@@ -84,7 +80,7 @@ function pathsOf(disk: FaultyFileSystem): string[] {
   return disk.list(DIRECTORY).map((name) => `${DIRECTORY}/${name}`);
 }
 
-/** The offsets to damage: all that may mean something, and some of the zeros behind it. */
+/** The offsets to corrupt: all meaningful bytes, and some of the zeros after them. */
 function* offsetsOf(disk: FaultyFileSystem, path: string): Generator<number> {
   const bytes = disk.contentOf(path);
   const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
@@ -109,11 +105,11 @@ function expectClear(error: unknown, path: string, what: string): void {
 interface Tally {
   refused: number;
   same: number;
-  /** The last batch was taken for torn. */
+  /** Cases in which the last batch was treated as torn. */
   cut: number;
 }
 
-/** Opens and reads everything; every outcome but those that are allowed fails the test. */
+/** Opens and reads everything, and fails the test on any outcome that is not allowed. */
 function judge(disk: FaultyFileSystem, path: string, wanted: Content, what: string, tally: Tally) {
   const before = Buffer.concat(pathsOf(disk).map((each) => disk.contentOf(each)));
   let store: LogStore | undefined;
@@ -157,7 +153,7 @@ function damageEverywhere(original: FaultyFileSystem): Tally {
 }
 
 describe('a flipped bit anywhere in a data directory', () => {
-  it('is in a directory of every kind of file', () => {
+  it('the directory under test has every kind of file', () => {
     const names = smallDirectory('confirmed').list(DIRECTORY);
     expect(names.filter((name) => name.endsWith('.state')).length).toBe(2);
     expect(names.filter((name) => name.endsWith('.seg')).length).toBeGreaterThanOrEqual(4);
@@ -170,18 +166,18 @@ describe('a flipped bit anywhere in a data directory', () => {
     expect(cut).toBe(0);
   });
 
-  it('is taken for a torn write in the very last one while nothing is behind it', () => {
+  it('is treated as a torn write in the last batch, if nothing follows it', () => {
     const { cut, refused } = damageEverywhere(smallDirectory('unconfirmed'));
     expect(refused).toBeGreaterThan(100);
     expect(cut).toBeGreaterThan(0);
   });
 
-  it('is named with the first entry that is lost', () => {
+  it('is reported with the first lost entry', () => {
     const disk = smallDirectory('confirmed');
     const segment = pathsOf(disk).find((path) => path.endsWith('.seg')) ?? '';
     disk.flipBit(segment, 4096 + 400, 1);
     expect(() => openOn(disk, { limits: LIMITS })).toThrow(
-      /Lost on this node, though acknowledged: (entry \d+ and those behind it|the entries in it)/,
+      /Lost on this node, though acknowledged: (entry \d+ and those after it|the entries in it)/,
     );
     const whole = smallDirectory('confirmed');
     const last =
@@ -214,7 +210,7 @@ describe('a confirmation', () => {
     expect(store.logBytes).toBeGreaterThan(after + 40);
   });
 
-  it('is not needed where a commit index was written behind the entries', () => {
+  it('is not needed if a commit index was written after the entries', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 1, 1));

@@ -11,7 +11,7 @@ import {
   SYSTEM_PROCESSES,
 } from '../src/directory-lock.ts';
 
-/** A process table in which the given processes live, by id and start time. */
+/** A process table with the given live processes, by pid and start time. */
 function processes(ownPid: number, alive: Record<number, string>, bootId = 'boot'): ProcessTable {
   return { ownPid, bootId, startedAt: (pid) => alive[pid], hasClosed: () => false };
 }
@@ -45,7 +45,7 @@ describe('the lock of a directory', () => {
     expect(readdirSync(directory)).toEqual(['lock']);
   });
 
-  it('is taken over when another process has the holder’s id now, even this one', () => {
+  it("is taken over when the holder's pid was reused, even by this process", () => {
     lockDirectory(directory, processes(10, { 10: '500' }));
     lockDirectory(directory, processes(11, { 10: '501', 11: '600' }));
     expect(lockFile()).toBe('11 600 boot\n');
@@ -53,13 +53,13 @@ describe('the lock of a directory', () => {
     expect(lockFile()).toBe('11 700 boot\n');
   });
 
-  it('is taken over after the machine was started again', () => {
+  it('is taken over after a reboot', () => {
     lockDirectory(directory, processes(10, { 10: '500' }));
     lockDirectory(directory, processes(11, { 10: '500', 11: '600' }, 'next boot'));
     expect(lockFile()).toBe('11 600 next boot\n');
   });
 
-  it('relies on the process id alone where start times can’t be known', () => {
+  it('relies on the pid alone if start times are unavailable', () => {
     lockDirectory(directory, processes(10, { 10: '-' }));
     expect(() => lockDirectory(directory, processes(11, { 10: '-', 11: '-' }))).toThrow(/held/);
     lockDirectory(directory, processes(11, { 11: '-' }));
@@ -77,7 +77,7 @@ describe('the lock of a directory', () => {
     expect(lockFile()).toBe('11 - -\n');
   });
 
-  it('takes over a lock file that is empty or makes no sense', () => {
+  it('takes over an empty or malformed lock file', () => {
     for (const content of ['', 'garbage\n']) {
       writeFileSync(`${directory}/lock`, content);
       lockDirectory(directory, processes(11, { 11: '600' }))();
@@ -86,7 +86,7 @@ describe('the lock of a directory', () => {
   });
 
   it.runIf(process.platform === 'linux')('is taken over from a zombie', async () => {
-    // The shell becomes a program that never asks what became of the shell's child.
+    // The shell execs a program that never reaps the shell's child.
     const script = 'sleep 0.01 & echo $!; exec sleep 1000';
     const parent = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] });
     try {
@@ -115,7 +115,7 @@ describe('the lock of a directory', () => {
   it('is taken over from a living process that has closed its descriptor', () => {
     const { ownPid, bootId, startedAt } = SYSTEM_PROCESSES;
     const pids = process.platform === 'linux' ? [ownPid, process.ppid] : [ownPid];
-    // A descriptor that is another file's by now, and one that is not in use.
+    // A descriptor that was reused for another file, and one that is closed.
     for (const descriptor of [1, 99_999]) {
       for (const pid of pids) {
         writeFileSync(`${directory}/lock`, `${pid} ${startedAt(pid)} ${bootId} ${descriptor} 1\n`);
@@ -131,7 +131,7 @@ describe('the lock of a directory', () => {
     expect(() => lockDirectory(directory)).toThrow(`process ${process.ppid}`);
   });
 
-  it('knows about the processes of this machine', () => {
+  it('inspects the real processes of this machine', () => {
     const { ownPid, startedAt } = SYSTEM_PROCESSES;
     expect(startedAt(ownPid)).toMatch(/^(\d+|-)$/);
     expect(startedAt(2 ** 22 + 1)).toBeUndefined();

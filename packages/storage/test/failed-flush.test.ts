@@ -1,6 +1,6 @@
 /*
- * After a write that failed, programs still read what was written, and the next flush reports
- * success without writing anything: see Inode. What a start finds then is on the disk, or not.
+ * After a failed write, reads still return the written data from the page cache, and the next flush
+ * succeeds without writing anything (see Inode). So data found at startup may not be on disk.
  */
 import { describe, expect, it, vi } from 'vitest';
 import type { LogStore } from '../src/index.ts';
@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 60_000 });
 
 const SEEDS = 40;
 
-/** What a store says is durable. */
+/** The state that a store reports as durable. */
 const saidBy = (store: LogStore): object => ({
   entries: readAll(store).map(({ index, term }) => ({ index, term })),
   hardState: store.hardState(),
@@ -37,7 +37,7 @@ function withFailedWrite(seed: number): FaultyFileSystem {
   return disk;
 }
 
-describe('what a start says of a log whose last write failed', () => {
+describe('the state recovered from a log whose last write failed', () => {
   it('is still true after a power cut', () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const disk = withFailedWrite(seed);
@@ -47,7 +47,7 @@ describe('what a start says of a log whose last write failed', () => {
     }
   });
 
-  it('is what the disk has once the page cache has forgotten the rest', () => {
+  it('matches the disk after the page cache is dropped', () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const disk = withFailedWrite(seed);
       disk.dropCaches();
@@ -59,7 +59,7 @@ describe('what a start says of a log whose last write failed', () => {
     }
   });
 
-  it('is still true where the first start failed too, whatever it was at', () => {
+  it('is still true if the first restart also failed, at any operation', () => {
     for (let step = 1; step <= 20; step += 1) {
       const disk = withFailedWrite(step);
       disk.failAt(disk.operations + step, 'EIO');
@@ -77,8 +77,8 @@ describe('what a start says of a log whose last write failed', () => {
   });
 });
 
-describe('an operation that fails, whichever it is', () => {
-  it('costs nothing that was acknowledged, and nothing that the next start has said', () => {
+describe('a failure of any single operation', () => {
+  it('loses nothing that was acknowledged, or that the next start reported', () => {
     const total = operationsOfScenario();
     for (let operation = 1; operation <= total; operation += 1) {
       const [{ disk }, scenario] = playUntilFailure(operation, operation);

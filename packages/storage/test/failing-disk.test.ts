@@ -18,7 +18,7 @@ const flushed = (store: LogStore): Promise<Error | undefined> =>
 const closed = (store: LogStore): Promise<void> => new Promise((resolve) => store.close(resolve));
 
 describe.skipIf(why !== undefined)(`${where} that fails to write the end of a log`, () => {
-  it('costs nothing that the next start says is there, even if the power fails then', async () => {
+  it('loses nothing that the next start reports, even after a power cut', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'bellwether-disk-'));
     const disk = new FailingDisk(directory);
     try {

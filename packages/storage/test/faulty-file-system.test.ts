@@ -47,7 +47,7 @@ describe('a crash', () => {
     }
   });
 
-  it('loses a name that was made, and brings back one that was removed, unless flushed', () => {
+  it('undoes the creation or removal of a name unless it was flushed', () => {
     const seen = new Set<string>();
     for (let seed = 0; seed < 40; seed += 1) {
       const { disk } = withFile(seed);
@@ -59,7 +59,7 @@ describe('a crash', () => {
     expect([...seen].sort()).toEqual(['', 'f', 'f,new', 'new']);
   });
 
-  it('does a rename as a whole or not', () => {
+  it('renames atomically', () => {
     const seen = new Set<string>();
     for (let seed = 0; seed < 40; seed += 1) {
       const { disk } = withFile(seed);
@@ -99,7 +99,7 @@ describe('a crash', () => {
     expect(lost).toBeGreaterThan(3);
   });
 
-  it('takes the fate it is given', () => {
+  it('applies the given outcome to unflushed data', () => {
     const fates: [CrashFate, string, number][] = [
       ['allLost', 'f', 0],
       ['allKept', 'f,g', 1],
@@ -118,7 +118,7 @@ describe('a crash', () => {
     }
   });
 
-  it('ends files, locks and flushes from before', () => {
+  it('invalidates earlier files, locks and flushes', () => {
     const { disk, queue } = withFile();
     const file = disk.open('d/f', 'readWrite');
     const unlock = disk.lock('d');
@@ -166,7 +166,7 @@ describe('planned faults', () => {
     expect(errors).toEqual(['EIO', undefined]);
   });
 
-  it('forgets what it failed to flush: it is seen, and gone after a crash or from the cache', () => {
+  it('keeps data that failed to flush only until a crash or a cache eviction', () => {
     for (const how of ['crash', 'dropCaches'] as const) {
       const { disk } = withFile();
       const lossy = disk.copy({ random: () => 1 });
@@ -191,7 +191,7 @@ describe('planned faults', () => {
     expect(() => queue.runAll()).toThrow(/do not change/);
   });
 
-  it('flips a bit for good, also where nothing was written', () => {
+  it('flips a bit permanently, even in unwritten space', () => {
     const { disk } = withFile();
     const file = disk.open('d/f', 'readWrite');
     file.truncate(1000);
@@ -201,7 +201,7 @@ describe('planned faults', () => {
     expect(disk.contentOf('d/f')[700]).toBe(8);
   });
 
-  it('copies a disk with what is not durable yet', () => {
+  it('copies a disk including its unflushed data', () => {
     const { disk } = withFile();
     const file = disk.open('d/f', 'readWrite');
     file.write(new Uint8Array(5).fill(1), 0);

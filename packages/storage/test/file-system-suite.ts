@@ -5,7 +5,7 @@ import type { File, FileSystem, StorageError } from '../src/index.ts';
 export interface Subject {
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** Ends what the test left behind. */
+  /** Cleans up after the test. */
   readonly end: () => void;
 }
 
@@ -28,7 +28,7 @@ const writtenThrough = (file: File, data: Uint8Array, position: number): Promise
     isReturned = true;
   });
 
-/** What LogStore relies on; every implementation of FileSystem runs it. */
+/** The contract that LogStore relies on. Every FileSystem implementation runs this suite. */
 export function describeFileSystem(name: string, make: () => Subject): void {
   describe(name, () => {
     let subject: Subject;
@@ -39,14 +39,14 @@ export function describeFileSystem(name: string, make: () => Subject): void {
     });
     afterEach(() => subject.end());
 
-    it('lists nothing in a directory that is not there, and sorted names in one that is', () => {
+    it('lists sorted names, and nothing for a missing directory', () => {
       const { fileSystem, directory } = subject;
       expect(fileSystem.list(`${directory}/none`)).toEqual([]);
       for (const file of ['b', 'c', 'a']) fileSystem.open(path(file), 'create').close();
       expect(fileSystem.list(directory)).toEqual(['a', 'b', 'c']);
     });
 
-    it('makes a directory, and again', () => {
+    it('creates a directory idempotently', () => {
       const { fileSystem, directory } = subject;
       fileSystem.makeDirectory(`${directory}/x/y`);
       fileSystem.makeDirectory(`${directory}/x/y`);
@@ -54,7 +54,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       expect(fileSystem.list(`${directory}/x/y`)).toEqual(['file']);
     });
 
-    it('reads what was written, less at the end, nothing behind it', () => {
+    it('reads what was written, with short reads at the end of the file', () => {
       const file = subject.fileSystem.open(path('f'), 'create');
       file.write(bytes('hello'), 0);
       file.write(bytes('LO w'), 3);
@@ -66,7 +66,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       file.close();
     });
 
-    it('fills the gap before a write behind the end with zeros', () => {
+    it('fills the gap before a write past the end with zeros', () => {
       const file = subject.fileSystem.open(path('f'), 'create');
       file.write(bytes('x'), 3);
       expect(contentOf(file)).toBe('\0\0\0x');
@@ -83,7 +83,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       file.close();
     });
 
-    it('empties a file that is created again, and refuses one that is not there', () => {
+    it('empties a file that is created again, and fails to open a missing one', () => {
       const { fileSystem } = subject;
       const file = fileSystem.open(path('f'), 'create');
       file.write(bytes('abc'), 0);
@@ -97,7 +97,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       expect(() => fileSystem.rename(path('g'), path('h'))).toThrow(/ENOENT/);
     });
 
-    it('renames over another file; who has that open still reads it', () => {
+    it('renames over another file, which stays readable while open', () => {
       const { fileSystem, directory } = subject;
       const old = fileSystem.open(path('old'), 'create');
       old.write(bytes('old'), 0);
@@ -112,7 +112,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       for (const file of [old, fresh, reopened]) file.close();
     });
 
-    it('removes a file; who has it open still reads it', () => {
+    it('removes a file, which stays readable while open', () => {
       const { fileSystem, directory } = subject;
       const file = fileSystem.open(path('f'), 'create');
       file.write(bytes('here'), 0);
@@ -122,7 +122,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       file.close();
     });
 
-    it('writes through, later than the call, visible to other readers', async () => {
+    it('writes through asynchronously, visible to other readers', async () => {
       const { fileSystem } = subject;
       fileSystem.open(path('f'), 'create').close();
       const file = fileSystem.open(path('f'), 'readWrite');
@@ -134,7 +134,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       for (const each of [file, reader]) each.close();
     });
 
-    it('flushes later than the call', async () => {
+    it('flushes asynchronously', async () => {
       const file = subject.fileSystem.open(path('f'), 'create');
       file.write(bytes('abc'), 0);
       const error = await new Promise((resolve) => file.syncLater(resolve));
@@ -142,7 +142,7 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       file.close();
     });
 
-    it('gives the lock of a directory to one at a time', () => {
+    it('grants a directory lock to one holder at a time', () => {
       const { fileSystem, directory } = subject;
       const unlock = fileSystem.lock(directory);
       const code = expect.objectContaining({ code: 'locked' }) as StorageError;

@@ -27,7 +27,7 @@ describeFileSystem('the file system in memory', () => {
   return { fileSystem, directory: 'data', end: () => {} };
 });
 
-it('keeps a real file open until what is under way on it is done', async () => {
+it('keeps a real file open until its pending operations complete', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-storage-'));
   const fileSystem = new RealFileSystem();
   fileSystem.open(`${directory}/f`, 'create').close();

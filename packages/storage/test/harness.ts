@@ -95,7 +95,7 @@ export function metadataOf(index: number, term: number): SnapshotMetadata {
   return { index, term, membership: { voters: [1, 2, 3], votersOutgoing: [], learners: [4] } };
 }
 
-/** Everything that is readable, read in small pieces. */
+/** Reads all entries in small pieces. */
 export function readAll(store: LogStore, bytesMax = 300): Entry[] {
   const read: Entry[] = [];
   let next = store.firstIndex();
@@ -107,7 +107,7 @@ export function readAll(store: LogStore, bytesMax = 300): Entry[] {
   return read;
 }
 
-/** Flushes and lets everything complete; throws what the flush reports. */
+/** Flushes and runs all completions. Throws if the flush fails. */
 export function flushed(store: LogStore, queue: Queue): void {
   let outcome: 'pending' | 'done' | Error = 'pending';
   store.flush((error) => {
@@ -131,7 +131,7 @@ export function snapshotAt(store: LogStore, queue: Queue, index: number, term: n
   if (!isDone) throw new Error('the commit did not complete');
 }
 
-/** The state at an index: a few chunks, one of them empty. */
+/** The snapshot data for an index: a few chunks, one of them empty. */
 export function chunksOf(index: number): Uint8Array[] {
   return [dataOf(index, 1, 700), new Uint8Array(0), dataOf(index, 2, 90)];
 }

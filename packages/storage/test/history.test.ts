@@ -94,7 +94,7 @@ describe('the history of a log', () => {
     expect(indexesOf(node.read().get(40))).toEqual(range(41, 70));
   });
 
-  it('stays within its bytes and its age, and every snapshot that is left has its entries', async () => {
+  it('stays within its size and age limits, and keeps the entries of every remaining snapshot', async () => {
     const node = new Node(50_000);
     const log = LogStore.open(node.place());
     await write(log, 130);

@@ -26,7 +26,7 @@ const openApart = (disk: FaultyFileSystem, logDirectory = LOG): LogStore =>
 const segmentsIn = (disk: FaultyFileSystem, directory: string): readonly string[] =>
   disk.list(directory).filter((name) => name.endsWith('.seg'));
 
-/** A node with a vote and entries in several segments, that has ended. */
+/** A stopped node with a vote and entries in several segments. */
 function withLog(open: (disk: FaultyFileSystem) => LogStore, seed = 1): Machine {
   const { disk, queue } = machine(seed);
   const store = open(disk);
@@ -44,8 +44,8 @@ function expectWhole(store: LogStore): void {
   expect(store.hardState()).toMatchObject({ term: 2, vote: 3 });
 }
 
-describe('a log with a directory of its own', () => {
-  it('has its segments there, and snapshots where they always are', () => {
+describe('a log with a separate directory', () => {
+  it('keeps its segments there, and snapshots in the data directory', () => {
     const { disk, queue } = withLog(openApart);
     expect(segmentsIn(disk, LOG).length).toBeGreaterThan(2);
     expect(segmentsIn(disk, DATA)).toEqual([]);
@@ -60,7 +60,7 @@ describe('a log with a directory of its own', () => {
     expect(openApart(disk).lastIndex()).toBe(ENTRIES);
   });
 
-  it('takes both directories, or none', () => {
+  it('locks both directories or neither', () => {
     const { disk } = machine();
     const store = openApart(disk);
     expect(() => openOn(disk, { directory: 'other', logDirectory: LOG })).toThrow(/held/);
@@ -69,7 +69,7 @@ describe('a log with a directory of its own', () => {
     openApart(disk).close();
   });
 
-  it('is never taken for that of a new node: setting gone, disk not mounted', () => {
+  it("is never mistaken for a new node's when the setting or the mount is missing", () => {
     const { disk } = withLog(openApart);
     expect(() => openOn(disk)).toThrow(expect.objectContaining(REFUSED));
     expect(() => openOn(disk)).toThrow(/the log of data is in disk\/log/);
@@ -103,8 +103,8 @@ describe('a log with a directory of its own', () => {
   });
 });
 
-describe('a log that is to have a directory of its own from now on', () => {
-  it('is moved there whole, through a crash or a failure at every operation', () => {
+describe('moving a log to a separate directory', () => {
+  it('moves it completely, despite a crash or a failure at any operation', () => {
     const { disk: original } = withLog(openOn);
     const whole = original.copy();
     const before = whole.operations;
@@ -134,7 +134,7 @@ describe('a log that is to have a directory of its own from now on', () => {
     }
   });
 
-  it('is copied anew when the node has gone on without it after a copy that was cut short', () => {
+  it('copies it again if the node ran after an interrupted copy', () => {
     const { disk, queue } = withLog(openOn);
     disk.stopAt(disk.operations + 9);
     expect(() => openApart(disk)).toThrow();

@@ -19,7 +19,7 @@ import {
 } from './harness.ts';
 
 describe('an empty log', () => {
-  it('is before its first entry, has voted for nobody and knows no snapshot', () => {
+  it('has no entries, no vote and no snapshot', () => {
     const { disk } = machine();
     const store = openOn(disk);
     expect([store.firstIndex(), store.lastIndex(), store.persistedIndex]).toEqual([1, 0, 0]);
@@ -45,7 +45,7 @@ function openOnce(disk: FaultyFileSystem): LogStore {
 }
 
 describe('append', () => {
-  it('makes entries readable at once and durable after the flush', () => {
+  it('makes entries readable immediately and durable after the flush', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 3, 1));
@@ -121,7 +121,7 @@ describe('append', () => {
     expect(readAll(openOn(disk))).toEqual(expected);
   });
 
-  it('does not count what is replaced while its write is under way', () => {
+  it('does not count entries that are replaced while their write is in flight', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 5, 1));
@@ -180,7 +180,7 @@ describe('entries', () => {
 });
 
 describe('hard state', () => {
-  it('is the last one of those that were flushed', () => {
+  it('is the last one flushed', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.setHardState(hard(1, 1, 0));
@@ -232,7 +232,7 @@ describe('hard state', () => {
 });
 
 describe('flush', () => {
-  it('takes everything that queued during one into the next (group commit)', () => {
+  it('batches everything queued during one flush into the next (group commit)', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     const done: number[] = [];
@@ -255,7 +255,7 @@ describe('flush', () => {
     expect(store.persistedIndex).toBe(50);
   });
 
-  it('without anything new waits for the write under way', () => {
+  it('with nothing new waits for the write in flight', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     const done: string[] = [];
@@ -283,7 +283,7 @@ describe('flush', () => {
     expect(openOn(disk).lastIndex()).toBe(20);
   });
 
-  it('that fails makes every later one fail, and tells the owner once', () => {
+  it('that fails makes every later one fail, and notifies the owner once', () => {
     const { disk, queue } = machine();
     const fatal: Error[] = [];
     const store = openOn(disk, { onFatal: (error) => fatal.push(error) });
@@ -309,7 +309,7 @@ describe('flush', () => {
     expect(openOn(disk).lastIndex()).toBeGreaterThanOrEqual(1);
   });
 
-  it('fails when the next segment can’t be made', () => {
+  it('fails when the next segment cannot be created', () => {
     for (const kind of ['create', 'syncLater', 'rename', 'syncDirectory'] as const) {
       const { disk, queue } = machine();
       const fatal: Error[] = [];
@@ -327,13 +327,13 @@ describe('flush', () => {
 });
 
 describe('rotation', () => {
-  it('goes on in the segment if the next is not there yet', () => {
+  it('continues in the current segment until the next is ready', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 1, 1));
     store.flush(() => {});
     queue.runOne();
-    // The next segment's flush waits in front; everything else goes into the first segment.
+    // The next segment's flush is held back, so everything goes into the first segment.
     store.append(entriesOf(2, 200, 1));
     store.flush(() => {});
     expect(disk.list(DIRECTORY).filter((name) => name.endsWith('.seg')).length).toBe(1);
@@ -389,7 +389,7 @@ describe('opening', () => {
     expect(openOn(disk).lastIndex()).toBe(0);
   });
 
-  it('refuses a directory that is open, and takes it after close', () => {
+  it('refuses a directory that is open, and accepts it after close', () => {
     const { disk } = machine();
     const store = openOn(disk);
     expect(() => openOn(disk)).toThrow(expect.objectContaining({ code: 'locked' }));
@@ -407,7 +407,7 @@ describe('opening', () => {
     expect(disk.list(DIRECTORY)).toEqual(['log-0000000000000001.seg', 'notes.txt']);
   });
 
-  it('gives up the lock only after the write under way, whose waiters are told', () => {
+  it('releases the lock only after the write in flight completes and its waiters are notified', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     const seen: (string | undefined)[] = [];
@@ -437,7 +437,7 @@ describe('on the real file system', () => {
       last += 10;
       await flush();
     };
-    // A segment grows until the next one's file is there, which takes as long as the disk does.
+    // A segment grows until the next file exists, which depends on the speed of the disk.
     const segments = (): number =>
       fileSystem.list(directory).filter((name) => name.endsWith('.seg')).length;
     while (segments() < 3) {

@@ -14,7 +14,7 @@ import {
   snapshotAt,
 } from './harness.ts';
 
-// Takes few seconds, but the machine may be busy with other tests.
+// Takes a few seconds, but the machine may be busy with other tests.
 vi.setConfig({ testTimeout: 60_000 });
 
 /** The log as an array: entry i is at index base + 1 + i. */
@@ -25,7 +25,7 @@ interface Model {
   hardState: HardState;
   term: number;
   snapshot: number;
-  /** What was acknowledged last, and every state since: after a crash it is one of these. */
+  /** The last acknowledged state and all later ones. A crash must recover one of these. */
   durable: Frozen[];
 }
 
@@ -124,7 +124,7 @@ const install = (ahead: number): Command =>
     snapshotAt(real.store, real.machine.queue, index, model.term);
     real.store.installSnapshot(metadataOf(index, model.term));
     Object.assign(model, { base: index, baseTerm: model.term, entries: [], snapshot: index });
-    // The hard state may be of before; the runtime sets a new one with the installation.
+    // The hard state may be stale; the runtime sets a new one when it installs a snapshot.
     model.hardState = hard(model.term, 0, index);
     real.store.setHardState(model.hardState);
     flushed(real.store, real.machine.queue);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { entriesOf, flushed, machine, openOn } from './harness.ts';
 
 describe('a directory for a log', () => {
-  it('is there after a power cut, with all that was made above it', () => {
+  it('survives a power cut, along with the parent directories created for it', () => {
     for (const directory of ['data', '/data', '/var/lib/flock/1', 'a/b']) {
       const { disk, queue } = machine();
       const store = openOn(disk, { directory });

@@ -6,7 +6,7 @@ import { DIRECTORY, entriesOf, machine, openOn } from './harness.ts';
 
 const MEMBERSHIP = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };
 
-/** A log and a snapshot, as a node leaves them that was stopped. */
+/** The log and snapshot of a stopped node. */
 function left(): FaultyFileSystem {
   const { disk, queue } = machine();
   const log = openOn(disk);
@@ -25,10 +25,7 @@ function left(): FaultyFileSystem {
 const pathOf = (disk: FaultyFileSystem, extension: string): string =>
   `${DIRECTORY}/${disk.list(DIRECTORY).findLast((name) => name.endsWith(extension))}`;
 
-/**
- * As a build would have written it whose format has the next number: magic, version and checksum
- * stay.
- */
+/** Rewrites a file with the next format version, keeping its magic and a valid checksum. */
 function makeNewer(disk: FaultyFileSystem, path: string, headerBytes: number): void {
   const header = Buffer.from(disk.contentOf(path).subarray(0, headerBytes));
   header.writeUInt32LE(header.readUInt32LE(8) + 1, 8);
@@ -46,7 +43,7 @@ describe('a file that a newer build has written', () => {
     ['a segment', '.seg', () => SEGMENT_HEADER_BYTES],
     // Magic and version come first, then the header's length.
     ['a snapshot', '.state', (content: Uint8Array) => Buffer.from(content).readUInt32LE(12)],
-  ])('is refused with what to do, and left alone: %s', (_what, extension, headerBytesOf) => {
+  ])('is refused with a remedy, and left unchanged: %s', (_what, extension, headerBytesOf) => {
     const disk = left();
     const path = pathOf(disk, extension);
     makeNewer(disk, path, headerBytesOf(disk.contentOf(path)));

@@ -6,7 +6,7 @@ const PIECE = STORAGE_LIMITS.readBytes;
 const LARGE = { limits: { segmentBytes: 5 * PIECE } };
 const FIRST = `${DIRECTORY}/log-0000000000000001.seg`;
 
-describe('the zeros at the end of a segment, which a start does not keep in memory', () => {
+describe('the trailing zeros of a segment, which are not kept in memory at startup', () => {
   it('may belong to the last entry', () => {
     const { disk, queue } = machine();
     const store = openOn(disk, LARGE);

@@ -10,7 +10,7 @@ function filled(bytesEach: number): Segment {
   return segment;
 }
 
-it('segments keep the places of their entries apart, in memory that another one had', () => {
+it('segments that reuse memory keep their entry offsets separate', () => {
   const removed = filled(3);
   removed.clear();
   removed.clear();

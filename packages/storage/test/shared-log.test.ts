@@ -39,7 +39,7 @@ class Machine {
     this.shared = this.#open();
   }
 
-  /** Throws when the power has gone. */
+  /** Throws after the power cut. */
   flush(): void {
     this.shared.flush(rethrow);
     while (this.#jobs.length > 0) this.#jobs.shift()?.();
@@ -106,7 +106,7 @@ describe('a shared log', () => {
     expect(logs.every((log) => log.persistedIndex === 1)).toBe(true);
   });
 
-  it('stays small beside a quiet group, and keeps what that one has', () => {
+  it("stays small despite a quiet group, and keeps that group's entries", () => {
     const machine = withQuietGroup(new Machine());
     const busy = machine.shared.open(2);
     while (busy.lastIndex() < 2000) machine.write(busy);

@@ -38,7 +38,7 @@ function withSnapshot(index = 5, term = 1): Machine & { readonly store: LogStore
 const fileOf = (index: number): string => `snapshot-${String(index).padStart(16, '0')}.state`;
 
 describe('a snapshot', () => {
-  it('gives back its metadata and chunks as they were written', () => {
+  it('returns its metadata and chunks as written', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 9, 1));
@@ -77,7 +77,7 @@ describe('a snapshot', () => {
     expect(chunksIn(store)).toEqual([]);
   });
 
-  it('replaces older ones, as many as are not to be kept', () => {
+  it('replaces older ones beyond the retention count', () => {
     for (const snapshotsKept of [1, 2]) {
       const { disk, queue } = machine();
       const store = openOn(disk, { limits: { segmentBytes: 8192, snapshotsKept } });
@@ -130,7 +130,7 @@ describe('a snapshot', () => {
     expect(() => writer.write(new Uint8Array(1))).toThrow(/write\(\) comes before/);
   });
 
-  it('whose flush or rename fails leaves the one before it, and the log goes on', () => {
+  it('whose flush or rename fails keeps the previous snapshot, and the log continues', () => {
     for (const kind of ['syncLater', 'syncDirectory'] as const) {
       const { disk, queue, store } = withSnapshot(3);
       disk.failNext(kind, 'ENOSPC');
@@ -148,26 +148,23 @@ describe('a snapshot', () => {
     }
   });
 
-  it.each(['before', 'during'])(
-    'fails with a flush on its way that fails %s its commit',
-    (when) => {
-      const { disk, queue, store } = withSnapshot(3);
-      const writer = store.beginSnapshot(metadataOf(8, 1));
-      disk.failNext('syncLater', 'EIO');
-      writer.write(new Uint8Array(UNFLUSHED_BYTES));
-      if (when === 'before') queue.runAll();
-      let message: string | undefined;
-      writer.commit((error) => (message = error?.message));
-      queue.runAll();
-      expect(message).toMatch(/EIO/);
-      expect(store.snapshot().index).toBe(3);
-    },
-  );
+  it.each(['before', 'during'])('fails if an intermediate flush fails %s its commit', (when) => {
+    const { disk, queue, store } = withSnapshot(3);
+    const writer = store.beginSnapshot(metadataOf(8, 1));
+    disk.failNext('syncLater', 'EIO');
+    writer.write(new Uint8Array(UNFLUSHED_BYTES));
+    if (when === 'before') queue.runAll();
+    let message: string | undefined;
+    writer.commit((error) => (message = error?.message));
+    queue.runAll();
+    expect(message).toMatch(/EIO/);
+    expect(store.snapshot().index).toBe(3);
+  });
 
   it.each([
     ['is durable as a whole', [UNFLUSHED_BYTES, 7]],
     ['can be aborted', undefined],
-  ])('that is committed during a flush on its way %s', (_, lengths) => {
+  ])('that is committed during an intermediate flush %s', (_, lengths) => {
     const { disk, queue, store } = withSnapshot(3);
     const before = chunksIn(store).map(({ length }) => length);
     const writer = store.beginSnapshot(metadataOf(8, 1));
@@ -180,7 +177,7 @@ describe('a snapshot', () => {
     expect(chunksIn(openOn(disk)).map(({ length }) => length)).toEqual(lengths ?? before);
   });
 
-  it('is refused, with its place, when any bit of it is flipped', () => {
+  it('is refused, with the offset, when any bit is flipped', () => {
     const { disk: original, store } = withSnapshot();
     store.close();
     const path = `${DIRECTORY}/${fileOf(5)}`;
@@ -197,7 +194,7 @@ describe('a snapshot', () => {
     expect(atOpening).toBe(size);
   });
 
-  it('is refused when it is cut short or has more behind it', () => {
+  it('is refused when it is truncated or has trailing data', () => {
     const { disk: original, store } = withSnapshot();
     store.close();
     const path = `${DIRECTORY}/${fileOf(5)}`;
@@ -233,7 +230,7 @@ function thrownBy(work: () => unknown): StorageError | undefined {
 }
 
 describe('installing a received snapshot', () => {
-  it('restarts the log behind it', () => {
+  it('restarts the log after it', () => {
     const { disk, queue, store } = withSnapshot(3);
     store.setHardState(hard(4, 2, 5));
     snapshotAt(store, queue, 50, 4);
@@ -275,7 +272,7 @@ describe('installing a received snapshot', () => {
     expect(third.recovery.isRestarted).toBe(false);
   });
 
-  it('does not count a write that was under way', () => {
+  it('does not count a write that was in flight', () => {
     const { queue, store } = withSnapshot(3);
     snapshotAt(store, queue, 50, 4);
     store.append(entriesOf(10, 12, 1));

@@ -49,7 +49,7 @@ describe('the tail cache', () => {
     expect(() => cache.get(6)).toThrow(/in the cache/);
   });
 
-  it('keeps fewer of those that were released, and none of them away from the disk', () => {
+  it('keeps fewer released entries, but all that are not durable', () => {
     const cache = new TailCache(1, limits(1e6, 1000, 2000));
     cache.add(views(new Uint8Array(10_000), 1, 10, 1000));
     cache.evict(10);
@@ -64,7 +64,7 @@ describe('the tail cache', () => {
     expect([cache.firstIndex, cache.bytes]).toEqual([9, 2000]);
   });
 
-  it('goes on after everything was replaced or evicted', () => {
+  it('still works after everything was replaced or evicted', () => {
     const cache = new TailCache(1, limits(1e6, 1));
     cache.add(views(new Uint8Array(3000), 1, 3, 1000));
     cache.removeFrom(2);

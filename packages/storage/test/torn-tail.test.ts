@@ -10,7 +10,7 @@ const HEADER_BYTES = 4096;
 
 interface SmallLog {
   readonly disk: FaultyFileSystem;
-  /** Offsets in the segment behind each batch. */
+  /** The end offset of each batch in the segment. */
   readonly ends: readonly number[];
 }
 
@@ -82,7 +82,7 @@ describe('a torn tail', () => {
     }
   });
 
-  it('is repaired in the first batch of all', () => {
+  it('is repaired in the very first batch', () => {
     const { disk, ends } = smallLog();
     erase(disk, FIRST, HEADER_BYTES + 50, ends[2] as number);
     const store = openOn(disk);
@@ -124,7 +124,7 @@ describe('a torn tail', () => {
 });
 
 describe('a flipped bit', () => {
-  it('is repaired in the last batch and behind it, and refused with its place elsewhere', () => {
+  it('is repaired in and after the last batch, and refused with its offset elsewhere', () => {
     const { disk: original, ends } = smallLog();
     const [first, second, third] = ends as [number, number, number];
     for (let at = 0; at < third + 64; at += 1) {
@@ -164,7 +164,7 @@ describe('a flipped bit', () => {
     }
   });
 
-  it('is found when the entry is read, should it come after the start', () => {
+  it('is found on read if it occurs after startup', () => {
     const { disk, ends } = smallLog();
     const store = openOn(disk);
     disk.flipBit(FIRST, (ends[2] as number) - 1, 0);
@@ -176,7 +176,7 @@ describe('a flipped bit', () => {
 });
 
 describe('data that looks like a batch', () => {
-  it('in a torn batch is not taken for a later one', () => {
+  it('in a torn batch is not mistaken for a later batch', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 3, 1));
@@ -193,7 +193,7 @@ describe('data that looks like a batch', () => {
     expect(again.recovery.repaired?.offset).toBe(end);
   });
 
-  it('down to its place and sequence is not taken for one either, within a torn batch', () => {
+  it('in a torn batch is not mistaken for one, even with a matching position and sequence', () => {
     const { disk, queue } = machine();
     const store = openOn(disk);
     store.append(entriesOf(1, 3, 1));
@@ -209,7 +209,7 @@ describe('data that looks like a batch', () => {
   });
 });
 
-/** A whole batch with one entry. */
+/** A complete batch with one entry. */
 function sealedBatch(sequence: number, position: number): Uint8Array {
   const buffer = new BatchBuffer(1024, 4096);
   buffer.begin(sequence, 1, position, undefined);
@@ -217,8 +217,8 @@ function sealedBatch(sequence: number, position: number): Uint8Array {
   return buffer.seal('open');
 }
 
-describe('a whole batch in the wrong place in the sequence', () => {
-  it('is a proof of a hole when it is later, and erased when it is earlier', () => {
+describe('a complete batch that is out of sequence', () => {
+  it('proves a gap if it is later, and is erased if it is earlier', () => {
     const { disk: original, ends } = smallLog();
     const end = ends[2] as number;
     for (const sequence of [1, 3, 5, 6]) {
@@ -232,7 +232,7 @@ describe('a whole batch in the wrong place in the sequence', () => {
     }
   });
 
-  it('is right when it is the next', () => {
+  it('is accepted if it is the next', () => {
     const { disk, ends } = smallLog();
     const file = disk.open(FIRST, 'readWrite');
     file.write(sealedBatch(4, ends[2] as number), ends[2] as number);
@@ -276,7 +276,7 @@ describe('segments that are missing', () => {
 
   const nameOf = (sequence: number): string => `${DIRECTORY}/log-000000000000000${sequence}.seg`;
 
-  it('are named: the first, one in the middle, the last that was written to', () => {
+  it('are reported: the first, a middle one, or the last one written to', () => {
     const count = threeSegments().list(DIRECTORY).length;
     for (let sequence = 1; sequence < count; sequence += 1) {
       const disk = threeSegments();
@@ -287,7 +287,7 @@ describe('segments that are missing', () => {
     }
   });
 
-  it('may be the prepared one, which is made again', () => {
+  it('may include the prepared one, which is recreated', () => {
     const disk = threeSegments();
     expect(disk.list(DIRECTORY).length).toBe(5);
     disk.remove(nameOf(disk.list(DIRECTORY).length));

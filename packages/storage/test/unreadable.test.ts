@@ -22,8 +22,8 @@ function filled() {
   return { disk, log, path };
 }
 
-describe('a sector that the disk can not read any more', () => {
-  it('is named, with its file, when an entry in it is asked for', () => {
+describe('an unreadable sector', () => {
+  it('is reported with its file when one of its entries is read', () => {
     const { disk, log, path } = filled();
     disk.makeUnreadable(path, 6000);
     const read = (): unknown => log.entries(1, 40, Infinity);
@@ -31,7 +31,7 @@ describe('a sector that the disk can not read any more', () => {
     expect(read).toThrow(expect.objectContaining({ code: 'unreadable', file: path }));
   });
 
-  it('keeps the node from starting, with what is to be done', () => {
+  it('prevents startup, with a remedy', () => {
     const { disk, path } = filled();
     disk.makeUnreadable(path, 6000);
     disk.killProcess();
@@ -39,7 +39,7 @@ describe('a sector that the disk can not read any more', () => {
     expect(() => openOn(disk)).toThrow(/start this node with an empty one.*bellwether recover/);
   });
 
-  it('is as good as new once it is written again', () => {
+  it('is readable again after it is rewritten', () => {
     const { disk, log, path } = filled();
     disk.makeUnreadable(path, 6000);
     disk.open(path, 'readWrite').write(disk.contentOf(path), 0);

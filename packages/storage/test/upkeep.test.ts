@@ -48,14 +48,14 @@ function restarted({ disk }: Machine): LogStore {
 }
 
 describe('the scrub', () => {
-  it('finds nothing in intact files, also while a write is under way', () => {
+  it('finds nothing in intact files, even during a write', () => {
     const { log } = filled();
     log.append(entriesOf(101, 102, 1));
     log.flush(() => {});
     expect(scrub(log)).toEqual([]);
   });
 
-  it('finds a flipped bit wherever a start would', () => {
+  it('finds every flipped bit that startup would find', () => {
     const intact = filled();
     const [segment] = pathsIn(intact, DIRECTORY, '.seg');
     const [state] = pathsIn(intact, DIRECTORY, '.state');
@@ -127,7 +127,7 @@ describe('the repair of an open log', () => {
     expect(scrub(restarted(at))).toEqual([]);
   });
 
-  it('makes the prepared segment again', () => {
+  it('recreates the prepared segment', () => {
     const at = filled();
     at.disk.flipBit(pathsIn(at, DIRECTORY, '.seg').at(-1)!, 6000, 0);
     expect(scrub(at.log)).toHaveLength(1);

@@ -87,7 +87,7 @@ async function read(...from: readonly string[]) {
 }
 
 describe('damaged directories', { timeout: 120_000 }, () => {
-  it('give the log up to the damage, and say what was skipped', async () => {
+  it('yield the log up to the damage, and report what was skipped', async () => {
     const node = copyOfNodes();
     flipWrite(node(1), 'short 5');
     const { states, byName, skipped } = await read(node(1));
@@ -142,7 +142,7 @@ describe('damaged directories', { timeout: 120_000 }, () => {
     expect(readdirSync(node(1))).not.toContain('before-recovery');
   });
 
-  it('give a prefix of the writes, and all of them whenever the report says so', async () => {
+  it('yield a prefix of the writes, and all of them whenever the report says so', async () => {
     const hit = fc.record({ file: fc.nat(), at: fc.nat(2 ** 20), isRemoved: fc.nat(4) });
     const hits = fc.array(hit, { minLength: 1, maxLength: 6 });
     const property = fc.asyncProperty(hits, async (all) => {

@@ -9,7 +9,7 @@ async function all(chunks: AsyncIterable<Uint8Array>): Promise<number[]> {
 }
 
 describe('streams between peers', () => {
-  /** Node 2 serves. `copies` says how often the nth message arrives. */
+  /** Node 2 serves. `copies` is the number of times that the nth message arrives. */
   function connect(serve: () => AsyncIterable<Uint8Array>, copies: (count: number) => number) {
     let count = 0;
     const sender = (from: number) => (to: number, bytes: Uint8Array) => {

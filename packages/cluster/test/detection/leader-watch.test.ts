@@ -8,7 +8,7 @@ import type { PeerMessage } from '../../src/wire/peer-message.ts';
 import { vitals } from './vitals.ts';
 
 const BOUNDS = { beatMs: 50, silenceMsMin: 200, silenceMsMax: 800 };
-/** Without jitter, and after what is assumed at first is forgotten. */
+/** Long enough without jitter for the initial estimate to decay. */
 const QUIET_MS = 600_000;
 const LONG_MS = 800;
 
@@ -57,7 +57,7 @@ describe('silence', () => {
     expect(fixture.missed).toEqual(['silence']);
   });
 
-  it('is none while a long message comes', () => {
+  it('does not accrue while a long message is arriving', () => {
     const fixture = new Fixture();
     for (let nowMs = QUIET_MS; nowMs <= QUIET_MS + LONG_MS; nowMs += 50) {
       fixture.watch.onPart(2, nowMs);
@@ -69,7 +69,7 @@ describe('silence', () => {
     expect(fixture.missed).toEqual(['silence']);
   });
 
-  it('is not broken by others', () => {
+  it('is not reset by other peers', () => {
     const fixture = new Fixture();
     fixture.hear(3, LONG_MS);
     fixture.judge(LONG_MS);
@@ -87,7 +87,7 @@ describe('silence', () => {
     expect(fixture.missed).toEqual(['silence']);
   });
 
-  it('is no concern of a leader or of a candidate', () => {
+  it('is ignored by a leader or a candidate', () => {
     for (const role of ['leader', 'candidate', 'preCandidate'] as const) {
       const fixture = new Fixture();
       fixture.role = role;
@@ -98,7 +98,7 @@ describe('silence', () => {
 });
 
 describe('a peer that asks for a vote', () => {
-  it('is refused while the leader is heard, and believed when it is in doubt here too', () => {
+  it('is refused while the leader is heard, and believed when this node suspects it too', () => {
     const fixture = new Fixture();
     fixture.hear(2, QUIET_MS);
     expect(fixture.watch.isInDoubt(QUIET_MS + 100)).toBe(false);
@@ -106,7 +106,7 @@ describe('a peer that asks for a vote', () => {
   });
 });
 
-describe('a leader that says that it is stuck', () => {
+describe('a leader that reports a stall', () => {
   const stuck = (patience: number): PeerVitals => {
     const servicePendingMs = STALL_LIMITS.serviceStallMs * patience;
     return { vitals: vitals({ role: 'leader', servicePendingMs }), ageMs: 10 };
@@ -129,12 +129,12 @@ describe('a leader that says that it is stuck', () => {
     expect(fixture.missed).toEqual(['stall']);
   });
 
-  it('is doubted a little earlier when a peer asks', () => {
+  it('is suspected a little earlier when a peer asks for a vote', () => {
     const { fixture, nowMs } = heardWith(stuck(STALL_LIMITS.doubtTolerance));
     expect(fixture.watch.isInDoubt(nowMs)).toBe(true);
   });
 
-  it('is kept by a follower that is stuck too', () => {
+  it('is kept by a follower that is stalled too', () => {
     const { fixture, nowMs } = heardWith(stuck(10));
     fixture.vitals = vitals({ servicePendingMs: STALL_LIMITS.serviceStallMs });
     fixture.judge(nowMs);
@@ -144,7 +144,7 @@ describe('a leader that says that it is stuck', () => {
   it.each([
     ['in an earlier term', { vitals: { ...stuck(10).vitals, term: 0 }, ageMs: 10 }],
     ['long ago', { ...stuck(10), ageMs: STALL_LIMITS.vitalsMsMax + 1 }],
-  ])('%s is not meant', (_when, leaderVitals) => {
+  ])('%s is ignored', (_when, leaderVitals) => {
     const { fixture, nowMs } = heardWith(leaderVitals);
     fixture.judge(nowMs);
     expect(fixture.missed).toEqual([]);

@@ -25,7 +25,7 @@ export function readTrace(name: 'idle' | 'load' | 'busy'): readonly TraceEvent[]
     });
 }
 
-/** When the ticks came: in time, but for those that the trace says were late. */
+/** Tick times: on schedule, except for those that the trace records as late. */
 function tickTimes(trace: readonly TraceEvent[]): number[] {
   const times: number[] = [];
   let atMs = 0;

@@ -6,7 +6,7 @@ import { RunningClock } from '../../src/detection/running-clock.ts';
 const TICK_MS = 10;
 const STEP_MS_MAX = TICK_MS * DETECTOR_LIMITS.ticksCountedMax;
 
-it('runs with the machine while the ticks come in time', () => {
+it('advances in real time while ticks are on schedule', () => {
   const clock = new RunningClock(TICK_MS, 1_000);
   for (let atMs = 1_010; atMs <= 2_000; atMs += TICK_MS) clock.tick(atMs);
   expect(clock.at(2_000)).toBe(1_000);
@@ -24,7 +24,7 @@ it('stands still while the thread is frozen', () => {
   expect(clock.at(60_010)).toBe(20 + STEP_MS_MAX);
 });
 
-it('remembers how late ticks were, up to a bound; a freeze is no lateness', () => {
+it('tracks tick lateness up to a limit, not counting freezes', () => {
   const clock = new RunningClock(TICK_MS, 0);
   clock.tick(50);
   expect(clock.lateMsMax).toBe(40);
@@ -52,13 +52,13 @@ it('never runs backwards, nor faster than the machine', () => {
   );
 });
 
-it('does not take a freeze that is over for overload', () => {
+it('does not mistake a past freeze for overload', () => {
   const clock = new RunningClock(TICK_MS, 0);
   clock.tick(60_000);
   expect(clock.lateMsMean).toBeLessThan(STALL_LIMITS.overloadMs * STALL_LIMITS.fitShare);
 });
 
-it('knows its mean lateness, weighted by time', () => {
+it('reports its time-weighted mean lateness', () => {
   const clock = new RunningClock(TICK_MS, 0);
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 310) clock.tick(nowMs);
   expect(clock.lateMsMean).toBeCloseTo(300, 0);

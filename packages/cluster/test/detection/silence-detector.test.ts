@@ -19,7 +19,7 @@ function observing(intervals: readonly number[], bounds = BOUNDS) {
 const minutes = (count: number, intervalMs = 50): number[] =>
   Array.from({ length: (count * 60_000) / intervalMs }, () => intervalMs);
 
-describe('the silence that is borne', () => {
+describe('the silence timeout', () => {
   it('is the shortest for a leader that beats regularly', () => {
     const { detector, nowMs } = observing(minutes(5));
     expect(detector.boundMs(nowMs, NOT_LATE)).toBe(BOUNDS.silenceMsMin);
@@ -29,7 +29,7 @@ describe('the silence that is borne', () => {
     expect(detector.judge(nowMs + 200, NOT_LATE)).toBe('silent');
   });
 
-  it('is not doubted while the leader may rely on a hold', () => {
+  it("is not undercut by a peer's suspicion while the leader may rely on a hold", () => {
     const bounds = { ...BOUNDS, doubtMsMin: 200 };
     const { detector, nowMs } = observing([250], bounds);
     expect(detector.judge(nowMs + 300, NOT_LATE)).toBe('doubtful');
@@ -37,14 +37,14 @@ describe('the silence that is borne', () => {
     expect(regular.detector.judge(regular.nowMs + 199, NOT_LATE)).toBe('heard');
   });
 
-  it('is longer for one that nothing is known of yet', () => {
+  it('is longer for a leader with no history yet', () => {
     const { detector, nowMs } = observing([]);
     const { beatsMissed, jitterFactor, jitterMsFirst } = DETECTOR_LIMITS;
     const expected = beatsMissed * BOUNDS.beatMs + jitterFactor * jitterMsFirst;
     expect(detector.boundMs(nowMs, NOT_LATE)).toBe(expected);
   });
 
-  it('grows with the worst jitter, and forgets half of it in every half-life', () => {
+  it('grows with the worst jitter, which decays by its half-life', () => {
     const { detector, nowMs } = observing([...minutes(5), 250]);
     const base = DETECTOR_LIMITS.beatsMissed * BOUNDS.beatMs;
     expect(detector.boundMs(nowMs, NOT_LATE) - base).toBeCloseTo(300, 0);
@@ -52,17 +52,17 @@ describe('the silence that is borne', () => {
     expect(detector.boundMs(laterMs, NOT_LATE) - base).toBeCloseTo(150, 0);
   });
 
-  it('is not shortened by beats that come more often than they have to', () => {
+  it('is not shortened by extra heartbeats', () => {
     const { detector, nowMs } = observing([...minutes(1), 250, ...minutes(0.1, 10)]);
     expect(detector.boundMs(nowMs, NOT_LATE)).toBeGreaterThan(350);
   });
 
-  it('grows with the own lateness', () => {
+  it("grows with this node's own lateness", () => {
     const { detector, nowMs } = observing(minutes(5));
     expect(detector.boundMs(nowMs, 90)).toBeCloseTo(240, 0);
   });
 
-  it('begins anew with another leader, and the time between the two is no jitter', () => {
+  it('resets for a new leader, and does not count the gap as jitter', () => {
     const { detector, nowMs } = observing(minutes(5));
     detector.onLeader(nowMs + 700);
     expect(detector.silenceMs(nowMs + 710)).toBe(10);
@@ -71,7 +71,7 @@ describe('the silence that is borne', () => {
   });
 });
 
-describe('whatever came before', () => {
+describe('for any history', () => {
   const intervals = fc.array(fc.double({ min: 0, max: 5_000, noNaN: true }), { maxLength: 50 });
 
   it('the bound lies between its bounds', () => {
@@ -85,7 +85,7 @@ describe('whatever came before', () => {
     );
   });
 
-  it('a leader that is heard is not suspected, one that is silent is, and doubt lies between', () => {
+  it('a live leader is trusted and a silent one suspected, with doubt in between', () => {
     fc.assert(
       fc.property(intervals, fc.array(fc.nat({ max: 1_000 })), (given, silences) => {
         const { detector, nowMs } = observing(given);
@@ -100,7 +100,7 @@ describe('whatever came before', () => {
     );
   });
 
-  it('the same jitter again is no reason for suspicion', () => {
+  it('repeated jitter causes no suspicion', () => {
     fc.assert(
       fc.property(fc.nat({ max: 380 }), (lateMs) => {
         const { detector, nowMs } = observing([...minutes(1), 50 + lateMs]);
@@ -118,7 +118,7 @@ describe('recorded arrivals', () => {
     ['idle', 250],
     ['load', 400],
     ['busy', 750],
-  ] as const)('cause no suspicion, and the silence borne is moderate: %s', (name, boundMsMax) => {
+  ] as const)('cause no suspicion, and keep the timeout moderate: %s', (name, boundMsMax) => {
     const replay = new Replay(BOUNDS).run(readTrace(name));
     expect(replay.boundsMs.length).toBeGreaterThan(300);
     expect(replay.suspicions).toBe(0);

@@ -62,7 +62,7 @@ class Fixture {
 }
 
 describe('a stalled leader', () => {
-  it('hands over to the most up to date of the voters that are well', () => {
+  it('hands over to the most up-to-date healthy voter', () => {
     const fixture = new Fixture();
     fixture.vitals = STUCK;
     fixture.judge(GRACE_MS);
@@ -70,7 +70,7 @@ describe('a stalled leader', () => {
     expect(fixture.isHeldBack).toBe(true);
   });
 
-  it('does not hand over to one that is stuck in the same way', () => {
+  it('does not hand over to a voter that is stalled in the same way', () => {
     const fixture = new Fixture();
     fixture.vitals = STUCK;
     const ageMs = 50;
@@ -80,7 +80,7 @@ describe('a stalled leader', () => {
     expect(fixture.handOvers).toEqual(['disk to 2']);
   });
 
-  it('leads on when all are stuck alike, or nothing is known of them', () => {
+  it('keeps leading if all voters are stalled alike, or their vitals are unknown', () => {
     const fixture = new Fixture();
     fixture.vitals = STUCK;
     fixture.peers.set(2, { vitals: STUCK, ageMs: 0 });
@@ -104,7 +104,7 @@ describe('a stalled leader', () => {
 });
 
 describe('a stalled follower', () => {
-  it('does not campaign until it is clearly well again', () => {
+  it('does not campaign until it has clearly recovered', () => {
     const fixture = new Fixture();
     fixture.role = 'follower';
     fixture.vitals = STUCK;
@@ -119,7 +119,7 @@ describe('a stalled follower', () => {
     expect(fixture.handOvers).toEqual([]);
   });
 
-  it('campaigns too when nobody has been elected for a while', () => {
+  it('campaigns if no leader has been elected for a while', () => {
     const fixture = new Fixture();
     fixture.role = 'follower';
     fixture.vitals = STUCK;
@@ -131,7 +131,7 @@ describe('a stalled follower', () => {
     expect(fixture.isHeldBack).toBe(false);
   });
 
-  it('campaigns too when it is only half well by then', () => {
+  it('campaigns if it has only partly recovered by then', () => {
     const fixture = new Fixture();
     fixture.role = 'follower';
     fixture.vitals = STUCK;
@@ -142,7 +142,7 @@ describe('a stalled follower', () => {
     expect(fixture.isHeldBack).toBe(false);
   });
 
-  it('campaigns after all when nobody else is well any more', () => {
+  it('campaigns if no other node is healthy', () => {
     const fixture = new Fixture();
     fixture.role = 'follower';
     fixture.vitals = STUCK;

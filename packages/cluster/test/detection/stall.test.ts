@@ -7,7 +7,7 @@ import { vitals } from './vitals.ts';
 const { diskStallMs, serviceStallMs, overloadMs } = STALL_LIMITS;
 
 describe('a node', () => {
-  it('is not stalled when nothing is owed, however long ago the last answer was', () => {
+  it('is not stalled when nothing is pending, however old the last response is', () => {
     expect(stallOf(vitals({ flushAgeMs: 1e9, serviceAgeMs: 1e9 }))).toBeUndefined();
   });
 
@@ -35,13 +35,13 @@ describe('a node', () => {
     expect(stallOf(vitals({ ...slow, fastestFlushMs: 5 }))).toBe('disk');
   });
 
-  it('is fit when it said so lately', () => {
+  it('is fit if it recently reported so', () => {
     expect(isFit(vitals({}), STALL_LIMITS.vitalsMsMax)).toBe(true);
     expect(isFit(vitals({}), STALL_LIMITS.vitalsMsMax + 1)).toBe(false);
   });
 });
 
-it('whoever is stuck since the same moment is not fit, however old its vitals are', () => {
+it('that stalled at the same moment is not fit, however old its vitals are', () => {
   const ageMs = fc.nat({ max: 2 * diskStallMs });
   const kind = fc.constantFrom('flushPendingMs', 'servicePendingMs');
   fc.assert(

@@ -1,6 +1,6 @@
 import type { Vitals } from '../../src/detection/vitals.ts';
 
-/** A follower that is well, but for what is given. */
+/** The vitals of a healthy follower, with overrides. */
 export function vitals(given: Partial<Vitals>): Vitals {
   return {
     role: 'follower',

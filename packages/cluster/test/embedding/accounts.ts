@@ -28,7 +28,7 @@ export type Command =
 
 export type Query = { readonly account: string } | { readonly sumOf: 'all' };
 
-/** Says how much was missing. */
+/** Carries the missing amount. */
 export class Overdrawn extends CommandRejected {
   readonly missing: number;
 
@@ -97,7 +97,7 @@ export interface Branch {
 interface Setup {
   readonly more?: Partial<BankOptions>;
   readonly createAccounts?: (id: NodeId) => Accounts;
-  /** When they are stopped; after the test when absent. */
+  /** When to stop them. Default: after the test. */
   readonly atEnd?: AtEnd;
 }
 
@@ -130,11 +130,11 @@ export async function bank(
     atEnd(() => cluster.stop());
     return { id, cluster, accounts, failures };
   };
-  /** All of them, once one serves; the leader first. */
+  /** Starts all nodes and waits until one serves. The leader comes first. */
   const startAll = async (): Promise<readonly [Branch, ...Branch[]]> => {
     const branches = await Promise.all(peers.map((peer) => start(peer.id)));
     await Promise.all(branches.map(({ cluster }) => cluster.readBarrier()));
-    // Two followers may meet later, and what they would have told each other is lost.
+    // Two followers may connect later, and messages between them are lost until then.
     const hasMetAll = ({ cluster }: Branch) => cluster.status.peers.every((peer) => peer.connected);
     await vi.waitUntil(() => branches.every(hasMetAll), { timeout: 20_000 });
     return leaderFirst(branches, signal);
@@ -142,7 +142,7 @@ export async function bank(
   return { start, startAll, signal, peers, directory };
 }
 
-/** One cluster for all tests of a file; whoever leads comes first. */
+/** One cluster for all tests of a file. The current leader comes first. */
 export function sharedBank(count: number, more: Partial<BankOptions> = {}) {
   const cleanUps: (() => void | Promise<void>)[] = [];
   let branches: readonly Branch[] = [];
@@ -161,7 +161,7 @@ export function sharedBank(count: number, more: Partial<BankOptions> = {}) {
   };
 }
 
-/** Once one of them leads and all know it: each learns that at its own time. */
+/** Waits until all nodes agree on a leader, and puts it first. */
 async function leaderFirst(
   branches: readonly Branch[],
   signal: Signal,

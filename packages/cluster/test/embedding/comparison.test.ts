@@ -14,7 +14,7 @@ describe('a comparison of replicas', () => {
   const apply = (own: ReplicaComparison, index: number, result: unknown): void =>
     own.onOutcome(index, { outcome: 'done', result });
 
-  it('finds nothing where all is the same, whoever is ahead', () => {
+  it('finds nothing when all agree, whichever is ahead', () => {
     const own = comparison();
     own.onReport(2, report([1, 'a'], [2, 'b']));
     apply(own, 1, 'a');
@@ -26,7 +26,7 @@ describe('a comparison of replicas', () => {
     expect(own.report()).toBeUndefined();
   });
 
-  it('names the first command that differs, once a majority has spoken', () => {
+  it('reports the first differing command once a majority has reported', () => {
     const own = comparison();
     for (const index of [1, 2, 3]) apply(own, index, 'mine');
     own.onReport(2, report([1, 'mine'], [2, 'yours'], [3, 'yours']));
@@ -68,7 +68,7 @@ describe('a comparison of replicas', () => {
     expect(own.judge()).toMatchObject({ verdict: 'outvoted', differing: [2, 3] });
   });
 
-  it('goes on when another was wrong: the next may be this one', () => {
+  it('continues after another node diverged, because this one may be next', () => {
     const own = comparison();
     for (const index of [1, 2]) apply(own, index, 'mine');
     own.onReport(2, report([1, 'mine'], [2, 'mine']));
@@ -81,7 +81,7 @@ describe('a comparison of replicas', () => {
     expect(own.judge()).toMatchObject({ index: 3, verdict: 'outvoted', differing: [2, 3] });
   });
 
-  it('sees a difference that was there already when it judged an earlier one', () => {
+  it('detects a divergence that already existed when it judged an earlier one', () => {
     const own = comparison();
     for (const index of [1, 2]) apply(own, index, 'mine');
     own.onReport(2, report([1, 'mine'], [2, 'yours']));
@@ -90,7 +90,7 @@ describe('a comparison of replicas', () => {
     expect(own.judge()).toMatchObject({ index: 2, verdict: 'outvoted', differing: [2, 3] });
   });
 
-  it('says nothing of a difference that nobody remembers, and goes on', () => {
+  it('skips a divergence that is outside every history, and continues', () => {
     const own = comparison();
     apply(own, 1, 'mine');
     own.onReport(3, report([1, 'yours']));
@@ -103,7 +103,7 @@ describe('a comparison of replicas', () => {
     expect(own.judge()).toMatchObject({ index: 2, verdict: 'outvoted' });
   });
 
-  it('forgets what it came to before the state was replaced', () => {
+  it('forgets its results when the state is replaced', () => {
     const own = comparison();
     apply(own, 1, 'mine');
     own.onReport(2, report([1, 'yours']));
@@ -113,7 +113,7 @@ describe('a comparison of replicas', () => {
     expect(own.report()).toBeUndefined();
   });
 
-  it('makes nothing of messages that are none of its own', () => {
+  it('ignores unknown messages', () => {
     expect(decodeReport(Uint8Array.of(1, 2))).toEqual([]);
     expect(decodeReport(new Uint8Array(100))).toEqual([]);
   });

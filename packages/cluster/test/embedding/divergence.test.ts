@@ -2,9 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Divergence } from '@bellwether/cluster';
 import { Accounts, bank, deposit } from './accounts.ts';
 
-/**
- * Every so many deposits it is a cent too generous, which nobody sees in the result of that one.
- */
+/** Periodically credits an extra cent, which does not show in that deposit's result. */
 class Generous extends Accounts {
   override apply(...[command, context]: Parameters<Accounts['apply']>): number {
     const result = super.apply(command, context);
@@ -27,8 +25,8 @@ class Wrong extends Accounts {
   }
 }
 
-describe('state machines that do not do the same', () => {
-  it('are found by their results: without self-repair who is outvoted stops, and says at which command', async () => {
+describe('diverging state machines', () => {
+  it('are detected by their results: without self-repair the minority stops and names the command', async () => {
     const found: Divergence[] = [];
     const { startAll, signal } = await bank(3, {
       createAccounts: (id) => (id === 2 ? new Wrong() : new Accounts()),
@@ -52,7 +50,7 @@ describe('state machines that do not do the same', () => {
     expect(await right.cluster.propose(deposit('a'))).toBe(13);
   });
 
-  it('all of them different, are reported by all, who go on', async () => {
+  it('that all differ are reported by all nodes, which keep running', async () => {
     const found: [number, Divergence][] = [];
     const { start, signal } = await bank(3, { createAccounts: () => new Random() });
     const branches = await Promise.all(
@@ -74,7 +72,7 @@ describe('state machines that do not do the same', () => {
     expect(await branches[0]!.cluster.propose(deposit('a'))).toBe(13);
   });
 
-  it('are found by their whole state where that is asked for', async () => {
+  it('are detected by their digest, if that is enabled', async () => {
     const { startAll, signal } = await bank(3, {
       createAccounts: (id) => (id === 3 ? new Generous() : new Accounts()),
       more: { compareReplicas: 'state', selfRepair: false, onDivergence: () => undefined },
@@ -85,11 +83,11 @@ describe('state machines that do not do the same', () => {
     for (let i = 0; i < 80; i++) await right.cluster.propose(deposit('a'));
     await signal.until(() => generous.failures.length === 1);
     expect(generous.failures[0]?.message).toMatch(
-      /^the state after index 64 is another on node 3 than on nodes?/,
+      /^the state after index 64 differs between node 3 and nodes?/,
     );
   });
 
-  it('are a warning of the process where nobody listens', async () => {
+  it('cause a process warning if there is no listener', async () => {
     const { startAll } = await bank(3, { createAccounts: () => new Random() });
     const warned = new Promise<Error>((resolve) => process.once('warning', resolve));
     const [leader] = await startAll();

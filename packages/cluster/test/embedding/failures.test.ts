@@ -4,7 +4,7 @@ import { Cluster, type ClusterError } from '@bellwether/cluster';
 import { Accounts, bank, deposit, type Branch } from './accounts.ts';
 import { temporaryDirectory } from '../support.ts';
 
-/** Explodes at a deposit to `mine`. */
+/** Throws on a deposit to `mine`. */
 class Fragile extends Accounts {
   override apply(...[command, context]: Parameters<Accounts['apply']>): number {
     if (command.to === 'mine') {
@@ -33,13 +33,13 @@ async function depositMany(branch: Branch, count: number): Promise<void> {
   }
 }
 
-/** Until the log behind a snapshot was let go of. */
+/** Deposits until the log has been compacted after a snapshot. */
 async function depositUntilSnapshot(branch: Branch): Promise<void> {
   while (branch.cluster.status.raft.firstIndex === 1) await depositMany(branch, 50);
 }
 
 describe('a state machine that throws', () => {
-  it('stops its node, which says where, why and what to do; repaired, it goes on', async () => {
+  it('stops its node with the location, cause and remedy, and continues once fixed', async () => {
     let isRepaired = false;
     const { start, signal } = await bank(1, {
       createAccounts: () => (isRepaired ? new Accounts() : new Fragile()),
@@ -103,7 +103,7 @@ describe('a state machine that throws', () => {
     ]);
   });
 
-  it('that returns a promise is told that it has to be done when it returns', async () => {
+  it('that returns a promise is told that it must be synchronous', async () => {
     class Later extends Accounts {
       override apply(): number {
         return Promise.resolve(1) as never;
@@ -130,13 +130,13 @@ describe('a state machine that throws', () => {
       code: 'STATE_MACHINE_FAILED',
       indeterminate: true,
       message: expect.stringMatching(
-        /threw in the result of apply\(\) at index \d+: Error: do not poll/,
+        /threw in the result of apply\(\) at index \d+: Error: do not look/,
       ) as string,
     });
     await signal.until(() => branch.failures.length === 1);
   });
 
-  it('in its snapshot is reported, keeps the log, and is asked again later', async () => {
+  it('in its snapshot is reported, keeps the log, and is retried later', async () => {
     let isBroken = true;
     class Secretive extends Accounts {
       override *snapshot(): Generator<Uint8Array, void> {
@@ -154,7 +154,7 @@ describe('a state machine that throws', () => {
     onTestFinished(() => void process.off('warning', onWarning));
     const branch = await start(1);
     while (warnings.length < 2) await depositMany(branch, 50);
-    expect(warnings[0]).toMatch(/^no snapshot: .* threw in snapshot\(\): Error: out of paper/);
+    expect(warnings[0]).toMatch(/^snapshot failed: .* threw in snapshot\(\): Error: out of paper/);
     expect(branch.cluster.status.raft.firstIndex).toBe(1);
 
     isBroken = false;
@@ -199,7 +199,7 @@ describe('a state machine that throws', () => {
     expect(lines.filter((line) => line.includes(`entry ${id} is skipped`))).toHaveLength(3);
   });
 
-  it('in its restore is told so at the next start', async () => {
+  it('in its restore fails the next start', async () => {
     class Forgetful extends Accounts {
       override restore(): RestoreSink {
         return { write: () => undefined, end: () => this.#explode() };
@@ -219,7 +219,7 @@ describe('a state machine that throws', () => {
     expect((await start(1)).accounts.balances).toEqual(first.accounts.balances);
   });
 
-  it('is an uncaught exception where nobody listens, as an error event is', async () => {
+  it('causes an uncaught exception if there is no listener, like any error event', async () => {
     const peers = [{ id: 1, host: '127.0.0.1', port: 0 }];
     const options = { id: 1, peers, dataDir: temporaryDirectory() };
     const listened = await Cluster.start({ ...options, stateMachine: new Fragile() });

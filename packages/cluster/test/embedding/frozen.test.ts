@@ -16,7 +16,7 @@ interface LoggedOnce {
 
 type Answer = Pick<LoggedOnce, 'value' | 'code'>;
 
-/** A node in a process of its own, which can be frozen. */
+/** A node in its own process, which can be frozen. */
 class NodeProcess {
   readonly child: ChildProcess;
   isStarted = false;
@@ -36,7 +36,7 @@ class NodeProcess {
     });
   }
 
-  /** Whether it is frozen or not: then the question waits in the pipe. */
+  /** If the node is frozen, the question waits in the pipe. */
   ask(question: string, argument?: unknown): Promise<Answer> {
     this.#asked += 1;
     const number = this.#asked;
@@ -45,7 +45,7 @@ class NodeProcess {
   }
 }
 
-/** Passes bytes on, until it is cut; then they wait. */
+/** A proxy that holds back all bytes while it is cut. */
 async function cuttableProxy(port: number) {
   const sockets: Socket[] = [];
   const server = createServer((near) => {
@@ -72,7 +72,7 @@ async function cuttableProxy(port: number) {
   };
 }
 
-/** Nodes 1 and 2 and a leader, node 3, all of whose connections pass through what can be cut. */
+/** Nodes 1 and 2, and the leader, node 3, whose connections all pass through proxies. */
 async function fixture() {
   const directory = temporaryDirectory();
   const ports = await findFreePorts(3);
@@ -99,13 +99,13 @@ async function fixture() {
   };
 }
 
-it('a leader that was frozen answers no read by a lease that has run out, and writes nothing', async () => {
+it('a leader that was frozen serves no read from an expired lease, and writes nothing', async () => {
   const { leader, other, cut, heal } = await fixture();
   expect(await leader.ask('writeInTerm', 1)).toMatchObject({ value: 1 });
   expect(await other.ask('leaseRead')).toMatchObject({ value: 1 });
   expect(await leader.ask('leaseRead')).toMatchObject({ value: 1 });
 
-  // It hears of nothing that happens meanwhile, and its clock is all that it can go by.
+  // It receives nothing meanwhile, so it can only rely on its clock.
   cut();
   leader.child.kill('SIGSTOP');
   const reads = Array.from({ length: 50 }, () => leader.ask('leaseRead'));

@@ -93,7 +93,7 @@ describe('a hold on leadership', () => {
     expect(held[1]?.fencingToken).toBeGreaterThan(held[0]!.fencingToken);
   });
 
-  it('ends when the node is deposed, and an answer that was on its way does not renew it', () => {
+  it('ends when the node is deposed, and is not renewed by a response in flight', () => {
     const { core, renewal, first, confirm, waitForHold, held } = holding();
     vi.advanceTimersByTime(50);
     core.role = 'follower';

@@ -5,7 +5,7 @@ import { realTime } from '@bellwether/basics';
 import { EMBEDDING_LIMITS } from '../../src/embedding/limits.ts';
 import { bank, deposit, sharedBank, type Branch, type Command } from './accounts.ts';
 
-/** So that a busy machine costs nobody the leadership. */
+/** Long timeouts, so that a busy machine causes no election. */
 const timing = { silenceMsMin: 900, silenceMsMax: 900 };
 const shared = sharedBank(3, { timing });
 
@@ -26,7 +26,7 @@ const block = (ms: number): unknown =>
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 describe('leadership', () => {
-  it('is a signal, which aborts when another node leads, where the work goes on', async () => {
+  it('is a signal that aborts when another node takes over the work', async () => {
     const [first, second] = await shared.all();
     const mine = nextTerm(first);
     const theirs = nextTerm(second!);
@@ -47,7 +47,7 @@ describe('leadership', () => {
     expect(later.signal.aborted).toBe(true);
   });
 
-  it('may be lost, and the signal says so, long before the node steps down', async () => {
+  it('aborts its signal on a possible loss, long before the node steps down', async () => {
     const { startAll, start } = await bank(3);
     const [leader, ...others] = await startAll();
     const { term } = nextTerm(leader);
@@ -76,7 +76,7 @@ describe('leadership', () => {
     end();
   });
 
-  it('brings what the work throws, unless its time was over', async () => {
+  it("rejects with the work's error, unless the term was already over", async () => {
     const [leader, other] = await shared.all();
     await expect(leader.cluster.lead(() => Promise.reject(new Error('no coffee')))).rejects.toThrow(
       'no coffee',
@@ -109,7 +109,7 @@ describe('leadership', () => {
   });
 });
 
-describe('what is proposed in a term', () => {
+describe('a command proposed in a term', () => {
   it('is executed in that term or never', async () => {
     let branches = await shared.all();
     let done = 0;
@@ -120,7 +120,7 @@ describe('what is proposed in a term', () => {
       const { propose } = await term;
       const transferred = leader.cluster.transferLeadership(target!.id);
       const load = Array.from({ length: 500 }, () => propose(deposit('b')));
-      // What is held back during the hand-over reaches the next leader, and is too late there.
+      // Commands held back during the transfer reach the next leader, which rejects them.
       for (const result of await Promise.allSettled(load)) {
         if (result.status === 'fulfilled') done += 1;
         else if (isClusterError(result.reason, 'LEADERSHIP_LOST')) lost += 1;
@@ -136,7 +136,7 @@ describe('what is proposed in a term', () => {
 });
 
 describe('a transfer of leadership', () => {
-  it('ends when the other node leads, and is nothing where it leads already', async () => {
+  it('resolves when the target leads, or immediately if it already does', async () => {
     const [leader, other] = await shared.all();
     await leader.cluster.transferLeadership(other!.id);
     await leader.cluster.transferLeadership(other!.id);
@@ -144,11 +144,11 @@ describe('a transfer of leadership', () => {
     expect((await shared.all())[0]).toBe(other);
   });
 
-  it('is refused by who does not lead, and to who does not vote', async () => {
+  it('is refused by a follower, and to a non-voter', async () => {
     const [leader, other, third] = await shared.all();
     await expect(other!.cluster.transferLeadership(third!.id)).rejects.toMatchObject({
       code: 'NOT_LEADER',
-      message: expect.stringContaining(`node ${leader.id} leads: ask it`) as string,
+      message: expect.stringContaining(`the leader is node ${leader.id}`) as string,
     });
     await expect(leader.cluster.transferLeadership(9)).rejects.toMatchObject({
       code: 'TRANSFER_FAILED',
@@ -156,7 +156,7 @@ describe('a transfer of leadership', () => {
     });
   });
 
-  it('ends with the node, and is none once it has stopped', async () => {
+  it('ends when the node stops, and does nothing afterwards', async () => {
     const { startAll } = await bank(3, { more: { timing } });
     const [leader, other] = await startAll();
     await other!.cluster.stop();
@@ -170,7 +170,7 @@ describe('a transfer of leadership', () => {
     });
   });
 
-  it('to a node that is not there takes no longer than it may', async () => {
+  it('to an absent node ends within its timeout', async () => {
     const [leader, other] = await shared.all();
     await other!.cluster.stop();
     await expect(

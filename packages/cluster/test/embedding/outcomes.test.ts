@@ -7,7 +7,7 @@ const shared = sharedBank(3, { leaseReads: true });
 const nobody = { kind: 'move', from: 'nobody', to: 'b', amount: 7 } as const;
 
 describe('a command', () => {
-  it('brings what the state machine returned, whichever node it went through', async () => {
+  it("resolves with the state machine's result, through any node", async () => {
     const [leader, ...others] = await shared.all();
     for (const [i, { cluster }] of [leader, ...others].entries()) {
       expect(await cluster.propose(deposit('a', 10))).toBe(10 * (i + 1));
@@ -19,7 +19,7 @@ describe('a command', () => {
     expect(Math.abs((timeMs ?? 0) - Date.now())).toBeLessThan(10_000);
   });
 
-  it('that is rejected has failed, with the very error that the state machine threw', async () => {
+  it('that is rejected has failed, with the error that the state machine threw', async () => {
     const branches = await shared.all();
     for (const { cluster } of branches) {
       const error: unknown = await cluster.propose(nobody).catch((caught: unknown) => caught);
@@ -32,7 +32,7 @@ describe('a command', () => {
     for (const { failures } of branches) expect(failures).toEqual([]);
   });
 
-  it('that can not be encoded, or is too large, has failed', async () => {
+  it('that cannot be encoded, or is too large, has failed', async () => {
     const [{ cluster }] = await shared.all();
     const cyclic: Record<string, unknown> = {};
     cyclic['self'] = cyclic;
@@ -54,7 +54,7 @@ describe('a command', () => {
     expect(await cluster.propose(deposit('large'))).toBe(1);
   });
 
-  it('that its codec makes no bytes of has failed, and is not written', async () => {
+  it('whose codec returns no bytes has failed, and is not written', async () => {
     class Talkative extends Accounts {
       override readonly codec = {
         ...jsonCodec<Command>(),
@@ -68,7 +68,7 @@ describe('a command', () => {
     expect(failures).toEqual([]);
   });
 
-  it('that nobody waits for any more is indeterminate: here it happens later', async () => {
+  it('that is abandoned is indeterminate, and may still be applied', async () => {
     const { start, signal } = await bank(3);
     const one = await start(1);
     const controller = new AbortController();
@@ -106,7 +106,7 @@ describe('a command', () => {
 });
 
 describe('too many commands', () => {
-  it('are refused at once; there is room again when half of them are done', async () => {
+  it('are refused immediately, until half of them have completed', async () => {
     const { start } = await bank(3, { more: { limits: { proposalsMax: 4 } } });
     const one = await start(1);
     const waiting = [1, 2, 3, 4].map(() => one.cluster.propose(deposit('a')));
@@ -115,7 +115,7 @@ describe('too many commands', () => {
       indeterminate: false,
       retryable: true,
       message: expect.stringMatching(
-        /^4 commands of \d+ bytes are under way, at most 4 /,
+        /^4 commands of \d+ bytes are pending; the limits are 4 /,
       ) as string,
     });
     await expect(one.cluster.untilRoom({ timeoutMs: 1 })).rejects.toMatchObject({
@@ -154,20 +154,20 @@ describe('a read', () => {
     },
   );
 
-  it('brings the error of the query that throws, and nothing else happens', async () => {
+  it("rejects with the query's error, and has no other effect", async () => {
     const [{ cluster, failures }] = await shared.all();
     await expect(cluster.read({ account: '' })).rejects.toThrow(RangeError);
     expect(await cluster.propose(deposit('another'))).toBe(1);
     expect(failures).toEqual([]);
   });
 
-  it('waits for a majority, patiently; a stale one does not', async () => {
+  it('waits for a majority, unless it is stale', async () => {
     const { start } = await bank(3);
     const { cluster } = await start(1);
     await expect(cluster.read({ account: 'a' }, { timeoutMs: 20 })).rejects.toMatchObject({
       code: 'TIMED_OUT',
       indeterminate: false,
-      message: 'the read: no answer in 20 ms',
+      message: 'the read: timed out after 20 ms',
     });
     expect(cluster.pending.reads).toBe(1);
     expect(await cluster.read({ account: 'a' }, { consistency: 'stale' })).toBe(0);
@@ -175,12 +175,12 @@ describe('a read', () => {
     expect(await cluster.read({ account: 'a' })).toBe(0);
   });
 
-  it('by a lease is refused where there are none', async () => {
+  it('by lease is refused if leases are disabled', async () => {
     const { start } = await bank(1);
     const { cluster } = await start(1);
     await expect(cluster.read({ account: 'a' }, { consistency: 'lease' })).rejects.toMatchObject({
       code: 'NO_LEASES',
-      message: expect.stringContaining('start all of its nodes with leaseReads') as string,
+      message: expect.stringContaining('start all nodes with leaseReads') as string,
     });
   });
 });

@@ -55,14 +55,14 @@ describe('frames', () => {
     expect(versions).toEqual([1, 3]);
   });
 
-  it('refuse a snapshot that is none of theirs', () => {
+  it('refuse a foreign snapshot', () => {
     const pieces = new SnapshotPieces({ write: () => undefined, end: () => undefined });
     expect(() => pieces.write(Uint8Array.of(1, 2, 3))).toThrow(/written by another version/);
   });
 });
 
 describe('the hash of a result', () => {
-  it('is the same for values that are alike', () => {
+  it('is the same for equal values', () => {
     fc.assert(
       fc.property(fc.anything(), (value) => {
         expect(hashOf(value)).toBe(hashOf(structuredClone(value)));
@@ -76,7 +76,7 @@ describe('the hash of a result', () => {
     expect(hashOf(knot)).toBe(hashOf(knot));
   });
 
-  it('is found soon where values hold each other, or very many', () => {
+  it('is computed quickly for circular or very large values', () => {
     const knots: unknown[] = [];
     for (let i = 0; i < 8; i++) knots.push(knots);
     expect(hashOf(knots)).toBe(hashOf(knots));
@@ -84,7 +84,7 @@ describe('the hash of a result', () => {
     expect(hashOf(many)).toBe(hashOf(many));
   });
 
-  it('is another one for values that are not', () => {
+  it('differs for different values', () => {
     const values = [
       undefined,
       null,

@@ -29,7 +29,7 @@ describe('after a restart', () => {
     await third!.cluster.stop();
     await first.cluster.propose(deposit('a'));
     await second!.cluster.stop();
-    // The node cannot tell this entry from one that it applied just before a crash.
+    // The node cannot distinguish this entry from one that it applied just before a crash.
     const unanswered = first.cluster.propose(deposit('a')).catch(() => undefined);
     const { appliedIndex } = first.cluster;
     await expect.poll(() => first.cluster.status.raft.lastIndex).toBeGreaterThan(appliedIndex);
@@ -59,7 +59,7 @@ describe('after a restart', () => {
     expect(await once(again.cluster, 'leadership')).toMatchObject([{ role: 'leader' }]);
   });
 
-  it('a directory with commands and a snapshot of format 1 opens whole', async () => {
+  it('a directory with commands and a snapshot of format 1 opens completely', async () => {
     const dataDir = temporaryDirectory();
     cpSync(new URL('testdata/format-1', import.meta.url), dataDir, { recursive: true });
     const { start } = await bank(1);

@@ -15,12 +15,12 @@ function optionsWith(given: Partial<Options> = {}): Options {
   return { id: 1, peers, dataDir: temporaryDirectory(), stateMachine: new Accounts(), ...given };
 }
 
-/** As a program in JavaScript writes them. */
+/** Untyped options, as a JavaScript program might pass them. */
 function loose(given: object): Options {
   return optionsWith(given);
 }
 
-/** What keeps it from starting; it is stopped when nothing does. */
+/** Returns the startup error. Stops the node if it starts after all. */
 async function failureOf(options: Options): Promise<ClusterError> {
   try {
     await (await Cluster.start(options)).stop();
@@ -31,7 +31,7 @@ async function failureOf(options: Options): Promise<ClusterError> {
   throw new Error('it started');
 }
 
-describe('a node that cannot start says so with a ClusterError', () => {
+describe('a node that cannot start rejects with a ClusterError', () => {
   it('when its port is taken', async () => {
     const busy = createServer();
     onTestFinished(() => void busy.close());
@@ -81,31 +81,34 @@ describe('a node that cannot start says so with a ClusterError', () => {
   it.each<[object, string]>([
     [{ dataDirectory: 'x' }, 'unknown option "dataDirectory"'],
     [{ start: 'join' }, 'start is "join": did you mean "joins"?'],
-    [{ id: '1' }, 'id: it is a string, and must be a number'],
+    [{ id: '1' }, 'id: must be a number, but is a string'],
     [{ id: 2 }, 'id: node 2 is not among the peers'],
-    [{ peers: undefined }, 'peers: they must be a list of all members'],
+    [{ peers: undefined }, 'peers: must be an array of all members'],
     [{ peers: [{ ...peer, address: 'a' }] }, 'peers: unknown option "address"'],
     [{ peers: [{ id: 1, port: 0 }] }, 'peers: the host of node 1 is missing'],
     [{ peers: [peer, peer] }, 'peers: node 1 occurs twice'],
-    [{ peers: [{ ...peer, port: 99_999 }] }, 'port 99999 of node 1 is not from 0 to 65535'],
+    [{ peers: [{ ...peer, port: 99_999 }] }, 'port 99999 of node 1 is not between 0 and 65535'],
     [{ dataDir: undefined }, 'dataDir: must be a path'],
-    [{ stateMachine: Accounts }, 'make one with `new`'],
-    [{ stateMachine: {} }, 'stateMachine: it has no apply(); stateMachine: it has no snapshot()'],
+    [{ stateMachine: Accounts }, 'create an instance with `new`'],
+    [{ stateMachine: {} }, 'stateMachine: apply() is missing; stateMachine: snapshot() is missing'],
     [{ clusterId: 'x'.repeat(256) }, 'clusterId: must be a string of 1 to 255 bytes'],
     [{ limits: { readMax: 5 } }, 'limits: unknown option "readMax": did you mean "readsMax"?'],
     [{ timing: { tick: 5 } }, 'timing: unknown option "tick": did you mean "tickMs"?'],
     [{ timing: { tickMs: Infinity } }, 'timing.tickMs: Infinity is above 60000'],
-    [{ retention: { segmentBytes: 5 } }, 'retention.segmentBytes: 5 is not from 8192 to'],
+    [{ retention: { segmentBytes: 5 } }, 'retention.segmentBytes: 5 is not between 8192 and'],
     [{ retention: { entriesKept: -1 }, dataDir: '' }, 'dataDir: must be a path; retention.entr'],
-    [{ tls: 'yes' }, 'tls: options are an object with material, call, accept, checkNames, ciphers'],
-    [{ tls: { material: {}, accept: 'tsl' } }, 'tls: accept is "tsl": known are tls'],
+    [
+      { tls: 'yes' },
+      'tls: options must be an object with material, call, accept, checkNames, ciphers',
+    ],
+    [{ tls: { material: {}, accept: 'tsl' } }, 'tls: accept is "tsl": expected one of tls'],
     [
       { tls: { material: { ca: [] } } },
       'tls.material.key: it is undefined, not the text of a private key',
     ],
     [
       { tls: { material: { key: 'x', cert: 'y', ca: 'z' } } },
-      'tls.material.key: it is no private key in PEM; tls.material.cert: it is no certificate in PEM; tls.material.ca: it is a string, not a list',
+      'tls.material.key: it is not a private key in PEM format; tls.material.cert: it is not a certificate in PEM format; tls.material.ca: it is a string, not an array',
     ],
   ])('when it is given %j', async (given, sentence) => {
     const error = await failureOf(loose(given));
@@ -118,7 +121,7 @@ describe('a node that cannot start says so with a ClusterError', () => {
   });
 });
 
-it('one part of what is kept can be set, and times may be endless', async () => {
+it('one retention option can be set alone, and durations may be infinite', async () => {
   const retention = { entriesKept: 0 };
   const timing = { silenceMsMin: Infinity };
   const options = optionsWith({ retention, timing, removeDeadAfterMs: Infinity });
@@ -127,7 +130,7 @@ it('one part of what is kept can be set, and times may be endless', async () => 
   expect(await cluster.propose(deposit('a'), { timeoutMs: Infinity })).toBe(1);
   const controller = new AbortController();
   let runs = 0;
-  // A leadership that is given up only by somebody's word does not end by the clock.
+  // With an infinite hold, leadership does not expire by the clock.
   await cluster.lead(
     async ({ isHeld, propose }) => {
       runs += 1;
@@ -142,7 +145,7 @@ it('one part of what is kept can be set, and times may be endless', async () => 
 });
 
 describe('a call of a running node', () => {
-  it('refuses options that do not exist, and nothing happens', async () => {
+  it('rejects unknown options, and has no effect', async () => {
     const cluster = await Cluster.start(optionsWith());
     onTestFinished(() => cluster.stop());
     const command = deposit('a');
@@ -162,9 +165,11 @@ describe('a call of a running node', () => {
       }
     }
     const strong = { consistency: 'strong' as 'stale' };
-    await expect(cluster.read({ account: 'a' }, strong)).rejects.toThrow('"strong": known are');
+    await expect(cluster.read({ account: 'a' }, strong)).rejects.toThrow(
+      '"strong": expected one of',
+    );
     await expect(cluster.removeNode('2' as never)).rejects.toMatchObject({ code: 'BAD_OPTIONS' });
-    await expect(cluster.addNode({ id: 2, port: 5 } as never)).rejects.toThrow('must be like');
+    await expect(cluster.addNode({ id: 2, port: 5 } as never)).rejects.toThrow('must look like');
     expect(await cluster.read({ account: 'a' })).toBe(0);
   });
 });

@@ -75,7 +75,7 @@ describe.skipIf(reason !== undefined)(title, () => {
       .toContain('tls.material.crl: the revocation list of CN=issuing expires in less than a day');
   });
 
-  it('has no certificates to renew where it was started without', async () => {
+  it('has no certificates to renew if it was started without TLS', async () => {
     const [cluster] = await start(1, () => undefined);
     expect(() => cluster!.renewCertificates({})).toThrow('this node was started without `tls`');
   });

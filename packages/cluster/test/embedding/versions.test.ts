@@ -99,7 +99,7 @@ describe('the version of a state machine', { timeout: 60_000 }, () => {
   it('must cover what requiredVersion returns', async () => {
     const { start } = await bank(1);
     const without = Object.assign(new Accounts(), { requiredVersion: () => 2 });
-    await expect(start(1, { stateMachine: without })).rejects.toThrow('it needs a version');
+    await expect(start(1, { stateMachine: without })).rejects.toThrow('requires a version');
     const { cluster } = await start(1, { stateMachine: Object.assign(without, { version: 1 }) });
     await expect(cluster.propose(MOVE)).rejects.toMatchObject({ code: 'BAD_COMMAND' });
   });

@@ -10,7 +10,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Writes down what it is told. */
+/** Records its calls. */
 function listener(told: string[]): Waiter<unknown> {
   return {
     resolve: (value) => told.push(`resolved: ${String(value)}`),
@@ -18,7 +18,7 @@ function listener(told: string[]): Waiter<unknown> {
   };
 }
 
-describe('patience', () => {
+describe('a call timeout', () => {
   const asked = { what: 'it', afterwards: 'mayHappen' } as const;
 
   it('leaves neither timers nor listeners behind', async () => {
@@ -47,7 +47,7 @@ describe('patience', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('may be endless, or longer than any timer', async () => {
+  it('may be infinite, or longer than any timer', async () => {
     onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
     const told: unknown[] = [];
@@ -64,7 +64,7 @@ describe('patience', () => {
     expect(told).toMatchObject([{ code: 'TIMED_OUT' }]);
   });
 
-  it('of thousands ends with one signal, without a warning', async () => {
+  it('ends thousands of calls with one signal, without a warning', async () => {
     const warnings: Error[] = [];
     const onWarning = (warning: Error): void => void warnings.push(warning);
     process.on('warning', onWarning);
@@ -94,7 +94,7 @@ describe('proposals', () => {
     return { proposals, add, room };
   }
 
-  it('that were given up make room', async () => {
+  it('that were abandoned free their slots', async () => {
     const { add, room } = fixture(4);
     const told: string[] = [];
     const forgets = [1, 2, 3, 4].map(() => add(listener(told)));
@@ -104,7 +104,7 @@ describe('proposals', () => {
     expect(told).toEqual([]);
   });
 
-  it('whose outcome is unknown make room', async () => {
+  it('whose outcome is unknown free their slots', async () => {
     const { proposals, add, room } = fixture(4);
     const told: string[] = [];
     for (let i = 0; i < 4; i++) add(listener(told));
@@ -125,7 +125,7 @@ describe('reads', () => {
     return { reads, told, ask };
   }
 
-  it('that were given up count until they are answered: they are still held below', () => {
+  it('that were abandoned count until they are answered, because the consensus holds them', () => {
     const { reads, told, ask } = fixture(2);
     for (const forget of [ask(), ask()]) forget();
     ask();
@@ -139,7 +139,7 @@ describe('reads', () => {
     expect(reads.count).toBe(0);
   });
 
-  it('that were given up are not told of the end', () => {
+  it('that were abandoned are not notified at shutdown', () => {
     const { reads, told, ask } = fixture(2);
     ask()();
     ask();

@@ -17,7 +17,7 @@ const countOn = async (host: ClusterHost, name: string): Promise<number> =>
   (await counterOn(host, name)).read(undefined);
 
 describe('hosts', { timeout: 120_000 }, () => {
-  it('bring a node that was away up to date, and give it its share of the leaders', async () => {
+  it('catch up an absent node, and give it its share of the leaders', async () => {
     const { start, directory } = await site(3);
     const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
     const names = ['gone', 'a', 'b', 'c', 'd', 'e', 'f'];
@@ -43,7 +43,7 @@ describe('hosts', { timeout: 120_000 }, () => {
       .toEqual([2, 2, 3]);
   });
 
-  it('take their groups along when one replaces another', async () => {
+  it('migrate their groups when one replaces another', async () => {
     const { start, peers } = await site(1);
     const [one, two] = await Promise.all([start(1), start(2)]);
     await one.createGroup('pinned', { nodes: [1] });
@@ -52,7 +52,7 @@ describe('hosts', { timeout: 120_000 }, () => {
     await one.addNode(peers[1]!);
     await expect(two.group('pinned')).rejects.toMatchObject({ code: 'NO_GROUP' });
 
-    await expect(two.removeNode(1)).rejects.toThrow('group pinned has no other voter');
+    await expect(two.removeNode(1)).rejects.toThrow('group pinned has no voter other than');
     const moved = await one.moveGroup('pinned', { nodes: [2] });
     expect(moved).toEqual({ name: 'pinned', nodes: [2], isMoving: false });
     expect(one.find('pinned')).toBeUndefined();
@@ -66,7 +66,7 @@ describe('hosts', { timeout: 120_000 }, () => {
 });
 
 describe('a host', { timeout: 60_000 }, () => {
-  it('keeps a group through its own stop and that of the node, and tells of it', async () => {
+  it('keeps a group across a stop of the group or the node, and emits events', async () => {
     const { start } = await site(1, {});
     const first = await start(1);
     const orders = await first.group('orders', counter());
@@ -95,16 +95,16 @@ describe('a host', { timeout: 60_000 }, () => {
     expect(await good.propose(2)).toBe(2);
   });
 
-  it('says what is wrong with a request, and creates nothing', async () => {
+  it('rejects an invalid request, and creates nothing', async () => {
     const { start, peers } = await site(1, {});
     const host = await start(1);
     const group = await host.group('orders', counter());
     await expect(host.group('../x', counter())).rejects.toThrow('the name of a group must be');
-    await expect(host.group('x')).rejects.toThrow('give group() a state machine');
-    await expect(host.group('x', {} as never)).rejects.toThrow('it has no apply()');
+    await expect(host.group('x')).rejects.toThrow('pass either a state machine to group()');
+    await expect(host.group('x', {} as never)).rejects.toThrow('apply() is missing');
     await expect(host.group('orders', counter())).rejects.toThrow('another state machine');
-    await expect(host.createGroup('x', { nodes: [7] })).rejects.toThrow('node 7 is no member');
-    await expect(host.createGroup('x', { nodes: [] })).rejects.toThrow('nobody votes');
+    await expect(host.createGroup('x', { nodes: [7] })).rejects.toThrow('node 7 is not a member');
+    await expect(host.createGroup('x', { nodes: [] })).rejects.toThrow('there is no voter');
     await expect(host.createGroup('x', { node: [1] } as never)).rejects.toThrow('nodes');
     await expect(host.moveGroup('x', {})).rejects.toMatchObject({ code: 'NO_GROUP' });
     await expect(group.addNode(peers[1]!)).rejects.toThrow('moveGroup');
@@ -112,7 +112,7 @@ describe('a host', { timeout: 60_000 }, () => {
     expect(host.groups.map(({ name }) => name)).toEqual(['orders']);
   });
 
-  it('waits for a majority only as long as it is told to, or runs', async () => {
+  it('waits for a majority only until its timeout or its stop', async () => {
     const host = await (await site(3)).start(1);
     const waiting = host.group('x').catch((error: unknown) => error);
     const timedOut = { code: 'TIMED_OUT' };

@@ -26,7 +26,7 @@ export const counterOn = (host: ClusterHost, name: string): Promise<Counter> => 
 
 export interface Site {
   readonly directory: string;
-  /** Of the founders, and of one node that may join. */
+  /** The initial members, and one node that may join. */
   readonly peers: readonly ConsensusMember[];
   readonly start: (id: number) => Promise<ClusterHost>;
 }

@@ -21,7 +21,7 @@ async function count(host: ClusterHost, name: string, times: number): Promise<vo
 }
 
 describe('hosts that lose data', { timeout: 60_000 }, () => {
-  it("repair a group's damaged snapshot, but never begin a lost group anew", async () => {
+  it("repair a group's damaged snapshot, but never bootstrap a lost group again", async () => {
     const { directory, start } = await site(3);
     const [one, , three] = await Promise.all([start(1), start(2), start(3)]);
     await one.group('shared');

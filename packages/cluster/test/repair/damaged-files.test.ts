@@ -58,7 +58,7 @@ describe('a leader that meets damage on behalf of a follower', () => {
       ending: '.state',
       retention: { snapshotAfterBytes: 90_000, entriesKept: 0, segmentBytes: 8192 },
     },
-  ])('repairs its $ending file and brings the follower up', async ({ ending, retention }) => {
+  ])('repairs its $ending file and catches the follower up', async ({ ending, retention }) => {
     const { startAll, start, directory } = await bank(3, { more: { retention } });
     const [, second, away] = await startAll();
     await away!.cluster.stop();

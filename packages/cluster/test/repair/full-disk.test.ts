@@ -68,7 +68,7 @@ describe.skipIf(obstacle)(`a full disk${obstacle ? ` (${obstacle})` : ''}`, () =
     await expect.poll(() => cluster.status.repair, POLL).toBeUndefined();
   });
 
-  it('holds the writes of a group on a single node, and does not hold its stop', async () => {
+  it('holds the writes of a group on a single node, but does not block its stop', async () => {
     const { start, directory } = await site(1, { stateMachineFor: counter, retention: {} });
     const disk = smallDisk(join(directory, '1'));
     const host = await start(1);

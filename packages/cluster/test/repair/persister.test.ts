@@ -5,7 +5,7 @@ import { systemClock } from '../../src/clock.ts';
 import { AnswerTimer } from '../../src/detection/answer-timer.ts';
 import { Persister } from '../../src/driver/persister.ts';
 
-it('on a full disk only the newest of the answers that wait is kept', () => {
+it('on a full disk only the newest pending response is kept', () => {
   const flushes: ((error: undefined) => void)[] = [];
   const upkeep = { fullDisk: new Error('ENOSPC') as Error | undefined };
   const sent: unknown[] = [];

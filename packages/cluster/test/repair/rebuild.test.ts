@@ -33,7 +33,7 @@ describe('a node whose state differs from the majority', () => {
     expect(readFileSync(join(dataDir, 'damaged', kept!), 'latin1')).toContain('["a",1001]');
   });
 
-  it('stops when that happens again and again', async () => {
+  it('stops when that happens repeatedly', async () => {
     class Wrong extends Accounts {
       override apply(...given: Parameters<Accounts['apply']>): number {
         return super.apply(...given) + 1;
@@ -46,7 +46,7 @@ describe('a node whose state differs from the majority', () => {
     const branches = await startAll();
     const wrong = branches.find(({ id }) => id === 2)!;
     const right = branches.find(({ id }) => id !== 2)!;
-    // Its own commands are under way before, within and after each snapshot that it gets.
+    // Its own commands are in flight before, during and after each snapshot that it receives.
     const outcomes = new Set<unknown>();
     while (wrong.failures.length === 0) {
       wrong.cluster.propose(deposit('a')).catch(({ code }: ClusterError) => outcomes.add(code));

@@ -6,10 +6,10 @@ import type { Entry, LogIndex, NodeId, RequestId, Term } from '../../src/types.t
 import { renderEntry } from './render.ts';
 import type { TestNode } from './test-node.ts';
 
-/** What must hold of all nodes together (Raft figure 3), whatever the network and the disks do. */
+/** Checks the cluster-wide invariants of Raft (figure 3). */
 export class ClusterChecks {
   readonly #leaders = new Map<Term, NodeId>();
-  /** With the first term in which somebody is known to have handed it out: committed by then. */
+  /** Includes the first term in which a node delivered the entry; it was committed by then. */
   readonly #committed = new Map<LogIndex, { readonly entry: string; readonly term: Term }>();
   readonly #reads = new Map<RequestId, LogIndex>();
   committedMax: LogIndex = 0;
@@ -26,7 +26,7 @@ export class ClusterChecks {
     this.committedMax = Math.max(this.committedMax, node.node.commitIndex);
   }
 
-  /** A read was asked for: its answer must be at least what anybody knows to be committed now. */
+  /** Records a read request. Its index must cover everything that any node has committed. */
   onReadAsked(requestId: RequestId): void {
     this.#reads.set(requestId, this.committedMax);
   }
@@ -42,7 +42,7 @@ export class ClusterChecks {
     if (message.type === 'RequestVoteResponse' && message.granted) {
       this.#assertVoted(sender, message.term, message.to);
     }
-    // A candidate only asks; who was elected has voted for itself for good.
+    // A candidate's vote may be unflushed; a leader's own vote must be durable.
     const isLeaders = message.type === 'AppendEntries' || message.type === 'Heartbeat';
     if (isLeaders && isElectionTerm(message.term)) {
       this.#assertVoted(sender, message.term, sender.id);

@@ -12,7 +12,7 @@ type Body<T extends MessageType> = Omit<Extract<Message, { type: T }>, 'type' | 
 export interface LoneOptions {
   readonly voters?: readonly NodeId[];
   readonly hardState?: HardState;
-  /** Terms of the entries that are on its disk. */
+  /** Terms of the entries on its disk. */
   readonly log?: readonly Term[];
   readonly config?: Partial<RaftConfig>;
   readonly random?: () => number;
@@ -22,7 +22,7 @@ export interface LoneOptions {
 export class LoneNode {
   readonly log = new MemoryLog();
   readonly node: RaftNode;
-  /** What it sent, oldest first, since the last `take`. */
+  /** Messages sent since the last `take`, oldest first. */
   #sent: Message[] = [];
   readonly applied: Entry[] = [];
   readonly readies: Ready[] = [];
@@ -37,7 +37,7 @@ export class LoneNode {
     this.work();
   }
 
-  /** A peer's message arrives, and all work that follows from it is done. */
+  /** Delivers a peer's message, and does all the work that follows. */
   receive<T extends MessageType>(type: T, from: NodeId, body: Body<T>): this {
     this.node.step({ type, from, to: 1, ...body } as unknown as Message);
     return this.work();
@@ -51,7 +51,7 @@ export class LoneNode {
     return this;
   }
 
-  /** Elected by everybody, in the next term; its first entries are committed too if `commit`. */
+  /** Wins the next election unanimously. With 'committed', its first entries commit too. */
   lead(extent: 'elected' | 'committed' = 'committed'): this {
     this.tick(10);
     const { role, term: now } = this.node;

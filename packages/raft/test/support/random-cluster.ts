@@ -9,15 +9,15 @@ import { EMPTY_MEMBERSHIP, TestNode, testConfig } from './test-node.ts';
 
 export interface RandomClusterOptions {
   readonly seed: number;
-  /** Members at the start; as many more nodes wait to be added. */
+  /** Initial voters. The same number of spare nodes wait to be added. */
   readonly voters: number;
   readonly config: Partial<RaftConfig>;
-  /** Leases need clocks that run alike; everything else must not. */
+  /** Leases require clocks that run at the same rate; nothing else may depend on that. */
   readonly clocks: 'independent' | 'alike';
   readonly membershipChanges: 'yes' | 'no';
 }
 
-/** A cluster that suffers everything a network, a disk and an operator can do, in random order. */
+/** A cluster under random network, disk and operator faults. */
 export class RandomCluster {
   readonly checks = new ClusterChecks();
   readonly nodes: readonly TestNode[];
@@ -41,7 +41,7 @@ export class RandomCluster {
     ];
   }
 
-  /** One random event, and all the work that follows from it but flushing. */
+  /** Runs one random event and the work that follows, except flushing. */
   step(): void {
     const dice = Math.floor(this.#random() * 1000);
     if (dice < 480) this.#deliverAny();
@@ -54,7 +54,7 @@ export class RandomCluster {
     for (const node of this.nodes) if (node.isUp) node.work();
   }
 
-  /** Everything works from now on. Returns whether the cluster then comes to life and agrees. */
+  /** Stops all faults. Returns whether the cluster then converges. */
   recovers(rounds: number): boolean {
     this.#cutOff = [];
     for (const node of this.nodes) if (!node.isUp) node.restart();
@@ -97,12 +97,12 @@ export class RandomCluster {
     return this.#pick(this.nodes.filter((node) => node.isUp));
   }
 
-  /** Any of those who think so. */
+  /** Picks any node that believes it is the leader. */
   #pickLeader(): TestNode | undefined {
     return this.#pick(this.nodes.filter((node) => node.isUp && node.node.role === 'leader'));
   }
 
-  /** Mostly the oldest, sometimes any; sometimes it stays, to arrive again. */
+  /** Usually delivers the oldest message, but sometimes reorders or duplicates. */
   #deliverAny(): void {
     if (this.#network.length === 0) return;
     const isOldest = this.#random() < 0.7;
@@ -164,20 +164,14 @@ export class RandomCluster {
     else if (this.#options.membershipChanges === 'yes') this.#change();
   }
 
-  /**
-   * Leadership is handed to a process, over its connection: it does not find whoever comes after
-   * it.
-   */
+  /** An appointment travels over one process's connection, so it never reaches a restarted node. */
   #crash(node: TestNode): void {
     node.crash();
     const isFor = ({ type, to }: Message): boolean => type === 'HandOver' && to === node.id;
     this.#network = this.#network.filter((message) => !isFor(message));
   }
 
-  /**
-   * Somebody, often the leader, is alone or with another; half the time everybody is together
-   * again.
-   */
+  /** Isolates one or two nodes, often the leader. Half the time, heals the partition instead. */
   #divide(): void {
     const alone = [this.#pickLeader(), this.#pick(this.nodes)].filter(() => this.#random() < 0.7);
     this.#cutOff = this.#random() < 0.5 ? [] : alone.flatMap((node) => node?.id ?? []);
@@ -213,7 +207,7 @@ export class RandomCluster {
     }
   }
 
-  /** One leads, and everybody it knows has applied all that it has. */
+  /** True if there is one leader, and all its members have applied its whole log. */
   #agrees(): boolean {
     const leaders = this.nodes.filter((node) => node.node.role === 'leader');
     const [leader] = leaders;

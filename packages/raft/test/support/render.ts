@@ -3,7 +3,7 @@ import type { Message } from '../../src/messages.ts';
 import type { Ready } from '../../src/ready.ts';
 import type { Entry, Membership, RaftStatus, SnapshotMetadata } from '../../src/types.ts';
 
-/** Everything a transcript shows, one line each. `3.7` is the entry of term 3 at index 7. */
+/** Transcript output, one line per item. `3.7` is the entry of term 3 at index 7. */
 export function renderEntry(entry: Entry): string {
   return `${entry.term}.${entry.index}${renderData(entry)}`;
 }
@@ -74,9 +74,7 @@ function details(message: Message): string {
   }
 }
 
-/**
- * What a node's batch of work does, apart from its messages, which show when they are delivered.
- */
+/** Renders a Ready without its messages, which are shown on delivery. */
 export function renderReady(id: number, ready: Ready): readonly string[] {
   const lines: string[] = [];
   const { softState, hardState, snapshot } = ready;

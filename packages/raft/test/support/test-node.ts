@@ -37,13 +37,13 @@ export function testConfig(id: NodeId, initialMembership: Membership): RaftConfi
   };
 }
 
-/** A node as a runtime would drive it, with a disk that loses on a crash what was not flushed. */
+/** A node driven as a runtime would, with a disk that loses unflushed data in a crash. */
 export class TestNode {
   readonly options: NodeOptions;
   readonly events: NodeEvents;
-  /** What a crash leaves. */
+  /** The log that survives a crash. */
   durable: MemoryLog;
-  /** What the node reads. */
+  /** The log that the node reads. */
   log: MemoryLog;
   node: RaftNode;
   isUp = true;
@@ -62,7 +62,7 @@ export class TestNode {
     return this.options.config.id;
   }
 
-  /** Takes and does all work, except that nothing is flushed. */
+  /** Does all pending work except flushing. */
   work(): void {
     this.check();
     while (this.isUp && this.node.hasReady()) {
@@ -102,7 +102,7 @@ export class TestNode {
     this.node = this.#open();
   }
 
-  /** A snapshot of the own state at the applied index; the log keeps `keep` entries before it. */
+  /** Takes a snapshot at the applied index; the log keeps `keep` entries before it. */
   compact(index: number, keep: number): void {
     const membership = this.node.membershipAt(index);
     const snapshot = { index, term: this.log.term(index), membership };

@@ -21,25 +21,25 @@ import { EMPTY_MEMBERSHIP, TestNode, testConfig } from './test-node.ts';
  *           [inflight=8] [uncommitted=65536] [priorities=1:2,3:0] [timeouts=10,15,19]
  *                               a new cluster; `timeouts` fixes what each node's random draws give
  *   start 2 term=4 vote=0 commit=0 log=1,1,4   a node whose disk holds entries of these terms
- *   join 4                      a node that knows nobody
- *   flush manual | flush auto   whether batches become durable by themselves
+ *   join 4                      a node with no configuration
+ *   flush manual | flush auto   whether batches become durable automatically
  *   flush 1 [count]             the oldest batches of a node become durable
- *   tick 1 [times]              `all` for everybody
- *   run 20                      so many times: a tick for everybody, and everything is delivered
+ *   tick 1 [times]              `all` for every node
+ *   run 20                      20 times: ticks every node and delivers all messages
  *   quiet <command>             prints nothing
- *   forget 1                    its leader: the failure detector has its doubts
- *   campaign 1                  the failure detector takes the leader for gone
+ *   forget 1                    the failure detector suspects the leader
+ *   campaign 1                  the failure detector declares the leader dead
  *   propose 1 a b c             one entry each, before the node's work is taken
- *   read 1 7 [quorum]           asks for a read index, request 7; quorum: a lease does not do
+ *   read 1 7 [quorum]           asks for a read index, request 7; quorum: without a lease
  *   change 1 voters=1,2 [learners=3]
  *   transfer 1 2
  *   unreachable 1 2
  *   snapshot 1 2 installed      the streaming to 2 ended
  *   install 1 2 term=1 index=5  a snapshot of 1's, of that entry, is on its way to 2
- *   compact 1 5                 a snapshot at 5, and the log begins behind it
+ *   compact 1 5                 a snapshot at 5, and the log starts after it
  *   crash 1 | restart 1 | wipe 1   wipe: restart with an empty disk
  *   deliver [1->2] [count]      messages arrive, oldest first, until there are none
- *   drop [1->2]                 messages that are on their way are lost
+ *   drop [1->2]                 messages in flight are lost
  *   partition 1,2 3             messages between groups are lost; `heal` ends it
  *   log [1] | status [1] | network
  */
@@ -174,7 +174,7 @@ export class Transcript {
     for (const id of [...voters, ...learners]) this.#open(id, new MemoryLog(), membership);
   }
 
-  /** The random source of a node gives the time-out that the transcript wants, every time. */
+  /** Each node's random source always yields the timeout that the transcript sets. */
   #open(id: NodeId, durable: MemoryLog, membership: RaftConfig['initialMembership']): void {
     const config = { ...testConfig(id, membership), ...this.#shared };
     const { electionTicksMin, electionTicksSpread } = config;
@@ -206,7 +206,7 @@ export class Transcript {
     else this.#node(what).flush(count === undefined ? undefined : Number(count));
   }
 
-  /** All nodes do the work there is, until there is none. */
+  /** Runs all nodes until no work is left. */
   #settle(): void {
     let isBusy = true;
     while (isBusy) {

@@ -19,12 +19,12 @@ export const MUTANTS: readonly Mutant[] = [
 ];
 
 /**
- * The canary: so plain a bug that the first seed shows it. When it lives, patches don't get into what
- * is run, or nothing looks at the run, and no other line of the table says anything.
+ * A bug so obvious that the first seed reveals it. If it survives, the patches or the checks are
+ * not working, and all other results are meaningless.
  */
 export const CANARY: Mutant = {
   name: 'canary',
-  what: 'every node applies something else than what was committed',
+  what: 'every node applies something other than what was committed',
   patches: [
     patch(
       'cluster/src/driver/delivery.ts',
@@ -35,7 +35,7 @@ export const CANARY: Mutant = {
   seedsMax: 1,
 };
 
-/** The other way round: nothing is wrong with these, so nothing may be found. */
+/** Correct variants, in which the simulator must find nothing. */
 export const HARMLESS: readonly Mutant[] = [
   {
     name: 'harmless',

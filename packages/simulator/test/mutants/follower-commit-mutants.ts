@@ -2,7 +2,7 @@ import { type Mutant, patch } from './mutant.ts';
 
 const FILE = 'raft/src/follower-commit.ts';
 
-/** Bugs of followers that commit by themselves. */
+/** Bugs of followers that commit locally. */
 export const FOLLOWER_COMMIT_MUTANTS: readonly Mutant[] = [
   {
     name: 'follower-commits-unflushed',
@@ -24,7 +24,7 @@ export const FOLLOWER_COMMIT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'flush-of-earlier-leader',
-    what: 'what one leader has flushed counts for the next',
+    what: "one leader's flush notice counts for the next leader",
     patches: [patch('raft/src/roles.ts', '  state.leaderFlushedIndex = 0;\n', '')],
     seedsMax: 200,
   },

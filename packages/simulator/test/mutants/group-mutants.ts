@@ -11,7 +11,7 @@ const ofGroups = (name: string, what: string, seedsMax: number, change: Patch): 
   application: 'groups',
 });
 
-/** Bugs in what groups share: the log, the connections and the watch over peers. */
+/** Bugs in what groups share: the log, the connections and failure detection. */
 export const GROUP_MUTANTS: readonly Mutant[] = [
   ofGroups(
     'group-flush-early',
@@ -31,7 +31,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
   ),
   ofGroups(
     'compaction-drops-needed',
-    'the shared log lets go of records that a group still needs',
+    'the shared log drops records that a group still needs',
     100,
     patch(
       `${LOG}/compaction.ts`,
@@ -41,13 +41,13 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
   ),
   ofGroups(
     'resting-group-not-woken',
-    'groups at rest are not told that a node has fallen silent',
+    'quiescent groups are not told that a node has fallen silent',
     30,
     patch(`${HOST}/group-host.ts`, 'own)) hasChanged = true;', 'own)) hasChanged ||= false;'),
   ),
   ofGroups(
     'resignation-untold',
-    'a node goes on saying that it leads a group',
+    'a node keeps claiming a group that it has stopped leading',
     100,
     patch(
       `${HOST}/group-transport.ts`,

@@ -9,14 +9,14 @@ const USAGE = `Puts known bugs into a copy of the packages, one at a time, and l
   npm run proof -- mutants
   npm run proof -- mutants --only NAME[,NAME...]
 
-  --only NAMES     these bugs, not all
-  --seeds N        look at N seeds at most for each, not at as many as the bug is allowed
-  --rate N         look at N seeds of each whatever they show, and say how many show it
-  --faults NAMES   with --rate: only faults of these kinds strike
-  --jobs N         so many bugs at once (as many as there are cores)
-  --list           say which bugs there are
+  --only NAMES     test only these bugs
+  --seeds N        run at most N seeds per bug, instead of the bug's own limit
+  --rate N         run N seeds per bug, and report how many reveal it
+  --faults NAMES   with --rate: inject only these faults
+  --jobs N         bugs to test in parallel (default: the number of cores)
+  --list           list the bugs
 
-Exit code 1 when a bug is not found, when the canary lives, or when something is found where nothing is wrong.`;
+Exits with 1 if a bug or the canary survives, or if a harmless variant fails.`;
 
 const PROGRESS_INTERVAL_MS = 10_000;
 
@@ -26,7 +26,7 @@ interface Row {
   readonly seconds: number;
 }
 
-/** Its sources can't be compiled any more: what the compiler says. */
+/** A mutant that does not compile, with the compiler's output. */
 interface Unbuilt {
   readonly kind: 'unbuilt';
   readonly seeds: 0;
@@ -53,17 +53,17 @@ function outcomeOf({ mutant, verdict }: Row): string {
     case 'caught':
       return verdict.by;
     case 'stuck':
-      return 'NOT CAUGHT: a seed does not come to its end';
+      return 'NOT CAUGHT: a seed does not terminate';
     case 'unbuilt':
       return `NOT TRIED: ${verdict.why}`;
     case 'survived':
-      return HARMLESS.includes(mutant) ? 'nothing, as it should be' : 'NOT CAUGHT';
+      return HARMLESS.includes(mutant) ? 'nothing, as expected' : 'NOT CAUGHT';
     default:
       return verdict satisfies never;
   }
 }
 
-/** In how many seeds a bug shows, and as what: to choose how many it is allowed. */
+/** Reports how many seeds reveal a bug, and how. Used to choose its `seedsMax`. */
 function rateLine({ name }: Mutant, seeds: number, found: readonly Catch[]): string {
   const counts = new Map<string, number>();
   for (const { by } of found) counts.set(by, (counts.get(by) ?? 0) + 1);
@@ -74,7 +74,7 @@ function rateLine({ name }: Mutant, seeds: number, found: readonly Catch[]): str
 
 type Work = (workbench: Workbench, mutant: Mutant) => Promise<void>;
 
-/** Each of `jobs` takes the next bug when it is done with one; those that may take longest come first. */
+/** Runs `work` for each mutant on `jobs` workers, slowest mutants first. */
 async function forEach(mutants: readonly Mutant[], jobs: number, work: Work): Promise<void> {
   const waiting = mutants.toSorted((a, b) => b.seedsMax - a.seedsMax);
   const worker = async (): Promise<void> => {
@@ -130,7 +130,7 @@ async function tryAll(
   });
   const wrong = rows.filter((row) => !isRight(row));
   const bugs = mutants.filter((mutant) => !HARMLESS.includes(mutant)).length;
-  say(`${bugs} bugs, ${wrong.length} not as they should be`);
+  say(`${bugs} bugs, ${wrong.length} unexpected results`);
   return wrong.length === 0 ? 0 : 1;
 }
 
@@ -151,7 +151,7 @@ function chosen(only: string | undefined): readonly Mutant[] {
   if (only === undefined) return all;
   return only.split(',').map((name) => {
     const found = all.find((mutant) => mutant.name === name);
-    if (found === undefined) throw new Error(`there is no bug "${name}"; see --list`);
+    if (found === undefined) throw new Error(`unknown bug "${name}"; see --list`);
     return found;
   });
 }

@@ -1,35 +1,34 @@
-/** One place in the sources that a bug changes. */
+/** One text replacement in the sources. */
 export interface Patch {
-  /** Below `packages/`. */
+  /** Relative to `packages/`. */
   readonly file: string;
-  /** Stands in the file exactly once. */
+  /** Must occur in the file exactly once. */
   readonly find: string;
   readonly replace: string;
 }
 
-/** A bug that can be put in on purpose. */
+/** A bug that is injected on purpose. */
 export interface Mutant {
   /** For the command line: lower case, with hyphens. */
   readonly name: string;
-  /** What the bug does, as somebody would write it into a report. */
+  /** A one-line description of the bug. */
   readonly what: string;
   readonly patches: readonly Patch[];
-  /** The simulator finds it within so many seeds; several times what it took when it was put in. */
+  /** Seeds within which the simulator must find it: several times the number first needed. */
   readonly seedsMax: number;
-  /** What is simulated: clients of a register unless said otherwise. */
+  /** The simulated application. Default: 'register'. */
   readonly application?: 'register' | 'zookeeper' | 'linearizable' | 'groups' | 'disasters';
-  /** Only faults of these kinds strike, so that what takes many of them together comes about; else all may. */
+  /** Restricts the faults, for bugs that need many of one kind together. Default: all. */
   readonly faults?: readonly string[];
 }
 
-/** A short way to say which text becomes which. */
 export function patch(file: string, find: string, replace: string): Patch {
   return { file, find, replace };
 }
 
 /**
- * Nothing is wrong with it: a leader that goes back further than it has to when a log differs, as one
- * of another build may. It shows bugs of followers that the leaders of this build happen not to provoke.
+ * A correct leader that backs up further than necessary on a log conflict, as another release
+ * might. It reveals follower bugs that this release's leaders happen not to trigger.
  */
 export const CAUTIOUS_LEADER: Patch = patch(
   'raft/src/handlers/append-entries-response.ts',
@@ -37,7 +36,7 @@ export const CAUTIOUS_LEADER: Patch = patch(
   'return state.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm) - (state.ticks % 4);',
 );
 
-/** The source with the bug in it. Throws when the text is not there, or not once: then the bug has rotted. */
+/** Applies a patch. Throws if its text does not occur exactly once, which means it is outdated. */
 export function applyPatch(source: string, { file, find, replace }: Patch): string {
   const at = source.indexOf(find);
   if (at < 0) throw new Error(`${file} does not contain: ${find}`);

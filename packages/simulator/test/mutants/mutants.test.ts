@@ -6,7 +6,7 @@ import { originalSource, patchedSources, type Verdict, Workbench } from './workb
 const ALL = [CANARY, ...HARMLESS, ...MUTANTS];
 
 describe('the catalogue of bugs', () => {
-  it('has at least 25, each with a name of its own', () => {
+  it('has at least 25, each with a unique name', () => {
     expect(MUTANTS.length).toBeGreaterThanOrEqual(25);
     expect(new Set(ALL.map(({ name }) => name)).size).toBe(ALL.length);
   });
@@ -22,7 +22,7 @@ describe('the catalogue of bugs', () => {
 });
 
 describe('the bench', { timeout: 120_000 }, () => {
-  // One for all, as in a run of the bench: each bug takes the place of the one before.
+  // Shared, as in a real run: each mutant replaces the previous one.
   let workbench: Workbench;
   beforeAll(() => void (workbench = new Workbench()), 120_000);
   afterAll(() => workbench.remove());

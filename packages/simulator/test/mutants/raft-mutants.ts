@@ -4,7 +4,7 @@ import { CAUTIOUS_LEADER, type Mutant, patch } from './mutant.ts';
 export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'vote-not-persisted',
-    what: 'the hard state on disk does not say for whom the node voted',
+    what: 'the hard state on disk omits the vote',
     patches: [
       patch(
         'cluster/src/driver/driver.ts',
@@ -16,7 +16,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'vote-not-flushed',
-    what: 'a vote and a new term are written, but nobody waits for the flush',
+    what: 'a vote and a new term are written, but the flush is not awaited',
     patches: [
       patch(
         'raft/src/ready-builder.ts',
@@ -28,7 +28,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'votes-twice',
-    what: 'a node votes for everybody who asks in a term',
+    what: 'a node votes for every candidate in a term',
     patches: [
       patch(
         'raft/src/handlers/request-vote.ts',
@@ -112,7 +112,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sent-is-acknowledged',
-    what: 'the leader takes an acknowledgement for one of all that it has sent',
+    what: 'the leader treats an acknowledgement as covering everything it has sent',
     patches: [
       patch(
         'raft/src/handlers/append-entries-response.ts',
@@ -136,7 +136,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'previous-term-unchecked',
-    what: 'entries are appended behind an entry of another term',
+    what: 'entries are appended without checking the term of the previous entry',
     patches: [
       patch(
         'raft/src/handlers/append-entries.ts',
@@ -162,7 +162,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'old-leader-heard',
-    what: 'AppendEntries of a leader of an earlier term are taken',
+    what: 'AppendEntries from a leader of an earlier term are accepted',
     patches: [
       patch(
         'raft/src/step.ts',
@@ -189,7 +189,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'commit-saved-beyond-log',
-    what: 'the hard state says that more is committed than the disk may hold',
+    what: 'the saved commit index may exceed the durable log',
     patches: [
       patch(
         'raft/src/ready-builder.ts',
@@ -206,7 +206,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'applied-before-durable',
-    what: 'committed entries are applied before they are on the own disk',
+    what: 'committed entries are applied before they are durable locally',
     patches: [
       patch(
         'raft/src/raft-log.ts',
@@ -243,7 +243,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'read-joins-round-under-way',
-    what: 'a read takes the answer to a heartbeat that was sent before it was asked',
+    what: 'a read is confirmed by a heartbeat that was sent before it arrived',
     patches: [
       patch(
         'raft/src/read-queue.ts',
@@ -305,7 +305,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'commit-beyond-append',
-    what: "a follower commits up to the leader's index, also what this message did not check",
+    what: 'a follower commits beyond the entries that the message verified',
     patches: [
       patch(
         'raft/src/handlers/append-entries.ts',
@@ -369,7 +369,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'snapshot-over-newer-log',
-    what: 'a snapshot that arrives throws away the entries behind it',
+    what: 'a received snapshot discards the entries after it',
     patches: [
       patch(
         'raft/src/handlers/install-snapshot.ts',
@@ -405,7 +405,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'leads-on-after-handing-over',
-    what: 'a leader that has appointed its successor goes on leading its own term',
+    what: 'a leader keeps leading after it has appointed its successor',
     patches: [
       patch(
         'raft/src/transfer.ts',
@@ -431,7 +431,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'elected-to-a-term-that-is-handed-on',
-    what: 'candidates campaign for the next term, whoever may have been appointed to it',
+    what: 'candidates campaign for a term that is reserved for appointments',
     patches: [
       patch(
         'raft/src/terms.ts',
@@ -453,7 +453,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'no-pre-vote',
-    what: 'a node that misses its leader campaigns at once, without asking whether it would be elected',
+    what: 'a node that loses its leader campaigns without a pre-vote',
     patches: [
       patch(
         'raft/src/election.ts',

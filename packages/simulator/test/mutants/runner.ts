@@ -1,6 +1,6 @@
 /*
- * Runs in a process of its own, in a copy of the packages that has a bug in it: goes through seeds
- * until one fails, or through all of them, and tells its parent. See workbench.ts.
+ * Runs in its own process, in a mutated copy of the packages. Runs seeds until one fails or all
+ * have passed, and reports to its parent (workbench.ts).
  */
 import { writeSync } from 'node:fs';
 import {
@@ -11,7 +11,7 @@ import {
   Violation,
 } from '@bellwether/simulator';
 
-/** What it says, one JSON text a line: after each seed, and in the end. */
+/** One line of JSON output per seed. */
 export type Report =
   | { readonly kind: 'passed'; readonly seed: number }
   | { readonly kind: 'caught'; readonly seed: number; readonly by: string; readonly why: string };
@@ -27,12 +27,12 @@ function nameOf(error: Error): string {
   return `${error.name}: ${error.message}`;
 }
 
-/** What it is told to do, as a JSON text. */
+/** The runner's input, passed as JSON. */
 export interface Task {
   readonly seedsMax: number;
   readonly application: ApplicationName;
   readonly until: 'first' | 'all';
-  /** Names of those that may strike; all when absent. */
+  /** Names of the enabled faults. Default: all. */
   readonly faults?: readonly string[] | undefined;
 }
 

@@ -16,7 +16,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'resent-too-early',
-    what: 'a new leader takes what it is sent early without looking whether its log has it',
+    what: 'a new leader admits early resends without checking its log for duplicates',
     patches: [
       patch(
         'cluster/src/driver/admission-queue.ts',
@@ -28,7 +28,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'admission-forgets',
-    what: 'the leader does not remember which commands it has taken',
+    what: 'the leader forgets which commands it has admitted',
     patches: [
       patch(
         'cluster/src/forwarding/command-admission.ts',
@@ -40,7 +40,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'not-resent',
-    what: 'what was lost with a leader is not sent to the next one',
+    what: 'commands lost with a leader are not resent to the next one',
     patches: [
       patch(
         'cluster/src/forwarding/pending-commands.ts',
@@ -128,7 +128,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'admission-of-another-term',
-    what: 'a leader takes commands that were sent for another term',
+    what: 'a leader admits commands that were sent for another term',
     patches: [
       patch(
         'cluster/src/forwarding/command-admission.ts',
@@ -143,7 +143,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'vote-of-a-past-term',
-    what: 'commands go to whom this node voted for although it knows a later leader',
+    what: 'commands go to the candidate that this node voted for, despite a later leader',
     patches: [
       patch(
         'cluster/src/forwarding/pending-commands.ts',
@@ -156,7 +156,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'read-number-used-again',
-    what: 'the answer to a read of an earlier run is taken for one to a new read',
+    what: 'the response to a read from before a restart is matched to a new read',
     patches: [
       patch(
         'cluster/src/driver/pending-reads.ts',

@@ -1,6 +1,6 @@
 import { type Mutant, type Patch, patch } from './mutant.ts';
 
-/** A bug that clients of the whole node are to notice. */
+/** A bug that ZooKeeper clients must notice. */
 function bug(name: string, what: string, seedsMax: number, ...patches: Patch[]): Mutant {
   return { name, what, patches, seedsMax, application: 'zookeeper' };
 }
@@ -44,7 +44,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   bug(
     'sync-at-once',
-    'sync is answered when the leader has, not when this node is as far',
+    'sync does not wait for this node to apply the read index',
     200,
     patch(
       'bellwether/src/zookeeper/requests/reply-order.ts',
@@ -54,7 +54,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   {
     name: 'read-round-not-applied',
-    what: 'linearizable reads are answered when the leader has, not when this node is as far',
+    what: 'linearizable reads do not wait for this node to apply the read index',
     application: 'linearizable',
     seedsMax: 200,
     patches: [
@@ -67,7 +67,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'read-of-an-earlier-round',
-    what: 'a linearizable read takes the index that was asked for before it came',
+    what: 'a linearizable read uses an index that was requested before it arrived',
     application: 'linearizable',
     seedsMax: 200,
     patches: [
@@ -100,7 +100,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   bug(
     'moved-session-writes',
-    'a request that was under way when its client went elsewhere is executed',
+    'a request is executed after its client has moved to another node',
     100,
     patch(
       'coordination/src/operations/request.ts',
@@ -110,7 +110,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   bug(
     'stale-expiry',
-    'an expiry that an earlier leader decided ends a session of which the next one has heard',
+    'an expiry by an earlier leader ends a session that the next leader has heard from',
     200,
     patch(
       'bellwether/src/zookeeper/sessions/expiry-command.ts',
@@ -130,7 +130,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   bug(
     'expired-too-early',
-    'a session that was heard of is given four fifths of its timeout',
+    'an active session is given four fifths of its timeout',
     100,
     patch(
       'coordination/src/session-tracker.ts',
@@ -140,7 +140,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   bug(
     'heard-at-last-tick',
-    'what a leader is told of a session counts from when it last looked at its clock',
+    'a leader dates session activity to when it last read its clock',
     400,
     patch(
       'bellwether/src/zookeeper/sessions/session-tracker.ts',
@@ -150,7 +150,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   bug(
     'touches-not-told',
-    'every second report of a follower on who was heard is lost',
+    'every second session report from a follower is lost',
     100,
     patch(
       'bellwether/src/zookeeper/sessions/session-tracker.ts',

@@ -17,7 +17,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'answered-before-flush',
-    what: 'flush() answers while the write is under way',
+    what: 'flush() completes while the write is in flight',
     patches: [
       patch(
         'storage/src/log-writer.ts',
@@ -31,7 +31,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'write-error-ignored',
-    what: 'a write that failed is taken for done',
+    what: 'a failed write is treated as complete',
     patches: [
       patch(
         'storage/src/log-writer.ts',
@@ -48,7 +48,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'torn-tail-trusted',
-    what: 'checksums of records are not looked at when the log is opened',
+    what: 'record checksums are not verified when the log is opened',
     patches: [
       patch(
         'storage/src/batch-reader.ts',
@@ -68,7 +68,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'recovered-log-not-flushed',
-    what: 'what is found at the start may be in the page cache only, and is relied upon',
+    what: 'data found at startup is trusted, although it may be only in the page cache',
     patches: [
       patch(
         'storage/src/recovery.ts',
@@ -82,7 +82,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'recovered-log-only-flushed',
-    what: 'what is found at the start is flushed, which does nothing for a write that had failed',
+    what: 'data found at startup is only flushed, which does not repair a failed write',
     patches: [
       patch(
         'storage/src/recovery.ts',
@@ -146,7 +146,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'batch-number-left-out',
-    what: 'batches are numbered with gaps, so that recovery takes a good one for a bad one',
+    what: 'batch numbers have gaps, so recovery rejects an intact batch',
     patches: [
       patch(
         'storage/src/log-writer.ts',
@@ -158,7 +158,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'segments-removed-too-early',
-    what: 'segments go before the record that says so is durable',
+    what: 'segments are deleted before the truncation record is durable',
     patches: [
       patch(
         'storage/src/trimmed-segments.ts',

@@ -12,10 +12,10 @@ import type { Report, Task } from './runner.ts';
 const ROOT = rootAbove(dirname(fileURLToPath(import.meta.url)));
 const RUNNER = join(ROOT, 'packages/simulator/test/mutants/runner.ts');
 const COPIED = new Set(['src', 'dist', 'package.json']);
-/** A seed takes a fraction of a second; one that takes this long goes round in circles. */
+/** A seed takes a fraction of a second; one that takes this long is in an endless loop. */
 const SEED_SECONDS_MAX = 300;
 
-/** What came of a bug. */
+/** The result of testing a mutant. */
 export type Verdict =
   | { readonly kind: 'caught'; readonly seeds: number; readonly by: string; readonly why: string }
   | { readonly kind: 'survived'; readonly seeds: number }
@@ -24,12 +24,12 @@ export type Verdict =
 /** A seed that showed a bug. */
 export type Catch = Extract<Report, { readonly kind: 'caught' }>;
 
-/** The sources with nothing wrong, below `packages/`. */
+/** Reads an unmodified source file, given relative to `packages/`. */
 export function originalSource(file: string): string {
   return readFileSync(join(ROOT, 'packages', file), 'utf8');
 }
 
-/** Every changed file with all of its patches in it. */
+/** Returns each changed file with all its patches applied. */
 export function patchedSources({ patches }: Mutant): ReadonlyMap<string, string> {
   const sources = new Map<string, string>();
   for (const patch of patches) {
@@ -40,13 +40,12 @@ export function patchedSources({ patches }: Mutant): ReadonlyMap<string, string>
 }
 
 /**
- * A copy of all packages that the simulator is made of, in a directory of its own: bugs are built into
- * the copy, one after the other, and never come near what is published. The compiler checks them as it
- * checks everything, and builds again only what a bug has changed.
+ * A temporary copy of the packages, so that mutants never touch published code. Mutants are built
+ * into it one at a time. The compiler type-checks them and rebuilds only what changed.
  */
 export class Workbench {
   readonly #directory = mkdtempSync(join(tmpdir(), 'bellwether-mutant-'));
-  /** Files that have a bug in them. */
+  /** Files that the current mutant has changed. */
   #changed: readonly string[] = [];
 
   constructor() {
@@ -66,12 +65,11 @@ export class Workbench {
     this.#addRunner();
   }
 
-  /** Where the packages are. */
   get packages(): string {
     return join(this.#directory, 'packages');
   }
 
-  /** Builds the bug in, in the place of the one before. Throws with what the compiler says. */
+  /** Replaces the previous mutant with this one. Throws with the compiler's output. */
   async build(mutant: Mutant): Promise<void> {
     for (const file of this.#changed) this.#write(file, originalSource(file));
     const sources = patchedSources(mutant);
@@ -87,7 +85,7 @@ export class Workbench {
     }
   }
 
-  /** Runs what was built, seed after seed, until one shows the bug; `onSeed` hears of each that passed. */
+  /** Runs seeds until one reveals the bug. `onSeed` is called for each seed that passes. */
   async run(
     { application = 'register', faults }: Mutant,
     seedsMax: number,
@@ -105,7 +103,7 @@ export class Workbench {
     throw new Error(`the runner ended with ${child.exitCode} after seed ${seeds}`);
   }
 
-  /** Runs what was built with all of the seeds; returns those that showed the bug. */
+  /** Runs all seeds, and returns those that revealed the bug. */
   async runAll(
     mutant: Mutant,
     seedsMax: number,
@@ -158,12 +156,12 @@ export class Workbench {
   }
 }
 
-/** What the runner says, line by line, and 'stuck' when a seed does not come to its end. */
+/** Yields the runner's reports, and 'stuck' if a seed does not terminate. */
 async function* reportsOf(child: ChildProcess): AsyncGenerator<Report | 'stuck'> {
   const { stdout } = child;
-  if (stdout === null) throw new Error('the runner speaks to us');
+  if (stdout === null) throw new Error('the runner has no stdout pipe');
   const ended = new Promise((resolve) => child.once('close', resolve));
-  // Seconds in which this process ran, too: both may be stopped for a while.
+  // Counts timer ticks instead of elapsed time, because both processes may be suspended.
   let seconds = 0;
   let isStuck = false;
   const timer = setInterval(() => {

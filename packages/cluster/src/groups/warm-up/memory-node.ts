@@ -43,7 +43,8 @@ export class MemoryNode {
       config: raftConfig({ id, members, start: 'founds', timing: TIMING }),
       log,
       service: {
-        deliver: (entries) => answer({ type: 'applied', index: entries.at(-1)!.index, buffers: [] }),
+        deliver: (entries) =>
+          answer({ type: 'applied', index: entries.at(-1)!.index, buffers: [] }),
         post: ({ type }) => {
           if (type === 'askForAnswer') answer({ type: 'answer' });
         },

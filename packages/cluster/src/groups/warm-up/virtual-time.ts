@@ -30,11 +30,12 @@ export class VirtualTime {
   /** Runs the queued actions, including those that they queue. */
   run(): void {
     while (this.#actions.length > 0) {
-    const actions = this.#actions;
-    this.#actions = [];
-    this.#nowMs += STEP_MS;
-    for (const action of actions) action();
-  }}
+      const actions = this.#actions;
+      this.#actions = [];
+      this.#nowMs += STEP_MS;
+      for (const action of actions) action();
+    }
+  }
 
   /** Advances the time and runs the timers that are due. */
   pass(ms: number): void {

@@ -78,7 +78,11 @@ class MemoryHost {
     });
     for (const group of GROUPS) {
       const members = membersOf(group);
-      this.#control({ type: 'open', group, settings: { members, start: 'founds', incarnation: id } });
+      this.#control({
+        type: 'open',
+        group,
+        settings: { members, start: 'founds', incarnation: id },
+      });
       this.#control({ type: 'place', group, place: { members, version: 0 } });
     }
     this.#toGroups.flush();
