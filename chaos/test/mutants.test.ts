@@ -10,11 +10,11 @@ import { CANARY, MUTANTS } from '../../packages/simulator/test/mutants/catalogue
 import { Workbench } from '../../packages/simulator/test/mutants/workbench.ts';
 
 const RUN = fileURLToPath(new URL('../dist/run.js', import.meta.url));
-/** By the names that the mutation bench has for them: CHAOS_MUTANTS=watch-not-fired,sync-at-once */
+/** Selects mutants by name, e.g. CHAOS_MUTANTS=watch-not-fired,sync-at-once */
 const NAMES = (process.env['CHAOS_MUTANTS'] ?? '').split(',').filter(Boolean);
 const MINUTES = process.env['CHAOS_MINUTES'] ?? '1';
 const SEED = process.env['CHAOS_SEED'] ?? '1';
-/** Length of a round of faults; a bug that is found ends the run. */
+/** Length of a round of faults. The run ends as soon as it finds a bug. */
 const ROUND_SECONDS = '5';
 const TEST_TIMEOUT_MS = 120_000 + Number(MINUTES) * 120_000;
 
@@ -43,7 +43,7 @@ const reason = NAMES.length === 0 ? 'CHAOS_MUTANTS names none' : whyNoNetworks()
 const title = `a run with a bug in the nodes${reason === undefined ? '' : ` (skipped: ${reason})`}`;
 
 describe.skipIf(reason !== undefined)(title, { timeout: TEST_TIMEOUT_MS }, () => {
-  it.each(NAMES.length === 0 ? ['none'] : NAMES)('finds it: %s', async (name) => {
+  it.each(NAMES.length === 0 ? ['none'] : NAMES)('detects the mutant: %s', async (name) => {
     const mutant = [CANARY, ...MUTANTS].find((each) => each.name === name)!;
     const workbench = new Workbench();
     onTestFinished(() => workbench.remove());

@@ -42,12 +42,12 @@ async function recordedOf(
 }
 
 describe("the history of our own client's connections", () => {
-  it('has its first session, its resumption, and the session after an expiry', async () => {
+  it('records the first session, its resumption, and the session after an expiry', async () => {
     const recorded = await recordedOf(handshake(0, 0), handshake(7, 9), handshake(0, 9));
     expect(recorded).toEqual([true, true, true]);
   });
 
-  it('has the first session of the client that replaces a closed one', async () => {
+  it('records the first session of a client that replaces a closed one', async () => {
     expect(await recordedOf(handshake(7, 9), 'new client', handshake(0, 0))).toEqual([true, true]);
   });
 

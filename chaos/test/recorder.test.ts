@@ -4,14 +4,14 @@ import { brokenPromises } from '../src/round.ts';
 import { History } from '../src/wire/history.ts';
 import { statOf, Wire } from './support.ts';
 
-/** A history on a clock that goes on with every look at it. */
+/** A history whose clock advances on every read. */
 function history(): History {
   let nowMs = 0;
   return new History(() => (nowMs += 1));
 }
 
-describe('what a client was told, by its bytes', () => {
-  it('is a session, resumed, lost, and closed', () => {
+describe('the recorder', () => {
+  it('records a session that is opened, resumed, lost and closed', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     wire.reconnect().greet(7, 7);
@@ -27,7 +27,7 @@ describe('what a client was told, by its bytes', () => {
     ]);
   });
 
-  it('is another client where a session was forgotten whose end nobody told', () => {
+  it('starts a new client when a session is abandoned without a reported end', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     wire.set('/a', 'x');
@@ -45,7 +45,7 @@ describe('what a client was told, by its bytes', () => {
     expect(heard.records[4]!.client).toBe(heard.records[2]!.client);
   });
 
-  it('is a write with what it made, or its error', () => {
+  it('records a write with its result or error', () => {
     const heard = history();
     const wire = new Wire(heard, 3).greet(0, 7);
     wire.wasSet(wire.set('/a', 'x'), 8, 4);
@@ -72,7 +72,7 @@ describe('what a client was told, by its bytes', () => {
     expect(heard.counts).toEqual({ done: 3, failed: 0, indeterminate: 0 });
   });
 
-  it('is nothing where the answer did not come: then nobody knows', () => {
+  it('records an unknown outcome when no reply arrives', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     wire.set('/a', 'x');
@@ -82,14 +82,14 @@ describe('what a client was told, by its bytes', () => {
     expect(heard.counts).toEqual({ done: 0, failed: 1, indeterminate: 1 });
   });
 
-  it('is a write that never happened, where the server says so', () => {
+  it('records that a write did not happen if the server says so', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     wire.error(wire.set('/a', 'x'), 5, ErrorCode.sessionMoved);
     expect(heard.records.at(-1)).toMatchObject({ outcome: 'failed', zxid: 0 });
   });
 
-  it('is a transaction, all of it or its error', () => {
+  it('records a transaction as a whole, or its error', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     const parts = ['/a', '/b'].map((path) => {
@@ -105,7 +105,7 @@ describe('what a client was told, by its bytes', () => {
     ]);
   });
 
-  it('is a linearizable read only right behind a sync, asked for when that was', () => {
+  it('treats a read as linearizable only directly after a sync, starting when the sync was sent', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     const [sync, get, other] = [wire.sync('/a'), wire.get('/a'), wire.get('/a')];
@@ -125,7 +125,7 @@ describe('what a client was told, by its bytes', () => {
     expect(behind!.invokedMs).toBeLessThan(later!.invokedMs - 1);
   });
 
-  it('is the watches that reads leave, and their events in order', () => {
+  it('records the watches that reads set, and their events in order', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     wire.error(wire.exists('/a'), 5, ErrorCode.noNode);
@@ -140,7 +140,7 @@ describe('what a client was told, by its bytes', () => {
     ]);
   });
 
-  it('is a broken promise when answers come out of their order', () => {
+  it('reports a violation when replies arrive out of order', () => {
     const heard = history();
     const wire = new Wire(heard, 1).greet(0, 7);
     const [first, second] = [wire.set('/a', 'x'), wire.set('/a', 'y')];
@@ -149,16 +149,14 @@ describe('what a client was told, by its bytes', () => {
     expect(brokenPromises(heard)).toMatchObject([
       {
         kind: 'broken promise',
-        what: expect.stringMatching(/^clientOrder: client 1 waits/) as string,
+        what: expect.stringMatching(/^clientOrder: client 1 expected a reply/) as string,
       },
     ]);
   });
 });
 
-describe('a history with something wrong in it', () => {
-  /**
-   * One client makes the znode and sets it; what the other reads behind a sync is up to the test.
-   */
+describe('the history checker', () => {
+  /** One client creates and sets the znode. The test decides what the other reads after a sync. */
   function historyWith(read: (wire: Wire, sync: number, get: number) => void): History {
     const heard = history();
     const writer = new Wire(heard, 1).greet(0, 1);
@@ -169,7 +167,7 @@ describe('a history with something wrong in it', () => {
     return heard;
   }
 
-  it('is not this one', () => {
+  it('accepts a valid history', () => {
     const heard = historyWith((reader, sync, get) => {
       reader.done(sync, 4);
       reader.wasGot(get, 4, 'b', { version: 1, czxid: 2, mzxid: 4 });
@@ -218,7 +216,7 @@ describe('a history with something wrong in it', () => {
         reader.wasGot(get, 4, 'c', { version: 1, czxid: 2, mzxid: 4 });
       },
     ],
-  ])('is found: %s', (_what, promise, read) => {
+  ])('detects: %s', (_what, promise, read) => {
     expect(brokenPromises(historyWith(read))).toMatchObject([
       { kind: 'broken promise', what: expect.stringMatching(promise) as string },
     ]);

@@ -15,7 +15,7 @@ describe('a relay', () => {
     relays.splice(0).forEach((relay) => relay.close());
   });
 
-  /** A client's end of a connection, by a relay, to a server that does this. */
+  /** Returns a socket that is connected through a relay to a server with this handler. */
   async function connected(onClient: (socket: Socket) => void): Promise<Socket> {
     const server = createServer(onClient);
     servers.push(server);
@@ -29,18 +29,18 @@ describe('a relay', () => {
     return connect(Number(relayPort), host);
   }
 
-  it('passes on what both sides say, and that one has closed', async () => {
+  it('forwards data and close in both directions', async () => {
     const socket = await connected((client) => {
       client.on('data', (bytes) => client.end(Buffer.concat([Buffer.from('heard '), bytes])));
     });
-    // No frame: the length is that of a long one that never comes.
+    // Not a complete frame: these bytes read as the length of a long frame that never arrives.
     socket.write('abcd');
     const [answer] = (await once(socket, 'data')) as [Buffer];
     expect(answer.toString()).toBe('heard abcd');
     await once(socket, 'close');
   });
 
-  it('gives up a server that is silent, as clients of ZooKeeper do', async () => {
+  it('disconnects from a silent server, as ZooKeeper clients do', async () => {
     const socket = await connected((client) => client.on('error', () => undefined));
     const startedMs = performance.now();
     await once(socket, 'close');

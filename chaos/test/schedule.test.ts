@@ -9,12 +9,12 @@ const schedule = (seed: number, faults = FAULT_NAMES): readonly Strike[] =>
   scheduleOf(new RandomSource(seed), faults, IDS, 60_000);
 
 describe('a schedule', () => {
-  it('is the same for the same seed, and another for another one', () => {
+  it('is the same for the same seed, and differs between seeds', () => {
     expect(schedule(17)).toEqual(schedule(17));
     expect(schedule(17)).not.toEqual(schedule(18));
   });
 
-  it('has everything in it sooner or later, at leaders and at all nodes, within its time', () => {
+  it('eventually includes every fault, on leaders and on all nodes, within its duration', () => {
     const strikes = Array.from({ length: 50 }, (_, seed) => schedule(seed)).flat();
     expect(new Set(strikes.map(({ fault }) => fault))).toEqual(new Set(FAULT_NAMES));
     expect(new Set(strikes.map(({ target }) => target))).toEqual(new Set(['leader', ...IDS]));
@@ -25,7 +25,7 @@ describe('a schedule', () => {
     }
   });
 
-  it('has only the faults that are asked for', () => {
+  it('includes only the requested faults', () => {
     const strikes = schedule(1, ['kill', 'clock']);
     expect(new Set(strikes.map(({ fault }) => fault))).toEqual(new Set(['kill', 'clock']));
   });

@@ -44,7 +44,7 @@ export function frame(write: (writer: JuteWriter) => void): Uint8Array {
   return writer.copy();
 }
 
-/** Both ends of a client's connection, byte by byte, as a test has them. */
+/** Lets a test write the bytes of both ends of a client's connection. */
 export class Wire {
   readonly recorder: ClientRecorder;
   connection: ConnectionRecorder;
@@ -55,9 +55,7 @@ export class Wire {
     this.connection = this.recorder.connect();
   }
 
-  /**
-   * A new connection, by which the client asks for `wanted` and is given `given`; 0: it is gone.
-   */
+  /** Opens a connection that requests session `wanted` and is granted `given` (0 means expired). */
   greet(wanted: number, given: number): this {
     const common = { protocolVersion: 0, passwd: PASSWD, readOnly: false };
     const asked = { ...common, lastZxidSeen: 0, timeoutMs: 4_000, sessionId: wanted };

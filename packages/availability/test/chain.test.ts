@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type Chain, exploreChain, meanTimesTo, stationaryDistribution } from '../src/chain.ts';
 import { exponentialFrom, randomFrom, sampled } from './support/random.ts';
 
-/** n nodes with k repair crews; the state is how many are down. */
+/** n nodes with k repair crews; the state is the number of failed nodes. */
 function repairChain(n: number, crews: number, failure: number, repair: number): Chain<number> {
   return exploreChain<number>(
     0,
@@ -21,7 +21,7 @@ describe('the stationary distribution', () => {
   const l = 1 / 700;
   const m = 1 / 3;
 
-  it('has the closed form of 1, 2 and 3 nodes with a crew for each', () => {
+  it('matches the closed form for 1, 2 and 3 nodes with one repair crew each', () => {
     const u = l / (l + m);
     const a = m / (l + m);
     const closed = [
@@ -35,7 +35,7 @@ describe('the stationary distribution', () => {
     }
   });
 
-  it('has the closed form of 2 and 3 nodes with one crew', () => {
+  it('matches the closed form for 2 and 3 nodes with one repair crew', () => {
     const r = l / m;
     const two = 1 + 2 * r + 2 * r * r;
     const three = 1 + 3 * r + 6 * r * r + 6 * r ** 3;
@@ -49,7 +49,7 @@ describe('the stationary distribution', () => {
     }
   });
 
-  it('keeps the digits of probabilities far below those of a double beside 1', () => {
+  it('stays precise for probabilities far below machine epsilon', () => {
     const found = stationaryDistribution(repairChain(7, Infinity, 1e-9, 1));
     const expected = (1e-9 / (1 + 1e-9)) ** 7;
     expect(expected).toBeLessThan(1e-62);
@@ -81,7 +81,7 @@ describe('the mean time to a state', () => {
   const l = 1 / 50;
   const m = 1 / 2;
 
-  it('has the closed form of 1, 2 and 3 nodes', () => {
+  it('matches the closed form for 1, 2 and 3 nodes', () => {
     // A majority of 3 is lost with the second failure: (5 l + m) / (6 l^2).
     const toTwo = meanTimesTo(repairChain(3, Infinity, l, m), (down) => down >= 2)[0]!;
     expect(relative(toTwo, (5 * l + m) / (6 * l * l))).toBeLessThan(1e-13);
@@ -92,7 +92,7 @@ describe('the mean time to a state', () => {
     expect(relative(both, (3 * l + m) / (2 * l * l))).toBeLessThan(1e-13);
   });
 
-  it('has the closed form of a birth-death chain, far beyond the life of the universe', () => {
+  it('matches the closed form of a birth-death chain, even for astronomical times', () => {
     // Sum over i of (1 / up_i) prod (down_j / up_j): all terms positive.
     const n = 7;
     const failure = 1e-9;
@@ -108,7 +108,7 @@ describe('the mean time to a state', () => {
     expect(relative(found, expected)).toBeLessThan(1e-12);
   });
 
-  it('is the mean of a simulation', () => {
+  it('matches the mean of a simulation', () => {
     const random = randomFrom(5);
     const chain = repairChain(3, 1, 0.2, 1);
     const run = (): number => {
@@ -141,8 +141,10 @@ describe('the mean time to a state', () => {
     );
   });
 
-  it('refuses targets that nothing leads to', () => {
-    expect(() => meanTimesTo(repairChain(2, 1, 1, 1), () => false)).toThrow('a state to get to');
+  it('rejects unreachable targets', () => {
+    expect(() => meanTimesTo(repairChain(2, 1, 1, 1), () => false)).toThrow(
+      'there is a target state',
+    );
   });
 });
 

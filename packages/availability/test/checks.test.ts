@@ -9,12 +9,12 @@ function changed<K extends keyof Scenario>(group: K, change: Partial<Scenario[K]
 const fieldsOf = (scenario: Scenario): readonly string[] =>
   validateScenario(scenario).map(({ field, code }) => `${field} ${code}`);
 
-describe('impossible input', () => {
-  it('is nothing in the default', () => {
+describe('scenario validation', () => {
+  it('accepts the default scenario', () => {
     expect(validateScenario(SCENARIO_DEFAULT)).toEqual([]);
   });
 
-  it('is also reported by the deprecated mistakesIn', () => {
+  it('is still available as the deprecated mistakesIn', () => {
     const scenario = changed('failures', { mtbfMs: -1 });
     const problems: readonly Mistake[] = mistakesIn(scenario);
     expect(problems).not.toEqual([]);
@@ -38,16 +38,16 @@ describe('impossible input', () => {
     ['timing.silenceMsMax contradiction', changed('timing', { silenceMsMax: 199 })],
     ['timing.tickMs contradiction', changed('timing', { tickMs: 60 })],
     ['timing.heartbeatMs not-positive', changed('timing', { heartbeatMs: 0 })],
-  ])('is named: %s', (expected, scenario) => {
+  ])('reports %s', (expected, scenario) => {
     expect(fieldsOf(scenario)).toContain(expected);
   });
 
-  it('is named all at once', () => {
+  it('reports all problems at once', () => {
     const scenario = { ...changed('failures', { mtbfMs: -1, mttrMs: -1 }) };
     expect(fieldsOf(scenario)).toHaveLength(2);
   });
 
-  it('says why an even number is none', () => {
+  it('explains why an even number of voters is rejected', () => {
     expect(validateScenario(changed('members', { voters: 4, electable: 4 }))[0]!.advice).toBe(
       'an even number tolerates the failure of 1, no more than 3, and fails more often: use 3 or 5',
     );

@@ -6,7 +6,7 @@ import { quorumOf, type Scenario, SCENARIO_DEFAULT } from '../src/scenario.ts';
 import { ClusterSimulation } from './support/cluster-simulation.ts';
 import { randomFrom } from './support/random.ts';
 
-/** Fails often enough for a simulation to see it. */
+/** A scenario that fails often enough to simulate. */
 function fragile(change: {
   readonly [K in keyof Scenario]?: Partial<Scenario[K]>;
 }): Scenario {
@@ -29,7 +29,7 @@ function noQuorum(scenario: Scenario): number {
   );
 }
 
-/** Every combination of nodes and zones that are up or down, each by itself. */
+/** Enumerates every combination of up and down nodes and zones. */
 function byEnumeration({ members, failures, zones }: Scenario): number {
   const nodeDown = failures.mttrMs / (failures.mtbfMs + failures.mttrMs);
   const zoneDown = zones.mtbfMs === Infinity ? 0 : zones.mttrMs / (zones.mtbfMs + zones.mttrMs);
@@ -54,8 +54,8 @@ function byEnumeration({ members, failures, zones }: Scenario): number {
   return lost;
 }
 
-describe('the part of the time without a quorum', () => {
-  it('has the closed form of 1, 2 and 3 nodes', () => {
+describe('the fraction of time without a quorum', () => {
+  it('matches the closed form for 1, 2 and 3 nodes', () => {
     const u = 10 / 110;
     const of = (voters: number): number =>
       noQuorum(fragile({ members: { voters, electable: voters } }));
@@ -71,7 +71,7 @@ describe('the part of the time without a quorum', () => {
     [5, 2, 2],
     [7, 7, 3],
     [7, 4, 5],
-  ])('of %d voters, %d of which may lead, in %d zones is that of all combinations', (n, e, z) => {
+  ])('matches enumeration for %d voters, %d of them electable, in %d zones', (n, e, z) => {
     const scenario = fragile({
       members: { voters: n, electable: e },
       zones: { count: z, mtbfMs: 300, mttrMs: 15 },
@@ -79,7 +79,7 @@ describe('the part of the time without a quorum', () => {
     expect(noQuorum(scenario) / byEnumeration(scenario)).toBeCloseTo(1, 12);
   });
 
-  it('keeps its digits where failures are rare', () => {
+  it('stays precise when failures are rare', () => {
     const scenario = fragile({
       members: { voters: 7, electable: 7 },
       failures: { mtbfMs: 1e12, mttrMs: 1 },
@@ -88,7 +88,7 @@ describe('the part of the time without a quorum', () => {
     expect(noQuorum(scenario) / (35 * 1e-48)).toBeCloseTo(1, 9);
   });
 
-  it('finds nearly the same with half of the states', () => {
+  it('is nearly the same with half of the states', () => {
     const scenario = fragile({
       members: { voters: 7, electable: 7 },
       failures: { mtbfMs: 1_000, mttrMs: 1 },
@@ -102,7 +102,7 @@ describe('the part of the time without a quorum', () => {
     expect(lost / noQuorum(scenario)).toBeCloseTo(1, 4);
   });
 
-  it('solves a cluster with too many states: it stops with three zones of five', () => {
+  it('truncates a chain with too many states, at three failed zones of five', () => {
     const scenario = fragile({
       members: { voters: 15, electable: 15, spares: 2 },
       failures: { mtbfMs: 1e9, mttrMs: 1 },
@@ -111,7 +111,7 @@ describe('the part of the time without a quorum', () => {
     expect(noQuorum(scenario) / (10 * 1e-12)).toBeCloseTo(1, 2);
   });
 
-  it('stays solvable for the largest clusters that are allowed', () => {
+  it('is solvable for the largest allowed clusters', () => {
     const scenario = fragile({
       members: { voters: 9, electable: 9 },
       zones: { count: 3, mtbfMs: 1_000, mttrMs: 5 },
@@ -121,7 +121,7 @@ describe('the part of the time without a quorum', () => {
   });
 });
 
-describe('the chain and a simulation node by node agree', () => {
+describe('the chain agrees with a node-level simulation', () => {
   it.each<[string, Scenario]>([
     ['with one repair crew', fragile({ failures: { crews: 1, mttrMs: 20 } })],
     [
@@ -175,7 +175,9 @@ describe('the chain and a simulation node by node agree', () => {
   });
 });
 
-/** Counts of a Poisson-like process vary by their root; four of those are rarely exceeded. */
+/**
+ * The standard deviation of a Poisson count is its square root; four of them are rarely exceeded.
+ */
 function expectRate(predicted: number, played: number, overMs: number): void {
   const expected = predicted * overMs;
   expect(Math.abs(played * overMs - expected)).toBeLessThanOrEqual(4 * Math.sqrt(expected) + 1e-9);

@@ -9,7 +9,7 @@ function withDisks(voters: number, mtbfMs: number, rebuildMs: number): Scenario 
   return { ...SCENARIO_DEFAULT, members, failures, disks: { mtbfMs, rebuildMs } };
 }
 
-it('is the closed form of 1, 2 and 3 disks', () => {
+it('matches the closed form for 1, 2 and 3 disks', () => {
   const l = 1 / 1_000;
   const m = 1 / 7;
   expect(meanTimesToDataLoss(withDisks(1, 1_000, 7)).allMs).toBeCloseTo(1_000, 9);
@@ -20,7 +20,7 @@ it('is the closed form of 1, 2 and 3 disks', () => {
   expect(three.allMs / ((11 * l * l + 7 * l * m + 2 * m * m) / (6 * l ** 3))).toBeCloseTo(1, 12);
 });
 
-it('comes of one cause that takes all disks, where that is the likelier way', () => {
+it('is dominated by a common cause when that is more likely', () => {
   const { failures, ...rest } = withDisks(3, 1e9, 1);
   const { newestMs, allMs } = meanTimesToDataLoss({
     ...rest,
@@ -30,7 +30,7 @@ it('comes of one cause that takes all disks, where that is the likelier way', ()
   expect(allMs / newestMs).toBeCloseTo(1, 6);
 });
 
-it('is the mean of disks that are played one by one', () => {
+it('matches a simulation of individual disks', () => {
   const random = randomFrom(8);
   const play = (lostAtOnce: number): number => {
     const backAtMs = [0, 0, 0];

@@ -6,13 +6,13 @@ import { exponentialFrom, kthSmallest, randomFrom, sampled } from './support/ran
 const STEP_MS = 0.02;
 
 describe('distributions on a grid', () => {
-  it('keep the means exactly, of numbers that are not on the grid too', () => {
+  it('preserve means exactly, even for values between grid points', () => {
     expect(Distribution.constant(1.2345, STEP_MS).meanMs).toBeCloseTo(1.2345, 12);
     expect(Distribution.uniform(7.777, STEP_MS).meanMs).toBeCloseTo(7.777 / 2, 10);
     expect(Distribution.exponential(1.3, STEP_MS).meanMs).toBeCloseTo(1.3, 10);
   });
 
-  it('hold all the probability', () => {
+  it('sum to 1', () => {
     const sum = Distribution.uniform(3, STEP_MS)
       .plus(Distribution.exponential(1, STEP_MS))
       .plus(Distribution.constant(2, STEP_MS).orderStatistic(2, 3));
@@ -20,7 +20,7 @@ describe('distributions on a grid', () => {
     expect(sum.probabilityWithin(1e9)).toBeCloseTo(1, 9);
   });
 
-  it('have the quantiles of closed forms', () => {
+  it('match the quantiles of closed forms', () => {
     const exponential = Distribution.exponential(2, STEP_MS);
     const uniform = Distribution.uniform(10, STEP_MS);
     for (const p of [0.1, 0.5, 0.9, 0.99]) {
@@ -60,7 +60,7 @@ describe('distributions on a grid', () => {
     }
   });
 
-  it('are not mixed over different grids', () => {
+  it('cannot be mixed across different grids', () => {
     const other = Distribution.constant(1, 2 * STEP_MS);
     expect(() => other.plus(Distribution.constant(1, STEP_MS))).toThrow('share a grid');
   });

@@ -12,12 +12,12 @@ describe("Student's t", () => {
     [30, 2.04227],
     [99, 1.98422],
     [100_000, 1.95998],
-  ])('with %d degrees of freedom has the value of the tables', (degrees, value) => {
+  ])('matches the published tables at %d degrees of freedom', (degrees, value) => {
     expect(studentQuantile(degrees)).toBeCloseTo(value, 4);
   });
 
-  it('rests on an incomplete beta function that is the integral of its density', () => {
-    // By Simpson's rule where it is smooth.
+  it('uses an incomplete beta function that equals the integral of its density', () => {
+    // Integrate with Simpson's rule where the density is smooth.
     for (const [a, b] of [
       [2, 3],
       [4, 2.5],
@@ -31,8 +31,8 @@ describe("Student's t", () => {
   });
 });
 
-describe('intervals', () => {
-  it('of means cover the truth in 95 of 100 repetitions', () => {
+describe('confidence intervals', () => {
+  it('of means cover the true value in 95 of 100 repetitions', () => {
     const random = randomFrom(21);
     let covered = 0;
     for (let run = 0; run < 2_000; run++) {
@@ -44,7 +44,7 @@ describe('intervals', () => {
     expect(covered / 2_000).toBeLessThan(0.97);
   });
 
-  it('of the unavailability do so for stretches of different lengths', () => {
+  it('of unavailability cover the true value for cycles of different lengths', () => {
     const random = randomFrom(22);
     let covered = 0;
     for (let run = 0; run < 2_000; run++) {
@@ -59,7 +59,7 @@ describe('intervals', () => {
     expect(covered / 2_000).toBeLessThan(0.97);
   });
 
-  it('say something when nothing was down, and little when there is little', () => {
+  it('give a bound when there was no downtime, and are wide when there is little data', () => {
     const well = Array.from({ length: 100 }, () => ({ downMs: 0, totalMs: 10 }));
     expect(unavailabilityEstimate(well).high).toBeCloseTo(0.0295, 4);
     expect(meanEstimate([3])).toEqual({ value: 3, low: -Infinity, high: Infinity });
@@ -71,7 +71,7 @@ describe('intervals', () => {
   });
 });
 
-it('quantiles of samples are samples', () => {
+it('sample quantiles are values from the sample', () => {
   expect(sampleQuantile([5, 1, 3], 0.5)).toBe(3);
   expect(sampleQuantile([5, 1, 3], 0)).toBe(1);
   expect(sampleQuantile([5, 1, 3], 1)).toBe(5);

@@ -26,11 +26,14 @@ const machine: Machine = {
   bytesPerSecond: 100e6,
 };
 
-/** One failover, node by node, on a clock that starts at the leader's failure. */
+/** Simulates one failover node by node, with time 0 at the leader's failure. */
 function play(kind: FailureKind, voters: number, random: () => number): number {
   const trip = machine.rttMs / 2 + machine.hopMs;
   const flush = (): number => machine.flushMs / 2 + exponentialFrom(random, machine.flushMs / 2);
-  /** When a majority with the sender has flushed and answered, if it is asked at `atMs`. */
+  /**
+   * The time at which a majority, including the sender, has flushed and answered a request sent at
+   * `atMs`.
+   */
   const quorumAnswers = (atMs: number): number => {
     const answers = Array.from({ length: voters - 2 }, () => atMs + trip + flush() + trip);
     return kthSmallest(answers, quorumOf(voters) - 1);
@@ -41,7 +44,7 @@ function play(kind: FailureKind, voters: number, random: () => number): number {
     const orderMs = id * timing.campaignStepMs;
     if (kind === 'crash') return machine.closeMs + trip + orderMs;
     if (kind === 'handover') return trip;
-    // Three heartbeats and 1.5 times the jitter, judged at the next tick of a clock of its own.
+    // Three heartbeats plus 1.5 times the jitter, checked at the node's next tick.
     const boundMs = Math.min(800, Math.max(200, 3 * timing.heartbeatMs + 1.5 * machine.jitterMs));
     const phaseMs = random() * timing.tickMs;
     const dueMs = lastBeatMs + trip + boundMs;
@@ -56,7 +59,7 @@ function play(kind: FailureKind, voters: number, random: () => number): number {
   const openMs = quorumAnswers(syncedMs);
   const client = survivors[Math.floor(random() * survivors.length)];
   if (client === 0) return openMs + 2 * machine.hopMs;
-  // Its round is one of its own; the notice of its end comes back to it.
+  // The first commit takes its own round, and then the leader is notified.
   return openMs + Math.max(2 * trip, flush()) + trip + 2 * machine.hopMs;
 }
 
@@ -67,7 +70,7 @@ describe('a failover', () => {
     ['handover', 3],
     ['handover', 5],
     ['handover', 7],
-  ])('after %s of the leader of %d takes as long as one that is played', (kind, voters) => {
+  ])('after %s of the leader of %d nodes matches a simulation', (kind, voters) => {
     const random = randomFrom(voters + kind.length);
     const terms = failoverTerms(kind, voters, timing, machine);
     const { mean, half } = sampled(40_000, () => play(kind, voters, random));
@@ -89,19 +92,19 @@ describe('a failover', () => {
     expect(meanFailoverMs(terms)).toBeCloseTo(sum, 9);
   });
 
-  it('notices silence half an interval sooner than a fixed time-out, not later', () => {
+  it('detects silence half an interval sooner than a fixed timeout', () => {
     const fixed: Timing = { ...timing, silenceMsMin: 400, silenceMsMax: 400 };
     const at = (heartbeatMs: number): number =>
       meanFailoverMs(failoverTerms('silence', 3, { ...fixed, heartbeatMs }, machine), ['suspect']);
     expect(at(10) - at(110)).toBeCloseTo(50, 9);
   });
 
-  it('waits for a silence that is as long as the jitter asks for, within its bounds', () => {
+  it('adapts its timeout to the jitter, within bounds', () => {
     const at = (jitterMs: number): number => silenceBoundMs(timing, { ...machine, jitterMs });
     expect([at(0), at(60), at(10_000)]).toEqual([200, 240, 800]);
   });
 
-  it('waits longer the more of the survivors are likely to split the vote', () => {
+  it('takes longer the more likely a split vote is', () => {
     const crowded: Timing = { ...timing, tickMs: 0.5, campaignStepMs: 0 };
     const roomy: Timing = { ...timing, campaignStepMs: 200 };
     const elect = (of: Timing): number =>

@@ -18,7 +18,7 @@ const CASES = [
   [3, 7],
 ] as const;
 
-it.each(CASES)('the %d. of %d uniform numbers has the mean of a simulation', (k, count) => {
+it.each(CASES)('order statistic %d of %d uniform values matches a simulation', (k, count) => {
   const random = randomFrom(100 * k + count);
   const { mean, half } = sampled(40_000, () =>
     kthSmallest(
@@ -29,7 +29,7 @@ it.each(CASES)('the %d. of %d uniform numbers has the mean of a simulation', (k,
   expect(Math.abs(meanOfUniformOrder(k, count, 5) - mean)).toBeLessThan(half);
 });
 
-it.each(CASES)('the %d. of %d exponential times has the mean of a simulation', (k, count) => {
+it.each(CASES)('order statistic %d of %d exponential times matches a simulation', (k, count) => {
   const random = randomFrom(900 * k + count);
   const { mean, half } = sampled(40_000, () =>
     kthSmallest(
@@ -40,7 +40,7 @@ it.each(CASES)('the %d. of %d exponential times has the mean of a simulation', (
   expect(Math.abs(meanOfExponentialOrder(k, count, 3) - mean)).toBeLessThan(half);
 });
 
-it('binomial probabilities are those of all outcomes written out', () => {
+it('binomial probabilities match enumeration', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 9 }),
@@ -69,7 +69,7 @@ it.each([
   [3, 7, 0],
   [3, 0, 2],
 ])(
-  'the first of %d numbers below %d, each begun %d later, has the mean of a simulation',
+  'the minimum of %d values below %d, staggered by %d, matches a simulation',
   (count, width, step) => {
     const random = randomFrom(count + width);
     const draw = (_: unknown, i: number): number => i * step + width * random();

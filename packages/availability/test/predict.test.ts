@@ -7,7 +7,7 @@ import { type Scenario, SCENARIO_DEFAULT, withVoters } from '../src/scenario.ts'
 import { DAY_MS, YEAR_MS } from '../src/time.ts';
 import { exponentialFrom, randomFrom } from './support/random.ts';
 
-/** Nodes have nothing in common. */
+/** No common-mode failures. */
 const INDEPENDENT: Scenario = {
   ...SCENARIO_DEFAULT,
   failures: { ...SCENARIO_DEFAULT.failures, commonShare: 0 },
@@ -34,12 +34,12 @@ describe('a prediction', () => {
     const mean = (kind: 'crash' | 'silence'): number =>
       meanFailoverMs(failoverTerms(kind, 3, timing, machine));
     const failoverMs = 0.9 * mean('crash') + 0.1 * mean('silence');
-    // The leader fails and the two others are up; what fails beside a failed node is quorum loss.
+    // The leader fails while both other nodes are up; a second failure counts as quorum loss.
     const expected = quorumLoss + (failoverMs / failures.mtbfMs) * (1 - u) ** 3;
     expect(predict(scenario).unavailability / expected).toBeCloseTo(1, 6);
   });
 
-  it('adds up: the causes are the whole', () => {
+  it('has causes that sum to the total', () => {
     const scenario: Scenario = {
       ...SCENARIO_DEFAULT,
       zones: { count: 3, mtbfMs: YEAR_MS, mttrMs: 36e5 },
@@ -57,7 +57,7 @@ describe('a prediction', () => {
     }
   });
 
-  it('is decided by what stops all nodes at once, however many there are', () => {
+  it('is dominated by common-mode failures, regardless of cluster size', () => {
     const { mtbfMs, mttrMs, commonShare } = SCENARIO_DEFAULT.failures;
     const stopped = nodeUnavailability(mtbfMs / commonShare!, mttrMs);
     for (const voters of [3, 5, 7, 15]) {
@@ -66,12 +66,12 @@ describe('a prediction', () => {
       expect(causes[0]).toMatchObject({ cause: 'common', meanMs: mttrMs });
       expect(nines).toBeLessThan(5);
     }
-    // All of them together are one node.
+    // With only common-mode failures, the cluster behaves like one node.
     const asOne = predict(changed('failures', { commonShare: 1 })).unavailability;
     expect(asOne / nodeUnavailability(mtbfMs, mttrMs)).toBeCloseTo(1, 9);
   });
 
-  it('needs to be told only what is known', () => {
+  it('accepts a partial scenario', () => {
     const failures = { ...SCENARIO_DEFAULT.failures, mtbfMs: 90 * DAY_MS };
     const whole = withVoters({ ...SCENARIO_DEFAULT, failures }, 5);
     expect(predict({ members: { voters: 5 }, failures: { mtbfMs: 90 * DAY_MS } })).toEqual(
@@ -80,7 +80,7 @@ describe('a prediction', () => {
     expect(predict()).toEqual(predict(SCENARIO_DEFAULT));
   });
 
-  it('bears that nothing ever fails', () => {
+  it('handles a scenario in which nothing fails', () => {
     const never = changed('failures', { mtbfMs: Infinity, commonShare: 0.05 });
     const disks = { ...never.disks, mtbfMs: Infinity };
     const { unavailability, causes, ...times } = predict({ ...never, disks });
@@ -93,14 +93,14 @@ describe('a prediction', () => {
     expect(leversFor(never)).toEqual([]);
   });
 
-  it('is a part of the time even when failovers never end', () => {
+  it('stays between 0 and 1 even if failovers never end', () => {
     const { unavailability } = predict(changed('failures', { mtbfMs: 10, mttrMs: 1e-3 }));
     expect(unavailability).toBeGreaterThan(0.5);
     expect(unavailability).toBeLessThan(1);
   });
 
-  it('agrees with a cluster whose failovers are played in time', () => {
-    // Failures so frequent that failovers take a tenth of the time; nodes are back at once.
+  it('agrees with a simulation that includes failovers', () => {
+    // Failures are so frequent that failovers take a tenth of the time; nodes recover immediately.
     const scenario = changed('failures', { mtbfMs: 150, mttrMs: 1e-6, silentShare: 0 });
     const meanMs = predict(scenario).recoveryMs!.crash;
     const random = randomFrom(31);
@@ -115,7 +115,7 @@ describe('a prediction', () => {
 });
 
 describe('the next nine', () => {
-  it('is reached by what is said to reach it, and not by less', () => {
+  it('is reached by the suggested change, and not by a smaller one', () => {
     const before = predict(SCENARIO_DEFAULT).unavailability;
     const levers = leversFor(SCENARIO_DEFAULT);
     const reaching = levers.filter(({ reaches }) => reaches);
@@ -124,7 +124,7 @@ describe('the next nine', () => {
       const after = predict(withLever(SCENARIO_DEFAULT, name, to)).unavailability;
       expect(after).toBeLessThanOrEqual(before / 10);
       if (!['common', 'mttr', 'mtbf', 'timeouts', 'zoneMttr'].includes(name)) continue;
-      // Going back a little on the way from now is too little.
+      // A slightly smaller change is not enough.
       const less = predict(
         withLever(SCENARIO_DEFAULT, name, to * (now / to) ** 0.02),
       ).unavailability;
@@ -132,7 +132,7 @@ describe('the next nine', () => {
     }
   });
 
-  it('is no advice where nothing changes', () => {
+  it('omits changes that have no effect', () => {
     for (const scenario of [SCENARIO_DEFAULT, withVoters(SCENARIO_DEFAULT, 5), INDEPENDENT]) {
       const { nines } = predict(scenario);
       for (const lever of leversFor(scenario)) {
@@ -144,12 +144,12 @@ describe('the next nine', () => {
     expect(names).toEqual(['common', 'mttr', 'mtbf']);
   });
 
-  it('puts what reaches it first', () => {
+  it('lists the changes that reach it first', () => {
     const flags = leversFor(SCENARIO_DEFAULT).map(({ reaches }) => Number(reaches));
     expect(flags).toEqual([...flags].sort((a, b) => b - a));
   });
 
-  it('speaks of zones and crews only where they matter', () => {
+  it('mentions zones and repair crews only where they matter', () => {
     const names = leversFor(INDEPENDENT).map(({ name }) => name);
     expect(names).not.toContain('zones');
     expect(names).not.toContain('crews');

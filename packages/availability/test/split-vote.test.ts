@@ -7,7 +7,7 @@ import {
 } from '../src/split-vote.ts';
 import { randomFrom, sampled } from './support/random.ts';
 
-/** One round, played out: who starts when, who votes for whom. */
+/** Simulates one round: when each node starts, and how each votes. */
 function playRound(
   voters: number,
   rangeMs: number,
@@ -30,27 +30,24 @@ describe('split votes', () => {
     [5, 8, 3],
     [7, 100, 40],
     [9, 50, 60],
-  ])(
-    'of %d voters over %d ms with a window of %d ms are as likely as in play',
-    (n, range, window) => {
-      const random = randomFrom(n * 31 + window);
-      const rounds = 60_000;
-      const outcomes = Array.from({ length: rounds }, () => playRound(n, range, window, random));
-      const election = { voters: n, rangeMs: range, windowMs: window };
-      const split = sampledShare(outcomes, (outcome) => outcome === 'split');
-      expect(Math.abs(splitVoteProbability(election) - split.mean)).toBeLessThan(split.half + 1e-9);
-      const met = sampledShare(outcomes, (outcome) => outcome !== 'alone');
-      expect(Math.abs(collisionProbability(election) - met.mean)).toBeLessThan(met.half + 1e-9);
-    },
-  );
+  ])('of %d voters over %d ms with a window of %d ms match a simulation', (n, range, window) => {
+    const random = randomFrom(n * 31 + window);
+    const rounds = 60_000;
+    const outcomes = Array.from({ length: rounds }, () => playRound(n, range, window, random));
+    const election = { voters: n, rangeMs: range, windowMs: window };
+    const split = sampledShare(outcomes, (outcome) => outcome === 'split');
+    expect(Math.abs(splitVoteProbability(election) - split.mean)).toBeLessThan(split.half + 1e-9);
+    const met = sampledShare(outcomes, (outcome) => outcome !== 'alone');
+    expect(Math.abs(collisionProbability(election) - met.mean)).toBeLessThan(met.half + 1e-9);
+  });
 
-  it('of three voters follow from every meeting: each survivor votes for itself', () => {
+  it('of three voters follow every collision, since each survivor votes for itself', () => {
     const election = { voters: 3, rangeMs: 100, windowMs: 10 };
     expect(splitVoteProbability(election)).toBeCloseTo(1 - 0.9 ** 2, 12);
     expect(collisionProbability(election)).toBeCloseTo(1 - 0.9 ** 2, 12);
   });
 
-  it('are decided by all ways in which the others can vote', () => {
+  it('account for every way in which the other nodes can vote', () => {
     for (const voters of [3, 5, 7, 9]) {
       for (let candidates = 1; candidates < voters; candidates++) {
         expect(undecidedProbability(voters, candidates)).toBeCloseTo(

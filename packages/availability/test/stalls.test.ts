@@ -7,7 +7,7 @@ it.each([
   [500, 400, 20],
   [300, 100, 900],
 ])(
-  'stalls of %d ms, noticed after %d ms, an election of %d ms: as played',
+  'stalls of %d ms, detected after %d ms, with an election of %d ms match a simulation',
   (lasts, detect, elect) => {
     const random = randomFrom(lasts + detect);
     const draw = (): number => {
@@ -22,6 +22,6 @@ it.each([
   },
 );
 
-it('is the whole stall where nobody can take over', () => {
+it('counts the whole stall if no node can take over', () => {
   expect(stallCost(50, Infinity, 1)).toEqual({ meanMs: 50, failoverProbability: 0 });
 });

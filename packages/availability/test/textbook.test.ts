@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { textbookPrediction } from '../src/textbook.ts';
 
-test('gives the figures of the textbook', () => {
+test('reproduces the textbook figures', () => {
   const prediction = textbookPrediction({
     heartbeatMs: 1_000,
     electionMs: 1_000,

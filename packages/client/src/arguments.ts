@@ -13,7 +13,7 @@ export type NoOptions = Readonly<Record<string, never>>;
 /** Throws `badArguments` for any option, so that one such as `acls` is not silently ignored. */
 export function checkNoOptions(given: NoOptions | undefined): void {
   const [name] = Object.keys(given ?? {});
-  if (name !== undefined) throwBadArguments(`there is no option "${name}": this recipe takes none`);
+  if (name !== undefined) throwBadArguments(`unknown option "${name}": this recipe takes none`);
 }
 
 export function throwBadArguments(problem: string, path?: string): never {

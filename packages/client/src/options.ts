@@ -151,5 +151,5 @@ export function checkCredential(credential: Credential): void {
   const { scheme, auth } = credential;
   const isProof = typeof auth === 'string' || ArrayBuffer.isView(auth);
   if (typeof scheme === 'string' && isProof) return;
-  throwBadArguments("a credential must check like { scheme: 'digest', auth: 'user:password' }");
+  throwBadArguments("a credential must be like { scheme: 'digest', auth: 'user:password' }");
 }

@@ -125,5 +125,5 @@ export function checkTlsNames(given: object): void {
   if (name === undefined) return;
   const meant = closest(name, NAMES);
   const hint = meant === undefined ? 'see the node:tls options' : `did you mean "${meant}"?`;
-  throwBadArguments(`there is no option "${name}" in tls: ${hint}`);
+  throwBadArguments(`unknown option "${name}" in tls: ${hint}`);
 }

@@ -4,7 +4,7 @@ import { client, server, tree, useTree, world } from './support/one-tree.ts';
 
 useTree();
 
-/** Two levels below: a hundred znodes with twenty children each. */
+/** Creates a hundred znodes with twenty children each. */
 function grow(): void {
   tree.put('/tree');
   for (let branch = 0; branch < 100; branch++) {
@@ -13,7 +13,7 @@ function grow(): void {
   }
 }
 
-it('a tree is deleted with a bounded number of requests at once, however large it is', async () => {
+it('deletes a tree of any size with a bounded number of concurrent requests', async () => {
   grow();
   let most = 0;
   tree.afterExecution = () => {
@@ -26,14 +26,14 @@ it('a tree is deleted with a bounded number of requests at once, however large i
   expect(most).toBeLessThanOrEqual(500);
 });
 
-it('what somebody makes in a tree that is being deleted is deleted too', async () => {
+it('also deletes znodes that are created during the deletion', async () => {
   grow();
   let isDue = true;
   tree.afterExecution = ({ opCode }) => {
     if (opCode === OpCode.delete && isDue) {
       isDue = false;
       tree.put('/tree/0/late');
-      // Gone before its turn: no mistake.
+      // A znode that disappears before its turn is not an error.
       tree.remove('/tree/99');
     }
     return 'answer';
@@ -45,7 +45,7 @@ it('what somebody makes in a tree that is being deleted is deleted too', async (
   expect(tree.has('/tree')).toBe(false);
 });
 
-it('lists a large znode once, looks at none of its leaves, and tells how far it is', async () => {
+it('lists a large znode once, does not list its leaves, and reports progress', async () => {
   tree.put('/wide');
   for (let leaf = 0; leaf < 2_500; leaf++) tree.put(`/wide/${leaf}`);
   const told: number[] = [];
@@ -57,7 +57,7 @@ it('lists a large znode once, looks at none of its leaves, and tells how far it 
   expect(told).toEqual([1_000, 2_000, 2_501]);
 });
 
-it('a tree is deleted although connections break', async () => {
+it('deletes a tree despite connection losses', async () => {
   grow();
   let answers = 0;
   tree.afterExecution = () => (++answers % 700 === 0 ? 'close' : 'answer');
@@ -67,7 +67,7 @@ it('a tree is deleted although connections break', async () => {
   expect(tree.has('/tree')).toBe(false);
 });
 
-it('nothing more is asked for once a server refuses it, or nobody wants it any more', async () => {
+it('stops sending requests after a server error or an abort', async () => {
   grow();
   const { react } = server;
   server.react = (received) =>

@@ -4,7 +4,7 @@ import { client, loseAnswerOf, server, tree, useTree, world } from './support/on
 
 useTree();
 
-it('asks once for what is there, however deep it is', async () => {
+it('sends one request for an existing path of any depth', async () => {
   await client.ensurePath('/a/b/c/d');
   expect(tree.has('/a/b/c/d')).toBe(true);
   server.received.length = 0;
@@ -12,7 +12,7 @@ it('asks once for what is there, however deep it is', async () => {
   expect(server.opCodes).toEqual([OpCode.exists]);
 });
 
-it('makes its way through a connection that breaks, and past those who delete what it makes', async () => {
+it('succeeds despite connection losses and concurrent deletions', async () => {
   loseAnswerOf(OpCode.create2, () => tree.remove('/a'));
   const ensuring = client.ensurePath('/a/b/c');
   await world.advance(1_000);
@@ -20,7 +20,7 @@ it('makes its way through a connection that breaks, and past those who delete wh
   expect(tree.has('/a/b/c')).toBe(true);
 });
 
-it.each(['noAuth', 'noNode'] as const)('gives up when all it hears is %s', async (code) => {
+it.each(['noAuth', 'noNode'] as const)('gives up if it always receives %s', async (code) => {
   const { react } = server;
   server.react = (received) =>
     received.opCode === OpCode.create2 ? { error: ErrorCode[code] } : react(received);

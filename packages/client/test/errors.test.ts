@@ -2,10 +2,9 @@ import { expect, test } from 'vitest';
 import * as built from '@bellwether/client';
 import { ClientError, isClientError } from '../src/errors.ts';
 
-// The sources and the build are two copies, as where a program has its own and bellwether brings
-// one.
+// The sources and the build are two copies, as when a program and bellwether each install one.
 
-test('an error is known to another copy of the package', () => {
+test('another copy of the package recognises the error', () => {
   const foreign = new built.ClientError('noNode', { path: '/a' });
   expect(foreign).not.toBeInstanceOf(ClientError);
   expect(isClientError(foreign)).toBe(true);
@@ -15,7 +14,7 @@ test('an error is known to another copy of the package', () => {
 });
 
 test.each([undefined, null, 'noNode', new Error('x'), { code: 'noNode' }])(
-  '%j is no ClientError',
+  '%j is not a ClientError',
   (value) => {
     expect(isClientError(value)).toBe(false);
   },

@@ -2,7 +2,7 @@ import { lookUpAddresses } from '@bellwether/basics';
 import { NameServer } from '@bellwether/testbed';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-/** A name server that fails its first questions. A look-up asks two at a time, for A and AAAA. */
+/** Starts a name server that fails its first queries. A lookup sends two, for A and AAAA. */
 async function failingFor(questions: number): Promise<void> {
   const server = await NameServer.start();
   server.addresses.set('db.test', ['127.0.0.1']);
@@ -18,12 +18,12 @@ async function failingFor(questions: number): Promise<void> {
   });
 }
 
-it('a look-up is retried after SERVFAIL', async () => {
+it('a lookup is retried after SERVFAIL', async () => {
   await failingFor(2);
   expect(await lookUpAddresses('db.test')).toEqual(['127.0.0.1']);
 });
 
-it('a look-up fails when the name server keeps failing', async () => {
+it('a lookup fails when the name server keeps failing', async () => {
   await failingFor(Infinity);
   await expect(lookUpAddresses('db.test')).rejects.toMatchObject({ code: 'ESERVFAIL' });
 });

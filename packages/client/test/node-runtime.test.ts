@@ -36,7 +36,7 @@ function dial(runtime: NodeRuntime, target: DialTarget): Promise<'connected' | E
   });
 }
 
-it('a name is looked up each time it is dialled, since its addresses change', async ({ skip }) => {
+it('resolves a name on every dial, since its addresses can change', async ({ skip }) => {
   skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   let addresses = ['127.0.0.1'];
@@ -50,9 +50,7 @@ it('a name is looked up each time it is dialled, since its addresses change', as
   });
 });
 
-it('what a name server said before is good enough when it says nothing any more', async ({
-  skip,
-}) => {
+it('falls back to the previous result when the name server stops responding', async ({ skip }) => {
   skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   let lookup = (): Promise<readonly string[]> => Promise.resolve(['127.0.0.1']);
@@ -63,13 +61,13 @@ it('what a name server said before is good enough when it says nothing any more'
   let answer = (_addresses: readonly string[]): void => undefined;
   lookup = () => new Promise((resolve) => (answer = resolve));
   expect(await dial(runtime, { host: 'zk', port })).toBe('connected');
-  // What it says at last is for the next time.
+  // The late result is cached for the next dial.
   answer(['127.0.0.2']);
   lookup = () => Promise.reject(new Error('EAI_AGAIN'));
   expect(await dial(runtime, { host: 'zk', port })).toMatchObject({ code: 'ECONNREFUSED' });
 });
 
-it('one address of a name that refuses is no reason to give up the others', async ({ skip }) => {
+it('tries the other addresses of a name when one refuses the connection', async ({ skip }) => {
   skip(NO_ALIASES !== undefined, NO_ALIASES);
   const port = await listen('127.0.0.1');
   const all = ['127.0.0.2', '127.0.0.3', '127.0.0.1', '127.0.0.4'];
@@ -92,12 +90,12 @@ it('clients spread over the addresses of a name', async ({ skip }) => {
   expect(Math.min(...counts)).toBeGreaterThan(0);
 });
 
-it('a lookup that fails ends the attempt', async () => {
+it('a failed lookup ends the attempt', async () => {
   const runtime = new NodeRuntime(undefined, () => Promise.reject(new Error('ENOTFOUND')));
   expect(await dial(runtime, { host: 'zk', port: 1 })).toMatchObject({ message: 'ENOTFOUND' });
 });
 
-it('keys and certificates that are none are refused before anybody dials', async () => {
+it('rejects invalid keys and certificates before dialling', async () => {
   const tls = { cert: 'nonsense', key: 'nonsense' };
   expect(() => new Client('localhost', { tls })).toThrow(/invalid TLS options/);
   await expect(Client.connect('127.0.0.1', { tls })).rejects.toMatchObject({
@@ -105,7 +103,7 @@ it('keys and certificates that are none are refused before anybody dials', async
   });
 });
 
-it('a timer of a month goes off after a month', () => {
+it('a one-month timer fires after a month', () => {
   const monthMs = 30 * 86_400_000;
   const onTime = vi.fn();
   onTestFinished(followFakeTimers(realTime));
@@ -123,7 +121,7 @@ it('a timer of a month goes off after a month', () => {
   }
 });
 
-it('who waits for ever for a connection is not told after a moment that it took too long', async () => {
+it('an infinite connect timeout does not expire immediately', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -139,7 +137,7 @@ it('who waits for ever for a connection is not told after a moment that it took 
   expect(await ended).toBe('closed');
 });
 
-it('takes several addresses of one family for several servers', async () => {
+it('treats several addresses of one family as separate servers', async () => {
   const target = { host: 'zk.test', port: 2181 };
   const addressesOf = async (...all: string[]) => {
     const found = await new NodeRuntime(undefined, () => Promise.resolve(all)).discover(target);

@@ -10,11 +10,11 @@ useTwoServers();
 
 const RECIPES = { ...recipes };
 
-/** As a program in JavaScript has them. */
+/** The methods without types, as a JavaScript program sees them. */
 type Loose = Readonly<Record<string, (...args: readonly unknown[]) => Promise<unknown>>>;
 
-describe('an option that does not exist', () => {
-  it('is no reason to make a znode that everybody may read', async () => {
+describe('an unknown option', () => {
+  it('does not result in a world-readable znode', async () => {
     const client = (await connect()) as unknown as Loose;
     const acl = [{ perms: 31, scheme: 'auth', id: '' }];
     const error = await failure(client['create']!('/secret', 'x', { acl }));
@@ -47,7 +47,7 @@ describe('an option that does not exist', () => {
     ['confirmSession'],
     ['connected'],
     ['addAuth', 'digest', 'a:b'],
-  ])('is refused by %s', async (name, ...args) => {
+  ])('is rejected by %s', async (name, ...args) => {
     const client = (await connect()) as unknown as Loose;
     const call = (options: unknown): Promise<string> =>
       failure(client[name]!(...args, options)).then(({ code, message }) => `${code}: ${message}`);
@@ -58,11 +58,11 @@ describe('an option that does not exist', () => {
     expect(await call({ signal: new AbortController() })).toMatch(
       /^badArguments: signal is an obj/,
     );
-    expect(await call(3)).toMatch(/^badArguments: options are an object/);
+    expect(await call(3)).toMatch(/^badArguments: options must be an object/);
     expect(one.received).toEqual([]);
   });
 
-  it('is refused in a transaction, in a change of members and among several reads', async () => {
+  it('is rejected in a transaction, a reconfig and a multi-read', async () => {
     const client = await connect();
     const bad = { verison: 3 } as object;
     expect(() => client.multi().delete('/a', bad)).toThrow('did you mean "version"?');
@@ -75,14 +75,16 @@ describe('an option that does not exist', () => {
     expect(() => client.watch('/a', { recursiv: true } as object)).toThrow('"recursive"');
   });
 
-  it('is refused within tls, and by a queue without priorities', async () => {
+  it('is rejected inside tls, and by a queue without priorities', async () => {
     const tls = { serverName: 'db1' } as object;
     expect(() => new Client('127.0.0.1:1', { tls })).toThrow('did you mean "servername"?');
     const queue = new recipes.Queue(await connect(), '/q');
-    await expect(queue.put('a', { priority: 1 } as object)).rejects.toThrow('no option "priority"');
+    await expect(queue.put('a', { priority: 1 } as object)).rejects.toThrow(
+      'unknown option "priority"',
+    );
   });
 
-  it('is refused by a client', async () => {
+  it('is rejected by the client constructor', async () => {
     const options = { sessionTimeout: 5_000 } as ClientOptions;
     expect(() => make('one', options)).toThrow('did you mean "sessionTimeoutMs"?');
     const connecting = Client.connect('one', { ...options, runtime: world });
@@ -107,7 +109,7 @@ describe('an option that does not exist', () => {
     ['ServiceRegistry'],
     ['NodeCache'],
     ['ChildrenCache'],
-  ] as const)('is refused by %s', async (name, ...args) => {
+  ] as const)('is rejected by %s', async (name, ...args) => {
     const client = await connect();
     const Recipe = RECIPES[name] as unknown as new (...args: readonly unknown[]) => unknown;
     const attempt = (): unknown => new Recipe(client, '/r', ...args, { nane: 1 });
@@ -116,7 +118,7 @@ describe('an option that does not exist', () => {
     expect(one.received).toEqual([]);
   });
 
-  it('is refused by what recipes do, and so is a word that does not exist', async () => {
+  it('is rejected by recipe methods, as is an unknown value', async () => {
     const client = await connect();
     const lock = new recipes.Lock(client, '/l');
     expect((await failure(lock.acquire({ timeout: 5 } as object))).message).toMatch(/"timeoutMs"/);
@@ -131,8 +133,8 @@ describe('an option that does not exist', () => {
   });
 });
 
-describe('options of a client', () => {
-  it('have defaults, which undefined does not replace', () => {
+describe('client options', () => {
+  it('have defaults, which undefined does not override', () => {
     const client = make('one', { sessionTimeoutMs: undefined } as unknown as ClientOptions);
     expect(client.sessionTimeoutMs).toBe(CLIENT_DEFAULTS.sessionTimeoutMs);
   });
@@ -142,16 +144,16 @@ describe('options of a client', () => {
     [{ requestTimeoutMs: NaN }, 'requestTimeoutMs is NaN'],
     [{ connectTimeoutMs: '9' }, 'connectTimeoutMs is a string'],
     [{ auth: 'ann:secret' }, 'auth is a string, not a list'],
-    [{ auth: [{ scheme: 'digest', credentials: 'ann:secret' }] }, 'no option "credentials"'],
+    [{ auth: [{ scheme: 'digest', credentials: 'ann:secret' }] }, 'unknown option "credentials"'],
     [{ auth: [{ scheme: 'digest' }] }, 'a credential must be like'],
     [{ sasl: { user: 'ann', password: 'secret' } }, 'unknown option "user"'],
-  ])('%j are refused, without what is secret', (options, sentence) => {
+  ])('%j are rejected without revealing secrets', (options, sentence) => {
     const attempt = (): Client => make('one', options as ClientOptions);
     expect(attempt).toThrow(sentence);
     expect(attempt).not.toThrow('secret');
   });
 
-  it('may be for ever: nothing ends, and servers grant the session that they grant', async () => {
+  it('accept Infinity: nothing times out, and the server chooses the session timeout', async () => {
     const options = {
       sessionTimeoutMs: Infinity,
       requestTimeoutMs: Infinity,
@@ -169,7 +171,7 @@ describe('options of a client', () => {
   });
 });
 
-it('a time to live fits the protocol, or is for ever', async () => {
+it('a TTL must fit the protocol or be infinite', async () => {
   const client = await connect();
   for (const ttlMs of [0, -1, NaN, 2 ** 40]) {
     const error = await failure(client.create('/a', 'x', { ttlMs }));
@@ -185,7 +187,7 @@ it('a time to live fits the protocol, or is for ever', async () => {
 });
 
 describe('an ACL', () => {
-  it('that is none never reaches a server', async () => {
+  it('never reaches a server if it is invalid', async () => {
     const client = (await connect()) as unknown as Loose;
     const one31 = { perms: 31, scheme: 'world', id: 'anyone' };
     for (const acls of [
@@ -202,12 +204,12 @@ describe('an ACL', () => {
   });
 });
 
-describe('a value that would be taken for another', () => {
-  it('is refused before anything is sent', async () => {
+describe('a value that would be silently coerced', () => {
+  it('is rejected before anything is sent', async () => {
     const client = await connect();
-    await expect(client.delete('/a', { version: NaN })).rejects.toThrow('a whole number');
+    await expect(client.delete('/a', { version: NaN })).rejects.toThrow('an integer');
     await expect(client.setData('/a', '', { version: {} as never })).rejects.toThrow('an object');
-    expect(() => client.multi().check('/a', { version: 'x' as never })).toThrow('a whole number');
+    expect(() => client.multi().check('/a', { version: 'x' as never })).toThrow('an integer');
     const sequential = 'false' as never;
     await expect(client.create('/a', '', { sequential })).rejects.toThrow('true or false');
     await expect(client.reconfig({ leaving: 3 as never })).rejects.toThrow('must be a string');

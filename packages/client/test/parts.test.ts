@@ -21,7 +21,7 @@ describe('frames', () => {
     return bytes;
   };
 
-  it('are found wherever the stream is cut', () => {
+  it('are parsed wherever the stream is split', () => {
     const stream = Buffer.concat([frame(5, 1), frame(0, 0), frame(300, 2), frame(1, 3)]);
     for (let size = 1; size <= stream.length; size++) {
       const reader = new FrameReader(1_000);
@@ -35,18 +35,18 @@ describe('frames', () => {
     }
   });
 
-  it('are refused when they are too long', () => {
+  it('are rejected if they are too long', () => {
     const reader = new FrameReader(10);
     expect(() => reader.push(frame(11, 0), () => undefined)).toThrow('a reply of 11 bytes');
     expect(() => new FrameReader(10).push(Buffer.alloc(4, 255), () => undefined)).toThrow('-1');
   });
 });
 
-describe('the list of hosts', () => {
+describe('the host list', () => {
   const hosts = ['a', 'b', 'c'].map((host) => ({ host, port: 1 }));
   const order = (list: HostList): string => hosts.map(() => list.next().host).join('');
 
-  it('spreads clients, and tries each host once a round', () => {
+  it('spreads clients, and tries each host once per round', () => {
     let seed = 1;
     const random = (): number => (seed = (seed * 48_271) % 0x7fff_ffff) / 0x7fff_ffff;
     const list = (): HostList => new HostList(hosts, { random, nowMs: () => 0 });
@@ -54,21 +54,21 @@ describe('the list of hosts', () => {
     expect(orders.size).toBe(6);
   });
 
-  it('is hopeless once each has failed for a reason that lasts, until one of them serves', () => {
+  it('gives up once every host has failed permanently, until one of them works', () => {
     const list = new HostList(hosts, { random: () => 0.5, nowMs: () => 0 });
     for (const host of hosts) {
       expect(list.areAllFatal).toBe(false);
-      list.onFailed(host, 'lasting');
+      list.onFailed(host, 'permanent');
     }
     expect(list.areAllFatal).toBe(true);
-    list.onFailed(hosts[0]!, 'passing');
+    list.onFailed(hosts[0]!, 'transient');
     expect(list.areAllFatal).toBe(false);
-    list.onFailed(hosts[0]!, 'lasting');
+    list.onFailed(hosts[0]!, 'permanent');
     list.onServing(hosts[0]!);
     expect(list.areAllFatal).toBe(false);
   });
 
-  it('prefers those that are near and did not fail, and leaves the last one for the end', () => {
+  it('prefers nearby hosts that have not failed, and tries the previous host last', () => {
     let nowMs = 100_000;
     const list = new HostList(hosts, { random: () => 0.5, nowMs: () => nowMs });
     list.onRoundTrip(hosts[0]!, 40);
@@ -76,7 +76,7 @@ describe('the list of hosts', () => {
     list.onRoundTrip(hosts[2]!, 1.5);
     list.beginRound();
     expect(order(list)).toBe('bca');
-    list.onFailed(hosts[1]!, 'passing');
+    list.onFailed(hosts[1]!, 'transient');
     list.beginRound();
     expect(order(list)).toBe('cab');
     list.beginRound(hosts[2]);
@@ -84,14 +84,14 @@ describe('the list of hosts', () => {
     nowMs += 30_001;
     list.beginRound();
     expect(order(list), 'what failed long ago is forgiven').toBe('bca');
-    // It answers, but slowly: it is not well.
+    // A slow host counts as unhealthy.
     for (let i = 0; i < 20; i++) list.onRoundTrip(hosts[1]!, 300);
     list.beginRound();
     expect(order(list)).toBe('cab');
   });
 });
 
-it('a back-off doubles, with jitter, up to its limit, and begins again', () => {
+it('backoff doubles with jitter up to its limit, and can be reset', () => {
   const low = new Backoff(() => 0);
   expect(Array.from({ length: 9 }, () => low.next())).toEqual([
     10, 20, 40, 80, 160, 320, 640, 1_000, 1_000,
@@ -101,7 +101,7 @@ it('a back-off doubles, with jitter, up to its limit, and begins again', () => {
   expect(new Backoff(() => 0.999).next()).toBeCloseTo(20, 1);
 });
 
-it('a deque gives back what it was given, in order', () => {
+it('a deque returns its items in order', () => {
   const deque = new Deque<number>();
   let next = 0;
   let expected = 0;
@@ -116,7 +116,7 @@ it('a deque gives back what it was given, in order', () => {
   expect(deque.shift()).toBeUndefined();
 });
 
-it('paths are put together and taken apart', () => {
+it('paths are joined and split', () => {
   expect([joinPath('/', 'a'), joinPath('/a', 'b')]).toEqual(['/a', '/a/b']);
   expect([parentOf('/a/b'), parentOf('/a'), parentOf('/')]).toEqual(['/a', '/', '/']);
   expect(nameOf('/a/b')).toBe('b');
@@ -132,7 +132,7 @@ it('paths are put together and taken apart', () => {
   ]);
 });
 
-it('session ids look as in the logs of servers', () => {
+it('session ids are formatted as in server logs', () => {
   const password = new Uint8Array(16);
   expect(formatSessionId({ idHigh: 0x0100_006d, idLow: 0x6d5e_0000, password })).toBe(
     '0x100006d6d5e0000',
@@ -140,11 +140,11 @@ it('session ids look as in the logs of servers', () => {
   expect(formatSessionId({ idHigh: -1, idLow: 0, password })).toBe('0xffffffff00000000');
 });
 
-it('a digest ACL has the hash that ZooKeeper makes', () => {
+it('a digest ACL has the same hash as in ZooKeeper', () => {
   expect(digestAcl('super', 'admin').id).toBe('super:xQJmxLMiHGwaqBvst5y6rkB6HQs=');
 });
 
-it('contenders of all layouts stand in one line, by their numbers', () => {
+it('contenders of all layouts are ordered by sequence number', () => {
   const id = '01234567-89ab-cdef-0123-456789abcdef';
   const kazoo = contenderName('kazoo', 'exclusive', id);
   const curator = contenderName('curator', 'write', id);
@@ -167,7 +167,7 @@ it('contenders of all layouts stand in one line, by their numbers', () => {
   ]);
 });
 
-it('an instance is read as Curator writes it, and nonsense is none', () => {
+it('decodes an instance as Curator writes it, and rejects invalid data', () => {
   const instance = {
     name: 'web',
     id: 'one',
@@ -187,7 +187,7 @@ it('an instance is read as Curator writes it, and nonsense is none', () => {
   }
 });
 
-it('one signal may be shared by many, and calls each that still listens', () => {
+it('a shared signal calls every listener that is still registered', () => {
   const controller = new AbortController();
   let called = 0;
   const count = (): void => void called++;

@@ -2,9 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Ledger } from '../src/testing/ledger.ts';
 import { Referee, type Claim } from '../src/testing/referee.ts';
 
-/*
- * The soak believes its referee: so what it must see is shown to it here.
- */
+/* The soak test relies on the referee, so these tests verify that it detects each violation. */
 
 const claimOf = (referee: Referee, resource: string, holder: string, token: number): Claim => ({
   resource,
@@ -17,7 +15,7 @@ const claimOf = (referee: Referee, resource: string, holder: string, token: numb
 const make = (): Referee => new Referee({ lock: { most: 1 }, leases: { most: 2 } });
 
 describe('the referee', () => {
-  it('says nothing about those who hold something one after the other', () => {
+  it('accepts holders that do not overlap', () => {
     const referee = make();
     for (const token of [3, 5, 9]) {
       expect(referee.claim(claimOf(referee, 'lock', `holder ${token}`, token))).toBe('accepted');
@@ -28,17 +26,17 @@ describe('the referee', () => {
     expect(referee.accepted.get('lock')).toBe(3);
   });
 
-  it('sees one who still believes it after another has it', () => {
+  it('detects a holder that overlaps with its successor', () => {
     const referee = make();
     referee.claim(claimOf(referee, 'lock', 'a', 1));
     referee.claim(claimOf(referee, 'lock', 'b', 2));
     expect(referee.violations).toEqual([]);
-    // It looked after b had it, and found that it holds it.
+    // a still believes that it holds the lock after b acquired it.
     referee.claim(claimOf(referee, 'lock', 'a', 1));
     expect(referee.violations).toEqual(['lock: a with the token 1 beside b (2)']);
   });
 
-  it('blames nobody whose word was on its way while another took over', () => {
+  it('accepts a report that was in flight while another holder took over', () => {
     const referee = make();
     referee.claim(claimOf(referee, 'lock', 'a', 1));
     const late = claimOf(referee, 'lock', 'a', 1);
@@ -50,7 +48,7 @@ describe('the referee', () => {
     expect(referee.refused).toBe(1);
   });
 
-  it('sees tokens that fall, and one that two have', () => {
+  it('detects decreasing and duplicate tokens', () => {
     const referee = make();
     referee.claim(claimOf(referee, 'lock', 'a', 7));
     referee.leave('lock', 7);
@@ -75,10 +73,10 @@ describe('the referee', () => {
     expect(referee.violations).toHaveLength(1);
   });
 
-  it('counts leases, and not those of who has lost them and does not know', () => {
+  it('counts leases, except those that were lost without the holder knowing yet', () => {
     const referee = make();
     for (const token of [1, 2]) referee.claim(claimOf(referee, 'leases', `h${token}`, token));
-    // The first stands still and has lost its lease; it says nothing any more.
+    // The first holder is paused and has lost its lease, so it makes no more claims.
     referee.claim(claimOf(referee, 'leases', 'h3', 3));
     referee.claim(claimOf(referee, 'leases', 'h2', 2));
     expect(referee.violations).toEqual([]);
@@ -87,7 +85,7 @@ describe('the referee', () => {
   });
 });
 
-it('the ledger sees what is lost, what happens twice, and numbers that cannot be', () => {
+it('the ledger detects lost items, duplicates and impossible counts', () => {
   const ledger = new Ledger();
   for (const item of ['a', 'b', 'c']) ledger.put(item, 'done');
   ledger.put('d', 'unknown');

@@ -24,7 +24,7 @@ function aclsOf(world: World, path: string): readonly Acl[] | number {
 }
 
 describe('ACLs of new znodes', () => {
-  it('are kept and returned', () => {
+  it('are stored and returned', () => {
     const world = new World();
     const acls = [acl(1, 'world', 'anyone'), acl(31, 'ip', '10.0.0.0/8')];
     world.create('/a', '', 0, acls);
@@ -33,7 +33,7 @@ describe('ACLs of new znodes', () => {
     expect(aclsOf(world, '/zookeeper/config')).toEqual(READ_ACL);
   });
 
-  it('lose duplicates', () => {
+  it('are deduplicated', () => {
     const world = new World();
     world.create('/a', '', 0, [...OPEN_ACL, ...READ_ACL, ...OPEN_ACL]);
     expect(aclsOf(world, '/a')).toEqual([...OPEN_ACL, ...READ_ACL]);
@@ -49,7 +49,7 @@ describe('ACLs of new znodes', () => {
     ['a bad address', [acl(31, 'ip', '10.0.0')]],
     ['auth of nobody', [acl(31, 'auth', '')]],
     ['a good and a bad one', [...OPEN_ACL, acl(1, 'ip', 'x')]],
-  ])('are refused: %s', (_, acls) => {
+  ])('are rejected: %s', (_, acls) => {
     const world = new World();
     expect(world.create('/a', '', 0, acls).code).toBe(ErrorCode.invalidACL);
     world.create('/b');
@@ -57,7 +57,7 @@ describe('ACLs of new znodes', () => {
     expect(world.has('/a')).toBe(false);
   });
 
-  it('have `auth` replaced by who asks, but not by an address', () => {
+  it("have `auth` replaced by the caller's identities, except addresses", () => {
     const world = new World();
     world.identities = [{ scheme: 'ip', id: '127.0.0.1' }, ann, ben];
     world.create('/a', '', 0, [acl(3, 'auth', '')]);
@@ -68,7 +68,7 @@ describe('ACLs of new znodes', () => {
 });
 
 describe('permission', () => {
-  it('is asked on the znode for reading, writing and administering', () => {
+  it('is checked on the znode for read, write and admin', () => {
     const world = new World();
     world.identities = [ann];
     world.create('/a', 'x', 0, [acl(31, 'auth', '')]);
@@ -85,7 +85,7 @@ describe('permission', () => {
     expect(world.dataAt('/a')).toBe('y');
   });
 
-  it('is asked on the parent for creating and deleting', () => {
+  it('is checked on the parent for create and delete', () => {
     const world = new World();
     world.create('/a', '', 0, [acl(4, 'world', 'anyone'), acl(8, 'digest', ann.id)]);
     expect(world.create('/a/b').code).toBe(ErrorCode.ok);
@@ -95,14 +95,14 @@ describe('permission', () => {
     expect(world.delete('/a/b').code).toBe(ErrorCode.ok);
   });
 
-  it('is given to the super user', () => {
+  it('is granted to the super user', () => {
     const world = new World();
     world.create('/a', '', 0, [acl(0, 'digest', ann.id)]);
     world.identities = [root];
     expect(world.setData('/a', 'y').code).toBe(ErrorCode.ok);
   });
 
-  it('is given to addresses of a range', () => {
+  it('is granted to addresses in a range', () => {
     const world = new World();
     world.create('/a', '', 0, [acl(31, 'ip', '10.1.0.0/16')]);
     world.identities = [{ scheme: 'ip', id: '10.1.2.3' }];
@@ -111,14 +111,14 @@ describe('permission', () => {
     expect(world.setData('/a', 'y').code).toBe(ErrorCode.noAuth);
   });
 
-  it('protects the configuration from everybody but the super user', () => {
+  it('restricts the configuration to the super user', () => {
     const world = new World();
     expect(world.setData('/zookeeper/config', 'x').code).toBe(ErrorCode.noAuth);
   });
 });
 
 describe('setACL', () => {
-  it('changes the ACL and aversion alone', () => {
+  it('changes only the ACL and aversion', () => {
     const world = new World();
     world.create('/a');
     const outcome = world.setAcl('/a', READ_ACL, 0);
@@ -127,7 +127,7 @@ describe('setACL', () => {
     expect(world.setAcl('/a', OPEN_ACL).code).toBe(ErrorCode.noAuth);
   });
 
-  it('checks aversion, the path and that the znode is there', () => {
+  it('checks aversion, the path and that the znode exists', () => {
     const world = new World();
     world.create('/a');
     expect(world.setAcl('/a', OPEN_ACL, 1).code).toBe(ErrorCode.badVersion);
@@ -137,7 +137,7 @@ describe('setACL', () => {
 });
 
 describe('getACL', () => {
-  it('hides hashes from those who may read but not administer', () => {
+  it('hides hashes from callers with read but not admin permission', () => {
     const world = new World();
     world.create('/a', '', 0, [acl(1, 'world', 'anyone'), acl(16, 'digest', ann.id)]);
     expect(aclsOf(world, '/a')).toEqual([acl(1, 'world', 'anyone'), acl(16, 'digest', 'ann:x')]);
@@ -146,10 +146,10 @@ describe('getACL', () => {
   });
 });
 
-describe('lists of ACLs', () => {
+describe('ACL lists', () => {
   const own = (n: number) => [acl(31, 'world', 'anyone'), acl(1, 'ip', `10.0.0.${n}`)];
 
-  it('are shared by all znodes that have the same', () => {
+  it('are shared by all znodes with equal ACLs', () => {
     const world = new World();
     const before = world.coordinator.aclListCount;
     for (let i = 0; i < 5; i++) world.create(`/a${i}`, '', 0, own(1));
@@ -157,7 +157,7 @@ describe('lists of ACLs', () => {
     expect(world.coordinator.aclListCount).toBe(before + 2);
   });
 
-  it('go with the last znode that has them: deleted, changed, or in a multi done or undone', () => {
+  it('are freed with their last znode: on delete, on change, and in a committed or rolled back multi', () => {
     const world = new World();
     const before = world.coordinator.aclListCount;
     const create = (path: string) => ({
@@ -216,7 +216,7 @@ describe('addresses', () => {
     ':::',
     '12345::',
     '::/129',
-  ])('%s is none', (text) => {
+  ])('%s is invalid', (text) => {
     expect(isValidAddressRange(text)).toBe(false);
   });
 });

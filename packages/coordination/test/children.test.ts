@@ -16,7 +16,7 @@ function worldWith(names: readonly string[]): World {
 }
 
 describe('the children of a znode', () => {
-  it('stay in a list while they go and others take their rows', () => {
+  it('stay in a returned list while they are deleted and their rows are reused', () => {
     const world = worldWith(ODD_NAMES);
     const list = world.at('/p').listChildren();
     const shared = world.at('/p').listChildren();
@@ -41,7 +41,7 @@ describe('the children of a znode', () => {
     }
   });
 
-  it('are in a snapshot, wherever its walk is when they go', () => {
+  it('are included in a snapshot, wherever its traversal is when they are deleted', () => {
     for (let taken = 0; taken < 20; taken++) {
       const world = worldWith(ODD_NAMES);
       const digest = world.coordinator.digest();

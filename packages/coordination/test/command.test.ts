@@ -18,8 +18,8 @@ function hex(...parts: string[]): string {
 
 const passwdHex = '000102030405060708090a0b0c0d0e0f';
 
-/** They are in logs on disks: a change of these bytes is a change of the format. */
-describe('the bytes of a command', () => {
+/** These bytes are stored in logs on disk, so changing them changes the format. */
+describe('the encoding of a command', () => {
   it('that creates a session', () => {
     expect(hexOf(command.createSession(2, 4000))).toBe(
       hex('01', passwdHex, '00000fa0', '00000002'),
@@ -78,7 +78,7 @@ function stateWith(created: number): { readonly snapshot: SnapshotWriter } {
 }
 
 describe('sequence numbers', () => {
-  it('end at 2^31 - 1 with an error, and never wrap', () => {
+  it('fail at 2^31 - 1 instead of wrapping', () => {
     const coordinator = restored(takeSnapshot(stateWith(2 ** 31 - 1).snapshot), 9);
     const create = command.request(1, OpCode.create, body.create('/n', null, 2));
     expect(coordinator.apply(10, 0, create, 'outcome')).toMatchObject({ path: '/n2147483647' });
@@ -89,7 +89,7 @@ describe('sequence numbers', () => {
 });
 
 describe('versions', () => {
-  it('wrap in 32 bits and leave out -1', () => {
+  it('wrap at 32 bits and skip -1', () => {
     expect([0, 1, 2 ** 31 - 1, -2].map(nextVersion)).toEqual([1, 2, -(2 ** 31), 0]);
   });
 });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { copyBytes } from '../src/store/slab.ts';
 
-it('copies every bit, also of what would be a NaN, an infinity or -0', () => {
+it('copies every bit, including the patterns of NaN, infinity and -0', () => {
   const bytes = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xf0, 0xf7, 0xff), {
     maxLength: 60,
     size: 'max',

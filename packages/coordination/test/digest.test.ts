@@ -6,7 +6,7 @@ import { DIGEST_EVERY, DIGESTS_KEPT, DIGESTS_REPORTED_MAX } from '../src/limits.
 import { decodeTouchedSessions } from '../src/touched-sessions.ts';
 import { command, World } from './world.ts';
 
-/** Two worlds that go the same way. */
+/** Returns two worlds with the same history. */
 function twins(): [World, World] {
   const both: [World, World] = [new World(), new World()];
   for (const world of both) {
@@ -16,14 +16,14 @@ function twins(): [World, World] {
   return both;
 }
 
-describe('the digest (kept up to date, compared with one from scratch after every command of all tests)', () => {
-  it('is equal where states are', () => {
+describe('the digest (incremental, and compared with a full recomputation after every command in all tests)', () => {
+  it('is equal for equal states', () => {
     const [one, other] = twins();
     expect(one.coordinator.digest()).toBe(other.coordinator.digest());
     expect(one.coordinator.digest()).toMatch(/^[0-9a-f]{16}$/);
   });
 
-  it('differs by a bit of data, wherever it is', () => {
+  it('changes with any bit of data', () => {
     const lengths = [1, 3, 4, 15, 16, 17, 100, 511, 512, 513, 2000];
     for (const length of lengths) {
       for (const at of [0, length >> 1, length - 1]) {
@@ -36,7 +36,7 @@ describe('the digest (kept up to date, compared with one from scratch after ever
     }
   });
 
-  it('differs by no data, empty data, a version, an ACL, a kind, a time, a session', () => {
+  it('distinguishes null data, empty data, versions, ACLs, kinds, times and sessions', () => {
     const changes: ((world: World) => void)[] = [
       (world) => world.create('/c'),
       (world) => world.create('/c', '', 1),
@@ -60,7 +60,7 @@ describe('the digest (kept up to date, compared with one from scratch after ever
     expect(new Set([...digests, before.coordinator.digest()]).size).toBe(changes.length + 1);
   });
 
-  it('shows data that was overwritten by mistake, as soon as its znode changes', () => {
+  it('reveals corrupted data as soon as its znode changes', () => {
     const [one, other] = twins();
     const { data } = other.at('/a');
     data![3]! ^= 1;
@@ -72,8 +72,8 @@ describe('the digest (kept up to date, compared with one from scratch after ever
   });
 });
 
-describe('the history of digests', () => {
-  it('has those of every so-manieth index, the newest of them', () => {
+describe('the digest history', () => {
+  it('keeps the most recent digests, at a fixed index interval', () => {
     const history = new DigestHistory();
     const last = DIGEST_EVERY * (DIGESTS_KEPT + 10);
     for (let index = 0; index <= last; index++) history.record(index, { a: index, b: -index });
@@ -91,13 +91,13 @@ describe('the history of digests', () => {
   });
 });
 
-describe('a report of digests', () => {
+describe('a digest report', () => {
   const checkpoints = [
     { index: 128, a: 1, b: -1 },
     { index: 2 ** 40, a: -(2 ** 31), b: 2 ** 31 - 1 },
   ];
 
-  it('comes back as it was, and is not taken for touched sessions', () => {
+  it('round-trips, and is not mistaken for touched sessions', () => {
     const bytes = encodeDigestReport(checkpoints);
     expect(isDigestReport(bytes)).toBe(true);
     expect(decodeDigestReport(bytes)).toEqual(checkpoints);
@@ -106,7 +106,7 @@ describe('a report of digests', () => {
     expect(isDigestReport(new Uint8Array(8))).toBe(false);
   });
 
-  it('says nothing when it is cut off, of another version, or too long', () => {
+  it('is ignored if it is truncated, of another version, or too long', () => {
     const bytes = encodeDigestReport(checkpoints);
     for (let length = 4; length < bytes.length; length++) {
       expect(decodeDigestReport(bytes.subarray(0, length))).toEqual([]);

@@ -25,7 +25,7 @@ function change(world: World, [kind, path]: readonly [number, string]): void {
 }
 
 describe('a frozen state', () => {
-  it('stays as it was, parents first, while the tree changes and a snapshot is taken', () => {
+  it('stays unchanged, parents first, while the tree changes and a snapshot is taken', () => {
     const property = fc.property(changes, changes, (before, meanwhile) => {
       const world = new World();
       for (const each of before) change(world, each);

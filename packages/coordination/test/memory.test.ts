@@ -18,7 +18,7 @@ function bytesOf(world: World): number {
 }
 
 describe('a slab', () => {
-  it.each([8, 104, 512])('fills pages with slots of %i bytes, and lets them go', (bytes) => {
+  it.each([8, 104, 512])('fills pages with slots of %i bytes, and frees them', (bytes) => {
     const slab = new Slab();
     const slots = Array.from({ length: 300_000 / bytes }, () => slab.take(bytes));
     expect(slab.bytes).toBeLessThan(300_000 + DATA_PAGE_BYTES);
@@ -33,17 +33,17 @@ describe('a slab', () => {
 });
 
 describe('the data of znodes', () => {
-  it.each([100, 700])('is a copy of %i bytes, of a buffer too', (length) => {
+  it.each([100, 700])('is a copy of %i bytes, even if given a Buffer', (length) => {
     const buffer = Buffer.alloc(length + 1, 7).subarray(1);
     const [store, place] = [new DataStore(), nowhere()];
     store.put(place, buffer);
     buffer.fill(8);
     expect(hex(store.at(place))).toBe('07'.repeat(length));
-    // Digests read it by words.
+    // The digest reads it as 32-bit words.
     expect(store.at(place)!.byteOffset % 4).toBe(0);
   });
 
-  it('stays apart, whatever is replaced (property)', () => {
+  it('never overlaps, whatever is replaced (property)', () => {
     const length = fc.oneof(fc.constantFrom(null, 0, 1, 7, 8, 9, 511, 512, 513, 2000), fc.nat(600));
     const steps = fc.array(fc.tuple(fc.nat(11), length), { maxLength: 100, size: 'max' });
     const property = fc.property(steps, (all) => {
@@ -62,8 +62,8 @@ describe('the data of znodes', () => {
   });
 });
 
-describe('the index of paths', () => {
-  it('finds what a Map finds while it grows and shrinks', () => {
+describe('the path index', () => {
+  it('agrees with a Map while it grows and shrinks', () => {
     const store = new ZnodeStore();
     const model = new Map<string, number>();
     // U+0161 has the low byte of "a"; the longest path in a row has 468 characters.
@@ -98,7 +98,7 @@ describe('the annex of a znode', () => {
       world.multi(op.setData('/a', 'x'), op.create('/a/b'), op.check('/none', 0)),
   };
 
-  it('keeps the Stat while it grows, in whatever order (property)', () => {
+  it('preserves the Stat while it grows, in any order (property)', () => {
     const step = fc.constantFrom('data', 'child', 'acl', 'undone');
     const property = fc.property(fc.array(step, { maxLength: 5 }), (names) => {
       const world = new World();
@@ -120,7 +120,7 @@ describe('the annex of a znode', () => {
     fc.assert(property, { numRuns: 100, seed: 1 });
   });
 
-  it('is given back when it grows and when its znode goes', () => {
+  it('is freed when it grows and when its znode is deleted', () => {
     const world = new World();
     for (let i = 0; i < 600; i++) {
       world.create('/a');
@@ -137,7 +137,7 @@ describe('the pages of a tree', () => {
     expect(bytesOf(new World())).toBeLessThan(4096);
   });
 
-  it('get back what a multi does not need, whether it succeeds or not', () => {
+  it('reclaim what a multi does not need, whether or not it succeeds', () => {
     const world = new World();
     const data = 'x'.repeat(500);
     world.create('/first', data);

@@ -8,7 +8,7 @@ import { body, command, op, statOf, utf8, World } from './world.ts';
 const path = fc.constantFrom('/a', '/b', '/a/x', '/a/x/y', '/b/x', '/zookeeper', '/', '/no/x');
 const data = fc.constantFrom('', 'one', 'two', 'longer', null);
 const version = fc.constantFrom(-1, -1, -1, 0, 1, 2);
-/** Two sessions; 1 is opened by World, 2 right behind it. */
+/** Two sessions: World opens 1, and 2 is opened right after it. */
 const session = fc.constantFrom(1, 2);
 const flags = fc.constantFrom(0, 0, 0, 1, 2, 3);
 
@@ -23,7 +23,7 @@ const commands: fc.Arbitrary<ModelCommand> = fc.oneof(
     weight: 3,
     arbitrary: fc.record({
       kind: fc.constant('multi' as const),
-      // The parts of a multi are all of the session that sends it.
+      // All operations of a multi belong to the session that sends it.
       commands: fc.array(
         single.map((part) => (part.kind === 'create' ? { ...part, session: 1 } : part)),
         { maxLength: 4 },
@@ -76,7 +76,7 @@ function payloadOf(each: ModelCommand): Uint8Array {
   }
 }
 
-/** The first error in it. */
+/** Returns the outcome's first error. */
 function errorOf(outcome: Outcome): number {
   if (outcome.kind !== 'multi') return outcome.code;
   const errors = outcome.results.map((result) => ('error' in result ? result.error : 0));
@@ -93,13 +93,13 @@ function expectSame(world: World, model: Model): void {
 }
 
 describe('the tree', () => {
-  it('does what a simple model does (property)', () => {
+  it('agrees with a simple model (property)', () => {
     fc.assert(
       fc.property(fc.array(commands, { maxLength: 40 }), (steps) => {
         const world = new World();
         world.openSession();
         const model = new Model();
-        // Session 2 ends after everything else: its ephemerals must have counted until then.
+        // Session 2 closes last, which checks that its ephemerals were tracked throughout.
         for (const each of [...steps, { kind: 'close' as const, session: 2 }]) {
           const outcome = world.apply(payloadOf(each));
           expect(errorOf(outcome)).toBe(model.apply(each, world.index));
@@ -137,7 +137,7 @@ describe('two coordinators', () => {
     );
   }, 20_000);
 
-  it('differ by digest when anything differs', () => {
+  it('have different digests if anything differs', () => {
     const variants: ((world: World) => void)[] = [
       () => {},
       (world) => world.create('/b'),

@@ -23,8 +23,8 @@ export type ModelCommand =
 const SYSTEM = ['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config'];
 
 /**
- * The tree as one would write it on the back of an envelope: an immutable map, copied on every
- * change, children found by looking at all paths. It shares no code with the real one.
+ * A naive reference tree: an immutable map that is copied on every change and finds children by
+ * scanning all paths. It shares no code with the real tree.
  */
 export class Model {
   private tree: ModelTree = new Map(
@@ -63,7 +63,7 @@ export class Model {
     };
   }
 
-  /** The error code. */
+  /** Returns the error code. */
   apply(command: ModelCommand, zxid: number): number {
     const result = step(this.tree, command, zxid);
     if (typeof result === 'number') return result;

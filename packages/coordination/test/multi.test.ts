@@ -13,7 +13,7 @@ import { plannedMulti } from '../src/operations/multi-plan.ts';
 import { body, command, op, RecordingWatcher, statOf, utf8, World } from './world.ts';
 
 describe('multi', () => {
-  it('does all, each operation seeing those before it', () => {
+  it('applies all operations, each seeing the earlier ones', () => {
     const world = new World();
     const outcome = world.multi(
       op.create('/a'),
@@ -39,7 +39,7 @@ describe('multi', () => {
     expect(world.at('/a').childNames()).toEqual(['n-0000000001']);
   });
 
-  it('does nothing when one fails, and says which: ok before it, inconsistency behind it', () => {
+  it('applies nothing if one fails, and reports ok before it and an inconsistency after it', () => {
     const world = new World();
     world.create('/a', 'old');
     const before = world.coordinator.digest();
@@ -71,13 +71,13 @@ describe('multi', () => {
     expect(watcher.zxids).toEqual([3, 3, 3]);
   });
 
-  it('gives sequence numbers that were undone again', () => {
+  it('reuses sequence numbers that were rolled back', () => {
     const world = new World();
     world.multi(op.create('/n', 2), op.check('/none', 0));
     expect(world.create('/n', '', 2)).toMatchObject({ path: '/n0000000000' });
   });
 
-  it('puts back ephemerals and what was deleted, for the session as well', () => {
+  it("rolls back ephemerals and deletions, including the session's list", () => {
     const world = new World();
     world.create('/e', '', 1);
     world.multi(op.delete('/e'), op.create('/f', 1), op.check('/none', 0));
@@ -86,7 +86,7 @@ describe('multi', () => {
     expect(world.coordinator.ephemeralsOf(1)).toEqual(['/f']);
   });
 
-  it('is malformed as a whole with a creation whose list of ACLs is null', () => {
+  it('is malformed as a whole if a create has a null ACL list', () => {
     const world = new World();
     const withAcls = (acls: readonly Acl[]): MultiOperation => ({
       opCode: OpCode.create,
@@ -104,7 +104,7 @@ describe('multi', () => {
     expect(new World().multi()).toEqual({ kind: 'multi', code: 0, results: [] });
   });
 
-  it('is a marshalling error when it can not be understood, and then does nothing', () => {
+  it('fails with a marshalling error and no effect if it is malformed', () => {
     const world = new World();
     const before = world.coordinator.digest();
     const whole = body.multi([op.create('/a'), op.create('/b')]);
@@ -115,7 +115,7 @@ describe('multi', () => {
     expect(world.coordinator.digest()).toBe(before);
   });
 
-  it('does nothing when the identities turn out malformed on the way', () => {
+  it('has no effect if the identities turn out to be malformed partway', () => {
     const world = new World();
     world.create('/locked', '', 0, [{ perms: 31, scheme: 'digest', id: 'ann:hash' }]);
     const before = world.coordinator.digest();
@@ -146,7 +146,7 @@ describe('multi', () => {
     fc.tuple(path, fc.constantFrom('abc', 'longer')).map(([p, data]) => op.setData(p, data)),
   );
 
-  it('leaves the state as it was, however it fails (property)', () => {
+  it('leaves the state unchanged, however it fails (property)', () => {
     fc.assert(
       fc.property(
         fc.array(operation, { maxLength: 8 }),
@@ -166,7 +166,7 @@ describe('multi', () => {
     );
   });
 
-  it('does the same as its operations one by one, when all of those succeed (property)', () => {
+  it('equals its operations applied one by one, if all succeed (property)', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 10 }), (operations) => {
         const single = new World();

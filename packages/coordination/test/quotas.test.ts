@@ -5,7 +5,7 @@ import { command, op, RecordingWatcher, restored, takeSnapshot, World } from './
 
 const QUOTA = '/zookeeper/quota';
 
-/** As zkCli's setquota does it. */
+/** Sets a quota as zkCli's setquota does. */
 function setQuota(world: World, path: string, limits: string): void {
   const names = path.split('/').slice(1);
   names.forEach((_, i) => world.create(`${QUOTA}/${names.slice(0, i + 1).join('/')}`));
@@ -18,7 +18,7 @@ function statsOf(world: World, path: string): string | null {
 }
 
 describe('the stats of a quota', () => {
-  it('begin with what is there', () => {
+  it('start from the existing subtree', () => {
     const world = new World();
     world.create('/a', '1234');
     world.create('/a/b', '56');
@@ -27,7 +27,7 @@ describe('the stats of a quota', () => {
     expect(statsOf(world, '/a')).toBe('count=2,bytes=6');
   });
 
-  it('begin with what is there before there are any limits', () => {
+  it('start from the existing subtree before any limits are set', () => {
     const world = new World();
     world.create('/a', '1234');
     world.create(`${QUOTA}/a`);
@@ -38,7 +38,7 @@ describe('the stats of a quota', () => {
     expect(statsOf(world, '/a')).toBe('count=2,bytes=6');
   });
 
-  it('follow every change below, without a version and without an event', () => {
+  it('follow every change in the subtree, without a version change or an event', () => {
     const world = new World();
     world.create('/a', '1234');
     setQuota(world, '/a', 'count=5,bytes=100');
@@ -59,7 +59,7 @@ describe('the stats of a quota', () => {
     expect(watcher.events).toEqual([]);
   });
 
-  it('follow ephemerals that go with their session', () => {
+  it('follow ephemerals that are deleted with their session', () => {
     const world = new World();
     world.create('/a');
     setQuota(world, '/a', 'count=5,bytes=100');
@@ -71,7 +71,7 @@ describe('the stats of a quota', () => {
     expect(statsOf(world, '/a')).toBe('count=1,bytes=0');
   });
 
-  it('are those of the nearest quota above', () => {
+  it('belong to the nearest ancestor quota', () => {
     const world = new World();
     for (const path of ['/a', '/a/b', '/a/b/c']) world.create(path, 'x');
     setQuota(world, '/a', 'count=5,bytes=100');
@@ -82,7 +82,7 @@ describe('the stats of a quota', () => {
     expect(statsOf(world, '/a/b')).toBe('count=3,bytes=3');
   });
 
-  it('stop with the quota', () => {
+  it('stop when the quota is removed', () => {
     const world = new World();
     world.create('/a');
     setQuota(world, '/a', 'count=5,bytes=100');
@@ -91,7 +91,7 @@ describe('the stats of a quota', () => {
     expect(statsOf(world, '/a')).toBe('count=1,bytes=0');
   });
 
-  it('are undone with a multi that fails, as is a quota', () => {
+  it('are rolled back with a failed multi, as is a quota', () => {
     const world = new World();
     world.create('/a');
     setQuota(world, '/a', 'count=1,bytes=100');
@@ -108,7 +108,7 @@ describe('the stats of a quota', () => {
     expect(world.has(`${QUOTA}/c`)).toBe(false);
   });
 
-  it('survive a snapshot, and are kept after it', () => {
+  it('survive a snapshot, and are maintained after it', () => {
     const world = new World();
     world.create('/a');
     setQuota(world, '/a', 'count=1,bytes=100');
@@ -126,7 +126,7 @@ describe('the stats of a quota', () => {
     expect(copy.digest()).toBe(world.coordinator.digest());
   });
 
-  it('equal a count of the subtree, whatever happens (property)', () => {
+  it('always equal a count of the subtree (property)', () => {
     const path = fc.constantFrom('/a', '/a/b', '/a/b/c', '/a/d', '/x', '/x/y');
     const step = fc.record({
       kind: fc.constantFrom('create', 'setData', 'delete', 'multi' as const),
@@ -154,7 +154,7 @@ describe('the stats of a quota', () => {
 });
 
 describe('a limit', () => {
-  it('that is soft is reported and lets it happen', () => {
+  it('that is soft is reported but not enforced', () => {
     const world = new World();
     world.create('/a', 'abc');
     setQuota(world, '/a', 'count=2,bytes=5');
@@ -166,7 +166,7 @@ describe('a limit', () => {
     expect(world.exceeded).toEqual(['/a: count 3 of soft 2', '/a: bytes 6 of soft 5']);
   });
 
-  it('that is hard is enforced where quotas are, and only reported elsewhere', () => {
+  it('that is hard is enforced if enforcement is on, and otherwise only reported', () => {
     const world = new World();
     world.create('/a', 'abc');
     setQuota(world, '/a', 'count=-1,bytes=-1=;byteHardLimit=5;countHardLimit=2');
@@ -193,7 +193,7 @@ describe('a limit', () => {
     expect(world.create('/a/d').code).toBe(0);
   });
 
-  it('that is malformed, or missing, is none', () => {
+  it('that is malformed or missing is ignored', () => {
     for (const limits of ['', 'nonsense', 'count=x,bytes=', 'count=-1,bytes=-1', '=;=,']) {
       const world = new World();
       world.create('/a');
@@ -205,7 +205,7 @@ describe('a limit', () => {
     }
   });
 
-  it('of the root is none, as in ZooKeeper', () => {
+  it('on the root is ignored, as in ZooKeeper', () => {
     const world = new World();
     world.create(`${QUOTA}/zookeeper_limits`, 'count=1,bytes=1=;countHardLimit=1');
     world.create(`${QUOTA}/zookeeper_stats`, 'count=0,bytes=0');
@@ -216,7 +216,7 @@ describe('a limit', () => {
 });
 
 describe('the approximate data size', () => {
-  it('is that of a fresh ZooKeeper, and counts paths and data', () => {
+  it('matches a fresh ZooKeeper, and counts paths and data', () => {
     const world = new World();
     expect(world.coordinator.approximateDataSize).toBe(44);
     world.create('/ab', '12345');

@@ -31,7 +31,7 @@ function stepsOf(id: number, without = ['/app/mine']): readonly Uint8Array[] {
   return [steps.begin(), ...steps.pieces(), steps.commit(ZXID)];
 }
 
-/** @returns what came of the last one */
+/** @returns the result of the last step */
 function applyAll(world: World, steps: readonly Uint8Array[]): StepResult | undefined {
   let last: StepResult | undefined;
   replacementOf(world.coordinator).onStep = (_id, result) => (last = result);
@@ -42,7 +42,7 @@ function applyAll(world: World, steps: readonly Uint8Array[]): StepResult | unde
 const versionOf = ({ coordinator }: World): number => takeSnapshot(coordinator.snapshot())[0]![5]!;
 
 describe('a replacement of the tree', () => {
-  it('shows at its last entry, ends all sessions, and keeps the members', () => {
+  it('takes effect at its last entry, ends all sessions, and keeps the members', () => {
     const world = new World();
     world.create('/present');
     world.coordinator.configure(3, MEMBERS);
@@ -61,7 +61,7 @@ describe('a replacement of the tree', () => {
     expect(world.create('/late').code).toBe(ErrorCode.sessionExpired);
   });
 
-  it('lets zxids of sessions, znodes, events and members go on behind it', () => {
+  it('continues the zxids of sessions, znodes, events and members after it', () => {
     const world = new World();
     applyAll(world, stepsOf(1));
     world.openSession();
@@ -78,7 +78,7 @@ describe('a replacement of the tree', () => {
     expect(watcher.zxids).toEqual([ZXID + 2, ZXID + 3]);
   });
 
-  it('comes to the same from a snapshot at any entry, though that is read only afterwards', () => {
+  it('gives the same result from a snapshot at any entry, even one that is read later', () => {
     const steps = stepsOf(1);
     for (let at = 0; at <= steps.length; at++) {
       const world = new World();
@@ -101,7 +101,7 @@ describe('a replacement of the tree', () => {
     ['it is abandoned', (world) => world.apply(abandonReplacement(1))],
     ['another begins', (world) => world.apply(stepsOf(2)[0]!)],
     ['the members change', (world) => world.coordinator.configure(world.index + 1, MEMBERS)],
-  ])('is void when %s', (_what, interrupt) => {
+  ])('is discarded when %s', (_what, interrupt) => {
     const [world, steps] = [new World(), stepsOf(1)];
     applyAll(world, steps.slice(0, -1));
     interrupt(world);
@@ -109,7 +109,7 @@ describe('a replacement of the tree', () => {
     expect(world.has('/app')).toBe(false);
   });
 
-  it('changes nothing when a step or a parent is missing, or an ephemeral is there', () => {
+  it('changes nothing if a step or a parent is missing, or it contains an ephemeral', () => {
     const whole = stepsOf(1);
     const incomplete = whole.map((_step, at) => whole.toSpliced(at, 1));
     for (const steps of [...incomplete, stepsOf(1, ['/app', '/app/mine']), stepsOf(1, [])]) {
@@ -119,7 +119,7 @@ describe('a replacement of the tree', () => {
     }
   });
 
-  it('takes a step that is cut off for no command', () => {
+  it('treats a truncated step as an unknown command', () => {
     const [world, steps] = [new World(), stepsOf(1)];
     applyAll(world, steps.slice(0, -1));
     const commit = steps.at(-1)!;
@@ -128,7 +128,7 @@ describe('a replacement of the tree', () => {
     }
   });
 
-  it('raises the version of snapshots only while they need it', () => {
+  it('raises the snapshot version only while necessary', () => {
     const world = new World();
     applyAll(world, stepsOf(1).slice(0, 2));
     expect(versionOf(world)).toBe(4);

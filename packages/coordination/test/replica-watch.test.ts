@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ReplicaWatch } from '../src/replica-watch.ts';
 import { World } from './world.ts';
 
-/** Nodes 1..count with the same state, the first of which vote. */
+/** Nodes 1..count with the same state. The first ones are voters. */
 class Flock {
   readonly worlds: readonly World[];
   readonly watches: readonly ReplicaWatch[];
@@ -17,12 +17,12 @@ class Flock {
     for (const world of this.worlds) world.create('/a', 'something');
   }
 
-  /** The same command on every node, or on some of them. */
+  /** Applies the same command on all nodes, or on the given ones. */
   write(data: string, nodes = this.worlds.map((_, at) => at + 1)): void {
     for (const node of nodes) this.worlds[node - 1]!.setData('/a', data);
   }
 
-  /** Everybody tells everybody. */
+  /** Sends every node's report to every other node. */
   exchange(): void {
     const reports = this.watches.map((watch) => watch.report());
     reports.forEach((report, from) => {
@@ -38,8 +38,8 @@ class Flock {
   }
 }
 
-describe('replicas that watch each other', () => {
-  it('find nothing where nothing is wrong, however far each is', () => {
+describe('replicas that compare digests', () => {
+  it('find no divergence between equal replicas at different indexes', () => {
     const flock = new Flock(3);
     for (let round = 0; round < 40; round++) {
       for (let i = 0; i < 37; i++) flock.write(`${round} ${i}`);
@@ -52,7 +52,7 @@ describe('replicas that watch each other', () => {
     expect(flock.worlds[2]!.coordinator.digest()).toBe(flock.worlds[0]!.coordinator.digest());
   });
 
-  it('tell nothing when nothing was written', () => {
+  it('send nothing if nothing was written', () => {
     const flock = new Flock(3);
     expect(flock.watches[0]!.report()).toBeDefined();
     expect(flock.watches[0]!.report()).toBeUndefined();
@@ -60,7 +60,7 @@ describe('replicas that watch each other', () => {
     expect(flock.watches[0]!.report()).toBeDefined();
   });
 
-  it('find the one that differs, and between which entries it parted', () => {
+  it('find the diverged replica, and the range of entries where it diverged', () => {
     const flock = new Flock(3);
     for (let i = 0; i < 300; i++) flock.write(`${i}`);
     flock.exchange();
@@ -81,7 +81,7 @@ describe('replicas that watch each other', () => {
     expect(flock.watches[0]!.judge()).toMatchObject({ verdict: 'undecided', differing: [2] });
   });
 
-  it('find it in what was written last before a silence too', () => {
+  it('also find a divergence in the last writes before an idle period', () => {
     const flock = new Flock(3);
     flock.write('right', [1, 2]);
     flock.write('wrong', [3]);
@@ -90,7 +90,7 @@ describe('replicas that watch each other', () => {
     expect(flock.watches[2]!.judge()).toMatchObject({ sameAt: 0, differsAt: 3 });
   });
 
-  it('do not take one voice for a majority, nor that of a learner for a vote', () => {
+  it("do not treat one report as a majority, or a learner's report as a vote", () => {
     const two = new Flock(2);
     two.write('x', [1]);
     two.write('y', [2]);
@@ -103,7 +103,7 @@ describe('replicas that watch each other', () => {
     expect(learners.verdicts()).toEqual(['undecided', 'outvoted', 'outvoted', 'outvoted']);
   });
 
-  it('do not count voices that say different things', () => {
+  it('do not add up reports that disagree', () => {
     const flock = new Flock(3);
     flock.write('x', [1]);
     flock.write('y', [2]);
@@ -112,7 +112,7 @@ describe('replicas that watch each other', () => {
     expect(flock.verdicts()).toEqual(['undecided', 'undecided', 'undecided']);
   });
 
-  it('forget what was found once the state was replaced', () => {
+  it('forget a divergence once the state is replaced', () => {
     const flock = new Flock(3);
     flock.write('right', [1, 2]);
     flock.write('wrong', [3]);
@@ -122,7 +122,7 @@ describe('replicas that watch each other', () => {
     expect(flock.watches[2]!.judge()).toBeUndefined();
   });
 
-  it('wait for what the others have before they compare it', () => {
+  it('wait until they have applied an index before comparing it', () => {
     const flock = new Flock(3);
     for (let i = 0; i < 200; i++) flock.write(`${i}`, [1, 2]);
     flock.exchange();

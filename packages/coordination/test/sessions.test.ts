@@ -19,7 +19,7 @@ function recordingListener(): SessionListener & { readonly calls: string[] } {
 }
 
 describe('a session', () => {
-  it('has the index of its creation as id', () => {
+  it('has the index of its creation as its id', () => {
     const world = new World();
     const outcome = world.apply(command.createSession(7, 4000));
     expect(outcome).toEqual({
@@ -32,7 +32,7 @@ describe('a session', () => {
     expect(world.coordinator.sessions.get(2)).toMatchObject({ owner: 7, timeoutMs: 4000 });
   });
 
-  it('moves to the node to which its client came back; requests of the old one are refused', () => {
+  it('moves to the node that its client reconnects to, and rejects requests via the old node', () => {
     const listener = recordingListener();
     const world = new World(listener);
     expect(world.apply(command.attach(1, 2))).toMatchObject({ code: 0, timeoutMs: 20_000 });
@@ -42,7 +42,7 @@ describe('a session', () => {
     expect(listener.calls).toEqual(['created 1 on 1', 'attached 1 from 1 to 2']);
   });
 
-  it('is not handed to somebody without its password, and not found when it is gone', () => {
+  it('requires its password, and is not found after it ends', () => {
     const world = new World();
     const wrong = PASSWD.map((byte) => byte ^ 1);
     expect(world.apply(command.attach(1, 2, wrong)).code).toBe(ErrorCode.authFailed);
@@ -51,7 +51,7 @@ describe('a session', () => {
     expect(world.coordinator.sessions.get(1)).toMatchObject({ owner: 1 });
   });
 
-  it('takes its ephemerals with it when it closes, and nothing else', () => {
+  it('deletes its ephemerals when it closes, and nothing else', () => {
     const listener = recordingListener();
     const world = new World(listener);
     const other = world.openSession();
@@ -75,7 +75,7 @@ describe('a session', () => {
     expect(world.apply(command.close(1)).code).toBe(ErrorCode.sessionExpired);
   });
 
-  it('fires the watches of its ephemerals in the order of their paths, then is closed', () => {
+  it('fires the watches on its ephemerals in path order, then closes', () => {
     const listener = recordingListener();
     const world = new World(listener);
     const watcher = new RecordingWatcher();
@@ -89,7 +89,7 @@ describe('a session', () => {
     expect(watcher.events).toEqual(events);
   });
 
-  it('forgets an ephemeral that was deleted, also when another makes it anew', () => {
+  it('forgets a deleted ephemeral, even if another session recreates it', () => {
     const world = new World();
     world.create('/e', '', 1);
     world.delete('/e');
@@ -100,7 +100,7 @@ describe('a session', () => {
     expect(world.at('/e').ephemeralOwner).toBe(other);
   });
 
-  it('is refused before its request is looked at', () => {
+  it('is checked before its request is parsed', () => {
     const world = new World();
     world.sessionId = 99;
     const outcome = world.request(OpCode.create, body.create('/a', null, 0).subarray(0, 3));
@@ -109,7 +109,7 @@ describe('a session', () => {
 });
 
 describe('the session tracker', () => {
-  /** Passes time in steps that all count. */
+  /** Advances time in steps that are too short to count as a pause. */
   function pass(tracker: SessionTracker, totalMs: number, stepMs = 50): number[] {
     const expired: number[] = [];
     for (let passed = 0; passed < totalMs; passed += stepMs) {
@@ -118,7 +118,7 @@ describe('the session tracker', () => {
     return expired;
   }
 
-  it('can be asked how long each session has, for reports', () => {
+  it('reports the remaining time of each session', () => {
     const tracker = new SessionTracker();
     tracker.add({ id: 1, timeoutMs: 1_000 }, 0);
     pass(tracker, 300);
@@ -129,7 +129,7 @@ describe('the session tracker', () => {
     ]);
   });
 
-  it('hands out a session once its timeout has passed, once', () => {
+  it('returns a session exactly once after its timeout has passed', () => {
     const tracker = new SessionTracker();
     tracker.add({ id: 1, timeoutMs: 1000 }, 0);
     tracker.add({ id: 2, timeoutMs: 2000 }, 0);
@@ -151,7 +151,7 @@ describe('the session tracker', () => {
     expect(pass(tracker, 5000)).toEqual([]);
   });
 
-  it('counts from when it was told, between two of its looks at the clock', () => {
+  it('counts from the touch, even between two clock readings', () => {
     const tracker = new SessionTracker();
     pass(tracker, 500, 100);
     tracker.add({ id: 1, timeoutMs: 1000 }, 90);
@@ -162,7 +162,7 @@ describe('the session tracker', () => {
     expect(pass(tracker, 100, 100)).toEqual([1]);
   });
 
-  it('forgets a session that is closed', () => {
+  it('forgets a closed session', () => {
     const tracker = new SessionTracker();
     tracker.add({ id: 1, timeoutMs: 1000 }, 0);
     tracker.remove(1);
@@ -171,7 +171,7 @@ describe('the session tracker', () => {
     expect(tracker.size).toBe(0);
   });
 
-  it('expires nobody because it was frozen itself', () => {
+  it('expires no session because of its own pause', () => {
     const tracker = new SessionTracker();
     tracker.add({ id: 1, timeoutMs: 1000 }, 0);
     expect(tracker.advance(60_000)).toEqual([]);
@@ -179,7 +179,7 @@ describe('the session tracker', () => {
     expect(pass(tracker, 1000 - SESSION_ADVANCE_MS_MAX)).toEqual([]);
   });
 
-  it('gives nobody the time for which it was frozen itself', () => {
+  it('does not extend sessions by the duration of its own pause', () => {
     const tracker = new SessionTracker();
     tracker.add({ id: 1, timeoutMs: 1000 }, 0);
     tracker.touch(1, 60_000);
@@ -202,7 +202,7 @@ describe('the session tracker', () => {
     expect(pass(tracker, 100)).toEqual([2]);
   });
 
-  it('takes over a timeout that has become shorter', () => {
+  it('adopts a shorter timeout', () => {
     const tracker = new SessionTracker();
     tracker.add({ id: 1, timeoutMs: 10_000 }, 0);
     tracker.add({ id: 1, timeoutMs: 500 }, 0);
@@ -246,14 +246,14 @@ describe('the session tracker', () => {
 });
 
 describe('touched sessions', () => {
-  it('are told to the leader once each', () => {
+  it('are reported to the leader once each', () => {
     const touched = new TouchedSessions();
     for (const id of [5, 6, 5, 2 ** 40]) touched.touch(id);
     expect(decodeTouchedSessions(touched.drain()!)).toEqual([5, 6, 2 ** 40]);
     expect(touched.drain()).toBeUndefined();
   });
 
-  it('are told in batches', () => {
+  it('are reported in batches', () => {
     const touched = new TouchedSessions();
     for (let id = 0; id < TOUCHED_SESSIONS_MAX + 1; id++) touched.touch(id);
     expect(decodeTouchedSessions(touched.drain()!)).toHaveLength(TOUCHED_SESSIONS_MAX);
@@ -261,7 +261,7 @@ describe('touched sessions', () => {
     expect(touched.drain()).toBeUndefined();
   });
 
-  it('are none in a message that can not be understood', () => {
+  it('are empty for a malformed message', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
         expect(decodeTouchedSessions(bytes).length).toBeLessThanOrEqual(bytes.length / 8);

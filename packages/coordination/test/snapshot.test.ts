@@ -13,7 +13,7 @@ function filled(count = 400, bytes = 2000): World {
 }
 
 describe('a snapshot', () => {
-  it('of index 0 is the state of a new node, whatever was restored before', () => {
+  it('at index 0 is the state of a new node, whatever was restored before', () => {
     const { coordinator } = filled(5);
     coordinator.restoreBegin();
     coordinator.restoreEnd(0);
@@ -21,7 +21,7 @@ describe('a snapshot', () => {
     expect(coordinator.digest()).toBe(new Coordinator().digest());
   });
 
-  it('restores the state it was taken of', () => {
+  it('restores the original state', () => {
     const world = filled(5);
     world.create('/e', 'x', 1);
     world.create('/seq', '', 2);
@@ -38,7 +38,7 @@ describe('a snapshot', () => {
     expect(copy.znodeCount).toBe(world.coordinator.znodeCount);
   });
 
-  it('comes in chunks that keep their limit, also for a znode that is larger', () => {
+  it('respects the chunk size limit, even for a larger znode', () => {
     const world = filled();
     world.create('/large', 'z'.repeat(SNAPSHOT_CHUNK_BYTES_MAX * 2 + 77));
     world.create('/exact', 'z'.repeat(SNAPSHOT_CHUNK_BYTES_MAX - 100));
@@ -49,7 +49,7 @@ describe('a snapshot', () => {
   });
 
   it.each([100, 2000, 12_000])(
-    'of znodes with %i bytes is lent with the same chunks as it is copied',
+    'of znodes with %i bytes has the same chunks whether they are borrowed or copied',
     (bytes) => {
       const world = filled(100, bytes);
       const copied = takeSnapshot(world.coordinator.snapshot(4000));
@@ -59,13 +59,13 @@ describe('a snapshot', () => {
     },
   );
 
-  it('is lent in the same three buffers, however long it is', () => {
+  it('reuses the same three buffers, regardless of its length', () => {
     const chunks = takeSnapshot(filled().coordinator.snapshot(10_000, 'lent'));
     expect(chunks.length).toBeGreaterThan(90);
     expect(new Set(chunks.map((chunk) => chunk.buffer)).size).toBe(3);
   });
 
-  it('leaves a lent chunk alone until the next is asked for, whatever is changed', () => {
+  it('does not modify a borrowed chunk until the next is requested', () => {
     const world = filled();
     const lent = world.coordinator.snapshot(10_000, 'lent');
     for (let round = 0; round < 10; round++) {
@@ -76,7 +76,7 @@ describe('a snapshot', () => {
     }
   });
 
-  it('shows nothing of what is applied while it is taken', () => {
+  it('excludes commands that are applied while it is taken', () => {
     const world = filled();
     const digest = world.coordinator.digest();
     const index = world.index;
@@ -97,7 +97,7 @@ describe('a snapshot', () => {
     expect(restored(chunks, index).digest()).toBe(digest);
   });
 
-  it('goes on after a restore: the same commands lead to the same state', () => {
+  it('continues after a restore: the same commands lead to the same state', () => {
     const world = filled(20);
     world.create('/e', '', 1);
     const copy = restored(takeSnapshot(world.coordinator.snapshot()), world.index);
@@ -111,7 +111,7 @@ describe('a snapshot', () => {
     expect(copy.digest()).toBe(world.coordinator.digest());
   });
 
-  it('can be taken again and again, also of a restored state', () => {
+  it('can be taken repeatedly, including from a restored state', () => {
     const world = filled(10);
     for (let i = 0; i < 3; i++) {
       world.setData('/dir/n1', `round ${i}`);
@@ -132,7 +132,7 @@ describe('a snapshot', () => {
     expect(copy.digest()).toBe(world.coordinator.digest());
   });
 
-  it('that another one supersedes says so, and never just ends', () => {
+  it('reports that it was superseded instead of ending silently', () => {
     const world = filled();
     const first = world.coordinator.snapshot();
     first.next();
@@ -180,18 +180,18 @@ describe('a snapshot', () => {
   }, 20_000);
 });
 
-describe('a damaged snapshot', () => {
+describe('a corrupt snapshot', () => {
   const world = filled(3, 10);
   const [chunk] = takeSnapshot(world.coordinator.snapshot());
 
-  it('is refused when it is cut off anywhere', () => {
+  it('is rejected if it is truncated anywhere', () => {
     for (let length = 0; length < chunk!.length; length++) {
       const restoring = () => restored([chunk!.subarray(0, length)], 9);
       expect(restoring, `cut to ${length}`).toThrow(SnapshotError);
     }
   });
 
-  it('is refused when a chunk is missing, doubled or behind the end', () => {
+  it('is rejected if a chunk is missing, duplicated or after the end', () => {
     expect(() => restored([], 9)).toThrow(expect.objectContaining({ code: 'incomplete' }));
     expect(() => restored([chunk!, chunk!], 9)).toThrow(SnapshotError);
     const large = filled();
@@ -201,7 +201,7 @@ describe('a damaged snapshot', () => {
     expect(() => restored([...chunks, new Uint8Array([0])], 9)).toThrow(SnapshotError);
   });
 
-  it('is refused when it is of another version or kind', () => {
+  it('is rejected if it has another version or kind', () => {
     const version = chunk!.slice();
     version[5] = 99;
     expect(() => restored([version], 9)).toThrow(SnapshotError);
@@ -210,7 +210,7 @@ describe('a damaged snapshot', () => {
     expect(() => restored([kind], 9)).toThrow(SnapshotError);
   });
 
-  it('is refused or restored, but never ends in another error (property)', () => {
+  it('is either rejected or restored, and causes no other error (property)', () => {
     fc.assert(
       fc.property(fc.nat({ max: chunk!.length - 1 }), fc.nat({ max: 255 }), (at, value) => {
         const damaged = chunk!.slice();
@@ -226,7 +226,7 @@ describe('a damaged snapshot', () => {
     );
   });
 
-  it('can be followed by a good one', () => {
+  it('can be followed by a valid one', () => {
     const coordinator = restored([chunk!], world.index);
     coordinator.restoreBegin();
     expect(() => coordinator.restoreChunk(new Uint8Array([7]))).toThrow(SnapshotError);

@@ -23,7 +23,7 @@ describe('a new tree', () => {
 });
 
 describe('create', () => {
-  it('makes a znode whose Stat counts from here, and changes its parent', () => {
+  it('creates a znode with a fresh Stat, and updates its parent', () => {
     const world = new World();
     world.create('/a', 'hello');
     const time = World.timeOf(2);
@@ -45,13 +45,13 @@ describe('create', () => {
     expect(world.at('/')).toMatchObject({ cversion: 0, numChildren: 2, pzxid: 2, mzxid: 0 });
   });
 
-  it('answers with the path and the Stat', () => {
+  it('returns the path and the Stat', () => {
     const world = new World();
     const outcome = world.create('/a', 'hello');
     expect(outcome).toMatchObject({ kind: 'created', code: 0, path: '/a', stat: { czxid: 2 } });
   });
 
-  it('tells null data from empty data', () => {
+  it('distinguishes null data from empty data', () => {
     const world = new World();
     world.request(OpCode.create, body.create('/null', null, 0));
     world.create('/empty');
@@ -60,7 +60,7 @@ describe('create', () => {
     expect(world.at('/null').dataLength).toBe(0);
   });
 
-  it('fails without a parent, on a znode that is there, and under an ephemeral', () => {
+  it('fails without a parent, on an existing znode, and under an ephemeral', () => {
     const world = new World();
     world.create('/a');
     world.create('/e', '', EPHEMERAL);
@@ -70,7 +70,7 @@ describe('create', () => {
     expect(codeOf(world.create('/e/c'))).toBe(ErrorCode.noChildrenForEphemerals);
   });
 
-  it('changes nothing when it fails, but uses its zxid', () => {
+  it('changes nothing when it fails, but consumes its zxid', () => {
     const world = new World();
     world.create('/a');
     const before = world.coordinator.digest();
@@ -96,7 +96,7 @@ describe('create', () => {
     ['/a\ue000', 'private use'],
     ['/a😀', 'surrogates'],
     ['/a\uffff', 'a special'],
-  ])('refuses %j: %s', (path) => {
+  ])('rejects %j: %s', (path) => {
     const world = new World();
     expect(codeOf(world.setData(path, ''))).toBe(ErrorCode.badArguments);
     const above = path.slice(0, path.lastIndexOf('/'));
@@ -115,13 +115,13 @@ describe('create', () => {
     },
   );
 
-  it('judges the parent before the path, as ZooKeeper does', () => {
+  it('checks the parent before the path, as ZooKeeper does', () => {
     const world = new World();
     expect(codeOf(world.create('/none/'))).toBe(ErrorCode.noNode);
     expect(codeOf(world.create('/none/..'))).toBe(ErrorCode.noNode);
   });
 
-  it('refuses unknown flags, and modes with a TTL, for which it has no room', () => {
+  it('rejects unknown flags, and TTL modes, since it has no TTL field', () => {
     const world = new World();
     expect(codeOf(world.create('/a', '', 7))).toBe(ErrorCode.badArguments);
     expect(codeOf(world.create('/a', '', -1))).toBe(ErrorCode.badArguments);
@@ -129,7 +129,7 @@ describe('create', () => {
     expect(codeOf(world.create('/a', '', 6))).toBe(ErrorCode.badArguments);
   });
 
-  it('does not keep the bytes of the log entry', () => {
+  it('does not retain the bytes of the log entry', () => {
     const world = new World();
     const payload = command.request(1, OpCode.create, body.create('/a', utf8('kept'), 0));
     world.apply(payload);
@@ -139,7 +139,7 @@ describe('create', () => {
 });
 
 describe('sequential create', () => {
-  it('numbers by the children ever created, with ten digits, deletions not counted', () => {
+  it('uses ten digits and counts all children ever created, ignoring deletions', () => {
     const world = new World();
     world.create('/q');
     expect(world.create('/q/n-', '', SEQUENTIAL)).toMatchObject({ path: '/q/n-0000000000' });
@@ -157,7 +157,7 @@ describe('sequential create', () => {
     expect(world.create('/n', '', SEQUENTIAL)).toMatchObject({ path: '/n0000000000' });
   });
 
-  it('is not repeated by a failed create', () => {
+  it('counts non-sequential creates too', () => {
     const world = new World();
     world.create('/n0000000000');
     expect(world.create('/n', '', SEQUENTIAL)).toMatchObject({ path: '/n0000000001' });
@@ -165,7 +165,7 @@ describe('sequential create', () => {
 });
 
 describe('delete', () => {
-  it('removes the znode and changes the parent: cversion counts it, pzxid too', () => {
+  it("removes the znode and updates the parent's cversion and pzxid", () => {
     const world = new World();
     world.create('/a');
     world.create('/a/b');
@@ -175,7 +175,7 @@ describe('delete', () => {
     expect(world.at('/a')).toMatchObject({ cversion: 2, numChildren: 0, pzxid: 4, version: 0 });
   });
 
-  it('fails on what is not there, has children or another version', () => {
+  it('fails if the znode is missing, has children or has another version', () => {
     const world = new World();
     world.create('/a');
     world.create('/a/b');
@@ -188,7 +188,7 @@ describe('delete', () => {
   });
 
   it.each(['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config', 'a', ''])(
-    'refuses %j',
+    'rejects %j',
     (path) => {
       expect(codeOf(new World().delete(path))).toBe(ErrorCode.badArguments);
     },
@@ -219,14 +219,14 @@ describe('setData', () => {
     expect(codeOf(world.setData('/a', 'x', 0))).toBe(ErrorCode.badVersion);
   });
 
-  it('fails on what is not there and on what can not be', () => {
+  it('fails on a missing znode and on an invalid path', () => {
     const world = new World();
     expect(codeOf(world.setData('/none', ''))).toBe(ErrorCode.noNode);
     expect(codeOf(world.setData('/none/', ''))).toBe(ErrorCode.badArguments);
     expect(codeOf(world.setData('', ''))).toBe(ErrorCode.badArguments);
   });
 
-  it('goes to null and back', () => {
+  it('can set null data and replace it again', () => {
     const world = new World();
     world.create('/a', 'x');
     world.request(OpCode.setData, body.setData('/a', null, -1));
@@ -237,7 +237,7 @@ describe('setData', () => {
 });
 
 describe('check', () => {
-  it('says whether the version is right', () => {
+  it('checks the version', () => {
     const world = new World();
     world.create('/a');
     const check = (path: string, version: number) =>
@@ -250,12 +250,12 @@ describe('check', () => {
 });
 
 describe('reads', () => {
-  it('find the root by the empty path too', () => {
+  it('resolve the empty path to the root', () => {
     const world = new World();
     expect(world.at('').path).toBe('/');
   });
 
-  it('answer with an error code where there is nothing', () => {
+  it('return an error code for a missing znode', () => {
     const { coordinator } = new World();
     expect(coordinator.getData('/a', [], undefined)).toBe(ErrorCode.noNode);
     expect(coordinator.getChildren('/a', [], undefined)).toBe(ErrorCode.noNode);
@@ -264,7 +264,7 @@ describe('reads', () => {
   });
 });
 
-describe('a request that can not be understood', () => {
+describe('a malformed request', () => {
   it('has the outcome marshallingError and changes nothing', () => {
     const world = new World();
     const before = world.coordinator.digest();
@@ -282,14 +282,14 @@ describe('a request that can not be understood', () => {
 });
 
 describe('outcomes', () => {
-  it('are not made for those who do not want them', () => {
+  it('are not built unless requested', () => {
     const { coordinator } = new World();
     const payload = command.request(1, OpCode.create, body.create('/a', null, 0));
     expect(coordinator.apply(2, 0, payload, 'none')).toBeUndefined();
     expect(coordinator.exists('/a', [], undefined)).toMatchObject({ czxid: 2 });
   });
 
-  it('are followed by entries that are no commands', () => {
+  it('are followed by entries that are not commands', () => {
     const world = new World();
     world.coordinator.skip(7);
     expect(world.create('/a')).toMatchObject({ stat: { czxid: 8 } });

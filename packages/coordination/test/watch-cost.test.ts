@@ -17,7 +17,7 @@ function watcher(): Watcher {
   return { identities: [], onWatchEvent: () => undefined };
 }
 
-/** Somebody else, with so many watches elsewhere. */
+/** Adds `count` watches of another watcher on other paths. */
 function crowd(table: WatchTable, count: number): void {
   const other = watcher();
   for (let i = 0; i < count; i++) table.add('data', `/a/b/c/e${i}`, other);
@@ -37,7 +37,7 @@ const COSTS: readonly (readonly [PropertyKey, (of: Sized) => number])[] = [
   ),
 ];
 
-/** Entries of maps and sets that are looked up or gone through while `action` runs. */
+/** Counts the map and set entries that are looked up or iterated while `action` runs. */
 function touches(action: () => void): number {
   let count = 0;
   const restore: (() => void)[] = [];
@@ -60,7 +60,7 @@ function touches(action: () => void): number {
   return count;
 }
 
-describe('what an event touches', () => {
+describe('the work per event', () => {
   function touchedWith(elsewhere: number, watchersOfIt: number): number {
     const table = new WatchTable();
     crowd(table, elsewhere);
@@ -73,13 +73,13 @@ describe('what an event touches', () => {
     expect(touchedWith(MANY, 1)).toBe(touchedWith(0, 1));
   });
 
-  it('grows with the watchers of the znode, each of whom costs the same', () => {
+  it('grows linearly with the number of watchers of the znode', () => {
     const perWatcher = (touchedWith(100, 1_010) - touchedWith(100, 10)) / 1_000;
     expect(perWatcher).toBeGreaterThan(0);
     expect(perWatcher).toBeLessThan(12);
   });
 
-  it('grows with the depth of the znode where there are recursive watches', () => {
+  it('grows with the depth of the znode if there are recursive watches', () => {
     const at = (path: string): number => {
       const table = new WatchTable();
       crowd(table, 100);
@@ -90,7 +90,7 @@ describe('what an event touches', () => {
   });
 });
 
-describe('what a watch costs', () => {
+describe('the memory per watch', () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
 
@@ -99,7 +99,7 @@ describe('what a watch costs', () => {
     return process.memoryUsage().heapUsed;
   }
 
-  /** Paths of znodes that are there: a watch keeps the same string. */
+  /** The paths of existing znodes, whose strings the watches share. */
   const paths = Array.from({ length: MANY }, (_, i) => `/n${String(i).padStart(7, '0')}`);
 
   it.each([

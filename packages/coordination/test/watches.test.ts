@@ -5,7 +5,7 @@ import { command, RecordingWatcher, restored, takeSnapshot, World } from './worl
 const digest = { scheme: 'digest', id: 'ann:hash' };
 
 describe('a watch', () => {
-  it('of getData tells the next change of data, once', () => {
+  it('set by getData fires once, on the next data change', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.create('/a');
@@ -17,7 +17,7 @@ describe('a watch', () => {
     expect(watcher.zxids).toEqual([4]);
   });
 
-  it('of exists tells of a znode that is not there yet', () => {
+  it('set by exists fires when the znode is created', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.coordinator.exists('/a', [], watcher);
@@ -26,7 +26,7 @@ describe('a watch', () => {
     expect(watcher.events).toEqual(['created /a']);
   });
 
-  it('of getData is not left where there is nothing', () => {
+  it('is not set by getData on a missing znode', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.coordinator.getData('/a', [], watcher);
@@ -36,7 +36,7 @@ describe('a watch', () => {
     expect(world.coordinator.watches.isEmpty).toBe(true);
   });
 
-  it('of getChildren tells of children that come and go, not of data', () => {
+  it('set by getChildren fires when children are added or removed, not on data changes', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.create('/a');
@@ -48,7 +48,7 @@ describe('a watch', () => {
     expect(watcher.events).toEqual(['childrenChanged /a', 'childrenChanged /a']);
   });
 
-  it('of the root is told of its children', () => {
+  it('on the root fires for its children', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.coordinator.getChildren('/', [], watcher);
@@ -56,7 +56,7 @@ describe('a watch', () => {
     expect(watcher.events).toEqual(['childrenChanged /']);
   });
 
-  it('of the root under its empty name is told of nothing', () => {
+  it('on the root via the empty path never fires', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.coordinator.getChildren('', [], watcher);
@@ -71,7 +71,7 @@ describe('a watch', () => {
     expect(world.coordinator.watches.countOf(watcher)).toBe(2);
   });
 
-  it('tells a deletion once to a watcher of both kinds, before the parent hears of it', () => {
+  it("reports a deletion once to a watcher of both kinds, before the parent's event", () => {
     const world = new World();
     const [both, child] = [new RecordingWatcher(), new RecordingWatcher()];
     world.create('/a');
@@ -86,7 +86,7 @@ describe('a watch', () => {
     expect(world.coordinator.watches.isEmpty).toBe(true);
   });
 
-  it('is told to every watcher, in the order in which they came', () => {
+  it('notifies every watcher in registration order', () => {
     const world = new World();
     world.create('/a');
     const order: number[] = [];
@@ -99,7 +99,7 @@ describe('a watch', () => {
     expect(order).toEqual([1, 2, 3]);
   });
 
-  it('is not fired by what fails', () => {
+  it('is not fired by a failed operation', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.create('/a');
@@ -109,7 +109,7 @@ describe('a watch', () => {
     expect(watcher.events).toEqual([]);
   });
 
-  it('is kept from those who may not read the znode', () => {
+  it('does not fire for a watcher that cannot read the znode', () => {
     const world = new World();
     world.identities = [digest];
     const [ann, other] = [new RecordingWatcher([digest]), new RecordingWatcher()];
@@ -120,7 +120,7 @@ describe('a watch', () => {
     expect(other.events).toEqual([]);
   });
 
-  it('of somebody who may not read the znode stays: that it is gone would tell of the event', () => {
+  it('stays registered for a watcher without read permission, since removal would leak the event', () => {
     const world = new World();
     world.identities = [digest];
     const other = new RecordingWatcher();
@@ -134,7 +134,7 @@ describe('a watch', () => {
     expect(watches.has(WatcherType.data, '/a', other)).toBe(false);
   });
 
-  it('goes with its connection, and leaves those of others', () => {
+  it('is removed with its connection, without affecting other watchers', () => {
     const world = new World();
     const [gone, stays] = [new RecordingWatcher(), new RecordingWatcher()];
     for (const path of ['/a', '/b', '/c']) world.create(path);
@@ -153,7 +153,7 @@ describe('a watch', () => {
     expect(stays.events).toEqual(['dataChanged /b']);
   });
 
-  it('leaves nothing behind when all who watched a path together are gone', () => {
+  it('leaves nothing behind after all watchers of a path are removed', () => {
     const world = new World();
     const watchers = [new RecordingWatcher(), new RecordingWatcher(), new RecordingWatcher()];
     for (const watcher of watchers) world.coordinator.getData('/', [], watcher);
@@ -181,7 +181,7 @@ describe('setWatches', () => {
     return watcher;
   }
 
-  it('tells what was missed and registers the rest', () => {
+  it('reports missed events and registers the remaining watches', () => {
     const world = new World();
     // The last change that the client has seen is the creation of /same itself.
     for (const path of ['/data', '/children', '/gone', '/same']) world.create(path);
@@ -214,8 +214,8 @@ describe('setWatches', () => {
   });
 });
 
-describe('setWatches of somebody who may not read', () => {
-  it('tells nothing of what was created and changed, not even by what it registers', () => {
+describe('setWatches without read permission', () => {
+  it('reveals no creation or change, not even through the watches it registers', () => {
     const world = new World();
     world.identities = [digest];
     const secret = [{ perms: 31, ...digest }];
@@ -241,7 +241,7 @@ describe('setWatches of somebody who may not read', () => {
     expect(watches.has(WatcherType.data, '/new/child', other)).toBe(true);
   });
 
-  it('says that there is nothing, as exists does', () => {
+  it('reports a missing znode, as exists does', () => {
     const watcher = new RecordingWatcher();
     const request = { dataWatches: ['/gone'], existWatches: [], childWatches: [] };
     new World().coordinator.setWatches({ relativeZxid: 0, ...request }, watcher);
@@ -249,7 +249,7 @@ describe('setWatches of somebody who may not read', () => {
   });
 });
 
-describe('watches over a restore', () => {
+describe('watches across a restore', () => {
   function restore(follower: World, { coordinator, index }: World): void {
     const chunks = takeSnapshot(coordinator.snapshot());
     follower.coordinator.restoreBegin();
@@ -257,7 +257,7 @@ describe('watches over a restore', () => {
     follower.coordinator.restoreEnd(index);
   }
 
-  it('fire for what is different in the new state', () => {
+  it('fire for the differences in the new state', () => {
     const [leader, follower] = [new World(), new World()];
     for (const world of [leader, follower]) {
       for (const path of ['/same', '/data', '/kids', '/gone', '/again']) world.create(path);
@@ -289,7 +289,7 @@ describe('watches over a restore', () => {
     expect(watcher.events).toEqual(['created /never', 'dataChanged /same']);
   });
 
-  it('tell nothing of znodes that the watcher may not read', () => {
+  it('do not fire for znodes that the watcher cannot read', () => {
     const [leader, follower] = [new World(), new World()];
     const secret = [{ perms: 31, ...digest }];
     for (const world of [leader, follower]) {
@@ -317,15 +317,15 @@ describe('watches over a restore', () => {
     ]);
   });
 
-  it('are none in a coordinator that is new', () => {
+  it('are empty in a new coordinator', () => {
     const world = new World();
     const copy = restored(takeSnapshot(world.coordinator.snapshot()), world.index);
     expect(copy.watches.isEmpty).toBe(true);
   });
 });
 
-describe('a report on watches', () => {
-  it('names each watcher once, with what it watches in either way', () => {
+describe('a watch report', () => {
+  it('lists each watcher once, with its one-shot and persistent watches', () => {
     const world = new World();
     const [one, other] = [new RecordingWatcher(), new RecordingWatcher()];
     world.create('/a');

@@ -103,9 +103,9 @@ export class World {
   sessionId = 1;
   owner = 1;
   quotaRule: QuotaRule = 'reported';
-  /** Off where a test changes znodes behind the tree's back. */
+  /** Turned off by tests that modify znodes directly. */
   digestCheck: 'on' | 'off' = 'on';
-  /** Quotas that were exceeded: path, what, kind of limit. */
+  /** Exceeded quotas: path, resource, kind of limit. */
   readonly exceeded: string[] = [];
 
   constructor(listener?: SessionListener) {
@@ -130,7 +130,7 @@ export class World {
     return outcome;
   }
 
-  /** What is kept up to date comes to the same as what is made from scratch. */
+  /** Checks that the incremental digest equals a full recomputation. */
   #checkDigest(): void {
     if (this.digestCheck === 'off') return;
     const { coordinator } = this;
@@ -154,7 +154,9 @@ export class World {
     return this.request(OpCode.createTTL, body.createTtl(path, utf8(''), flags, ttlMs));
   }
 
-  /** What the leader proposes about a container or TTL node, ordered at this time. */
+  /**
+   * Applies the leader's command to delete an expired container or TTL node, with this timestamp.
+   */
   deleteMortal(path: string, timeMs = World.timeOf(this.index + 1), neverUsedMsMax = 0): number {
     return this.apply(command.deleteMortal(path, neverUsedMsMax), timeMs).code;
   }
@@ -184,14 +186,14 @@ export class World {
     return this.index;
   }
 
-  /** The znode, which must be there. */
+  /** Returns the znode, which must exist. */
   at(path: string): ZnodeView {
     const znode = this.coordinator.exists(path, this.identities, undefined);
     if (typeof znode === 'number') throw new Error(`${path}: ${znode}`);
     return znode;
   }
 
-  /** Which is not in its Stat. */
+  /** Returns the kind, which the Stat does not show. */
   kindAt(path: string): ZnodeKind {
     return (this.at(path) as Znode).kind;
   }
@@ -222,7 +224,7 @@ const eventNames = new Map<WatchEventType, string>([
   [4, 'childrenChanged'],
 ]);
 
-/** Writes down the events that it gets. */
+/** Records the events that it receives. */
 export class RecordingWatcher implements Watcher {
   readonly identities: readonly Identity[];
   readonly events: string[] = [];

@@ -9,7 +9,7 @@ vi.mock('../src/limits.ts', async (original) => ({
   ZNODES_MAX: FEW,
 }));
 
-it('no znode comes to a tree that is full, and others can be changed and go', () => {
+it('a full tree rejects creates, but allows updates and deletes', () => {
   const world = new World();
   for (let i = world.coordinator.znodeCount; i < FEW; i++) world.create(`/n${i}`);
   expect(world.create('/one-more').code).toBe(ErrorCode.quotaExceeded);

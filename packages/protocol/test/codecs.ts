@@ -3,7 +3,7 @@ import * as protocol from '../src/index.ts';
 import { readMultiRequest, writeMultiRequest } from '../src/index.ts';
 import type { JuteReader, JuteWriter } from '../src/index.ts';
 
-/** One message with both of its directions, and an example whose bytes were written by hand. */
+/** The reader and writer of one message, and an example with hand-written bytes. */
 export interface Codec<T> {
   readonly name: string;
   readonly arbitrary: fc.Arbitrary<T>;

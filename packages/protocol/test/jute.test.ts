@@ -32,7 +32,7 @@ function written(write: (writer: JuteWriter) => void): Uint8Array {
 }
 
 describe('numbers', () => {
-  it('writes longs as DataView does, negative ones too', () => {
+  it('writes longs as DataView does, including negative ones', () => {
     fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         const expected = new DataView(new ArrayBuffer(8));
@@ -54,14 +54,14 @@ describe('numbers', () => {
     );
   });
 
-  it('reads every byte but 0 as true', () => {
+  it('reads any nonzero byte as true', () => {
     const reader = new JuteReader(new Uint8Array([0, 1, 255]));
     expect([reader.readBool(), reader.readBool(), reader.readBool()]).toEqual([false, true, true]);
   });
 });
 
 describe('strings', () => {
-  it('encodes as TextEncoder does, lone surrogates too', () => {
+  it('encodes as TextEncoder does, including lone surrogates', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => {
         const bytes = written((writer) => writer.writeString(text));
@@ -75,7 +75,7 @@ describe('strings', () => {
     expect(new JuteReader(bytes).readString()).toBe('a\ufffdb');
   });
 
-  it('decodes what is valid as TextDecoder does, at any length', () => {
+  it('decodes valid input of any length as TextDecoder does', () => {
     const unit = fc.constantFrom('a', 'ü', '€', '😀', '\u0000', '\uffff');
     const texts = fc.oneof(
       fc.string({ unit: 'grapheme', maxLength: 200 }),
@@ -91,7 +91,7 @@ describe('strings', () => {
     );
   });
 
-  it('takes any bytes, and puts U+FFFD where they are not UTF-8', () => {
+  it('accepts any bytes, and replaces invalid UTF-8 with U+FFFD', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (body) => {
         const bytes = written((writer) => writer.writeBuffer(body));
@@ -104,7 +104,7 @@ describe('strings', () => {
     );
   });
 
-  it('tells null from empty', () => {
+  it('distinguishes null from empty', () => {
     const bytes = written((writer) => {
       writer.writeString(null);
       writer.writeString('');
@@ -119,7 +119,7 @@ describe('strings', () => {
 });
 
 describe('a reader', () => {
-  it('refuses lengths that are negative or beyond the end', () => {
+  it('rejects lengths that are negative or beyond the end', () => {
     for (const length of [-2, -2147483648, 5, 2147483647]) {
       const bytes = written((writer) => {
         writer.writeInt(length);
@@ -130,7 +130,7 @@ describe('a reader', () => {
     }
   });
 
-  it('refuses a vector that its bytes can not hold, before it allocates', () => {
+  it('rejects a vector that cannot fit in the remaining bytes, before allocating', () => {
     const bytes = written((writer) => writer.writeInt(0x7fff_ffff));
     expect(() => new JuteReader(bytes).readStrings()).toThrow(
       expect.objectContaining({ code: 'badLength' }),
@@ -138,7 +138,7 @@ describe('a reader', () => {
     expect(() => readAcls(new JuteReader(bytes))).toThrow(ProtocolError);
   });
 
-  it('takes a vector of negative length for an empty one, as ZooKeeper does', () => {
+  it('treats a vector of negative length as empty, as ZooKeeper does', () => {
     for (const length of [-2, -2147483648]) {
       const bytes = written((writer) => writer.writeInt(length));
       expect(new JuteReader(bytes).readStrings()).toEqual([]);
@@ -147,19 +147,19 @@ describe('a reader', () => {
     }
   });
 
-  it('refuses a vector is null of strings', () => {
+  it('rejects a null vector of strings', () => {
     const bytes = written((writer) => writer.writeInt(-1));
     expect(() => new JuteReader(bytes).readStrings()).toThrow(ProtocolError);
   });
 
-  it('never reads beyond its limit though the bytes go on', () => {
+  it('never reads beyond its limit, even if more bytes follow', () => {
     const bytes = new Uint8Array(16);
     expect(() => new JuteReader(bytes, 0, 7).readLong()).toThrow(ProtocolError);
     expect(() => new JuteReader(bytes, 13).readInt()).toThrow(ProtocolError);
     expect(() => new JuteReader(bytes, 4, 17)).toThrow(RangeError);
   });
 
-  it('refuses null where a string must be', () => {
+  it('rejects null where a string is required', () => {
     const bytes = written((writer) => writer.writeString(null));
     expect(() => new JuteReader(bytes).readPresentString()).toThrow(
       expect.objectContaining({ code: 'missingString' }),
@@ -168,7 +168,7 @@ describe('a reader', () => {
 });
 
 describe('a writer', () => {
-  it('holds frames one behind the other', () => {
+  it('holds consecutive frames', () => {
     const writer = new JuteWriter(4);
     for (const text of ['first', 'second one']) {
       const start = writer.beginFrame();
@@ -180,7 +180,7 @@ describe('a writer', () => {
     expect(frames).toEqual([9, 'first', 14, 'second one']);
   });
 
-  it('is used again after a reset, and gives back what was truncated', () => {
+  it('can be reused after a reset, and reclaims truncated bytes', () => {
     const writer = new JuteWriter(64);
     writer.writeInt(1);
     writer.writeInt(2);
@@ -203,7 +203,7 @@ describe('the open ACL', () => {
 });
 
 describe('an ACL', () => {
-  it('may have a null id, as kazoo sends that of auth: it is empty', () => {
+  it('may have a null id, as kazoo sends for auth, which reads as empty', () => {
     const bytes = written((writer) => {
       writer.writeInt(1);
       writer.writeInt(31);
@@ -224,7 +224,7 @@ describe('names', () => {
 });
 
 describe('create modes', () => {
-  it('are told apart', () => {
+  it('are distinguished', () => {
     const modes = Object.values(CreateMode);
     expect(modes.filter(isEphemeral)).toEqual([1, 3]);
     expect(modes.filter(isSequential)).toEqual([2, 3, 6]);
@@ -233,7 +233,7 @@ describe('create modes', () => {
 });
 
 describe('the owner of a znode', () => {
-  it('tells containers, TTL nodes and sessions apart, in 64 bits', () => {
+  it('distinguishes containers, TTL nodes and sessions in 64 bits', () => {
     expect(isContainer(CONTAINER_OWNER)).toBe(true);
     expect(ttlOf(CONTAINER_OWNER)).toBe(0);
     expect(ownerAsNumber(CONTAINER_OWNER)).toBe(-(2 ** 63));

@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { JuteReader, JuteWriter, ProtocolError } from '../src/index.ts';
 import { codecs, fromHex, type Codec } from './codecs.ts';
 
-/** A copy of all that is read, since buffers are views of the bytes. */
+/** Returns a copy, since decoded buffers are views of the bytes. */
 function encode(codec: Codec<unknown>, value: unknown): Uint8Array {
   const writer = new JuteWriter(1);
   codec.write(writer, value);
   return writer.copy();
 }
 
-/** Buffers that Node's views and plain arrays would make different in comparisons. */
+/** Converts buffers to arrays, so that Buffer and Uint8Array compare equal. */
 function plain(value: unknown): unknown {
   return JSON.parse(
     JSON.stringify(value, (_, v: unknown) => (v instanceof Uint8Array ? [...v] : v)),
@@ -21,7 +21,7 @@ for (const codec of codecs) {
   describe(codec.name, () => {
     const golden = fromHex(codec.golden.hex);
 
-    it('is written byte for byte as zookeeper.jute says', () => {
+    it('is written exactly as zookeeper.jute specifies', () => {
       expect(Buffer.from(encode(codec, codec.golden.value)).toString('hex')).toBe(
         Buffer.from(golden).toString('hex'),
       );
@@ -33,7 +33,7 @@ for (const codec of codecs) {
       expect(reader.remaining).toBe(0);
     });
 
-    it('reads what it has written', () => {
+    it('round-trips', () => {
       fc.assert(
         fc.property(codec.arbitrary, fc.nat({ max: 3 }), (value, offset) => {
           const bytes = encode(codec, value);
@@ -47,7 +47,7 @@ for (const codec of codecs) {
       );
     });
 
-    it('ends in ProtocolError when it is cut off anywhere', () => {
+    it('throws ProtocolError if it is truncated anywhere', () => {
       const whole = new Uint8Array(golden.length + 8).fill(0);
       whole.set(golden);
       for (let length = 0; length < golden.length; length++) {
@@ -57,7 +57,7 @@ for (const codec of codecs) {
       }
     });
 
-    it('is understood or ends in ProtocolError when bytes are changed', () => {
+    it('either parses or throws ProtocolError if bytes are changed', () => {
       const change = fc.tuple(fc.nat({ max: golden.length - 1 }), fc.integer({ min: 0, max: 255 }));
       fc.assert(
         fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), (changes) => {
@@ -90,7 +90,7 @@ describe('connect', () => {
 });
 
 describe('multi', () => {
-  it('refuses operations that are none of a transaction', () => {
+  it('rejects operations that are not allowed in a transaction', () => {
     const bytes = fromHex('00000004 00 ffffffff 00000002 2f61 00');
     const multi = codecs.find((codec) => codec.name === 'multi request')!;
     expect(() => multi.read(new JuteReader(bytes))).toThrow(

@@ -3,7 +3,7 @@ import { JuteWriter } from '../src/jute-writer.ts';
 import { ProtocolError } from '../src/protocol-error.ts';
 
 describe('a writer with a limit', () => {
-  it('holds what fits, and throws at the first byte more, keeping what it has', () => {
+  it('throws on the first byte beyond the limit, and keeps its contents', () => {
     const writer = new JuteWriter(4, 10);
     writer.writeRaw(new Uint8Array(10).fill(1));
     expect(() => writer.writeByte(2)).toThrow(ProtocolError);

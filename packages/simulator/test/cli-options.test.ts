@@ -5,7 +5,7 @@ import { runSeed as simulate } from '../src/index.ts';
 import { describeFailure } from '../src/summary.ts';
 
 describe('the command line', () => {
-  it('takes one seed, or a range, and sizes of cluster', () => {
+  it('accepts one seed or a range, and cluster sizes', () => {
     expect(parseCliOptions(['--seed', '7', '--nodes', '3'])).toMatchObject({
       firstSeed: 7,
       lastSeed: 7,
@@ -39,11 +39,11 @@ describe('the command line', () => {
     [['--strikes', '0'], "--strikes takes numbers above 0, or none: not '0'"],
     [['--faults', 'kill,rain'], "--faults: unknown fault 'rain'"],
     [['--sed'], 'unknown option --sed'],
-  ])('refuses %j', (args, message) => {
+  ])('rejects %j', (args, message) => {
     expect(() => parseCliOptions(args)).toThrow(message);
   });
 
-  it('says how to replay a seed that fails', () => {
+  it('prints how to replay a failing seed', () => {
     const transport = (): never => {
       throw new Error('broken on purpose');
     };

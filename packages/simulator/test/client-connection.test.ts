@@ -7,7 +7,7 @@ import { ClientConnection } from '../src/zookeeper/client-connection.ts';
 
 const SESSION = 7;
 
-/** What a server says first. */
+/** Encodes a connect response. */
 function answer(): Uint8Array {
   const writer = new JuteWriter();
   const frame = writer.beginFrame();
@@ -52,12 +52,12 @@ describe('a client with a session', () => {
     world.run(world.nowMs + 500);
   };
 
-  it('is heard by a server that serves its connection', () => {
+  it('counts as heard by a server that serves its connection', () => {
     ping();
     expect(heard).toEqual([SESSION]);
   });
 
-  it('is not heard while its link is cut, and then is', () => {
+  it('does not count as heard until its link is restored', () => {
     there.cut();
     ping();
     expect(heard).toEqual([]);
@@ -66,7 +66,7 @@ describe('a client with a session', () => {
     expect(heard).toEqual([SESSION]);
   });
 
-  it('is not heard by a server that has ended its connection, and throws away what was on its way', () => {
+  it('does not count as heard by a server that closed its connection and discards data in flight', () => {
     there.cut();
     ping();
     client.socket.end();

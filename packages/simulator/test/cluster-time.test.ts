@@ -13,9 +13,9 @@ import { expectSeedsToPass } from './support/run-seeds.ts';
 
 const SEEDS = { first: 1, last: 6 };
 const HOUR_MS = 3_600_000;
-/** When the machines' wall clocks are right, and the world begins. */
+/** The correct wall clock time at the start of the simulation. */
 const EPOCH_MS = 1_700_000_000_000;
-/** Between a stamp and the moment when the entry is applied, while a leader is looked for. */
+/** The maximum delay between stamping and applying an entry, including an election. */
 const DELAY_MS_MAX = 2_000;
 
 const clockIsSet: Fault = {
@@ -29,7 +29,7 @@ const clockIsSet: Fault = {
   },
 };
 
-/** One at a time: somebody always knows what time it is. */
+/** Restarts one node at a time, so that some node always knows the cluster time. */
 const restart: Fault = {
   name: 'a node is killed and started again',
   weight: 2,
@@ -53,7 +53,7 @@ const transfer: Fault = {
   },
 };
 
-/** Tells by how much the time of each command is ahead of the time that has really passed. */
+/** Reports how far each command's timestamp is ahead of the true elapsed time. */
 class WatchedRegister extends Register {
   readonly #onAheadMs: (aheadMs: number) => void;
   readonly #nowMs: () => number;
@@ -82,8 +82,8 @@ class WatchedRegister extends Register {
   }
 }
 
-describe('the time of the commands', () => {
-  it('goes on with the time that passes, whatever is done to wall clocks, whoever leads', () => {
+describe('command timestamps', () => {
+  it('follow elapsed time, regardless of wall clock changes and leader changes', () => {
     const aheadMs: number[] = [];
     const application = (): Application =>
       registerApplication(({ nowMs }) => new WatchedRegister(nowMs, (ms) => void aheadMs.push(ms)));

@@ -14,14 +14,14 @@ describe('a seed', () => {
     expect(linesOf(7, nodes).join('\n')).toBe(first.join('\n'));
   });
 
-  it('gives another log than the next one', () => {
+  it('gives a different log from the next seed', () => {
     const one = simulate({ seed: 1, safetyMs: 500 });
     const two = simulate({ seed: 2, safetyMs: 500 });
     expect(one.digest).not.toBe(two.digest);
     expect(simulate({ seed: 1, safetyMs: 500 }).digest).toBe(one.digest);
   });
 
-  it('does the same whether anybody listens or not', () => {
+  it('runs the same with or without a listener', () => {
     const seen = simulate({ seed: 3, safetyMs: 500, onLine: () => undefined });
     expect(simulate({ seed: 3, safetyMs: 500 })).toEqual(seen);
   });

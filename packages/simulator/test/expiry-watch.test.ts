@@ -18,7 +18,7 @@ function expiry(decidedIn: number, term: number): TestEntry {
   return { kind: 'command', term, payload: writer.copy() };
 }
 
-/** A command that is no expiry. */
+/** A command that is not an expiry. */
 const other: TestEntry = { kind: 'command', term: 4, payload: Uint8Array.of(1, 2, 3) };
 
 function batchOf(entries: readonly TestEntry[]): CommittedBatch {
@@ -35,8 +35,8 @@ function batchOf(entries: readonly TestEntry[]): CommittedBatch {
 }
 
 /**
- * Applies all of it; the entry at `endingIndex` ends the session. Where that was seen, and by which
- * expiry.
+ * Applies all entries; the one at `endingIndex` ends the session. Returns where the end was
+ * detected, and the expiry responsible.
  */
 function endsSeen(entries: readonly TestEntry[], endingIndex: number): string[] {
   const sessions = new Map([[SESSION, { timeoutMs: 800 }]]);
@@ -49,21 +49,21 @@ function endsSeen(entries: readonly TestEntry[], endingIndex: number): string[] 
 }
 
 describe('the end of a session', () => {
-  it('is seen at the expiry that brings it about', () => {
+  it('is detected at the expiry that causes it', () => {
     expect(endsSeen([other, expiry(4, 4)], 2)).toEqual(['7 of 800 ms at 2, decided in 4']);
   });
 
-  it('is not laid to an expiry before it, in the same batch, that is void', () => {
+  it('is not attributed to an earlier, ineffective expiry in the same batch', () => {
     expect(endsSeen([expiry(3, 4), other, expiry(4, 4)], 3)).toEqual([
       '7 of 800 ms at 3, decided in 4',
     ]);
   });
 
-  it('is seen at an expiry that should have been void', () => {
+  it('is detected at an expiry that should have had no effect', () => {
     expect(endsSeen([expiry(3, 4), expiry(4, 4)], 1)).toEqual(['7 of 800 ms at 1, decided in 3']);
   });
 
-  it('is nobody else’s when its client closes it, before an expiry or behind one', () => {
+  it('is attributed to its client if the client closes it, before or after an expiry', () => {
     expect(endsSeen([other, expiry(4, 4)], 1)).toEqual([]);
     expect(endsSeen([expiry(3, 4), other], 2)).toEqual([]);
   });

@@ -7,19 +7,22 @@ import { expectSeedsToPass } from './support/run-seeds.ts';
 
 const SEEDS = 6;
 const CUT_MS = 1_000;
-/** From one strike to the next. */
+/** The interval between faults. */
 const APART_MS = 3_000;
-/** A leader was heard at most a heartbeat before it fell silent, and the network takes its time. */
+/** A leader was last heard at most one heartbeat before it fell silent, plus the network delay. */
 const HEARD_MS_MAX = 100;
 const LATE_MS = 60;
 
 interface Cut {
   readonly leaderId: number;
-  /** By the nodes' wall clocks, which are right here. */
+  /** In wall clock time, which is accurate on all nodes here. */
   readonly atMs: number;
 }
 
-/** By turns, the leader falls silent, and hands over with a word that reaches one follower late. */
+/**
+ * Alternately isolates the leader and transfers leadership with a message that reaches one follower
+ * late.
+ */
 function strikes(onStrike: (victim: Victim, cut?: Cut) => void): Fault {
   let nextMs = APART_MS;
   let count = 0;
@@ -40,7 +43,10 @@ function strikes(onStrike: (victim: Victim, cut?: Cut) => void): Fault {
   return { name: 'the leader is cut off, or hands over', weight: 1, strike };
 }
 
-/** What the other nodes say of the changes that ended during a cut, of each of their groups. */
+/**
+ * Returns the other nodes' reports, for each of their groups, of the failovers that ended during a
+ * partition.
+ */
 function reportsOf(seed: number): { readonly cut: Cut; readonly failover: Failover }[] {
   const cuts: Cut[] = [];
   let nodes: Victim['nodes'] = [];
@@ -66,14 +72,18 @@ function reportsOf(seed: number): { readonly cut: Cut; readonly failover: Failov
   );
 }
 
-describe('the report of a failover', () => {
-  it('begins when the leader fell silent, whoever noticed it first', { timeout: 120_000 }, () => {
-    const reports = Array.from({ length: SEEDS }, (_, at) => reportsOf(at + 1)).flat();
-    expect(reports.length).toBeGreaterThan(4 * SEEDS);
-    const wrong = reports
-      .map(({ cut, failover }) => ({ ...failover, offMs: failover.beganAtMs - cut.atMs }))
-      .filter(({ offMs }) => Math.abs(offMs) > HEARD_MS_MAX)
-      .map(({ cause, offMs }) => `${cause}: ${Math.round(offMs)} ms`);
-    expect(wrong).toEqual([]);
-  });
+describe('a failover report', () => {
+  it(
+    'starts when the leader fell silent, whichever node noticed first',
+    { timeout: 120_000 },
+    () => {
+      const reports = Array.from({ length: SEEDS }, (_, at) => reportsOf(at + 1)).flat();
+      expect(reports.length).toBeGreaterThan(4 * SEEDS);
+      const wrong = reports
+        .map(({ cut, failover }) => ({ ...failover, offMs: failover.beganAtMs - cut.atMs }))
+        .filter(({ offMs }) => Math.abs(offMs) > HEARD_MS_MAX)
+        .map(({ cause, offMs }) => `${cause}: ${Math.round(offMs)} ms`);
+      expect(wrong).toEqual([]);
+    },
+  );
 });

@@ -1,6 +1,5 @@
 /*
- * Bugs on purpose, put between a node and its world: a check that catches none of them checks
- * nothing.
+ * Injects deliberate bugs between a node and its environment, to prove that the checks detect them.
  */
 import type { PeerMessage, Transport } from '@bellwether/cluster/internal';
 import { ConsensusDriver } from '@bellwether/cluster/internal';
@@ -14,7 +13,7 @@ import { Register, registerApplication, runSeed as simulate, Violation } from '.
 
 const SEEDS_MAX = 40;
 
-/** Runs seeds until one fails; what it was caught by. */
+/** Runs seeds until one fails, and returns the check that failed. */
 function caughtBy(options: Omit<SimulationOptions, 'seed'>): string {
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
     const { failure } = simulate({ safetyMs: 4000, ...options, seed });
@@ -38,7 +37,7 @@ function withMembers<T extends object>(target: T, members: Partial<T>): T {
 
 const EMPTY = new Uint8Array(0);
 
-/** Says that a write is durable when it is only in the disk's cache. */
+/** Reports a write as durable while it is still in the disk's cache. */
 const lyingFile = (file: File): File =>
   withMembers(file, {
     writeThrough: (bytes, position, onDone) => {
@@ -50,7 +49,7 @@ const lyingFile = (file: File): File =>
 const lyingDisk = (fileSystem: FileSystem): FileSystem =>
   withMembers(fileSystem, { open: (path, mode) => lyingFile(fileSystem.open(path, mode)) });
 
-/** Answers before the flush is done. */
+/** Calls back before the flush has finished. */
 const hastyLog = (log: LogStore): LogStore =>
   withMembers(log, {
     flush: (onDone) => {
@@ -59,7 +58,7 @@ const hastyLog = (log: LogStore): LogStore =>
     },
   });
 
-/** Never writes down for whom it voted. */
+/** Never persists its vote. */
 const forgetfulLog = (log: LogStore): LogStore =>
   withMembers(log, {
     setHardState: (hardState) => log.setHardState({ ...hardState, vote: 0 }),
@@ -86,12 +85,12 @@ class WrongRegister extends Register {
   }
 }
 
-describe('a simulated cluster shows', { timeout: 120_000 }, () => {
+describe('a simulated cluster detects', { timeout: 120_000 }, () => {
   afterEach(() => {
     vi.restoreAllMocks();
   });
 
-  it('acknowledgements and votes that leave before the flush', () => {
+  it('acknowledgements and votes that are sent before the flush', () => {
     expect(caughtBy({ experiments: { log: hastyLog } })).toBe('persistedBeforeSent');
   });
 
@@ -104,12 +103,12 @@ describe('a simulated cluster shows', { timeout: 120_000 }, () => {
     expect(caughtBy({ experiments: { log: forgetfulLog } })).toBe('persistedBeforeSent');
   });
 
-  it('an admission that forgets what it has taken', () => {
+  it('admission control that forgets what it has accepted', () => {
     vi.spyOn(CommandAdmission.prototype, 'take').mockReturnValue(true);
     expect(caughtBy({})).toMatch(/exactlyOnce|own commands? (is|are) committed/);
   });
 
-  it('an admission that takes what was sent for another term', () => {
+  it('admission control that accepts commands sent for another term', () => {
     vi.spyOn(CommandAdmission.prototype, 'isFor').mockReturnValue(true);
     vi.spyOn(CommandAdmission.prototype, 'onElected').mockReturnValue();
     const caught = caughtBy({ nodes: 5, safetyMs: 5000 });
@@ -121,7 +120,7 @@ describe('a simulated cluster shows', { timeout: 120_000 }, () => {
     expect(caughtBy({ experiments: { transport } })).toMatch(/exactlyOnce|own commands are/);
   });
 
-  it('reads that are answered without asking whether somebody else leads', () => {
+  it('reads that are served without confirming leadership', () => {
     vi.spyOn(RaftNode.prototype, 'readIndex').mockImplementation(function (this: RaftNode, id) {
       this.state.outbox.answerRead({ requestId: id, index: this.state.log.commitIndex });
     });
@@ -140,7 +139,7 @@ describe('a simulated cluster shows', { timeout: 120_000 }, () => {
     expect(caught).toMatch(/electionSafety|persistedBeforeSent|one vote in a term/);
   });
 
-  it('a node that stops for ever', () => {
+  it('a node that stops permanently', () => {
     const { tick } = ConsensusDriver.prototype;
     vi.spyOn(ConsensusDriver.prototype, 'tick').mockImplementation(function (
       this: ConsensusDriver,
@@ -151,7 +150,7 @@ describe('a simulated cluster shows', { timeout: 120_000 }, () => {
     expect(caughtBy({})).toBe('convergence');
   });
 
-  it('a state machine that does something else on one node', () => {
+  it('a state machine that diverges on one node', () => {
     let services = 0;
     const createService = (): Register =>
       ++services % 3 === 0 ? new WrongRegister() : new Register();
@@ -159,7 +158,7 @@ describe('a simulated cluster shows', { timeout: 120_000 }, () => {
     expect(caughtBy({ application, conditions: IDEAL_CONDITIONS })).toBe('replicasAgree');
   });
 
-  it('nothing where nothing is wrong', () => {
+  it('no violation in a correct cluster', () => {
     expect(caughtBy({})).toBe(`nothing, in ${SEEDS_MAX} seeds`);
   });
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { APPLICATIONS } from '../src/index.ts';
 import { expectSeedsToPass, sumOf } from './support/run-seeds.ts';
 
-it('6 seeds pass whose nodes carry several groups', { timeout: 240_000 }, () => {
+it('6 seeds pass with several groups per node', { timeout: 240_000 }, () => {
   let bundles = 0;
   const onLine = (line: string): void => void (bundles += Number(line.includes(' Groups ')));
   const options = { nodes: 3, safetyMs: 2500, onLine };
@@ -11,7 +11,7 @@ it('6 seeds pass whose nodes carry several groups', { timeout: 240_000 }, () => 
   expect(sumOf(results, ({ traffic }) => traffic['snapshots'] ?? 0)).toBeGreaterThan(0);
 });
 
-it('the node that is silenced at the end stays so, though a fault had paused it before', () => {
+it('the node that is paused at the end stays paused, even if a fault had paused it earlier', () => {
   const notes: string[] = [];
   const onLine = (line: string): void =>
     void (/pauses|resumes|heals/.test(line) && notes.push(line));

@@ -1,4 +1,4 @@
-/* Every invariant on a history that keeps it, and on one that was doctored. */
+/* Tests every invariant on a valid history and on one that violates it. */
 import { describe, expect, it } from 'vitest';
 import { CommitOfOwnTerm } from '../src/invariants/commit-of-own-term.ts';
 import { CommittedLog } from '../src/invariants/committed-log.ts';
@@ -19,7 +19,7 @@ import type { ProcessId } from '../src/node/observer.ts';
 const process = (nodeId: number): ProcessId => ({ nodeId, incarnation: 7 });
 
 describe('election safety', () => {
-  it('lets one node lead a term, and others lead others', () => {
+  it('allows one leader per term', () => {
     const elections = new ElectionSafety();
     elections.onLeader(process(1), 1);
     elections.onLeader(process(1), 1);
@@ -27,20 +27,20 @@ describe('election safety', () => {
     expect(elections.elections).toBe(2);
   });
 
-  it('shows two leaders of one term', () => {
+  it('detects two leaders in one term', () => {
     const elections = new ElectionSafety();
     elections.onLeader(process(1), 4);
     expect(() => elections.onLeader(process(2), 4)).toThrow('nodes 1 and 2 both lead term 4');
   });
 
-  it('shows a node that leads the same term again after a restart', () => {
+  it('detects a node that leads the same term again after a restart', () => {
     const elections = new ElectionSafety();
     elections.onLeader(process(1), 4);
     const again = { nodeId: 1, incarnation: 8 };
     expect(() => elections.onLeader(again, 4)).toThrow('node 1 leads term 4 again');
   });
 
-  it('shows a node that follows somebody who was not elected', () => {
+  it('detects a node that follows an unelected leader', () => {
     const elections = new ElectionSafety();
     elections.onLeader(process(1), 4);
     elections.onFollows(2, 4, 1);
@@ -49,10 +49,10 @@ describe('election safety', () => {
   });
 });
 
-describe('commit of the own term', () => {
+describe("commit in the leader's own term", () => {
   const termAt = (index: number): number => (index < 5 ? 1 : 3);
 
-  it('lets a leader begin with what it knew before, and commit its own', () => {
+  it('lets a leader start from its previous commit index, and commit its own entries', () => {
     const commits = new CommitOfOwnTerm(1);
     commits.onLeader(3, 2, termAt);
     commits.onLeader(3, 2, termAt);
@@ -60,7 +60,7 @@ describe('commit of the own term', () => {
     commits.onLeader(4, 6, termAt);
   });
 
-  it('shows a leader that commits an entry of an earlier term by itself', () => {
+  it('detects a leader that directly commits an entry of an earlier term', () => {
     const commits = new CommitOfOwnTerm(1);
     commits.onLeader(3, 2, termAt);
     expect(() => commits.onLeader(3, 4, termAt)).toThrow('commits 4, an entry of term 1');
@@ -81,32 +81,32 @@ describe('a durable quorum', () => {
     return quorum;
   }
 
-  it('is two of three disks, also of nodes that are down', () => {
+  it('is two of three disks, including those of nodes that are down', () => {
     const quorum = disks(7, 7, 0);
     quorum.onEnded(2, diskUpTo(7));
     quorum.onCommitted(leader, 7);
   });
 
-  it('shows an entry that is committed by fewer', () => {
+  it('detects an entry that is committed on fewer disks', () => {
     const quorum = disks(7, 7, 0);
     quorum.onEnded(2, diskUpTo(6));
-    expect(() => quorum.onCommitted(leader, 7)).toThrow('on the disks of 1 alone');
+    expect(() => quorum.onCommitted(leader, 7)).toThrow('durable only on 1:');
   });
 
-  it('counts a node that was started and ended before it did anything', () => {
+  it('counts a node that was started and stopped before it did anything', () => {
     const quorum = disks(7, 7, 0);
     quorum.onEnded(2, diskUpTo(7));
     quorum.onStarted(2, diskUpTo(7));
     quorum.onEnded(2, undefined);
     quorum.onCommitted(leader, 7);
-    expect(() => quorum.onCommitted(leader, 8)).toThrow('on the disks of nobody alone');
+    expect(() => quorum.onCommitted(leader, 8)).toThrow('durable only on no node');
   });
 });
 
 describe('log matching', () => {
   const entry = { index: 5, term: 2, prevTerm: 1, hash: 77 };
 
-  it('takes the same entry in two logs, and another one of another term', () => {
+  it('allows equal entries in two logs, and different entries with different terms', () => {
     const logs = new LogMatching();
     logs.onEntry(1, entry);
     logs.onEntry(2, entry);
@@ -114,21 +114,21 @@ describe('log matching', () => {
     logs.onEntry(3, { ...entry, term: 3, hash: 78 });
   });
 
-  it('shows entries of one index and term that differ', () => {
+  it('detects different entries with the same index and term', () => {
     const logs = new LogMatching();
     logs.onEntry(1, entry);
     expect(() => logs.onEntry(2, { ...entry, hash: 78 })).toThrow('differ');
   });
 
-  it('shows equal entries behind different ones', () => {
+  it('detects equal entries that follow different ones', () => {
     const logs = new LogMatching();
     logs.onEntry(1, entry);
     expect(() => logs.onEntry(2, { ...entry, prevTerm: 2 })).toThrow('terms 2 and 1');
   });
 });
 
-describe('what is committed', () => {
-  it('is said by all nodes alike', () => {
+describe('the committed log', () => {
+  it('is the same on all nodes', () => {
     const committed = new CommittedLog();
     expect(committed.onCommitted(1, 1, 1, { term: 1, hash: 7 })).toBe(true);
     expect(committed.onCommitted(2, 1, 1, { term: 1, hash: 7 })).toBe(false);
@@ -136,13 +136,13 @@ describe('what is committed', () => {
     expect(committed.term(1)).toBe(1);
   });
 
-  it('shows an entry of another term, or with another content', () => {
+  it('detects an entry with a different term or content', () => {
     const committed = new CommittedLog();
     committed.onCommitted(1, 1, 3, { term: 1, hash: 7 });
     expect(() => committed.onCommitted(2, 2, 3, { term: 2, hash: 7 })).toThrow(
       'committedIsImmutable',
     );
-    expect(() => committed.onCommitted(2, 2, 3, { term: 1, hash: 8 })).toThrow('another content');
+    expect(() => committed.onCommitted(2, 2, 3, { term: 1, hash: 8 })).toThrow('different content');
   });
 });
 
@@ -159,15 +159,15 @@ describe('leader completeness', () => {
     return new LeaderCompleteness(entries);
   }
 
-  it('is content with a leader that has everything', () => {
+  it('accepts a leader that has every committed entry', () => {
     committed(1, 1, 2).check(2, 3, log([1, 1, 2, 3]), 0);
   });
 
-  it('does not ask the leader of an earlier term', () => {
+  it('does not apply to the leader of an earlier term', () => {
     committed(1, 3).check(2, 2, log([1, 2]), 0);
   });
 
-  it('does not ask one that led before an older entry was committed in a later term', () => {
+  it('does not apply to a node that led before an older entry was committed in a later term', () => {
     const entries = new CommittedLog();
     entries.onCommitted(1, 6, 1, { term: 3, hash: 0 });
     const completeness = new LeaderCompleteness(entries);
@@ -175,14 +175,14 @@ describe('leader completeness', () => {
     expect(() => completeness.check(2, 7, log([5]), 0)).toThrow('entry of term 5');
   });
 
-  it('shows a leader that lacks an entry, or has another one', () => {
+  it('detects a leader with a missing or different entry', () => {
     expect(() => committed(1, 1, 2).check(2, 3, log([1, 1]), 0)).toThrow('nothing at index 3');
     expect(() => committed(1, 1, 2).check(2, 3, log([1, 1, 1]), 0)).toThrow('entry of term 1');
   });
 });
 
 describe('state machine safety', () => {
-  it('lets nodes apply the same, one after the other, also behind a snapshot', () => {
+  it('lets nodes apply the same entries in order, also after a snapshot', () => {
     const applied = new StateMachineSafety();
     expect(applied.onApplied(1, 1, 11)).toBe(true);
     expect(applied.onApplied(1, 2, 12)).toBe(true);
@@ -190,13 +190,13 @@ describe('state machine safety', () => {
     expect(applied.onApplied(2, 2, 12)).toBe(false);
   });
 
-  it('shows a node that applies something else', () => {
+  it('detects a node that applies a different entry', () => {
     const applied = new StateMachineSafety();
     applied.onApplied(1, 1, 11);
     expect(() => applied.onApplied(2, 1, 12)).toThrow('stateMachineSafety');
   });
 
-  it('shows a gap, and an entry applied twice', () => {
+  it('detects a gap, and an entry applied twice', () => {
     const applied = new StateMachineSafety();
     applied.onApplied(1, 1, 11);
     expect(() => applied.onApplied(1, 3, 13)).toThrow('applies 3 after 1');
@@ -205,14 +205,14 @@ describe('state machine safety', () => {
 });
 
 describe('term and commit index', () => {
-  it('may stay and grow', () => {
+  it('may stay the same or increase', () => {
     const monotonic = new MonotonicTermAndCommit(1);
     monotonic.observe(1, 5);
     monotonic.observe(1, 5);
     monotonic.observe(2, 6);
   });
 
-  it('never fall', () => {
+  it('never decrease', () => {
     const monotonic = new MonotonicTermAndCommit(1);
     monotonic.observe(2, 5);
     expect(() => monotonic.observe(1, 5)).toThrow('term fell from 2 to 1');
@@ -226,7 +226,7 @@ describe('persisted before sent', () => {
     lastIndex,
   });
 
-  it('shows a vote that leaves before it is durable', () => {
+  it('detects a vote that is sent before it is durable', () => {
     const promises = new PersistedBeforeSent();
     promises.onVoteLeaving(1, 3, 2, { term: 3, vote: 2, commit: 0 });
     promises.onVoteLeaving(1, 3, 2, { term: 4, vote: 0, commit: 0 });
@@ -238,15 +238,15 @@ describe('persisted before sent', () => {
     }
   });
 
-  it('shows entries that are dropped in the term in which they were acknowledged', () => {
+  it('detects entries that are dropped in the term in which they were acknowledged', () => {
     const promises = new PersistedBeforeSent();
     promises.onAcknowledged(1, 3, 9, { term: 3, persistedIndex: 9 });
     promises.onLog(1, 3, 9);
     promises.onLog(1, 4, 5);
-    expect(() => promises.onLog(1, 3, 8)).toThrow('dropped entries behind 8');
+    expect(() => promises.onLog(1, 3, 8)).toThrow('dropped entries after 8');
   });
 
-  it('is content with a disk that holds what was promised', () => {
+  it('accepts a disk that holds everything acknowledged', () => {
     const promises = new PersistedBeforeSent();
     promises.onVote(1, 3, 2);
     promises.onAcknowledged(1, 3, 9, { term: 3, persistedIndex: 9 });
@@ -254,19 +254,19 @@ describe('persisted before sent', () => {
     promises.onRecovered(1, recovered(4, 0, 7));
   });
 
-  it('knows that a later leader may have replaced what was acknowledged', () => {
+  it('allows a later leader to replace acknowledged entries', () => {
     const promises = new PersistedBeforeSent();
     promises.onAcknowledged(1, 3, 9, { term: 4, persistedIndex: 5 });
     promises.onRecovered(1, recovered(4, 0, 5));
   });
 
-  it('shows an acknowledgement that is ahead of the disk', () => {
+  it('detects an acknowledgement that is ahead of the disk', () => {
     const promises = new PersistedBeforeSent();
     const now = { term: 3, persistedIndex: 8 };
     expect(() => promises.onAcknowledged(1, 3, 9, now)).toThrow('acknowledges 9 with 8 durable');
   });
 
-  it('shows a log, a vote and a term that are not there after a restart', () => {
+  it('detects a log, a vote or a term that is lost in a restart', () => {
     const promises = new PersistedBeforeSent();
     promises.onVote(1, 3, 2);
     promises.onAcknowledged(1, 3, 9, { term: 3, persistedIndex: 9 });
@@ -275,7 +275,7 @@ describe('persisted before sent', () => {
     expect(() => promises.onRecovered(1, recovered(2, 0, 9))).toThrow('is back in term 2');
   });
 
-  it('shows two votes in a term', () => {
+  it('detects two votes in a term', () => {
     const promises = new PersistedBeforeSent();
     promises.onVote(1, 3, 2);
     expect(() => promises.onVote(1, 3, 3)).toThrow('votes for 2 and 3 in term 3');
@@ -304,9 +304,9 @@ describe('exactly once', () => {
     expect(commands.counts).toEqual({ done: 1, pending: 0, indeterminate: 2 });
   });
 
-  it('forgives a gap of which the service was told, and a late end of it', () => {
+  it('allows a gap that was reported to the service, even if it ends late', () => {
     const commands = proposed(4);
-    expect(() => commands.onOutcomesUnknown(1, 7, 3)).toThrow('without a reason');
+    expect(() => commands.onOutcomesUnknown(1, 7, 3)).toThrow('without cause');
     commands.onGivenUp(1, 7, 3);
     commands.onOutcomesUnknown(1, 7, 3);
     commands.onCommitted(command(2), 10);
@@ -316,28 +316,28 @@ describe('exactly once', () => {
     expect(commands.counts).toEqual({ done: 2, pending: 0, indeterminate: 2 });
   });
 
-  it('shows a command that is doubled, lost, or not what was proposed', () => {
+  it('detects a command that is duplicated, lost or altered', () => {
     const commands = proposed(3);
     commands.onCommitted(command(1), 10);
-    expect(() => commands.onCommitted(command(1), 11)).toThrow('doubled at index 11');
+    expect(() => commands.onCommitted(command(1), 11)).toThrow('duplicated at index 11');
     expect(() => commands.onCommitted(command(3), 11)).toThrow('command 2 of node 1/7 is lost');
     const other = { ...command(2), payload: Uint8Array.of(9) };
     expect(() => commands.onCommitted(other, 11)).toThrow('not what was proposed');
     expect(() => commands.onCommitted({ ...command(2), incarnation: 8 }, 11)).toThrow('never was');
   });
 
-  it('shows a service that is told too much, twice, or too late', () => {
+  it('detects notifications to the service that are spurious, duplicated or late', () => {
     const commands = proposed(3);
     expect(() => commands.onAcknowledged(1, 7, 1)).toThrow('not committed');
     for (const sequence of [1, 2, 3]) commands.onCommitted(command(sequence), 9 + sequence);
     commands.onAcknowledged(1, 7, 1);
-    expect(() => commands.onAcknowledged(1, 7, 1)).toThrow('told of 1 after 1');
+    expect(() => commands.onAcknowledged(1, 7, 1)).toThrow('got an ack for 1 after 1');
     expect(() => commands.onAcknowledged(1, 7, 3)).toThrow('never told of 2');
   });
 });
 
 describe('linearizable reads', () => {
-  it('may be answered with what was committed when they were asked, or later', () => {
+  it('may return the state committed when they were issued, or a later one', () => {
     const reads = new LinearizableReads(1);
     reads.onAsked(1, 10);
     reads.onAsked(2, 12);
@@ -345,16 +345,16 @@ describe('linearizable reads', () => {
     reads.onAnswered(1, 11);
   });
 
-  it('show an answer that is too old, and one that nobody waits for', () => {
+  it('detect a stale response, and a response without a request', () => {
     const reads = new LinearizableReads(1);
     reads.onAsked(1, 10);
     expect(() => reads.onAnswered(1, 9)).toThrow('although 10 was committed');
-    expect(() => reads.onAnswered(1, 10)).toThrow('nobody waits');
+    expect(() => reads.onAnswered(1, 10)).toThrow('was not pending');
   });
 });
 
-describe('the time of commands', () => {
-  it('may stand still, and never goes back', () => {
+describe('command timestamps', () => {
+  it('may repeat, but never decrease', () => {
     const time = new TimeNeverDecreases();
     time.onCommitted(1, 100);
     time.onCommitted(2, 100);
@@ -363,7 +363,7 @@ describe('the time of commands', () => {
 });
 
 describe('one lease holder', () => {
-  it('lets one node after the other hold a lease', () => {
+  it('lets nodes hold a lease in turn', () => {
     const leases = new OneLeaseHolder();
     leases.onState(1, 3, true);
     leases.onState(2, 3, false);
@@ -373,7 +373,7 @@ describe('one lease holder', () => {
     leases.onState(3, 5, true);
   });
 
-  it('shows two at the same time', () => {
+  it('detects two holders at the same time', () => {
     const leases = new OneLeaseHolder();
     leases.onState(1, 3, true);
     expect(() => leases.onState(2, 4, true)).toThrow('node 1 of term 3 and node 2 of term 4');
@@ -381,14 +381,14 @@ describe('one lease holder', () => {
 });
 
 describe('replicas', () => {
-  it('are alike where they have applied the same', () => {
+  it('are equal at the same applied index', () => {
     const replicas = new ReplicasAgree();
     replicas.onState(1, 8, () => 'a');
     replicas.onState(2, 8, () => 'a');
     replicas.onState(2, 12, () => 'b');
   });
 
-  it('are shown when they are not', () => {
+  it('are reported if they differ', () => {
     const replicas = new ReplicasAgree();
     replicas.onState(1, 8, () => 'a');
     expect(() => replicas.onState(2, 8, () => 'b')).toThrow('nodes 1 and 2 differ at index 8');

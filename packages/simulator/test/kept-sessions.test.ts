@@ -1,4 +1,4 @@
-/* The oracle of sessions on clusters that keep them, and on ones that do not. */
+/* Tests the session expiry check on correct and faulty clusters. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Leadership } from '@bellwether/cluster';
 import { RandomSource, World } from '../src/index.ts';
@@ -10,7 +10,7 @@ const FOLLOWER = 1;
 const LEADER = 2;
 const TERM = 3;
 
-/** A follower and the leader of one term, whose clocks show the world's time. */
+/** A follower and the leader of one term, with accurate clocks. */
 class Stage {
   readonly world = new World(new RandomSource(1));
   readonly kept: KeptSessions;
@@ -38,7 +38,7 @@ class Stage {
     this.#followerProcess = {};
   }
 
-  /** What the follower's connection to the leader, and all that was on it, goes through. */
+  /** Breaks the follower's connection to the leader, which loses everything in flight. */
   breakLink(forMs: number): void {
     this.isConnected = false;
     this.linkDisturbedMs = Infinity;
@@ -91,20 +91,23 @@ describe('a session', () => {
     stage = new Stage();
   });
 
-  it.each([FOLLOWER, LEADER])('may end when node %i has not heard of it for its time-out', (id) => {
-    stage.kept.onHeard(SESSION, id);
-    stage.pass(TIMEOUT_MS);
-    stage.expire();
-    expect(stage.kept.expired).toBe(1);
-  });
+  it.each([FOLLOWER, LEADER])(
+    'may expire if node %i has not heard from it for its timeout',
+    (id) => {
+      stage.kept.onHeard(SESSION, id);
+      stage.pass(TIMEOUT_MS);
+      stage.expire();
+      expect(stage.kept.expired).toBe(1);
+    },
+  );
 
-  it.each([FOLLOWER, LEADER])('that node %i has just heard of must not end', (id) => {
+  it.each([FOLLOWER, LEADER])('must not expire if node %i has just heard from it', (id) => {
     stage.kept.onHeard(SESSION, id);
     stage.pass(TIMEOUT_MS - 1);
     expect(() => stage.expire()).toThrow('its client was heard 999 ms before');
   });
 
-  it('may end as long as what was heard is on its way to the leader', () => {
+  it('may expire while the touch is in flight to the leader', () => {
     stage.kept.onHeard(SESSION, FOLLOWER);
     stage.pass(50);
     stage.decide();
@@ -112,34 +115,34 @@ describe('a session', () => {
     stage.apply();
   });
 
-  it('may end while the follower cannot tell what it has heard', () => {
+  it('may expire while the follower cannot report the touch', () => {
     stage.kept.onHeard(SESSION, FOLLOWER);
     stage.breakLink(TIMEOUT_MS - 200);
     stage.expire();
   });
 
-  it('must not end when what was lost could have been told again', () => {
+  it('must not expire if a lost report could have been resent', () => {
     stage.kept.onHeard(SESSION, FOLLOWER);
     stage.breakLink(300);
     stage.pass(500);
     expect(() => stage.expire()).toThrow('its client was heard 800 ms before');
   });
 
-  it('may end when who heard of it has been restarted, and remembers nothing', () => {
+  it('may expire if the node that heard from it has restarted', () => {
     stage.kept.onHeard(SESSION, FOLLOWER);
     stage.restartFollower();
     stage.pass(TIMEOUT_MS - 200);
     stage.expire();
   });
 
-  it('may end when who heard of it has gone on to another term', () => {
+  it('may expire if the node that heard from it has moved to another term', () => {
     stage.kept.onHeard(SESSION, FOLLOWER);
     stage.term = TERM + 1;
     stage.pass(TIMEOUT_MS - 200);
     stage.expire();
   });
 
-  it('must not be ended by who has not led for its time-out', () => {
+  it('must not be expired by a node that has led for less than its timeout', () => {
     const young = { ...stage.leadership, term: TERM + 1 };
     stage.kept.onLeadership(LEADER, young);
     stage.pass(TIMEOUT_MS - 200);
@@ -149,7 +152,7 @@ describe('a session', () => {
     expect(() => stage.kept.onExpired(expiry, entry, TIMEOUT_MS)).toThrow('had led for 800 ms');
   });
 
-  it('must not be ended by who did not lead the term', () => {
+  it('must not be expired by a node that did not lead the term', () => {
     stage.leadership = { ...stage.leadership, role: 'follower' };
     expect(() => stage.expire()).toThrow('decided it as follower of term 3');
   });

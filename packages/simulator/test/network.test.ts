@@ -65,7 +65,7 @@ describe('a simulated connection', () => {
     expect(two.seen.slice(1)).toEqual(Array.from({ length: 20 }, (_, i) => `m${i}`));
   });
 
-  it('delivers late what was sent into a cut, in order', () => {
+  it('delivers messages sent during a partition late and in order', () => {
     const { world, network, one, two } = twoNodes();
     network.link(1, 2).cut();
     send(one, 2, 'a');
@@ -79,7 +79,7 @@ describe('a simulated connection', () => {
     expect(two.seen.slice(1)).toEqual(['a', 'b']);
   });
 
-  it('is lost for both when it is reset, loses what was on its way, and comes back', () => {
+  it('closes on both sides when reset, loses messages in flight, and reconnects', () => {
     const { world, network, one, two } = twoNodes();
     network.link(1, 2).cut();
     send(one, 2, 'lost');
@@ -92,7 +92,7 @@ describe('a simulated connection', () => {
     expect(two.seen).not.toContain('lost');
   });
 
-  it('carries nothing that was said before it was there', () => {
+  it('carries nothing that was sent before it opened', () => {
     const world = new World(new RandomSource(1));
     const network = new Network(world, [1, 2]);
     const one = start(network, 1);
@@ -109,7 +109,7 @@ describe('a simulated connection', () => {
     expect(said).toEqual(['in time', 'over another one']);
   });
 
-  it('ends at once for the peer of a process that is killed', () => {
+  it('closes immediately for the peer of a killed process', () => {
     const { world, network, one, two } = twoNodes();
     two.thread.kill();
     network.onProcessEnded(2, 'kill');
@@ -117,7 +117,7 @@ describe('a simulated connection', () => {
     expect(one.seen).toEqual(['connected 2', 'lost 2']);
   });
 
-  it('hangs when the power is gone, until the machine answers again', () => {
+  it('hangs after a power failure, until the machine responds again', () => {
     const { world, network, one, two } = twoNodes();
     two.thread.kill();
     network.onProcessEnded(2, 'power');
@@ -144,7 +144,7 @@ describe('a lossy link', () => {
   const heartbeat = { type: 'Heartbeat', from: 1, to: 2, term: 1, commit: 0, round: 1 } as const;
   const bad = { latencyMsMin: 0, latencyMsMax: 1, damage: 0, lateMsMax: 50 };
 
-  it('lets nothing overtake the handshake of a connection', () => {
+  it('lets no message overtake the handshake of a connection', () => {
     const world = new World(new RandomSource(1));
     const network = new Network(world, [1, 2]);
     const one = start(network, 1);
@@ -159,7 +159,7 @@ describe('a lossy link', () => {
     expect(two.seen).toContain('Heartbeat');
   });
 
-  it('loses, doubles and reorders what the core repeats, and nothing else', () => {
+  it('loses, duplicates and reorders only messages that the core retransmits', () => {
     const { world, network, one, two } = twoNodes();
     network.link(1, 2).quality = { ...bad, loss: 0.3, duplication: 0.3, reordering: 0.3 };
     for (let i = 0; i < 100; i++) {

@@ -6,7 +6,7 @@ import { expectSeedsToPass, sumOf } from './support/run-seeds.ts';
 
 const SEEDS = { first: 1, last: 12 };
 const CUT_MS_MAX = 900;
-/** For what was sent meanwhile to arrive, or for a connection to be made anew. */
+/** The time for delayed messages to arrive, or for a connection to be re-established. */
 const RECOVERY_MS = 1_000;
 
 interface Ends {
@@ -15,10 +15,7 @@ interface Ends {
   readonly other: number;
 }
 
-/**
- * Cuts some links of a cluster that has a leader, for a while; the next ones when all is well
- * again.
- */
+/** Cuts some links of a cluster that has a leader for a while, and again after it has recovered. */
 function cutting(name: string, isCut: (link: Link, ends: Ends) => boolean): Fault {
   const wellFromMs = new WeakMap<Victim['world'], number>();
   const strike = (victim: Victim): boolean => {
@@ -45,7 +42,7 @@ function cutting(name: string, isCut: (link: Link, ends: Ends) => boolean): Faul
 const between = (link: Link, a: number, b: number): boolean =>
   (link.from === a && link.to === b) || (link.from === b && link.to === a);
 
-describe('as long as the leader and a majority hear each other, it leads on', () => {
+describe('the leader stays in office while it can communicate with a majority', () => {
   it.each([
     cutting('the link between two followers is bad', (link, { follower, other }) =>
       between(link, follower, other),

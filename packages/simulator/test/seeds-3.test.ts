@@ -7,14 +7,14 @@ it('60 seeds of 3 nodes that replicate a register pass', { timeout: 240_000 }, (
   const results = expectSeedsToPass({ first: 1, last: 60 }, options, registerApplication);
   const faults = new Set(results.flatMap(({ faults: kinds }) => [...kinds.keys()]));
   expect(faults.size).toBeGreaterThanOrEqual(20);
-  // So that nobody takes silence for success: the clusters worked, and were made to suffer.
+  // Guard against a vacuous pass: the clusters did real work, and faults were injected.
   expect(sumOf(results, ({ commands }) => commands.done)).toBeGreaterThan(6000);
   expect(sumOf(results, ({ reads }) => reads)).toBeGreaterThan(1000);
   expect(sumOf(results, ({ elections }) => elections)).toBeGreaterThan(100);
   expect(sumOf(results, ({ traffic }) => traffic['snapshots'] ?? 0)).toBeGreaterThan(10);
 });
 
-it('30 seeds of 3 whole nodes pass, with clients of ZooKeeper', { timeout: 240_000 }, () => {
+it('30 seeds of 3 full servers pass with ZooKeeper clients', { timeout: 240_000 }, () => {
   const options = { nodes: 3, safetyMs: 3000 };
   const results = expectSeedsToPass({ first: 1, last: 30 }, options, zookeeperApplication);
   expect(sumOf(results, ({ operations }) => operations.done)).toBeGreaterThan(5000);
@@ -22,7 +22,7 @@ it('30 seeds of 3 whole nodes pass, with clients of ZooKeeper', { timeout: 240_0
   expect(sumOf(results, ({ elections }) => elections)).toBeGreaterThan(60);
 });
 
-it('5 seeds pass whose reads are linearizable without a sync', { timeout: 240_000 }, () => {
+it('5 seeds pass with reads that are linearizable without a sync', { timeout: 240_000 }, () => {
   const options = { nodes: 3, safetyMs: 3000 };
   const results = expectSeedsToPass({ first: 1, last: 5 }, options, APPLICATIONS.linearizable);
   expect(sumOf(results, ({ operations }) => operations.done)).toBeGreaterThan(500);

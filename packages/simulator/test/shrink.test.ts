@@ -7,7 +7,7 @@ import {
   runSeed as simulate,
 } from '../src/index.ts';
 
-/** Forgets what it was given, if its node is the second, once it has been restarted. */
+/** An application that loses commands on node 2 after a restart. */
 function forgetful() {
   const starts = new Map<number, number>();
   return registerApplication(({ nodeId }) => {
@@ -23,14 +23,13 @@ class WrongRegister extends Register {
   }
 }
 
-describe('a run that fails', () => {
+describe('a failing run', () => {
   const run = (options: Parameters<typeof simulate>[0]) =>
     simulate({ ...options, application: forgetful() });
   const restarts = new Set(['kill', 'power', 'powerAll', 'rollingRestart']);
 
-  it('is made smaller, and still fails in the same way', { timeout: 60_000 }, () => {
-    // With the seeds before, one kill fails that hits another node where there are fewer, or comes
-    // late.
+  it('is shrunk, and still fails in the same way', { timeout: 60_000 }, () => {
+    // Skip earlier seeds: their failing kill hits another node in a smaller cluster, or comes late.
     const seed = Array.from({ length: 30 }, (_, at) => at + 10).find(
       (candidate) => run({ seed: candidate, nodes: 5 }).failure !== undefined,
     );
@@ -41,12 +40,12 @@ describe('a run that fails', () => {
     expect(runs).toBeGreaterThan(3);
     expect(result.nodes).toBeLessThan(5);
     expect(result.safetyMs).toBeLessThan(failed.safetyMs);
-    // Nothing is left but what restarts the second node.
+    // Only the faults that restart node 2 remain.
     expect(result.strikes.length).toBeLessThanOrEqual(2);
     expect([...result.faults.keys()].some((name) => restarts.has(name))).toBe(true);
   });
 
-  it('does the same when only the strikes are repeated that happened', () => {
+  it('runs the same when restricted to the faults that were injected', () => {
     const whole = simulate({ seed: 5, nodes: 3, safetyMs: 1500 });
     const again = simulate({ seed: 5, nodes: 3, safetyMs: 1500, strikes: whole.strikes });
     expect(again.digest).toBe(whole.digest);

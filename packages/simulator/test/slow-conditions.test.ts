@@ -16,11 +16,11 @@ const under = (flushMs: number, roundTripMs: number): Conditions => ({
   roundTripMs,
 });
 
-/** Long enough for the first election, one strike and its outcome. */
+/** Long enough for the first election, one fault and its outcome. */
 const runMsOf = ({ flushMs, roundTripMs }: Conditions): number =>
   5_000 + 14 * (flushMs + roundTripMs);
 
-/** Strikes once in each run, when every node serves. */
+/** Injects the fault once per run, when every node is serving. */
 function once(strike: (victim: Victim) => void): Fault {
   const struck = new WeakSet<Victim['world']>();
   return {
@@ -36,7 +36,7 @@ function once(strike: (victim: Victim) => void): Fault {
   };
 }
 
-/** Calls back with the time that it took, unless the faults end first. */
+/** Calls back with the elapsed time, unless the fault phase ends first. */
 function when(victim: Victim, isDone: () => boolean, onDone: (tookMs: number) => void): void {
   const { world } = victim;
   const sinceMs = world.nowMs;
@@ -80,7 +80,7 @@ describe.each([
     const all = { ...options, nodes, faults: [kill] };
     const results = expectSeedsToPass(SEEDS, all, registerApplication);
     expect(failoversMs).toHaveLength(results.length);
-    // The close, the pre-vote, the vote and the first entry have to travel too.
+    // The close, the pre-vote, the vote and the first entry also have to cross the network.
     expect(Math.max(...failoversMs)).toBeLessThan(5 * flushMs + 4 * roundTripMs);
     expect(results.map(({ elections }) => elections)).toEqual(results.map(() => 2));
   });

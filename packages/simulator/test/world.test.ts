@@ -7,7 +7,7 @@ import { SimulatedThread, ThreadHop } from '../src/thread.ts';
 const newWorld = (): World => new World(new RandomSource(1));
 
 describe('the event queue', () => {
-  it('hands events out by time, then in the order in which they were planned', () => {
+  it('returns events by time, then in scheduling order', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(20)), (times) => {
         const queue = new EventQueue();
@@ -24,7 +24,7 @@ describe('the event queue', () => {
 });
 
 describe('the random source', () => {
-  it('forks the same streams however much was drawn from it', () => {
+  it('forks the same streams regardless of how many numbers were drawn', () => {
     const one = new RandomSource(5);
     const two = new RandomSource(5);
     two.next();
@@ -49,7 +49,7 @@ describe('the random source', () => {
 });
 
 describe('the world', () => {
-  it('runs what is planned up to a time, and no further', () => {
+  it('runs scheduled events up to a time, and no further', () => {
     const world = newWorld();
     const seen: number[] = [];
     for (const ms of [3, 1, 2, 1]) world.after(ms, () => seen.push(ms, world.nowMs));
@@ -63,7 +63,7 @@ describe('the world', () => {
 });
 
 describe('a thread', () => {
-  it('does everything that waited during a pause at once, in order', () => {
+  it('runs all work queued during a pause immediately afterwards, in order', () => {
     const world = newWorld();
     let checks = 0;
     const thread = new SimulatedThread(world, () => (checks += 1));
@@ -90,7 +90,7 @@ describe('a thread', () => {
     expect(seen).toEqual([]);
   });
 
-  it('gets messages of another one in order, whatever their delays', () => {
+  it("receives another thread's messages in order, regardless of their delays", () => {
     const world = newWorld();
     const delays = [5, 1, 3];
     const thread = new SimulatedThread(world, () => undefined);

@@ -15,17 +15,17 @@ const PORT = 7000;
 /** How long a test listens when it expects silence, and when it expects an answer. */
 const SILENT_MS = 400;
 const ANSWER_MS = 10_000;
-/** On a host: says that it listens, and answers whoever asks. */
+/** A program that reports when it is listening, and answers every connection. */
 const SERVER = `require('node:net').createServer((s) => s.on('error', () => {}).end('hello')).listen(
   ${PORT}, '0.0.0.0', () => console.log('listening'))`;
-/** On a host: what became of asking there. */
+/** A program that connects to `host` and prints the result. */
 const asking = (host: string, waitMs: number): string =>
   `const s = require('node:net').connect(${PORT}, '${host}');
   s.on('data', (text) => { console.log(String(text)); process.exit(); });
   s.on('error', (error) => { console.log(error.code); process.exit(); });
   setTimeout(() => { console.log('silence'); process.exit(); }, ${waitMs});`;
 
-/** What becomes of a connection to there: what is answered, an error, or silence. */
+/** Connects to `host`, and resolves with the reply, an error, or silence. */
 function ask(host: string, waitMs = ANSWER_MS): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect(PORT, host);
@@ -35,7 +35,7 @@ function ask(host: string, waitMs = ANSWER_MS): Promise<string> {
   });
 }
 
-/** Whoever has ended and was waited for by nobody is a zombie. */
+/** A process that has exited but has not been reaped is a zombie. */
 function isRunning(pid: number): boolean {
   const file = `/proc/${pid}/stat`;
   return existsSync(file) && !/\) Z /.test(readFileSync(file, 'utf8'));
@@ -65,7 +65,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     return child;
   }
 
-  /** What host `from` hears when it asks host `to`. */
+  /** Returns the result of connecting from host `from` to host `to`. */
   async function askFrom(from: number, to: number, waitMs = ANSWER_MS): Promise<string> {
     const code = asking(network.addressOf(to), waitMs);
     const [program, ...args] = network.commandOn(from, [process.execPath, '-e', code]);
@@ -74,13 +74,13 @@ describe.skipIf(reason !== undefined)(title, () => {
     return String(text).trim();
   }
 
-  it('carries everything at first', async () => {
+  it('delivers everything initially', async () => {
     expect(await ask(network.addressOf(1))).toBe('hello');
     expect(await askFrom(1, 2)).toBe('hello');
     expect(await askFrom(2, 1)).toBe('hello');
   });
 
-  it('loses what is on its way between two hosts, silently, until that is healed', async () => {
+  it('silently drops packets between two hosts until healed', async () => {
     const heal = await network.lose(bothWays(1, 2));
     expect(await askFrom(1, 2, SILENT_MS)).toBe('silence');
     expect(await ask(network.addressOf(2))).toBe('hello');
@@ -88,7 +88,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(await askFrom(1, 2)).toBe('hello');
   });
 
-  it('cuts a host off from everybody, while other cuts come and go', async () => {
+  it('isolates a host while other partitions start and end', async () => {
     const heal = await network.lose(bothWays(1, 'everywhere'));
     const healOther = await network.lose([{ from: 2, to: 'clients' }]);
     expect(await ask(network.addressOf(1), SILENT_MS)).toBe('silence');
@@ -100,7 +100,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(await ask(network.addressOf(1))).toBe('hello');
   });
 
-  it('pulls a cable out and puts it back', async () => {
+  it('takes a link down and up again', async () => {
     const heal = await network.takeDown(2);
     expect(await ask(network.addressOf(2), SILENT_MS)).toBe('silence');
     await heal();
@@ -108,12 +108,12 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(await askFrom(2, 1)).toBe('hello');
   });
 
-  it('runs the very process that it was asked to run', () => {
+  it('runs the requested process directly', () => {
     const comm = readFileSync(`/proc/${servers[0]?.pid}/comm`, 'utf8');
     expect(comm.trim()).toBe('node');
   });
 
-  it('stays beside another one, each with hosts of its own', async () => {
+  it('coexists with another network that has its own hosts', async () => {
     const other = Network.create(1);
     try {
       expect(other.addressOf(1)).not.toBe(network.addressOf(1));
@@ -124,7 +124,7 @@ describe.skipIf(reason !== undefined)(title, () => {
     }
   });
 
-  it('is gone with what ran in it', async () => {
+  it('is removed together with its processes', async () => {
     const ended = Promise.all(servers.map((server) => once(server, 'exit')));
     network.destroy();
     await ended;
@@ -132,8 +132,8 @@ describe.skipIf(reason !== undefined)(title, () => {
   });
 });
 
-describe.skipIf(reason !== undefined)(`what a process leaves behind that was killed`, () => {
-  it('is removed by the next one: namespaces, what runs in them, small disks', async () => {
+describe.skipIf(reason !== undefined)('the leftovers of a killed process', () => {
+  it('are removed by the next one: namespaces, their processes, small disks', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'bellwether-disk-'));
     const index = new URL('../dist/index.js', import.meta.url).href;
     const code = `
@@ -147,7 +147,7 @@ describe.skipIf(reason !== undefined)(`what a process leaves behind that was kil
       setInterval(() => {}, 1000);`;
     const child = spawn(process.execPath, ['--input-type=module', '-e', code, index]);
     const [pid] = (await once(child.stdout, 'data')) as [Buffer];
-    // Once it is dead, any other test that makes a network removes them.
+    // Once it is dead, any other test that creates a network removes its namespaces.
     expect(namespaces()).toContain(`bw${child.pid}.`);
     const exit = once(child, 'exit');
     child.kill('SIGKILL');

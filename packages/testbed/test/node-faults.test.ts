@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, it, onTestFinished } from 'vitest';
-// As it was built: what it has processes load is JavaScript.
+// Use the build, because the module that child processes preload must be JavaScript.
 import { NodeFaults, WallClocks, whyNoWallClocks } from '@bellwether/testbed';
 
 /**
- * A program with the two threads of a node: it tells again and again what time it is, and of its
- * disk.
+ * A program with a node's two threads. It repeatedly prints the time and the results of disk
+ * writes.
  */
 const PROGRAM = `
   import { isMainThread, parentPort, Worker } from 'node:worker_threads';
@@ -30,9 +30,9 @@ const PROGRAM = `
   }`;
 
 interface Program {
-  /** Resolves with the next line that begins so and that `is` accepts. */
+  /** Resolves with the next line that has this prefix and that `is` accepts. */
   next(what: 'main' | 'disk' | 'worker', is?: (text: string) => boolean): Promise<string>;
-  /** Lines that begin so, and come in `ms`. */
+  /** Counts the lines with this prefix that arrive within `ms`. */
   count(what: 'main' | 'disk' | 'worker', ms: number): Promise<number>;
 }
 
@@ -71,7 +71,7 @@ function start(directory: string, environment: Readonly<Record<string, string>>)
 }
 
 describe('faults inside a node', () => {
-  it('are none until they are asked for, and end', async () => {
+  it('are inactive until requested, and can be ended', async () => {
     const directory = scratch();
     const faults = new NodeFaults(directory);
     const program = start(directory, faults.environmentOf(1));
@@ -82,7 +82,7 @@ describe('faults inside a node', () => {
     await program.next('disk', (text) => text === 'ok');
   });
 
-  it('keep writes to disk from returning, and nothing else', async () => {
+  it('block disk writes, and nothing else', async () => {
     const directory = scratch();
     const faults = new NodeFaults(directory);
     const program = start(directory, faults.environmentOf(1));
@@ -100,7 +100,7 @@ describe('faults inside a node', () => {
     const program = start(directory, faults.environmentOf(1));
     await program.next('disk');
     faults.begin(1, 'diskSlow', 200);
-    // By the program's own clock: its lines may be read late.
+    // Use the program's own clock, since its lines may be read late.
     const writeMs = async (): Promise<number> => {
       const beganMs = Number(await program.next('worker'));
       return Number(await program.next('worker')) - beganMs;
@@ -109,7 +109,7 @@ describe('faults inside a node', () => {
     expect(await writeMs()).toBeGreaterThan(150);
   });
 
-  it('keep the main thread busy, and not the other one', async () => {
+  it('block the main thread, but not the other one', async () => {
     const directory = scratch();
     const faults = new NodeFaults(directory);
     const program = start(directory, faults.environmentOf(2));
@@ -125,7 +125,7 @@ const reason = whyNoWallClocks();
 const title = `a wall clock${reason === undefined ? '' : ` (skipped: ${reason})`}`;
 
 describe.skipIf(reason !== undefined)(title, () => {
-  it('is set wrong for both threads of a process', async () => {
+  it('is shifted for both threads of a process', async () => {
     const directory = scratch();
     const clocks = new WallClocks(directory);
     const program = start(directory, clocks.environmentOf(1));

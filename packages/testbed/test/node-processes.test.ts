@@ -21,7 +21,7 @@ async function parentOf(...children: readonly string[]): Promise<number> {
 }
 
 describe.skipIf(process.platform !== 'linux')('the consensus process of a node', () => {
-  it('is absent while the node has only other children', async () => {
+  it('is undefined while the node has only other children', async () => {
     const pid = await parentOf('mount');
     expect(nodeProcesses(pid)).toHaveLength(2);
     expect(consensusProcess(pid)).toBeUndefined();

@@ -10,16 +10,16 @@ import { ZnodeRecord } from '../src/znode-record.ts';
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-describe('what files are made of', () => {
-  test('checksums are those of the standards', () => {
+describe('the building blocks of the files', () => {
+  test('checksums match their standards', () => {
     expect(adler32(bytesOf('Wikipedia'), 0, 9)).toBe(0x11e60398);
     expect(crc32(bytesOf('123456789'))).toBe(0xcbf43926);
-    // Long enough for sums to be reduced in between.
+    // Long enough to require intermediate modulo reductions.
     const ones = new Uint8Array(100_000).fill(255);
     expect(adler32(ones, 0, ones.length)).toBe(slowAdler(ones));
   });
 
-  test('a password follows from the id of its session', () => {
+  test('a password is derived from its session id', () => {
     expect(hex(zookeeperPassword(0x13a70ca1bc30000n))).toBe('1f4b9c44c00733919598b1f8091eb2e7');
     expect(hex(zookeeperPassword(0x100004330430000n))).toBe('9fdc399840fb02de154601fc89fd7fd8');
   });
@@ -32,7 +32,7 @@ describe('what files are made of', () => {
     expect(zookeeperDigestText(digest)).toBe('51c6d660');
   });
 
-  test('names of files, however they are packed', () => {
+  test('file names, with any compression suffix', () => {
     expect(dataFileOf('snapshot.1b00000060')).toMatchObject({
       kind: 'snapshot',
       zxid: 0x1b00000060,
@@ -44,7 +44,7 @@ describe('what files are made of', () => {
     }
   });
 
-  test('Snappy: literals, copies that overlap, and what can not be', () => {
+  test('Snappy: literals, overlapping copies, and invalid input', () => {
     // 10 bytes: the literal "ab", then 8 from 2 back.
     const packed = Uint8Array.of(10, 0b0000_0100, 0x61, 0x62, 0b0001_0001, 2);
     expect(Buffer.from(unpackSnappy(packed) ?? []).toString()).toBe('ababababab');

@@ -2,8 +2,8 @@ import type { Scenario } from '../../src/scenario.ts';
 import { exponentialFrom } from './random.ts';
 
 /**
- * The cluster once more, by brute force: single nodes with names, played event by event. It shares
- * nothing with the chain but the scenario.
+ * A brute-force, event-by-event simulation of individual nodes. It shares only the scenario with
+ * the chain.
  */
 interface Node {
   readonly isElectable: boolean;
@@ -13,7 +13,7 @@ interface Node {
 }
 
 export interface Played {
-  /** Parts of the time, one of each batch. */
+  /** The fraction of time, for each batch. */
   readonly noQuorum: readonly number[];
   readonly leaderLossesPerMs: Readonly<Record<'node' | 'zone' | 'maintenance', number>>;
   readonly quorumLossesPerMs: number;
@@ -30,7 +30,7 @@ export class ClusterSimulation {
   readonly #nodes: Node[] = [];
   readonly #zoneDown: boolean[];
   #leader: Node | undefined;
-  /** By something that all nodes have in common. */
+  /** True during a common-mode failure. */
   #isStopped = false;
 
   constructor(scenario: Scenario, random: () => number) {
@@ -40,8 +40,8 @@ export class ClusterSimulation {
     this.#zoneDown = new Array<boolean>(zones.count).fill(false);
     for (let i = 0; i < members.voters; i++) {
       const isElectable = i < members.electable;
-      // Those that may lead and the others go round the zones, each beginning with the first.
-      const zone = isElectable ? i % zones.count : i % zones.count;
+      // Voters are spread round-robin over the zones.
+      const zone = i % zones.count;
       this.#nodes.push({ isElectable, zone, role: 'voter', condition: 'up' });
     }
     for (let i = 0; i < members.spares; i++) {
@@ -130,7 +130,7 @@ export class ClusterSimulation {
     return events;
   }
 
-  /** All stop together, and are back together, with whatever else was wrong. */
+  /** All nodes stop together and recover together, which also repairs other failures. */
   #commonEvents(commonShare: number): Event[] {
     const { mtbfMs, mttrMs } = this.#scenario.failures;
     const stop = (): 'common' => ((this.#isStopped = true), 'common');
@@ -160,7 +160,7 @@ export class ClusterSimulation {
     }));
   }
 
-  /** In each zone one dead voter at a time gives its place to a learner. */
+  /** In each zone, one failed voter at a time is replaced by a learner. */
   #replacementEvents(failed: readonly Node[]): readonly Event[] {
     const spare = this.#nodes.find(
       ({ role, condition }) => role === 'learner' && condition === 'up',

@@ -1,4 +1,4 @@
-/** A small generator with a seed (mulberry32): the same numbers on every run. */
+/** A small seeded generator (mulberry32). */
 export function randomFrom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -10,13 +10,14 @@ export function randomFrom(seed: number): () => number {
   };
 }
 
-/** An exponential time. */
+/** Draws an exponentially distributed time. */
 export function exponentialFrom(random: () => number, mean: number): number {
   return -mean * Math.log(1 - random());
 }
 
 /**
- * Mean and 99.99 % interval of independent draws: a right formula leaves it once in 10,000 seeds.
+ * Returns the mean and 99.99 % interval of independent draws. A correct formula falls outside it
+ * once in 10,000 seeds.
  */
 export function sampled(
   count: number,
@@ -34,7 +35,6 @@ export function sampled(
   return { mean, half: (3.9 * deviation) / Math.sqrt(count) };
 }
 
-/** The k-th smallest. */
 export function kthSmallest(values: number[], k: number): number {
   return values.sort((a, b) => a - b)[k - 1]!;
 }

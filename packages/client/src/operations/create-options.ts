@@ -83,7 +83,7 @@ export function checkAcls(acls: readonly Acl[]): void {
   for (const { perms, scheme, id } of acls) {
     const isAcl = Number.isInteger(perms) && typeof scheme === 'string' && typeof id === 'string';
     if (!isAcl)
-      throwBadArguments("an ACL must check like { perms: 31, scheme: 'world', id: 'anyone' }");
+      throwBadArguments("an ACL must be like { perms: 31, scheme: 'world', id: 'anyone' }");
   }
 }
 

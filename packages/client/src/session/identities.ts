@@ -81,7 +81,7 @@ export class Identities {
   #assertFits({ scheme, auth }: AuthInfo): void {
     const bytes = auth.length + 3 * scheme.length + HEAD_BYTES;
     if (bytes <= this.#bytesMax) return;
-    const why = `the credential has ${auth.length} bytes; the limit is ${this.#bytesMax}`;
+    const why = `the credential needs ${bytes} bytes; the limit is ${this.#bytesMax}`;
     throw new ClientError('tooLarge', { operation: 'addAuth', why });
   }
 

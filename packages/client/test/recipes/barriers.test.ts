@@ -7,7 +7,7 @@ import { client, server, tree, useTree, world } from '../support/one-tree.ts';
 useTree();
 
 describe('a barrier', () => {
-  it('that was lifted and raised again while nobody could tell lets pass who waited', async () => {
+  it('releases waiters if it was removed and set again while they were disconnected', async () => {
     tree.put('/barrier');
     let hasPassed = false;
     const passing = new Barrier(client, '/barrier').wait().then(() => (hasPassed = true));
@@ -17,14 +17,14 @@ describe('a barrier', () => {
     tree.put('/barrier');
     await world.advance(1_000);
     expect(hasPassed).toBe(false);
-    // All that a server tells who sets a watch on it again.
+    // This is the only event that a server sends when the watch is restored.
     server.sendEvent(WatchEventType.nodeDataChanged, '/barrier');
     await world.advance(100);
     expect(hasPassed).toBe(true);
     await passing;
   });
 
-  it('is raised although a server that is behind shows one that has been lifted', async () => {
+  it('is set even if a lagging server still shows a removed one', async () => {
     let isBehind = true;
     const { react } = server;
     const answer: BodyWriter = (writer) => writeStat(writer, STAT);
@@ -40,7 +40,7 @@ describe('a barrier', () => {
 
 describe('a double barrier', () => {
   it.each(['!', 'zzz'])(
-    'is ready until all have left: %s, who was cut off when it became so, has yet to enter',
+    'stays ready until all have left, while %s, disconnected when it became ready, has yet to enter',
     async (cutOff) => {
       tree.put('/double');
       tree.put(`/double/${cutOff}`, 0x99);
@@ -56,7 +56,7 @@ describe('a double barrier', () => {
     },
   );
 
-  it('is not ready any more when the last one gives up leaving', async () => {
+  it('stops being ready when the last member aborts leaving', async () => {
     tree.put('/double');
     tree.put('/double/zzz', 0x99);
     const barrier = new DoubleBarrier(client, '/double', 2);
@@ -68,7 +68,7 @@ describe('a double barrier', () => {
     expect(tree.childrenOf('/double')).toEqual(['zzz']);
   });
 
-  it('whose member gave up in the moment it could enter tells nobody else that it cannot go', async () => {
+  it('does not block other members when one aborts just as it could enter', async () => {
     const controller = new AbortController();
     const { signal } = controller;
     tree.afterExecution = ({ opCode }) => {

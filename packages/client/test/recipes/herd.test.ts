@@ -12,8 +12,8 @@ import { settle } from '../support/fake-world.ts';
 import { client, server, tree, useTree, world } from '../support/one-tree.ts';
 
 /*
- * One of a hundred who wait leaves, or gets its turn: how much does that cost the server? What is
- * counted are requests and events of all of them together.
+ * Measures the load on the server when one of a hundred waiters leaves or acquires the lock, as the
+ * total number of requests and events.
  */
 
 const WAITING = 100;
@@ -63,53 +63,54 @@ const lines = {
 } satisfies Record<string, (signal: AbortSignal) => Promise<Hold>>;
 
 describe.each(Object.entries(lines))('%s', (_name, acquire) => {
-  it('wakes one when the holder leaves', async () => {
+  it('wakes one waiter when the holder leaves', async () => {
     const waiting = await standInLine(acquire);
     await (await waiting.holds[0]!).release();
     await world.advance(100);
-    // Its own guard and the one behind it; delete, then a look of one at the line.
+    // Events: the holder's own watch and its successor's. Requests: the delete, then one listing.
     expect(events).toBeLessThanOrEqual(2);
     expect(server.received.length).toBeLessThanOrEqual(4);
     expect((await waiting.holds[1]!).isHeld).toBe(true);
     await leaveAll(waiting);
   });
 
-  it('wakes one when somebody in the middle leaves', async () => {
+  it('wakes one waiter when a contender in the middle leaves', async () => {
     const waiting = await standInLine(acquire);
     waiting.controllers[50]!.abort();
     await world.advance(100);
     expect(events).toBe(1);
-    // Watches back, delete, and the one behind looks and watches the one before.
+    // It removes its watches and its znode; the successor lists the queue and watches the
+    // predecessor.
     expect(server.received.length).toBeLessThanOrEqual(6);
     await leaveAll(waiting);
     expect(tree.childrenOf('/line')).toEqual([]);
   });
 });
 
-it('readers who wait for a writer wake together, and each looks once', async () => {
+it('readers waiting for a writer wake together, and each reads once', async () => {
   const lock = new ReadWriteLock(client, '/line');
   const writer = await lock.acquireWrite();
   const waiting = await standInLine((signal) => lock.acquireRead({ signal }));
   await writer.release();
   await world.advance(100);
-  // One event for one path: the client hands it to all who wait here.
+  // One event per path: the client dispatches it to all its waiters.
   expect(events).toBe(1);
   expect(server.received.length).toBeLessThanOrEqual(1 + 2 * WAITING);
   await leaveAll(waiting);
 });
 
-it('of those who wait for a lease only the first looks when one is given back', async () => {
+it('only the first waiter reads when a lease is released', async () => {
   const semaphore = new Semaphore(client, '/line', 2);
   const waiting = await standInLine((signal) => semaphore.acquire({ signal }));
   await (await waiting.holds[0]!).release();
   await world.advance(100);
   expect((await waiting.holds[2]!).isHeld).toBe(true);
-  // The third gets the lease and gives its turn to the fourth, who makes its own and looks.
+  // The third gets the lease and passes its turn to the fourth, which creates its znode and checks.
   expect(server.received.length).toBeLessThanOrEqual(20);
   await leaveAll(waiting);
 });
 
-it('of those who wait for an item only the first looks when one is put', async () => {
+it('only the first consumer reads when an item is added', async () => {
   const queue = new Queue(client, '/queue');
   const controllers = Array.from({ length: WAITING }, () => new AbortController());
   const taking = controllers.map(({ signal }) => queue.take({ signal }));

@@ -16,13 +16,13 @@ import { client, loseAnswerOf, server, tree, useTree, world } from '../support/o
 
 useTree();
 
-describe('a lock that is free', () => {
+describe('an uncontended lock', () => {
   beforeEach(async () => {
     await client.create('/lock', '');
     server.received.length = 0;
   });
 
-  it('asks for the line before its create is answered', async () => {
+  it('lists the contenders without waiting for the reply to its create', async () => {
     tree.afterExecution = () => 'ignore';
     const acquiring = new Lock(client, '/lock').acquire();
     await world.advance(1);
@@ -33,7 +33,7 @@ describe('a lock that is free', () => {
     expect(tree.childrenOf('/lock')).toEqual([nameOf((await acquiring).path)]);
   });
 
-  it('is held before its znode is watched, and lost if that has gone meanwhile', async () => {
+  it('is held before its znode is watched, and lost if the znode was deleted meanwhile', async () => {
     const { react } = server;
     server.react = (received) => {
       if (received.opCode !== OpCode.exists) return react(received);
@@ -46,7 +46,7 @@ describe('a lock that is free', () => {
     expect(hold.loss?.message).toBe(`${hold.path}: its znode was deleted`);
   });
 
-  it('is given back with one request, which leaves no watch', async () => {
+  it('is released with one request and leaves no watch', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     await world.advance(1);
     expect(tree.watched).toEqual([hold.path]);
@@ -59,9 +59,9 @@ describe('a lock that is free', () => {
 });
 
 describe('a holder', () => {
-  it('stops when its session may have expired, although its server goes on answering', async () => {
+  it('stops when its session may have expired, even if its server still responds', async () => {
     const hold = await new Lock(client, '/lock').acquire();
-    // A server that is cut off from the others: it answers what it can by itself, and no write.
+    // A partitioned server: it answers reads, but not writes.
     const isWrite = ({ opCode }: Received): boolean => opCode === OpCode.multi;
     tree.afterExecution = (received) => (isWrite(received) ? 'ignore' : 'answer');
     await world.advance(8_000);
@@ -73,14 +73,14 @@ describe('a holder', () => {
     expect(hold.isHeld).toBe(false);
   });
 
-  it('is told to stop before its session may have expired, and nobody else has it meanwhile', async () => {
+  it('is signalled before its session can expire, and no other client holds the lock until then', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
     await world.advance(client.sessionSafeUntilMs - world.nowMs() - 900);
     expect(hold.signal.aborted).toBe(false);
     await world.advance(100);
     expect(hold.signal.aborted).toBe(true);
-    // A quorum answers again, and the session goes on: that doesn't shorten the time to stop.
+    // The quorum is back and the session survives, which must not shorten the time to stop.
     tree.afterExecution = () => 'answer';
     server.disconnect();
     await world.advance(700);
@@ -92,7 +92,7 @@ describe('a holder', () => {
     expect(tree.has(hold.path)).toBe(false);
   });
 
-  it('who asks for its signal late finds it aborted, for the first reason', async () => {
+  it('gets an aborted signal with the first reason if it accesses the signal late', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
     await world.advance(client.sessionSafeUntilMs - world.nowMs() + 1);
@@ -104,7 +104,7 @@ describe('a holder', () => {
     expect(hold.signal).toBe(signal);
   });
 
-  it('who listens to its signal hears of the release within that call', async () => {
+  it('has its signal aborted synchronously by release', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     const heard: boolean[] = [];
     hold.signal.addEventListener('abort', () => heard.push(hold.isHeld));
@@ -113,14 +113,14 @@ describe('a holder', () => {
     await released;
   });
 
-  it('stays one as long as a quorum answers, however little else is asked', async () => {
+  it('keeps holding while a quorum responds, even when idle', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     await world.advance(100_000);
     expect(hold.isHeld).toBe(true);
     await hold.release();
   });
 
-  it('who waited for long knows that its session lives', async () => {
+  it('has a confirmed session after a long wait', async () => {
     const first = await new Lock(client, '/lock').acquire();
     const second = new Lock(client, '/lock').acquire();
     await world.advance(30_000);
@@ -129,7 +129,7 @@ describe('a holder', () => {
     await (await second).release();
   });
 
-  it('may be released by a listener of its own signal: once, and the next one is held on', async () => {
+  it('can be released from its own abort listener, once, without affecting the next hold', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     hold.signal.addEventListener('abort', () => void hold.release());
     await hold.release();
@@ -140,7 +140,7 @@ describe('a holder', () => {
     await next.release();
   });
 
-  it('that is told that its znode is gone leaves that of the next one alone, whoever listens', async () => {
+  it("does not delete the next holder's znode after its own is deleted, regardless of listeners", async () => {
     const hold = await new Lock(client, '/lock').acquire();
     hold.signal.addEventListener('abort', () => void hold.release());
     const { path } = hold;
@@ -152,7 +152,7 @@ describe('a holder', () => {
     expect(tree.has(path)).toBe(true);
   });
 
-  it('of an item stops when its mark is deleted, and leaves that of the next one alone', async () => {
+  it("of an item stops when its claim is deleted, and leaves the next consumer's claim alone", async () => {
     const queue = new Queue(client, '/queue');
     await queue.put('x');
     const item = (await queue.tryTake())!;
@@ -167,11 +167,11 @@ describe('a holder', () => {
     await expect(item.complete()).rejects.toMatchObject({ code: 'lost' });
   });
 
-  it('of an item whose mark was deleted by hand does not complete it', async () => {
+  it('of an item does not complete it after its claim was deleted manually', async () => {
     const queue = new Queue(client, '/queue');
     await queue.put('x');
     const item = (await queue.tryTake())!;
-    // As a server says it: the entry was there, the mark was not.
+    // The server's reply if the entry exists but the claim does not.
     const error = (code: number) => ({ opCode: OpCode.error, error: code }) as const;
     const results = [error(ErrorCode.ok), error(ErrorCode.noNode)];
     const body = (writer: JuteWriter): void => writeMultiResponse(writer, results);
@@ -181,7 +181,7 @@ describe('a holder', () => {
     expect(item.isHeld).toBe(false);
   });
 
-  it('of an item whose release lost its answer leaves the mark of the next one alone', async () => {
+  it("of an item leaves the next consumer's claim alone if the reply to its release is lost", async () => {
     const queue = new Queue(client, '/queue');
     await queue.put('x');
     const item = (await queue.tryTake())!;
@@ -196,7 +196,7 @@ describe('a holder', () => {
 });
 
 describe('a leader', () => {
-  it('resigns, and so do those of its campaigns that are under way', async () => {
+  it('resigns, and cancels its pending campaigns', async () => {
     const election = new LeaderElection(client, '/leader', { id: 'one' });
     const leadership = await election.campaign();
     const second = election.campaign();
@@ -210,14 +210,14 @@ describe('a leader', () => {
     await (await election.campaign()).release();
   });
 
-  it('that runs and cannot resign when it is told to says why, once', async () => {
+  it('reports the error once if run() fails to resign on abort', async () => {
     const controller = new AbortController();
     const running = new LeaderElection(client, '/leader').run(async (leadership) => {
       tree.afterExecution = ({ opCode }) =>
         opCode === OpCode.delete ? { error: ErrorCode.noAuth } : 'answer';
       controller.abort();
       expect(leadership.signal.aborted).toBe(true);
-      // Refused before the run looks at it.
+      // The request is rejected before `run` checks it.
       await client.sync();
     }, controller.signal);
     await expect(running).rejects.toMatchObject({ code: 'noAuth' });
@@ -225,7 +225,7 @@ describe('a leader', () => {
 });
 
 describe('the outcome', () => {
-  it('of a count that times out is known to be unknown', async () => {
+  it('of an increment that times out is reported as indeterminate', async () => {
     const counter = new Counter(client, '/counter');
     expect(await counter.add(5)).toBe(5);
     tree.afterExecution = ({ opCode }) => (opCode === OpCode.setData ? 'ignore' : 'answer');
@@ -235,7 +235,7 @@ describe('the outcome', () => {
     await expect(adding).rejects.toMatchObject({ code: 'operationTimeout', indeterminate: true });
   });
 
-  it('of a count that never left is that it did not happen', async () => {
+  it('of an increment that was never sent is reported as not applied', async () => {
     const counter = new Counter(client, '/counter');
     server.mode = 'refusing';
     server.disconnect();
@@ -248,7 +248,7 @@ describe('the outcome', () => {
     server.mode = 'up';
   });
 
-  it('of an item whose completion lost its answer is found out', async () => {
+  it('of completing an item is determined even if the reply is lost', async () => {
     const queue = new Queue(client, '/queue');
     await queue.put('x');
     const item = (await queue.tryTake())!;
@@ -260,11 +260,11 @@ describe('the outcome', () => {
     expect(tree.childrenOf('/queue/entries')).toEqual([]);
   });
 
-  it('of an item that was given back after its completion had not arrived is that it was not done', async () => {
+  it('of an item released after its completion was lost in transit is not completed', async () => {
     const queue = new PriorityQueue(client, '/queue', { whenSuspended: 'stop' });
     await queue.put('x');
     const item = (await queue.tryTake())!;
-    // It is cut off before the server has seen it; then the next one takes the item, and does it.
+    // The request never reaches the server. Then another consumer takes and completes the item.
     const react = server.react;
     server.react = (received) => (received.opCode === OpCode.multi ? 'close' : react(received));
     const [entry] = tree.childrenOf('/queue/entries');
@@ -279,11 +279,11 @@ describe('the outcome', () => {
     expect(item.loss).toMatchObject({ code: 'lost' });
   });
 
-  it('of an item that could not be completed in time is unknown', async () => {
+  it('of an item that could not be completed in time is indeterminate', async () => {
     const queue = new Queue(client, '/queue');
     await queue.put('x');
     const item = (await queue.tryTake())!;
-    // From then on the server says nothing more.
+    // The server stops responding from this point.
     let isSilent = false;
     tree.afterExecution = ({ opCode }) => {
       isSilent ||= opCode === OpCode.multi;
@@ -304,8 +304,8 @@ describe('the outcome', () => {
   });
 });
 
-describe('an ephemeral that is kept', () => {
-  it('outlives a server that only answers reads', async () => {
+describe('a persistent ephemeral', () => {
+  it('survives a read-only server', async () => {
     let isReadOnly = true;
     const react = server.react;
     server.react = (received) => {
@@ -332,7 +332,7 @@ describe('an ephemeral that is kept', () => {
     await closing;
   });
 
-  it('that the servers refuse says so to whoever sets its data afterwards, too', async () => {
+  it("reports a server's rejection to later setData calls too", async () => {
     tree.afterExecution = ({ opCode }) =>
       opCode === OpCode.create2 ? { error: ErrorCode.noAuth } : 'answer';
     const node = new PersistentEphemeral(client, '/node');
@@ -344,7 +344,7 @@ describe('an ephemeral that is kept', () => {
     await node.close();
   });
 
-  it('leaves nothing behind when it is closed before it knows that it was made', async () => {
+  it('leaves no znode if it is closed before the reply to its create', async () => {
     loseAnswerOf(OpCode.create2);
     const node = new PersistentEphemeral(client, '/node');
     node.ready.catch(() => undefined);
@@ -356,7 +356,7 @@ describe('an ephemeral that is kept', () => {
   });
 });
 
-it('an instance says by itself whether it wants calls', async () => {
+it("an instance's health check controls whether it receives calls", async () => {
   const registry = new ServiceRegistry(client, '/services');
   let isHealthy = true;
   const registering = registry.register('web', {

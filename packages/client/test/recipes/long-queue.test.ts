@@ -10,7 +10,7 @@ useTree();
 const ITEMS = 1_500;
 const entry = (i: number): string => `entry-100-${String(i).padStart(10, '0')}`;
 
-/** Reading the names takes a while, as it does where there are many. */
+/** Fills the queue, and makes listing it slow, as it is for a long queue. */
 async function fill(queue: Queue | PriorityQueue): Promise<void> {
   await queue.put('0');
   for (let i = 1; i < ITEMS; i++) tree.put(`/queue/entries/${entry(i)}`);
@@ -24,7 +24,7 @@ async function fill(queue: Queue | PriorityQueue): Promise<void> {
 const isList = ({ opCode, body }: Received): boolean =>
   opCode === OpCode.getChildren2 && Buffer.from(body).includes('/queue/entries');
 
-it('of a long queue the names are read once for many items', () => {
+it('a long queue is listed once for many items', () => {
   let nowMs = 1_000;
   const backlog = new Backlog(() => nowMs);
   const names = Array.from({ length: 50_000 }, (_, i) => entry(i));
@@ -40,17 +40,17 @@ it('of a long queue the names are read once for many items', () => {
   expect(backlog.next(1, new Set())).toEqual([]);
 });
 
-it('as many more are looked at as are taken, so that a free one is found', () => {
+it('examines one more item for each claimed one, so that a free item is found', () => {
   const backlog = new Backlog(() => 0);
   const names = Array.from({ length: 30_000 }, (_, i) => entry(i));
   expect(backlog.fill(names, 15_000, 0)).toEqual(names.slice(0, 25_000));
 });
 
-it('items of a long queue come in order: not those that others have done, and again those that come back', async () => {
+it('a long queue delivers in order, skips completed items, and redelivers released ones', async () => {
   const queue = new Queue(client, '/queue');
   await fill(queue);
   const first = await queue.take();
-  // Somebody else has done the next ones.
+  // Another consumer has completed the next items.
   for (let i = 1; i < 40; i++) tree.remove(`/queue/entries/${entry(i)}`);
   const second = await queue.take();
   await first.release();
@@ -62,7 +62,7 @@ it('items of a long queue come in order: not those that others have done, and ag
   expect(server.received.filter(isList)).toHaveLength(1);
 });
 
-it('those who take from a long queue at the same time read it together', async () => {
+it('concurrent takers share one listing of a long queue', async () => {
   const queue = new Queue(client, '/queue');
   await fill(queue);
   const items = await Promise.all(Array.from({ length: 20 }, () => queue.take()));
@@ -72,7 +72,7 @@ it('those who take from a long queue at the same time read it together', async (
   expect(tree.childrenOf('/queue/entries')).toHaveLength(ITEMS - 20);
 });
 
-it('in a short queue nothing urgent is passed over', async () => {
+it('a short queue never skips a higher-priority item', async () => {
   const queue = new PriorityQueue(client, '/queue');
   for (const text of ['a', 'b', 'c']) await queue.put(text);
   await (await queue.take()).complete();

@@ -25,8 +25,8 @@ import {
 
 useTree();
 
-describe('a lock whose answer is lost', () => {
-  it('is made when nothing of it is there, the line neither', async () => {
+describe('a lock whose reply is lost', () => {
+  it('is created if neither its znode nor the parent exists', async () => {
     loseAnswerOf(OpCode.create2);
     const acquiring = new Lock(client, '/lock').acquire();
     await world.advance(1_000);
@@ -34,7 +34,7 @@ describe('a lock whose answer is lost', () => {
     expect(tree.childrenOf('/lock')).toEqual([]);
   });
 
-  it('is found again: one znode, not two', async () => {
+  it('finds its znode instead of creating a second one', async () => {
     await client.ensurePath('/lock');
     loseAnswerOf(OpCode.create2);
     const acquiring = new Lock(client, '/lock').acquire();
@@ -46,7 +46,7 @@ describe('a lock whose answer is lost', () => {
     expect(tree.childrenOf('/lock')).toEqual([]);
   });
 
-  it('leaves nothing behind when the waiting ends meanwhile', async () => {
+  it('leaves no znode if the wait is aborted meanwhile', async () => {
     await client.ensurePath('/lock');
     loseAnswerOf(OpCode.create2);
     const controller = new AbortController();
@@ -61,7 +61,7 @@ describe('a lock whose answer is lost', () => {
     expect(tree.childrenOf('/lock')).toEqual([]);
   });
 
-  it('is released although the answer to that is lost', async () => {
+  it('is released even if the reply to the delete is lost', async () => {
     const hold = await new Lock(client, '/lock', { whenSuspended: 'holdOn' }).acquire();
     loseAnswerOf(OpCode.delete);
     const releasing = hold.release();
@@ -72,7 +72,7 @@ describe('a lock whose answer is lost', () => {
 });
 
 describe('a holder', () => {
-  it('stops at once when the connection breaks, if it was told so, and gives the znode back', async () => {
+  it('stops immediately on connection loss if so configured, and deletes its znode', async () => {
     const hold = await new Lock(client, '/lock', { whenSuspended: 'stop' }).acquire();
     expect(hold.isHeld).toBe(true);
     server.disconnect();
@@ -83,7 +83,7 @@ describe('a holder', () => {
     expect(tree.childrenOf('/lock')).toEqual([]);
   });
 
-  it('holds on as long as no server can have expired the session', async () => {
+  it('keeps holding while no server can have expired the session', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     server.disconnect();
     await world.advance(1_000);
@@ -97,14 +97,14 @@ describe('a holder', () => {
     expect(hold.signal.aborted).toBe(true);
   });
 
-  it('that stood still longer than its session knows it before anything was read', async () => {
+  it('detects a pause longer than its session before reading from the socket', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     world.stall(10_001);
     expect(hold.signal.aborted).toBe(false);
     expect(hold.isHeld).toBe(false);
   });
 
-  it('loses it with the session', async () => {
+  it('loses the lock with the session', async () => {
     const lock = new Lock(client, '/lock', { whenSuspended: 'holdOn' });
     const hold = await lock.acquire();
     expireSession();
@@ -116,8 +116,8 @@ describe('a holder', () => {
   });
 });
 
-describe('one who waits', () => {
-  it('watches the one before only, and gets a new place with a new session', async () => {
+describe('a waiter', () => {
+  it('watches only its predecessor, and queues again with a new session', async () => {
     const other = new Client('one', { runtime: world });
     await settle();
     const holding = await new Lock(client, '/lock').acquire();
@@ -137,23 +137,23 @@ describe('one who waits', () => {
   });
 });
 
-describe('picking', () => {
+describe('load balancing', () => {
   const instances = ['a', 'b', 'c'].map((id) => ({ id }) as ServiceInstance);
   const idle = (): number => 0;
 
-  it('takes one after the other', () => {
+  it('picks instances in turn', () => {
     const turns = roundRobin();
     expect([1, 2, 3, 4].map(() => turns.pick(instances, idle).id)).toEqual(['a', 'b', 'c', 'a']);
   });
 
-  it('takes the less loaded of two different ones', () => {
+  it('picks the less loaded of two different instances', () => {
     const random = randomOfTwo(() => world.random());
     const load = (id: string): number => (id === 'a' ? 5 : 0);
     for (let i = 0; i < 100; i++) expect(random.pick(instances, load).id).not.toBe('a');
     expect(random.pick(instances.slice(0, 1), load).id).toBe('a');
   });
 
-  it('keeps what is not concerned when one goes', () => {
+  it('keeps unaffected assignments when an instance leaves', () => {
     const keys = Array.from({ length: 300 }, (_, i) => `key ${i}`);
     const pick = (key: string, all: readonly ServiceInstance[]): string =>
       sticky(key).pick(all, idle).id;
@@ -174,7 +174,7 @@ it('a znode event of a lock leaves no watch behind', async () => {
   expect(client.watchCount).toBe(0);
 });
 
-it('an ephemeral that is deleted while it is looked at comes back', async () => {
+it('an ephemeral is recreated if it is deleted while being checked', async () => {
   const node = new PersistentEphemeral(client, '/node', 'one');
   await world.advance(10);
   await node.ready;
@@ -195,7 +195,7 @@ it('an ephemeral that is deleted while it is looked at comes back', async () => 
   expect(tree.childrenOf('/')).toEqual([]);
 });
 
-it('a member of a double barrier that lost its session on the way in leaves nothing behind', async () => {
+it('a double barrier member that loses its session while entering leaves no znode', async () => {
   await client.ensurePath('/double');
   let isDue = true;
   tree.afterExecution = ({ opCode }: Received) => {
@@ -219,7 +219,7 @@ it('a member of a double barrier that lost its session on the way in leaves noth
   expect(tree.childrenOf('/double')).toEqual([]);
 });
 
-it('a member of a double barrier that gave up in the moment it could enter leaves nothing behind', async () => {
+it('a double barrier member that aborts just as it could enter leaves no znode', async () => {
   const controller = new AbortController();
   const { signal } = controller;
   tree.afterExecution = ({ opCode }: Received) => {

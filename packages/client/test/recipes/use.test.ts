@@ -33,7 +33,7 @@ const uses = {
   },
 } satisfies Record<string, () => Use>;
 
-/** Code and cause. */
+/** Returns the error's code and cause. */
 function failureOf(promise: Promise<unknown>): Promise<readonly unknown[]> {
   return promise.then(
     () => [],
@@ -41,17 +41,17 @@ function failureOf(promise: Promise<unknown>): Promise<readonly unknown[]> {
   );
 }
 
-describe.each(Object.entries(uses))('what is done with a %s', (_name, makeUse) => {
+describe.each(Object.entries(uses))('use() on a %s', (_name, makeUse) => {
   const use: Use = (work, options) => makeUse()(work, options);
 
-  it('resolves with what the work returned, and gives it back', async () => {
+  it('resolves with the result of the work, and releases', async () => {
     const result = await use(({ isHeld }) => ({ isHeld }));
     expect(result).toEqual({ isHeld: true });
     await settle();
     expect(client.watchCount).toBe(0);
   });
 
-  it('rejects with `lost` when it was lost before the work had ended, whatever that returned', async () => {
+  it('rejects with `lost` if the hold was lost before the work ended, whatever it returned', async () => {
     const working = use(async ({ signal }) => {
       expireSession();
       await world.advance(100);
@@ -61,7 +61,7 @@ describe.each(Object.entries(uses))('what is done with a %s', (_name, makeUse) =
     expect(await failureOf(working)).toEqual(['lost', undefined]);
   });
 
-  it('tells what the work rejected with: as the cause when it was lost by then', async () => {
+  it("passes on the work's error, as the cause if the hold was lost by then", async () => {
     const broken = new Error('broken');
     const outcome = (isLost: boolean): Promise<unknown> =>
       use(async () => {
@@ -73,7 +73,7 @@ describe.each(Object.entries(uses))('what is done with a %s', (_name, makeUse) =
     expect(await failureOf(outcome(true))).toEqual(['lost', broken]);
   });
 
-  it('rejects with `lost` alone when the work ended since the signal said so', async () => {
+  it('rejects with `lost` and no cause if the work ended because of the signal', async () => {
     const working = use(async ({ signal }) => {
       expireSession();
       await world.advance(100);
@@ -82,16 +82,16 @@ describe.each(Object.entries(uses))('what is done with a %s', (_name, makeUse) =
     expect(await failureOf(working)).toEqual(['lost', undefined]);
   });
 
-  it('is as it should be when the work has given it back itself', async () => {
+  it('allows the work to release the hold itself', async () => {
     expect(await use((held) => held.release().then(() => 'done'))).toBe('done');
   });
 });
 
-it('an item whose work rejects goes back, and one whose work is done does not', async () => {
+it('an item is requeued if its work rejects, and removed if its work succeeds', async () => {
   const queue = new PriorityQueue(client, '/queue');
   await queue.put('later', { priority: 200 });
   await queue.put('now', { priority: 1 });
-  // The form before there were options for it.
+  // The deprecated positional form.
   await queue.put('last', 300);
   const broken = new Error('broken');
   await expect(queue.use(() => Promise.reject(broken))).rejects.toBe(broken);
@@ -101,8 +101,8 @@ it('an item whose work rejects goes back, and one whose work is done does not', 
   expect(await queue.size()).toBe(0);
 });
 
-describe('a leader that runs', () => {
-  it('leads again after it has lost the leadership, and says what became of the work', async () => {
+describe('LeaderElection.run', () => {
+  it("leads again after losing leadership, and reports the work's error", async () => {
     const problems: ClientError[] = [];
     client.on('problem', (problem) => problems.push(problem as ClientError));
     const controller = new AbortController();
@@ -125,16 +125,16 @@ describe('a leader that runs', () => {
     expect(losses.map(({ cause }) => cause)).toEqual([undefined, broken]);
   });
 
-  it('ends with what the work rejects with while it leads', async () => {
+  it("rejects with the work's error while it leads", async () => {
     const broken = new Error('broken');
     const running = new LeaderElection(client, '/leader').run(() => Promise.reject(broken));
     await expect(running).rejects.toBe(broken);
     expect(tree.childrenOf('/leader')).toEqual([]);
   });
 
-  it('resolves when it is told to end, also when the work rejects since its signal said so', async () => {
+  it('resolves on abort, even if the work rejects because of its signal', async () => {
     const controller = new AbortController();
-    // The form before there were options for it.
+    // The deprecated positional form.
     await new LeaderElection(client, '/leader').run(({ signal }) => {
       controller.abort();
       signal.throwIfAborted();

@@ -16,7 +16,7 @@ import { client, tree, useTree, world } from '../support/one-tree.ts';
 
 useTree();
 
-/** What was left is gone here and on the server. */
+/** Checks that no watch remains, in the client or on the server. */
 async function expectNoWatches(): Promise<void> {
   await world.advance(100);
   expect(client.watchCount).toBe(0);
@@ -24,7 +24,7 @@ async function expectNoWatches(): Promise<void> {
 }
 
 describe('no watch is left behind by', () => {
-  it('those who waited for a lock in vain, again and again', async () => {
+  it('repeated failed attempts to acquire a lock', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     await settle();
     const before = client.watchCount;
@@ -44,7 +44,7 @@ describe('no watch is left behind by', () => {
     await expectNoWatches();
   });
 
-  it('a look at the members of a group', async () => {
+  it('reading the members of a group', async () => {
     const group = new GroupMembership(client, '/group');
     const ann = await group.join('ann');
     await settle();
@@ -56,7 +56,7 @@ describe('no watch is left behind by', () => {
     await expectNoWatches();
   });
 
-  it('caches that are closed, whether there is something or not', async () => {
+  it('closed caches, whether or not the znode exists', async () => {
     await client.create('/node');
     const caches = [
       new NodeCache(client, '/node'),
@@ -70,19 +70,19 @@ describe('no watch is left behind by', () => {
     await expectNoWatches();
   });
 
-  it('whoever followed a value or an election for a while', async () => {
+  it('following a value or an election for a while', async () => {
     for await (const _value of new SharedValue(client, '/value').changes()) break;
     for await (const _leader of new LeaderElection(client, '/leader').observe()) break;
     await expectNoWatches();
   });
 
-  it('those who gave up at a barrier or a queue', async () => {
+  it('aborted waits on a barrier or a queue', async () => {
     await client.create('/barrier');
-    const patience = { timeoutMs: 20 };
+    const options = { timeoutMs: 20 };
     const waiting = [
-      new Barrier(client, '/barrier').wait(patience),
-      new DoubleBarrier(client, '/double', 2).enter(patience),
-      new Queue(client, '/queue').take(patience),
+      new Barrier(client, '/barrier').wait(options),
+      new DoubleBarrier(client, '/double', 2).enter(options),
+      new Queue(client, '/queue').take(options),
     ];
     for (const each of waiting) each.catch(() => undefined);
     await world.advance(200);
@@ -94,10 +94,10 @@ describe('no watch is left behind by', () => {
   });
 });
 
-it('a copy that was out of date before it could be read is read again', async () => {
+it('a cache reads again if its data became stale during the read', async () => {
   await client.create('/group');
   await client.create('/group/a', '1');
-  // The event comes with the answer, before whoever asked can have seen that.
+  // The event arrives together with the reply, before the caller has seen the reply.
   let isDue = true;
   tree.afterExecution = ({ opCode }) => {
     if (opCode === OpCode.getChildren2 && isDue) {

@@ -61,7 +61,7 @@ describe.skipIf(missing !== undefined)(title, () => {
 
   testSharedRecipes({ layout, met: 'MET true true' }, () => ({ client, partner: curator }));
 
-  it('latches and elections have one leader, and know who it is', async () => {
+  it('latches and elections agree on one leader', async () => {
     const election = new LeaderElection(client, '/latch', { layout, id: 'ours' });
     expect(await curator.ask('latch /latch theirs')).toBe('ACQUIRED');
     expect((await election.leader())?.id).toBe('theirs');
@@ -77,7 +77,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(await curator.ask('release /latch')).toBe('RELEASED');
   });
 
-  it('a selector of leaders waits for our lock', async () => {
+  it('a LeaderSelector waits for our lock', async () => {
     const hold = await new Lock(client, '/select', { layout }).acquire();
     const selecting = curator.ask('select /select');
     expect(await waits(selecting)).toBe('waits');
@@ -85,7 +85,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(await selecting).toBe('SELECTED true');
   });
 
-  it('counts with us, in four bytes and in eight, and shares values', async () => {
+  it('shares counters of four and eight bytes, and shared values', async () => {
     const count = new Counter(client, '/count', { layout });
     expect(await count.add(40)).toBe(40);
     expect(await curator.ask('count /count 2')).toBe('COUNTED 42');
@@ -103,7 +103,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect((await value.get())?.data.toString()).toBe('theirs');
   });
 
-  it('is in the same group', async () => {
+  it('shares a group', async () => {
     const group = new GroupMembership(client, '/group');
     const ann = await group.join('ann', 'a');
     expect(await curator.ask('join /group bob b')).toBe('JOINED');
@@ -119,9 +119,9 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(await curator.ask('members /group')).toBe('MEMBERS ');
   });
 
-  it('finds the services that we register, and we those that it does', async () => {
+  it('discovers the services that we register, and vice versa', async () => {
     const registry = new ServiceRegistry(client, '/services');
-    // Curator's reader asks for the class.
+    // Curator's deserializer requires the class name.
     const payload = { '@class': 'partner.Payload', note: 'hello' };
     const ours = { id: 'one', address: 'ours', port: 80, payload };
     const registration = await registry.register('web', ours);

@@ -7,7 +7,7 @@ interface Link {
   isCut: boolean;
 }
 
-/** Sockets of Node.js behind a cable that can be cut: then nothing arrives, and nobody is told. */
+/** Real sockets with a simulated partition, which drops all data silently. */
 export class CutRuntime extends NodeRuntime {
   readonly #links = new Set<Link>();
   #isCut = false;
@@ -16,7 +16,7 @@ export class CutRuntime extends NodeRuntime {
     super(undefined);
   }
 
-  /** What is connected now stays silent for ever; what is dialled before `heal` does, too. */
+  /** Silences the open connections permanently, as well as those dialled before `heal`. */
   cut(): void {
     this.#isCut = true;
     for (const link of this.#links) link.isCut = true;

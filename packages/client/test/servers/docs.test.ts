@@ -6,9 +6,7 @@ import * as recipesModule from '../../src/recipes/index.ts';
 import { Ensemble } from './ensemble.ts';
 import { ROOT, SYSTEMS } from './systems.ts';
 
-/*
- * The programs in the documents run, and end, and leave nothing behind.
- */
+/* Checks that the programs in the documentation run, finish and leave nothing behind. */
 
 interface Program {
   readonly title: string;
@@ -31,13 +29,13 @@ function programsIn(file: string): readonly Program[] {
   return programs;
 }
 
-/** A default as the table of options has it. */
+/** Formats a default as in the options table. */
 function writtenAs(value: unknown): string {
   if (typeof value === 'number') return value.toLocaleString('en');
   return typeof value === 'boolean' ? `\`${value}\`` : 'none';
 }
 
-/** What a program imports is there as a variable. Resolves with what it printed. */
+/** Runs a program with its imports provided as variables. Resolves with its output. */
 async function run(
   code: string,
   given: Readonly<Record<string, unknown>>,
@@ -60,7 +58,7 @@ async function run(
   return said;
 }
 
-describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documents', () => {
+describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documentation', () => {
   let ensemble: Ensemble;
   let servers: string;
   let client: clientModule.Client;
@@ -78,7 +76,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documents', () => {
       clientModule.Client.connect(servers),
     ]);
     await client.ensurePath('/');
-    // Some pages give the chroot themselves.
+    // Some pages specify the chroot themselves.
     await client.ensurePath('/app');
   });
   afterEach(async () => {
@@ -96,13 +94,13 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documents', () => {
     expect(await client.getEphemerals()).toEqual([]);
   });
 
-  it('refuse a holder that was overtaken', async () => {
+  it('shows how to reject a stale holder', async () => {
     const program = programsIn('recipes.md').find(({ title }) => title.startsWith('Holding'))!;
     expect(await run(program.code, { client, servers })).toEqual(['a later holder has written']);
     expect(String((await client.getData('/balance')).data)).toContain('"balance":100');
   });
 
-  it('show the defaults of all options', () => {
+  it('shows the defaults of all options', () => {
     const page = readFileSync(join(ROOT, 'docs/guides/client.md'), 'utf8');
     const rows = page.split('\n').map((line) => line.split('|').map((cell) => cell.trim()));
     for (const [name, value] of Object.entries(clientModule.CLIENT_DEFAULTS)) {
@@ -111,7 +109,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documents', () => {
     }
   });
 
-  it('show each recipe', () => {
+  it('shows each recipe', () => {
     const shown = programsIn('recipes.md')
       .map(({ code }) => code)
       .join('\n');

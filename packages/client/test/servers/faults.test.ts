@@ -11,8 +11,9 @@ import { Ensemble } from './ensemble.ts';
 import { SYSTEMS, titleOf } from './systems.ts';
 
 /*
- * The soak (`npm run proof -- soak`) in small: servers are killed and frozen and clients cut off,
- * for some seconds. Longer, and with ZooKeeper's servers too: CLIENT_FAULTS_MS=60000.
+ * A short version of the soak test (`npm run proof -- soak`): kills and pauses servers and
+ * partitions clients for a few seconds. CLIENT_FAULTS_MS=60000 runs it longer, and also against
+ * ZooKeeper.
  */
 
 const ASKED_FOR = process.env['CLIENT_FAULTS_MS'];
@@ -32,7 +33,7 @@ describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
   '$title',
   ({ system }) => {
     it.skipIf(system.missing !== undefined)(
-      'recipes stay safe while servers die and freeze and clients are cut off, and go on afterwards',
+      'recipes stay safe through server crashes, pauses and client partitions, and recover afterwards',
       async () => {
         const ensemble = await Ensemble.start(system, 3);
         const judge = new LocalJudge();
@@ -79,7 +80,7 @@ async function run(
   for (const player of players) player.play();
   const nemesis = new Nemesis({
     ensemble,
-    // This process is not frozen: it is who judges.
+    // This process is never paused, because it runs the checks.
     strikes: STRIKES.filter((strike) => strike !== 'worker frozen'),
     workers: [],
     clients: CLIENTS,
@@ -102,7 +103,7 @@ async function run(
   }
 }
 
-/** Nothing is stuck: each gets something done again. */
+/** Checks that every player makes progress again. */
 async function expectProgress(players: readonly Player[]): Promise<void> {
   const before = players.map(({ progress }) => new Map(progress));
   const isStuck = (): string[] =>

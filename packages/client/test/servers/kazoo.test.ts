@@ -16,7 +16,7 @@ import { Partner, waits } from './partner.ts';
 import { SYSTEMS } from './systems.ts';
 
 const PROGRAM = fileURLToPath(new URL('./kazoo_partner.py', import.meta.url));
-/** A distribution's python3 has its kazoo, which another one in the PATH may hide. */
+/** The distribution's python3 has kazoo, but another python3 may come first in the PATH. */
 const python = [process.env['PYTHON'] ?? 'python3', '/usr/bin/python3'].find(
   (program) => spawnSync(program, ['-c', 'import kazoo']).status === 0,
 );
@@ -41,7 +41,7 @@ describe.skipIf(python === undefined || SYSTEMS[0]!.missing !== undefined)(title
 
   testSharedRecipes({ layout: 'kazoo', met: 'MET' }, () => ({ client, partner: kazoo }));
 
-  it('is seen among the contenders of a lock, and sees our leases', async () => {
+  it('appears among the contenders of a lock, and sees our leases', async () => {
     expect(await kazoo.ask('lock /named')).toBe('ACQUIRED');
     const lock = new Lock(client, '/named', { id: 'ours' });
     const acquiring = lock.acquire();
@@ -53,7 +53,7 @@ describe.skipIf(python === undefined || SYSTEMS[0]!.missing !== undefined)(title
     await lease.release();
   });
 
-  it('elections have one leader, whoever campaigns', async () => {
+  it('elections have one leader across both libraries', async () => {
     const election = new LeaderElection(client, '/election', { id: 'one' });
     const leadership = await election.campaign();
     const second = new LeaderElection(client, '/election', { id: 'two' }).campaign();
@@ -69,7 +69,7 @@ describe.skipIf(python === undefined || SYSTEMS[0]!.missing !== undefined)(title
     await election.resign();
   });
 
-  it('counts with us, and takes and puts items of the same queue', async () => {
+  it('shares counters and queues', async () => {
     const counter = new Counter(client, '/counter');
     await counter.add(40);
     expect(await kazoo.ask('count /counter 2')).toBe('COUNTED 42');
@@ -87,7 +87,7 @@ describe.skipIf(python === undefined || SYSTEMS[0]!.missing !== undefined)(title
     expect((await queue.take()).data.toString()).toBe('later');
   });
 
-  it('is in the same party', async () => {
+  it('shares a party', async () => {
     const group = new GroupMembership(client, '/party', { layout: 'kazoo' });
     const ann = await group.join('ann');
     expect(await kazoo.ask('join /party bob')).toBe('JOINED');

@@ -64,7 +64,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect((await failure(client.create(`${mine.path}/x`))).code).toBe('noChildrenForEphemerals');
     });
 
-    it('names znodes by a number alone, within the chroot too', async () => {
+    it('creates sequential znodes without a prefix, also under a chroot', async () => {
       const sequential = { sequential: true } as const;
       expect((await client.create('/', null, sequential)).path).toBe('/0000000000');
       const [made] = await client.multi().create('/', null, sequential).commit();
@@ -80,7 +80,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect((await failure(client.create('/test//', null, sequential))).code).toBe('badArguments');
     });
 
-    it.runIf(system.version >= 3.6)('finds no ephemerals beside the path', async () => {
+    it.runIf(system.version >= 3.6)('returns no ephemerals outside the path', async () => {
       const beside = await Client.connect(ensemble.connectString);
       const ephemeral = { kind: 'ephemeral' } as const;
       await beside.ensurePath(`/round${round}/app`);
@@ -108,7 +108,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect((await failure(client.getData('/a'))).code).toBe('noNode');
     });
 
-    it('lists children, also very many', async () => {
+    it('lists children, including very many', async () => {
       await client.create('/many');
       const names = Array.from({ length: 5_000 }, (_, i) => `child-with-a-long-name-${i}`);
       await Promise.all(names.map((name) => client.create(`/many/${name}`)));
@@ -118,7 +118,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect((await failure(client.delete('/many'))).code).toBe('notEmpty');
     });
 
-    it('deletes whole trees, whatever others do meanwhile', async () => {
+    it('deletes whole trees despite concurrent changes', async () => {
       const names = Array.from({ length: 700 }, (_, i) => `/tree/${i % 7}/${i}`);
       await client.ensurePath('/tree');
       await Promise.all([0, 1, 2, 3, 4, 5, 6].map((i) => client.create(`/tree/${i}`)));
@@ -153,7 +153,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(await client.exists('/u')).toBeNull();
     });
 
-    it.skipIf(system.version < 3.6)('reads several things at once', async () => {
+    it.skipIf(system.version < 3.6)('reads several znodes in one request', async () => {
       await client.create('/r', 'data');
       await client.create('/r/child');
       const answers = await client.multiRead([
@@ -168,7 +168,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       ]);
     });
 
-    it('keeps secrets by digest', async () => {
+    it('enforces digest ACLs', async () => {
       const other = await Client.connect(`${ensemble.connectString}/round${round}`);
       try {
         await client.addAuth('digest', 'ann:secret');
@@ -218,24 +218,27 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(seen).toEqual(['created /p', 'created /p/q', 'dataChanged /p/q', 'deleted /p/q']);
     });
 
-    it('has the members of the ensemble and who it is', async () => {
+    it("returns the ensemble's members and the client's identities", async () => {
       await client.getConfig();
       if (system.version < 3.7) return;
       const identities = await client.whoAmI();
       expect(identities).toContainEqual({ authScheme: 'ip', user: '127.0.0.1' });
     });
 
-    it.skipIf(system.version >= 3.6)('says what a server does not know', async () => {
-      const stream = client.watch('/w', { recursive: true });
-      expect((await failure(stream.ready)).code).toBe('unimplemented');
-      expect((await failure(client.getEphemerals('/'))).code).toBe('unimplemented');
-      expect((await failure(client.whoAmI())).code).toBe('unimplemented');
-      // Such servers close the connection, too.
-      await client.exists('/');
-      await client.create('/still', 'here');
-    });
+    it.skipIf(system.version >= 3.6)(
+      'reports operations that a server does not support',
+      async () => {
+        const stream = client.watch('/w', { recursive: true });
+        expect((await failure(stream.ready)).code).toBe('unimplemented');
+        expect((await failure(client.getEphemerals('/'))).code).toBe('unimplemented');
+        expect((await failure(client.whoAmI())).code).toBe('unimplemented');
+        // These servers also close the connection.
+        await client.exists('/');
+        await client.create('/still', 'here');
+      },
+    );
 
-    it('sends the longest request that servers take, and none that ends the connection', async () => {
+    it('sends the largest request that servers accept, and none that would close the connection', async () => {
       const { path } = await client.create('/large');
       const headBytes = 8 + 4 + `/round${round}${path}`.length + 4 + 4;
       const data = Buffer.alloc(0xf_ffff - headBytes + 1, 7);
@@ -246,7 +249,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(states).toEqual([]);
     });
 
-    it('has thousands of requests in flight', async () => {
+    it('handles thousands of requests in flight', async () => {
       await client.create('/busy');
       const writes = Array.from({ length: 5_000 }, () => client.setData('/busy', 'x'));
       const reads = Array.from({ length: 5_000 }, () => client.exists('/busy'));
@@ -267,7 +270,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
     });
 
     it(
-      'gets a new session when the data of the servers is deleted, and works with it',
+      "gets a working new session after the servers' data is deleted",
       async () => {
         await Promise.all(Array.from({ length: 50 }, () => client.exists('/')));
         const lock = new Lock(client, '/lock');
@@ -275,7 +278,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
         const lost = once(client, 'lost');
         await ensemble.deleteData();
         const [reason] = (await lost) as [Error];
-        expect(reason.message).toMatch(/was deleted/);
+        expect(reason.message).toMatch(/deleted or restored/);
         expect(hold.isHeld).toBe(false);
         await client.ensurePath('/');
         const next = await lock.acquire();

@@ -71,7 +71,7 @@ export function testSharedRecipes(
     await second.release();
   });
 
-  it('waits at our barriers, and we at its; a double one is entered together', async () => {
+  it('shares barriers both ways, and enters a double barrier together', async () => {
     const { client, partner } = both();
     const barrier = new Barrier(client, '/barrier');
     await barrier.raise();

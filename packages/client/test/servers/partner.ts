@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Somebody else's client, in a process of its own: a command goes in, an answer comes out. */
+/** A third-party client in a separate process, driven by one command and one reply per line. */
 export class Partner {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #lines: AsyncIterator<string>;
@@ -17,7 +17,7 @@ export class Partner {
     });
   }
 
-  /** The next line. */
+  /** Reads the next line. */
   async read(): Promise<string> {
     const { value, done } = await this.#lines.next();
     if (done !== true) return value;
@@ -36,7 +36,7 @@ export class Partner {
   }
 }
 
-/** Whether it goes on waiting. */
+/** Resolves with 'waits' if the promise is still pending after 150 ms. */
 export function waits(promise: Promise<unknown>): Promise<unknown> {
   return Promise.race([promise, sleep(150, 'waits')]);
 }

@@ -14,7 +14,7 @@ import { SYSTEMS } from './systems.ts';
 
 const PACKAGE = fileURLToPath(new URL('../../', import.meta.url));
 
-/** What a program prints and how it ends; it is given 20 s for that. */
+/** Runs a program for at most 20 s, and returns its output and exit code. */
 async function run(args: readonly string[]): Promise<{ code: number; output: string }> {
   const child = spawn(process.execPath, args, { cwd: PACKAGE, timeout: 20_000 });
   let output = '';
@@ -34,7 +34,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('a program', () => {
   }, 60_000);
   afterAll(() => ensemble.stop());
 
-  it('ends by itself when it has closed its client', async () => {
+  it('exits after closing its client', async () => {
     const program = `
       import { Client } from '@bellwether/client';
       import { Lock, NodeCache, ServiceRegistry } from '@bellwether/client/recipes';
@@ -53,7 +53,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('a program', () => {
     });
   });
 
-  it('can be of CommonJS', async () => {
+  it('can be CommonJS', async () => {
     const program = `
       const { Client } = require('@bellwether/client');
       const { Lock } = require('@bellwether/client/recipes');
@@ -97,7 +97,7 @@ describe.skipIf(!hasOpenSsl || SYSTEMS[0]!.missing !== undefined)(
       rmSync(directory, { recursive: true, force: true });
     });
 
-    it('with a CA of its own and a certificate for the client', async () => {
+    it('with a private CA and a client certificate', async () => {
       const tls = { ca: read('ca.crt'), cert: read('client.crt'), key: read('client.key') };
       const client = await Client.connect(servers, { tls });
       const large = Buffer.alloc(500_000, 3);
@@ -106,7 +106,7 @@ describe.skipIf(!hasOpenSsl || SYSTEMS[0]!.missing !== undefined)(
       await client.close();
     });
 
-    it('refuses a server that nobody vouches for, and a missing certificate', async () => {
+    it('fails on an untrusted server, and on a missing client certificate', async () => {
       const fail = (tls: object): Promise<ClientError> =>
         Client.connect(servers, { tls }).then(
           () => Promise.reject(new Error('it connected')),

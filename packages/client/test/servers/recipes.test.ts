@@ -78,28 +78,31 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       return client;
     }
 
-    it.each(LAYOUTS)('Lock: one at a time, in order, with rising tokens (%s)', async (layout) => {
-      const all = [a, b, await connect()];
-      const locks = all.map((client, i) => new Lock(client, '/lock', { id: `${i}`, layout }));
-      let holders = 0;
-      const tokens: number[] = [];
-      const work = async (lock: Lock): Promise<void> => {
-        for (let i = 0; i < 5; i++) {
-          await lock.use(async (hold) => {
-            expect(++holders).toBe(1);
-            expect(hold.isHeld).toBe(true);
-            tokens.push(hold.fencingToken);
-            await sleep(1);
-            holders--;
-          });
-        }
-      };
-      await Promise.all(locks.map(work));
-      expect(tokens).toHaveLength(15);
-      expect(tokens).toEqual(tokens.toSorted((x, y) => x - y));
-      expect(new Set(tokens).size).toBe(15);
-      expect((await a.getChildren('/lock')).children).toEqual([]);
-    });
+    it.each(LAYOUTS)(
+      'Lock: one holder at a time, in order, with increasing tokens (%s)',
+      async (layout) => {
+        const all = [a, b, await connect()];
+        const locks = all.map((client, i) => new Lock(client, '/lock', { id: `${i}`, layout }));
+        let holders = 0;
+        const tokens: number[] = [];
+        const work = async (lock: Lock): Promise<void> => {
+          for (let i = 0; i < 5; i++) {
+            await lock.use(async (hold) => {
+              expect(++holders).toBe(1);
+              expect(hold.isHeld).toBe(true);
+              tokens.push(hold.fencingToken);
+              await sleep(1);
+              holders--;
+            });
+          }
+        };
+        await Promise.all(locks.map(work));
+        expect(tokens).toHaveLength(15);
+        expect(tokens).toEqual(tokens.toSorted((x, y) => x - y));
+        expect(new Set(tokens).size).toBe(15);
+        expect((await a.getChildren('/lock')).children).toEqual([]);
+      },
+    );
 
     it.each([
       { where: 'below a chroot that nobody has made', chroot: '/new/chroot/of/mine', path: '' },
@@ -198,7 +201,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(seen).toEqual([null, 'one', 'two', null]);
     });
 
-    it('LeaderElection: run works as leader again and again', async () => {
+    it('LeaderElection: run repeats the work in each term as leader', async () => {
       const controller = new AbortController();
       let terms = 0;
       await new LeaderElection(a, '/leader').run(async (leadership) => {
@@ -210,7 +213,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(terms).toBe(3);
     });
 
-    it('Semaphore: never more than its leases', async () => {
+    it('Semaphore: never exceeds its leases', async () => {
       const semaphores = [a, b].map((client) => new Semaphore(client, '/semaphore', 2));
       let held = 0;
       let most = 0;
@@ -233,7 +236,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect((await a.getChildren('/semaphore/leases')).children).toEqual([]);
     });
 
-    it('Barrier: holds up until it is lifted', async () => {
+    it('Barrier: blocks until it is removed', async () => {
       const barrier = new Barrier(a, '/barrier');
       await new Barrier(b, '/barrier').wait();
       await barrier.raise();
@@ -266,7 +269,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       );
     });
 
-    it('Queue: each item to one taker, again when it was not done', async () => {
+    it('Queue: delivers each item to one consumer, and again if it is not completed', async () => {
       const queue = new Queue(a, '/queue');
       const other = new Queue(b, '/queue');
       for (const text of ['one', 'two', 'three']) await queue.put(text);
@@ -291,7 +294,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       await Promise.all(items.map((item) => item.complete()));
     });
 
-    it('PriorityQueue: the lowest number first; what a lost taker had comes back', async () => {
+    it("PriorityQueue: lowest number first; a lost consumer's item is redelivered", async () => {
       const queue = new PriorityQueue(a, '/queue');
       await queue.put('low', 500);
       await queue.put('high', 1);
@@ -339,7 +342,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect((await value.get())?.stat.version).toBe(after.version);
     });
 
-    it.each(LAYOUTS)('GroupMembership: who is there (%s)', async (layout) => {
+    it.each(LAYOUTS)('GroupMembership: lists the members (%s)', async (layout) => {
       const group = new GroupMembership(a, '/group', { layout });
       const joined = await group.join('ann', 'data');
       await new GroupMembership(b, '/group', { layout }).join('bob');
@@ -347,7 +350,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       const sizes: number[] = [];
       const watching = (async () => {
         for await (const members of group.changes()) {
-          // A member that goes fires two watches, which may be seen as one change or as two.
+          // A leaving member fires two watches, which may be seen as one change or two.
           if (sizes.at(-1) !== members.size) sizes.push(members.size);
           if (members.size === 0) break;
         }
@@ -360,7 +363,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(sizes).toEqual([2, 1, 0]);
     });
 
-    it('PersistentEphemeral: comes back, and takes new data', async () => {
+    it('PersistentEphemeral: is recreated, and accepts new data', async () => {
       const node = new PersistentEphemeral(a, '/deep/er/node', 'one');
       await node.ready;
       await b.delete('/deep/er/node');
@@ -377,7 +380,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       expect(await b.exists('/deep/er/node')).toBeNull();
     });
 
-    it('ServiceRegistry: register, discover, pick, and pass over what fails', async () => {
+    it('ServiceRegistry: register, discover, pick, and skip failing instances', async () => {
       const registry = new ServiceRegistry(a, '/services');
       const directory = await new ServiceRegistry(b, '/services').discover('web');
       expect(directory.pick()).toBeUndefined();
@@ -406,7 +409,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
       directory.close();
     });
 
-    it('NodeCache and ChildrenCache follow', async () => {
+    it('NodeCache and ChildrenCache follow changes', async () => {
       const node = new NodeCache(a, '/node');
       await node.ready;
       expect(node.current).toBeNull();

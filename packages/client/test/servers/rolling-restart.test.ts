@@ -5,7 +5,7 @@ import { Ensemble, type TestServer } from './ensemble.ts';
 import { SYSTEMS } from './systems.ts';
 
 /*
- * Each server goes in turn, in its own way, and comes back. Whoever holds something keeps it.
+ * Each server is stopped in turn, in a different way, and restarted. Every holder keeps its hold.
  */
 
 const HELD = 100;
@@ -24,7 +24,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('a rolling restart', () => {
     await ensemble.stop();
   });
 
-  it('moves none of a hundred locks and elections, however the servers go', async () => {
+  it('disturbs none of a hundred locks and elections, however the servers are stopped', async () => {
     const holds = await Promise.all(Array.from({ length: HELD }, (_, i) => hold(clients, i)));
     const moved: string[] = [];
     for (const { signal } of holds) {
@@ -35,7 +35,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('a rolling restart', () => {
     await comeBack(first!);
     await second!.kill();
     await comeBack(second!);
-    // As a machine that loses its power: no connection to it breaks.
+    // Like a power failure: its connections are not closed.
     third!.signal('SIGSTOP');
     await Promise.all(clients.map((client) => leave(client, third!)));
     third!.signal('SIGCONT');
@@ -55,7 +55,7 @@ function connect(servers: string): Promise<Client> {
   return Client.connect(servers, { sessionTimeoutMs: 10_000 });
 }
 
-/** One half are locks, the other half are elections; for each there is somebody who waits. */
+/** Half are locks and half are elections. Each has a waiter. */
 async function hold(clients: readonly Client[], i: number): Promise<Hold> {
   const path = `/held/${i}`;
   const [client, other] = [clients[i % CLIENTS]!, clients[(i + 1) % CLIENTS]!];
@@ -67,7 +67,7 @@ async function hold(clients: readonly Client[], i: number): Promise<Hold> {
   return held;
 }
 
-/** Resolves when the client has gone on with another server. */
+/** Resolves when the client has connected to another server. */
 async function leave(client: Client, server: TestServer): Promise<void> {
   while (client.server === undefined || client.server.port === server.port) {
     await new Promise((resolve) => client.once('state', resolve));

@@ -13,7 +13,7 @@ const failureOf = (work: Promise<unknown>): Promise<ClientError | undefined> =>
     (error: ClientError) => error,
   );
 
-describe.skipIf(whyNoServer !== undefined)('who a client is', () => {
+describe.skipIf(whyNoServer !== undefined)('authentication', () => {
   let single: SingleServer;
   let plain: string;
 
@@ -36,23 +36,23 @@ describe.skipIf(whyNoServer !== undefined)('who a client is', () => {
     await client.close();
   }
 
-  it('is proved by SASL before anything else is asked', () => provesItself(plain));
+  it('uses SASL before any other request', () => provesItself(plain));
 
   it.each([
     ['jürgen', 'gehëim'],
     ['λάμδα', 'κωδικός'],
-  ])('is proved with letters of all kinds: %s', async (username, password) => {
+  ])('supports non-ASCII characters: %s', async (username, password) => {
     const client = await Client.connect(plain, { sasl: { username, password } });
     expect(await client.whoAmI()).toContainEqual({ authScheme: 'sasl', user: username });
     await client.close();
   });
 
-  it('ends the client where it is not believed', async () => {
+  it('closes the client if it fails', async () => {
     const sasl = { username: 'ann', password: 'wrong' };
     expect(await failureOf(Client.connect(plain, { sasl }))).toMatchObject(REFUSED);
   });
 
-  it('ends the client where the server takes no digests', async () => {
+  it('closes the client if the server does not support digests', async () => {
     const auth = [{ scheme: 'digest', auth: 'ann:secret' }];
     expect(await failureOf(Client.connect(plain, { auth }))).toMatchObject(REFUSED);
     const client = new Client(plain, { auth });
@@ -61,7 +61,7 @@ describe.skipIf(whyNoServer !== undefined)('who a client is', () => {
     expect(await failureOf(client.exists('/'))).toMatchObject(REFUSED);
   });
 
-  it.skipIf(whyNoCertificates() !== undefined)('is proved by SASL over TLS too', async () => {
+  it.skipIf(whyNoCertificates() !== undefined)('uses SASL over TLS too', async () => {
     const authority = new CertificateAuthority();
     const front = await TlsFront.start(single.server.port, authority.issue(['localhost']));
     const tls = { ca: authority.certificate };

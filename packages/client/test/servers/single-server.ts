@@ -5,10 +5,10 @@ import { findFreePorts } from '@bellwether/testbed';
 import { TestServer } from './ensemble.ts';
 import { SYSTEMS } from './systems.ts';
 
-/** Why there not a Bellwether server here, in words. */
+/** The reason why no Bellwether server is available, if any. */
 export const { missing: whyNoServer } = SYSTEMS[0]!;
 
-/** A server of Bellwether on its own, whose data go with it. */
+/** A standalone Bellwether server with temporary data. */
 export class SingleServer {
   readonly server: TestServer;
   readonly #directory: string;

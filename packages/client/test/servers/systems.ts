@@ -15,12 +15,12 @@ const DEBIAN_JAR = '/usr/share/java/zookeeper.jar';
 /** Where Maven puts a ZooKeeper 3.9 for other tests; see interop/crosscheck/README.md. */
 const MAVEN_DIRECTORY = join(ROOT, 'interop', 'crosscheck', 'target', 'dependency');
 
-/** Servers that the client is tested with. */
+/** A server implementation that the client is tested against. */
 export interface System {
   readonly name: string;
-  /** The version of ZooKeeper whose operations it has: 3.5, 3.9, ... */
+  /** The ZooKeeper version whose operations it supports: 3.5, 3.9, ... */
   readonly version: number;
-  /** What is not there, in words. */
+  /** The missing prerequisite, if any. */
   readonly missing: string | undefined;
   /** Program and arguments that run one server from a zoo.cfg. */
   readonly command: (configFile: string) => readonly [string, ...string[]];
@@ -54,14 +54,14 @@ function findMavenClasspath(): string | undefined {
   return existsSync(MAVEN_DIRECTORY) ? join(MAVEN_DIRECTORY, '*') : undefined;
 }
 
-/** Others that somebody has got: see interop/zookeeper/pom.xml. */
+/** Finds other versions that have been downloaded; see interop/zookeeper/pom.xml. */
 function findOtherVersions(): readonly System[] {
   const directory = join(ROOT, 'interop', 'zookeeper', 'target');
   const versions = existsSync(directory) ? readdirSync(directory).toSorted() : [];
   return versions.map((version) => zooKeeper(version, join(directory, version, '*'), ''));
 }
 
-/** What is missing is named in the title of the tests that are skipped for it. */
+/** The titles of skipped tests name the missing prerequisite. */
 export const SYSTEMS: readonly System[] = [
   bellwether(),
   zooKeeper('3.8', existsSync(DEBIAN_JAR) ? DEBIAN_JAR : undefined, `no ${DEBIAN_JAR}`),

@@ -8,7 +8,7 @@ import type { ClientOptions } from '../../src/options.ts';
 import { TestServer } from './ensemble.ts';
 import { SYSTEMS, type System } from './systems.ts';
 
-/** Debian's ZooKeeper names only some of the jars that its port for TLS needs. */
+/** Debian's ZooKeeper lists only some of the jars that its TLS port needs. */
 const DEBIAN_JAR = '/usr/share/java/zookeeper.jar';
 const DEBIAN_CLASSPATH = [
   DEBIAN_JAR,
@@ -18,7 +18,7 @@ const DEBIAN_CLASSPATH = [
 ].join(':');
 const NETTY = '-Dzookeeper.serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory';
 
-/** Each has its own ways to refuse somebody. They all take the same zoo.cfg. */
+/** Each server rejects clients in its own way. All use the same zoo.cfg. */
 describe.each(SYSTEMS.map((system) => [system.name, system] as const))(
   'TLS with %s',
   (_name, system) => {
@@ -51,7 +51,7 @@ describe.each(SYSTEMS.map((system) => [system.name, system] as const))(
           (error: unknown) => error,
         );
 
-      it('has the name in its certificate as identity, and comes back', async () => {
+      it('is identified by the name in its certificate, and reconnects', async () => {
         const client = await Client.connect(servers, { tls: { ca, ...authority.issue(['ann']) } });
         expect((await client.exists('/'))?.numChildren).toBeGreaterThan(0);
         const acls = [{ perms: 31, scheme: 'x509', id: 'CN=ann' }];
@@ -64,7 +64,7 @@ describe.each(SYSTEMS.map((system) => [system.name, system] as const))(
         await client.close();
       }, 130_000);
 
-      it('is told why it is refused', async () => {
+      it('learns why it is rejected', async () => {
         const stranger = new CertificateAuthority('stranger').issue(['eve']);
         const required = await refusal({ tls: { ca } });
         expect(required).toMatchObject({ tlsFailure: 'certificateRequired' });

@@ -15,7 +15,7 @@ import type { TlsOptions } from '../../src/tls-options.ts';
 import { SingleServer, whyNoServer } from './single-server.ts';
 
 const missing = whyNoServer ?? whyNoCertificates();
-/** Far below `connectTimeoutMs`: what does not help is not tried for long. */
+/** Far below `connectTimeoutMs`, since permanent errors are not retried for long. */
 const SOON_MS = 5_000;
 const EXPIRED = { to: new Date(Date.now() - 1_000) };
 
@@ -50,7 +50,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     return error!;
   }
 
-  it('is spoken with a server by its name or address, and sessions are resumed', async () => {
+  it('connects by name or address, and resumes TLS sessions', async () => {
     const { port, seen } = await front();
     const tls = { ca: authority.certificate };
     for (const host of ['localhost', '127.0.0.1']) {
@@ -113,7 +113,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     expect((await refusal(wrong, { runtime })).tlsFailure).toBe('wrongName');
   });
 
-  it('says for whom a certificate is', async () => {
+  it('reports the names that a certificate is valid for', async () => {
     const { port } = await front(authority.issue(['zk1.test', '10.0.0.1']));
     const tls = { ca: authority.certificate };
     const { message, tlsFailure } = await refusal(`localhost:${port}`, { tls });
@@ -144,7 +144,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
       async () => `localhost:${(await front()).port}`,
       () => ({ tls: () => Promise.reject(new Error('no such file')) }),
     ],
-  ])('ends soon for a reason that lasts: %s', async (tlsFailure, servers, options) => {
+  ])('fails fast on a permanent error: %s', async (tlsFailure, servers, options) => {
     const error = await refusal(await servers(), options());
     expect(error).toMatchObject({ tlsFailure });
   });
@@ -163,7 +163,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     expect(seen).toMatchObject([{ client: 'ann' }]);
   });
 
-  it('goes to the server whose certificate is good', async () => {
+  it('connects to the server with a valid certificate', async () => {
     const [bad, good] = [await front(authority.issue(['zk1.test'])), await front()];
     for (let i = 0; i < 5; i++) {
       const servers = `localhost:${bad.port},localhost:${good.port}`;
@@ -173,7 +173,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     }
   });
 
-  it('shows a renewed certificate from the next connection on, and resumes nothing then', async () => {
+  it('presents a renewed certificate on the next connection, without resumption', async () => {
     const wanting = { requestCert: true, rejectUnauthorized: true, ca: authority.certificate };
     const gate = await front({ ...localhost, ...wanting });
     let own = authority.issue(['before']);
@@ -193,7 +193,7 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     ]);
   });
 
-  it('is tried again in the background, until the server has a good certificate', async () => {
+  it('retries in the background until the server has a valid certificate', async () => {
     const gate = await front(authority.issue(['localhost'], EXPIRED));
     const client = new Client(`localhost:${gate.port}`, { tls: { ca: authority.certificate } });
     await expect(client.connected()).rejects.toMatchObject({ tlsFailure: 'expired' });
@@ -202,9 +202,9 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     await client.close();
   });
 
-  it('says at once what is wrong with its options', () => {
+  it('rejects invalid options immediately', () => {
     const make = (tls: TlsOptions) => () => new Client('localhost', { tls });
-    expect(make({ ca: '/etc/ca.pem' })).toThrow('ca in tls has no certificate in PEM');
+    expect(make({ ca: '/etc/ca.pem' })).toThrow('tls.ca is not a PEM certificate');
     expect(make({ cert: 'x', key: 'y' })).toThrow('invalid TLS options');
   });
 });

@@ -7,7 +7,7 @@ import { connect, failure, one, useTwoServers, world } from '../support/two-serv
 useTwoServers();
 
 describe('closing', () => {
-  it('answers what was asked before, fails what is asked after', async () => {
+  it('completes earlier requests and fails later ones', async () => {
     const client = await connect('one');
     const before = client.getData('/a');
     const closing = client.close();
@@ -30,7 +30,7 @@ describe('closing', () => {
     expect(world.timerCount).toBe(0);
   });
 
-  it('ends watches and says so', async () => {
+  it('ends watches and notifies their listeners', async () => {
     const client = await connect('one');
     const events: OneShotEvent[] = [];
     await client.getData('/a', { onWatch: (event) => events.push(event) });

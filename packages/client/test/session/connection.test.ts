@@ -31,7 +31,7 @@ describe('a connection', () => {
     expect(one.connections.size).toBe(0);
   });
 
-  it('sends what is asked in one turn with one write, in order, and answers in that order', async () => {
+  it('sends the requests of one tick in one write, and completes them in order', async () => {
     const client = await connect();
     const done: string[] = [];
     const all = ['/a', '/b', '/c'].map((path) => client.getData(path).then(() => done.push(path)));
@@ -42,7 +42,7 @@ describe('a connection', () => {
     expect(one.received.map(({ xid }) => xid)).toEqual([1, 2, 3, 4]);
   });
 
-  it('takes the next server when one refuses, and pauses after a round without success', async () => {
+  it('tries the next server when one refuses, and backs off after a failed round', async () => {
     one.mode = 'refusing';
     two.mode = 'refusing';
     const client = make('one,two');
@@ -55,7 +55,7 @@ describe('a connection', () => {
       ':2181: ECONNREFUSED',
     ]);
     await world.advance(100_000);
-    // 20 ms at first, 2 s at last, each with jitter: neither a busy loop nor an end.
+    // The backoff grows from 20 ms to 2 s with jitter, so the client neither spins nor gives up.
     expect(world.dialled.length).toBeGreaterThan(80);
     expect(world.dialled.length).toBeLessThan(260);
     two.mode = 'up';
@@ -63,7 +63,7 @@ describe('a connection', () => {
     expect(client.state).toBe('connected');
   });
 
-  it('gives up a server that takes the connection and says nothing', async () => {
+  it('gives up on a server that accepts the connection but does not respond', async () => {
     one.handshake = 'ignore';
     two.mode = 'hanging';
     const client = make('one,two');
@@ -74,7 +74,7 @@ describe('a connection', () => {
     expect(client.state).toBe('connected');
   });
 
-  it('gives a server its whole time after its name was looked up, however long that took', async () => {
+  it('gives a server the full timeout, however long the lookup took', async () => {
     world.lookupMs = 10_000;
     const client = make('one,two');
     const states = statesOf(client);
@@ -84,7 +84,7 @@ describe('a connection', () => {
     expect(states).toEqual(['connected']);
   });
 
-  it('tries the next server when a name cannot be looked up for long', async () => {
+  it('tries the next server when a lookup takes too long', async () => {
     world.lookupMs = 1_000_000;
     const client = make('one,two');
     const problems: string[] = [];
@@ -94,7 +94,7 @@ describe('a connection', () => {
     expect(problems[0]).toContain('no DNS result within 12000 ms');
   });
 
-  it('does not race in circles when servers accept and close again', async () => {
+  it('does not spin when servers accept and immediately close', async () => {
     const client = make('one,two');
     one.react = () => 'close';
     two.react = () => 'close';
@@ -106,7 +106,7 @@ describe('a connection', () => {
     expect((await failure(reads)).code).toBe('operationTimeout');
   });
 
-  it('refuses a server that is read-only unless that was asked for', async () => {
+  it('rejects a read-only server unless read-only mode is enabled', async () => {
     one.handshake = 'readOnly';
     const plain = make('one');
     const patient = make('one', { readOnly: true });
@@ -119,7 +119,7 @@ describe('a connection', () => {
 });
 
 describe('a read-only client', () => {
-  it('goes to a server with a quorum when there is one again, with the session it had', async () => {
+  it('moves to a server with a quorum once there is one, and keeps its session', async () => {
     const client = make('one', { readOnly: true });
     const states = statesOf(client);
     await world.advance(1_500);
@@ -132,7 +132,7 @@ describe('a read-only client', () => {
     expect((await client.getData('/a')).data.toString()).toBe('data');
     const dialled = world.dialled.length;
     await world.advance(60_000);
-    // Rarer and rarer, since it may last.
+    // Probes become less frequent, since the outage may last.
     expect(world.dialled.length - dialled).toBeLessThan(20);
     one.handshake = 'accept';
     one.sessionId = 0x42;
@@ -144,7 +144,7 @@ describe('a read-only client', () => {
 });
 
 describe('a chroot', () => {
-  it('is put before each path and taken from each answer', async () => {
+  it('is prepended to each path and stripped from each reply', async () => {
     const client = await connect('one:2181/app/x');
     const events: OneShotEvent[] = [];
     await client.getData('/a', { onWatch: (event) => events.push(event) });

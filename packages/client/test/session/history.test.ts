@@ -15,14 +15,14 @@ import {
 
 useTwoServers();
 
-/** Connected for a while, and has seen something. */
+/** Returns a client that has been connected for a while and has seen a zxid. */
 async function connectAndSee(servers = 'one'): Promise<Client> {
   const client = await connectForLong(servers);
   await client.sync();
   return client;
 }
 
-/** It was stopped, its data was deleted, and it was started again. */
+/** Simulates a restart with the data deleted. */
 function deleteData(server: FakeServer): void {
   server.zxid = 1;
   server.minds = 'laterZxids';
@@ -34,7 +34,7 @@ const trialsAt = (server: FakeServer): number =>
   server.handshakes.filter(({ sessionId }) => sessionId === 0).length - 1;
 
 describe('a client whose servers have lost their data', () => {
-  it('is told that its session is over, and why, and gets a new one', async () => {
+  it('is notified that its session has ended, and why, and gets a new one', async () => {
     const client = await connectAndSee();
     const states = statesOf(client);
     const reasons: unknown[] = [];
@@ -46,14 +46,14 @@ describe('a client whose servers have lost their data', () => {
     expect(states).toEqual(['suspended', 'lost', 'connected']);
     expect(await waiting).toMatchObject({ code: 'sessionExpired', indeterminate: false });
     expect(reasons).toMatchObject([
-      { code: 'sessionExpired', message: expect.stringContaining('it was deleted') as string },
+      { code: 'sessionExpired', message: expect.stringContaining('deleted or restored') as string },
     ]);
     expect(one.handshakes.at(-1)).toMatchObject({ sessionId: 0, lastZxidSeen: 0 });
     await client.getData('/a', { onWatch: () => undefined });
     expect(client.sessionNumber).toBe(2);
   });
 
-  it('gets one also when they said themselves that its session is over', async () => {
+  it('also gets a new session when the servers report it as expired', async () => {
     const client = await connectAndSee();
     const states = statesOf(client);
     one.handshake = 'expire';
@@ -69,7 +69,7 @@ describe('a client whose servers have lost their data', () => {
     expect((await waiting).data.toString()).toBe('data');
   });
 
-  it('need not wait for a server that is gone for longer than a session lives', async () => {
+  it('does not wait for a server that has been down for longer than the session timeout', async () => {
     const client = await connectAndSee('one,two');
     const states = statesOf(client);
     const [first, other] = one.handshakes.length > 0 ? [one, two] : [two, one];
@@ -82,7 +82,7 @@ describe('a client whose servers have lost their data', () => {
   });
 });
 
-describe('a session goes on', () => {
+describe('a session survives', () => {
   it('when one server lags behind and another does not', async () => {
     const client = await connectAndSee('one,two');
     const states = statesOf(client);
@@ -94,7 +94,7 @@ describe('a session goes on', () => {
     expect(trialsAt(first)).toBe(0);
   });
 
-  it('when all lag behind, and have caught up by what they decide next', async () => {
+  it('when all servers lag behind, but have caught up by their next commit', async () => {
     const client = await connectAndSee();
     const states = statesOf(client);
     const { zxid } = one;
@@ -110,7 +110,7 @@ describe('a session goes on', () => {
     expect(one.opCodes.slice(1)).toEqual([OpCode.multi, OpCode.closeSession]);
   });
 
-  it('when there is no quorum for long, which is asked for now and then only', async () => {
+  it('a long loss of quorum, which the client probes only occasionally', async () => {
     const client = await connectAndSee('one,two');
     const states = statesOf(client);
     const servers = [one, two];

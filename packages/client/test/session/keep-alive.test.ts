@@ -4,7 +4,7 @@ import { connect, one, statesOf, useTwoServers, world } from '../support/two-ser
 
 useTwoServers();
 
-describe('keeping alive', () => {
+describe('heartbeats', () => {
   it('pings after a third of the timeout without a request', async () => {
     await connect();
     await world.advance(3_300);
@@ -17,7 +17,7 @@ describe('keeping alive', () => {
     expect(pings).toBeLessThanOrEqual(20);
   });
 
-  it('leaves a server that is silent for two thirds of the timeout', async () => {
+  it('disconnects from a server that is silent for two thirds of the timeout', async () => {
     const client = await connect('one');
     const states = statesOf(client);
     one.answersPings = false;
@@ -28,13 +28,13 @@ describe('keeping alive', () => {
     expect(states).toEqual(['suspended']);
   });
 
-  it('does not blame the server when this process stood still', async () => {
+  it('does not blame the server when this process was paused', async () => {
     const client = await connect('one');
     const states = statesOf(client);
     world.stall(7_500);
     await world.advance(0);
     expect(states).toEqual([]);
-    // The answer that had been waiting is read; then all is as before.
+    // The buffered reply is read, and the session continues normally.
     const data = client.getData('/a');
     await world.advance(100);
     await data;

@@ -17,13 +17,13 @@ const LIMIT = 0xf_ffff;
 /** xid, op code, the path `/a` and its length, the length of the data, and the version. */
 const SET_DATA_BYTES = 8 + 6 + 4 + 4;
 
-/** Closes the connection behind a request that is longer, as servers do. */
+/** Makes the server close the connection after a longer request, as real servers do. */
 function takeAtMost(bytes: number): void {
   one.react = ({ body }: Received) => (body.length + 8 > bytes ? 'close' : 'answer');
 }
 
-describe('a request that is longer than servers take', () => {
-  it('is not sent, names its size and the limit, and disturbs nobody', async () => {
+describe('a request that exceeds the size limit', () => {
+  it('is not sent, reports its size and the limit, and does not affect other requests', async () => {
     const client = await connectForLong();
     const states = statesOf(client);
     const data = Buffer.alloc(LIMIT - SET_DATA_BYTES + 1);
@@ -41,23 +41,23 @@ describe('a request that is longer than servers take', () => {
     expect(one.opCodes).toEqual([OpCode.getData, OpCode.setData]);
   });
 
-  it('is sent when the servers have another limit, and that is said', async () => {
+  it('is sent if a higher limit is configured', async () => {
     const client = await connectForLong('one', { requestBytesMax: 20_000 });
     expect((await failure(client.setData('/a', Buffer.alloc(20_000)))).code).toBe('tooLarge');
     await client.setData('/a', Buffer.alloc(20_000 - SET_DATA_BYTES));
   });
 
-  it('is none of the credentials, which are presented on each connection', async () => {
+  it('is rejected as a credential, since credentials are sent on every connection', async () => {
     const auth = Buffer.alloc(LIMIT);
     const client = await connectForLong();
     expect((await failure(client.addAuth('digest', auth))).code).toBe('tooLarge');
-    expect(() => make('one', { auth: [{ scheme: 'digest', auth }] })).toThrow(/servers take/);
+    expect(() => make('one', { auth: [{ scheme: 'digest', auth }] })).toThrow(/the limit is/);
     expect(one.opCodes).toEqual([]);
   });
 });
 
-describe('a server that takes less than is usual', () => {
-  it('may answer with an error, which is tooLarge and names the size', async () => {
+describe('a server with a lower limit than usual', () => {
+  it('may reply with an error, which is reported as tooLarge with the size', async () => {
     const client = await connectForLong();
     one.react = () => ({ error: ErrorCode.marshallingError });
     const error = await failure(client.setData('/a', Buffer.alloc(5_000 - SET_DATA_BYTES)));
@@ -66,7 +66,7 @@ describe('a server that takes less than is usual', () => {
     expect((await failure(client.setData('/a', 'x'))).code).toBe('marshallingError');
   });
 
-  it('shows it by closing the connection, and then nothing as long is sent any more', async () => {
+  it('may close the connection, after which no request of that size is sent', async () => {
     const client = await connectForLong();
     takeAtMost(200_000);
     await client.setData('/a', Buffer.alloc(100_000));
@@ -88,14 +88,14 @@ describe('a server that takes less than is usual', () => {
     expect(error.message).toContain('their jute.maxbuffer is lower');
     await client.setData('/a', Buffer.alloc(150_000));
     expect(states).toHaveLength(4);
-    // Somebody may have raised it.
+    // The limit may have been raised in the meantime.
     takeAtMost(LIMIT);
     await world.advance(60_000);
     await client.setData('/a', data);
     await client.setData('/a', data);
   });
 
-  it('is not sent a long read again and again', async () => {
+  it('is not sent an oversized read repeatedly', async () => {
     const client = await connectForLong();
     takeAtMost(100_000);
     const reads = Array.from({ length: 2_000 }, (_, i) => `/${'x'.repeat(100)}${i}`);
@@ -108,7 +108,7 @@ describe('a server that takes less than is usual', () => {
     expect(client.state).toBe('connected');
   });
 
-  it('gets watches to be set again in parts that it takes', async () => {
+  it('receives watch restoration in batches that fit', async () => {
     const client = await connectForLong();
     const paths = Array.from({ length: 300 }, (_, i) => `/${'x'.repeat(1_000)}${i}`);
     await Promise.all(paths.map((path) => client.getData(path, { onWatch: () => undefined })));
@@ -120,7 +120,7 @@ describe('a server that takes less than is usual', () => {
   });
 });
 
-it('a short request, or one as long as others before, is no reason for a lost connection', async () => {
+it('a connection loss is not blamed on a short request, or on a size that worked before', async () => {
   const client = await connectForLong();
   const data = Buffer.alloc(300_000);
   await client.setData('/a', data);

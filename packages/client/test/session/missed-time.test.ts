@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { MissedTime } from '../../src/session/missed-time.ts';
 
-/** Clocks that tests set, one of which may be looked at late. */
+/** Manual clocks. Reading the wall clock can be delayed. */
 class Clocks {
   now = 0;
   wall = 1_000_000;
-  /** How long the process stands still before its next look at the wall clock. */
+  /** How long the process pauses before it next reads the wall clock. */
   pauseMs = 0;
 
   nowMs(): number {
@@ -24,7 +24,7 @@ class Clocks {
   }
 }
 
-it('is what the wall clock has counted and the other has not', () => {
+it('is the wall clock time that the monotonic clock did not count', () => {
   const clocks = new Clocks();
   const missed = new MissedTime(clocks);
   clocks.pass(100_000.5);
@@ -39,7 +39,7 @@ it('is what the wall clock has counted and the other has not', () => {
   expect(missed.totalMs()).toBeCloseTo(61_000, -1);
 });
 
-it('is none when the process stood still between its looks at the two', () => {
+it('is zero if the process was paused between reading the two clocks', () => {
   const clocks = new Clocks();
   const missed = new MissedTime(clocks);
   for (let i = 0; i < 10; i++) {

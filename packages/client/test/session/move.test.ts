@@ -24,7 +24,7 @@ const offersTo = ({ received }: FakeServer): number =>
   received.filter(({ xid }) => xid === MOVE_XID).length;
 
 describe('a move to another server', () => {
-  it('is offered once, and only by a client that knows another', async () => {
+  it('is offered once, and only if the client knows another server', async () => {
     const { client, here, there } = await served();
     await client.sync();
     await (await connect(there.address)).sync();
@@ -32,7 +32,7 @@ describe('a move to another server', () => {
     expect([offersTo(here), offersTo(there)]).toEqual([1, 0]);
   });
 
-  it('waits for the write in flight, keeps the order and the watches, and tells nobody', async () => {
+  it('waits for the write in flight, preserves order and watches, and emits no event', async () => {
     const { client, here, there, states } = await served();
     await client.getData('/w', { onWatch: () => undefined });
     here.react = () => 'ignore';
@@ -50,7 +50,7 @@ describe('a move to another server', () => {
   });
 
   it.each([{ mode: 'refusing' }, { mode: 'hanging' }, { handshake: 'readOnly' }])(
-    'is not begun when the other is %j',
+    'does not start if the other server is %j',
     async (trouble) => {
       const { client, here, there, states } = await served();
       Object.assign(there, trouble);
@@ -61,7 +61,7 @@ describe('a move to another server', () => {
     },
   );
 
-  it('goes to a server that has come into DNS since', async () => {
+  it('can go to a server that was added to DNS later', async () => {
     let hosts = ['one', 'gone'];
     const discover = () =>
       Promise.resolve(hosts.map((host, priority) => ({ target: { host, port: 2181 }, priority })));
@@ -72,7 +72,7 @@ describe('a move to another server', () => {
     expect(client.server).toMatchObject({ host: 'two' });
   });
 
-  it('is given up when answers take long', async () => {
+  it('is abandoned if replies are slow', async () => {
     const { client, here, there } = await served();
     here.react = () => 'ignore';
     client.setData('/a', 'x').catch(() => undefined);
@@ -82,7 +82,7 @@ describe('a move to another server', () => {
     expect([here.opCodes.at(-1), there.handshakes]).toEqual([OpCode.create2, []]);
   });
 
-  it('is told as a lost connection when the other does not answer, and loses no write', async () => {
+  it('is reported as a connection loss if the other server does not respond, and loses no write', async () => {
     const { client, here, there, states } = await served();
     there.handshake = 'ignore';
     await ask(here);
@@ -94,7 +94,7 @@ describe('a move to another server', () => {
     expect(states).toEqual(['suspended', 'reconnected']);
   });
 
-  it('is made with a persistent watch only when the connection is about to be closed', async () => {
+  it('is delayed by a persistent watch until the connection is about to close', async () => {
     const { client, here, there } = await served();
     await client.watch('/w').ready;
     await ask(here);

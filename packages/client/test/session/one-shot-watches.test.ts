@@ -7,7 +7,7 @@ import { connect, failure, one, useTwoServers } from '../support/two-servers.ts'
 useTwoServers();
 
 describe('a one-shot watch', () => {
-  it('is taken back by its signal, on the server too, but for what others watch', async () => {
+  it('is cancelled by its signal, also on the server unless another listener needs it', async () => {
     const client = await connect();
     const events: OneShotEvent[] = [];
     const onWatch = (event: OneShotEvent): void => void events.push(event);
@@ -26,7 +26,7 @@ describe('a one-shot watch', () => {
     expect(events).toEqual([]);
   });
 
-  it('is taken back before the answer that leaves it has come', async () => {
+  it('can be cancelled before the reply that sets it arrives', async () => {
     const client = await connect();
     const controller = new AbortController();
     const options = { onWatch: () => undefined, watchSignal: controller.signal };
@@ -38,7 +38,7 @@ describe('a one-shot watch', () => {
     expect(one.opCodes).toEqual([OpCode.getData, OpCode.removeWatches]);
   });
 
-  it('is not left by a read that nobody waits for any more', async () => {
+  it('is not set by an abandoned read', async () => {
     const client = await connect();
     const events: OneShotEvent[] = [];
     const controller = new AbortController();
@@ -54,7 +54,7 @@ describe('a one-shot watch', () => {
     expect(one.opCodes).toEqual([OpCode.getData, OpCode.removeWatches]);
   });
 
-  it('that has fired is not taken back: its signal may live on', async () => {
+  it('is not cancelled after it has fired, so its signal can outlive it', async () => {
     const client = await connect();
     const controller = new AbortController();
     for (let i = 0; i < 3; i++) {

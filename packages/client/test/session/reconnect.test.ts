@@ -23,7 +23,7 @@ import {
 useTwoServers();
 
 describe('a reconnect', () => {
-  it('keeps the session, sends reads again and fails writes as indeterminate', async () => {
+  it('keeps the session, resends reads and fails writes as indeterminate', async () => {
     const client = await connectForLong('one,two');
     const first = [one, two].find((server) => server.handshakes.length > 0)!;
     const second = first === one ? two : one;
@@ -50,7 +50,7 @@ describe('a reconnect', () => {
     expect(second.opCodes).toEqual([OpCode.getData, OpCode.create2]);
   });
 
-  it('sets watches again, before what waited, and tells persistent ones of the gap', async () => {
+  it('restores watches before queued requests, and sends a gap event to persistent watches', async () => {
     const client = await connectForLong('one');
     const events: (OneShotEvent | WatchEvent)[] = [];
     const onWatch = (event: OneShotEvent): void => void events.push(event);
@@ -104,7 +104,7 @@ describe('a reconnect', () => {
     expect(restored.toSorted()).toEqual(paths.toSorted());
   });
 
-  it('asks again for all events of one zxid when the connection broke after the first of them', async () => {
+  it('requests all events of a zxid again if the connection broke after the first', async () => {
     const client = await connectForLong('one');
     const events: OneShotEvent[] = [];
     const onWatch = (event: OneShotEvent): void => void events.push(event);
@@ -114,7 +114,7 @@ describe('a reconnect', () => {
     one.sendEvent(WatchEventType.nodeDataChanged, '/a', 500);
     one.disconnect();
     await settle();
-    // It must not be served by a server that does not know what it was told of.
+    // The client must not connect to a server that is behind the events it has received.
     expect(one.handshakes.at(-1)).toMatchObject({ lastZxidSeen: 500 });
     const restore = one.received.find(({ opCode }) => opCode === OpCode.setWatches)!;
     expect(readSetWatchesRequest(new JuteReader(restore.body))).toMatchObject({
@@ -124,7 +124,7 @@ describe('a reconnect', () => {
     expect(events).toEqual([{ type: 'dataChanged', path: '/a' }]);
   });
 
-  it('asks again for what it missed when the connection breaks before all watches are restored', async () => {
+  it('requests missed events again if the connection breaks before all watches are restored', async () => {
     const client = await connectForLong('one');
     const paths = Array.from({ length: 300 }, (_, i) => `/${'x'.repeat(1_000)}${i}`);
     await Promise.all(paths.map((path) => client.getData(path, { onWatch: () => undefined })));
@@ -140,13 +140,13 @@ describe('a reconnect', () => {
     expect(client.state).toBe('connected');
     expect(asked.length).toBeGreaterThan(4);
     expect(new Set(asked)).toEqual(new Set([told]));
-    // Once all are restored, what came before is known.
+    // Once all watches are restored, the earlier events are known.
     one.disconnect();
     await world.advance(1_000);
     expect(asked.at(-1)).toBeGreaterThan(told);
   });
 
-  it('connects again when watches could not be restored', async () => {
+  it('reconnects if watches could not be restored', async () => {
     const client = await connectForLong('one');
     await client.getData('/a', { onWatch: () => undefined });
     let refusals = 2;
@@ -158,7 +158,7 @@ describe('a reconnect', () => {
     expect(client.state).toBe('connected');
   });
 
-  it('proves again who the client is, before watches and requests', async () => {
+  it('authenticates again before restoring watches and sending requests', async () => {
     const client = await connectForLong('one', { auth: [{ scheme: 'digest', auth: 'u:p' }] });
     await client.addAuth('digest', 'v:q');
     await client.getData('/a', { onWatch: () => undefined });
@@ -169,7 +169,7 @@ describe('a reconnect', () => {
     expect(one.opCodes).toEqual([OpCode.auth, OpCode.auth, OpCode.setWatches, OpCode.sync]);
   });
 
-  it('ends the client when a proof is refused', async () => {
+  it('closes the client if authentication fails', async () => {
     one.react = ({ opCode }) =>
       opCode === OpCode.auth ? { error: ErrorCode.authFailed } : 'answer';
     const client = make('one', { auth: [{ scheme: 'digest', auth: 'u:p' }] });
@@ -181,7 +181,7 @@ describe('a reconnect', () => {
 });
 
 describe('a lost session', () => {
-  it('fails what waited, ends one-shot watches, and begins a new session', async () => {
+  it('fails pending requests, ends one-shot watches, and starts a new session', async () => {
     const client = await connectForLong('one');
     const states = statesOf(client);
     const events: OneShotEvent[] = [];
@@ -201,7 +201,7 @@ describe('a lost session', () => {
     expect(client.sessionId).toBe('0x43');
     expect(client.sessionNumber).toBe(2);
     expect(events).toEqual([{ type: 'lost', path: '/a' }]);
-    // Nothing older than what was read in the session before.
+    // The new session must not see older state than the previous one.
     expect(one.handshakes.at(-1)).toMatchObject({ sessionId: 0, lastZxidSeen: 102 });
     expect(await stream.next()).toEqual({ done: false, value: { type: 'gap', path: '/p' } });
   });

@@ -6,7 +6,7 @@ import { connect, failure, make, one, useTwoServers, world } from '../support/tw
 useTwoServers();
 
 describe('a request', () => {
-  it('times out, with an unknown outcome when it is a write that left', async () => {
+  it('times out, as indeterminate if it is a write that was sent', async () => {
     const client = await connect('one');
     one.react = () => 'ignore';
     const write = failure(client.delete('/a', { timeoutMs: 500 }));
@@ -16,7 +16,7 @@ describe('a request', () => {
     expect(await read).toMatchObject({ code: 'operationTimeout', indeterminate: false });
   });
 
-  it('is aborted by its signal, and the reply that still comes disturbs nobody', async () => {
+  it('is aborted by its signal, and the late reply is ignored', async () => {
     const client = await connect('one');
     const held: (() => void)[] = [];
     one.react = (received) => {
@@ -43,7 +43,7 @@ describe('a request', () => {
     expect(one.received).toHaveLength(2);
   });
 
-  it('waits for a connection no longer than its time, and is then not sent', async () => {
+  it('times out while waiting for a connection, and is then never sent', async () => {
     one.mode = 'refusing';
     const client = make('one');
     const early = failure(client.setData('/a', 'x', { timeoutMs: 1_000 }));
@@ -55,7 +55,7 @@ describe('a request', () => {
     expect(one.opCodes).toEqual([]);
   });
 
-  it('is refused beyond the limit', async () => {
+  it('is rejected beyond the limit on pending requests', async () => {
     const client = await connect('one', { requestsMax: 3 });
     one.react = () => 'ignore';
     const three = [1, 2, 3].map(() => client.getData('/a', { timeoutMs: 10 }));
@@ -64,7 +64,7 @@ describe('a request', () => {
     await world.advance(10);
   });
 
-  it('with a path that no server takes is rejected without being sent', async () => {
+  it('with an invalid path is rejected without being sent', async () => {
     const client = await connect('one');
     for (const path of ['', 'a', '/a/', '/a//b', '/a/../b', '/.', '/a\u0000', '/a\ud800']) {
       expect((await failure(client.getData(path))).code).toBe('badArguments');
@@ -73,7 +73,7 @@ describe('a request', () => {
     expect(one.opCodes).toHaveLength(4);
   });
 
-  it('fails with the name of what the server answered', async () => {
+  it("fails with the code of the server's error", async () => {
     const client = await connect('one');
     one.react = () => ({ error: ErrorCode.badVersion });
     expect(await failure(client.setData('/a', 'x', { version: 1 }))).toMatchObject({
@@ -87,7 +87,7 @@ describe('a request', () => {
     expect((await failure(client.getData('/a'))).message).toBe('getData /a: unknown(-9999)');
   });
 
-  it('breaks the connection when a reply is not the next one', async () => {
+  it('closes the connection if a reply is out of order', async () => {
     const client = await connect('one');
     const problems: Error[] = [];
     client.on('problem', (error) => problems.push(error));
@@ -100,7 +100,7 @@ describe('a request', () => {
     };
     const read = client.getData('/a', { timeoutMs: 5_000 });
     await settle();
-    expect(problems[0]?.message).toContain('reply 6 where 1 was to come');
+    expect(problems[0]?.message).toContain('got reply 6, expected 1');
     one.react = () => 'answer';
     await world.advance(1_000);
     expect((await read).data.toString()).toBe('data');

@@ -14,8 +14,8 @@ import {
 
 useTwoServers();
 
-describe('how long the session is safe', () => {
-  it('is its timeout from the request for a new one, and nothing that one server says moves it', async () => {
+describe("the session's safe deadline", () => {
+  it('starts one timeout after the connect request, and a single server cannot extend it', async () => {
     const client = await connect();
     const openedMs = world.nowMs();
     expect(client.sessionSafeUntilMs).toBe(openedMs + 10_000);
@@ -29,7 +29,7 @@ describe('how long the session is safe', () => {
     expect(client.sessionSafeUntilMs).toBe(openedMs + 10_000);
   });
 
-  it('goes by what a quorum decided, and what its leader knew of the client then', async () => {
+  it('follows what a quorum committed, and what the leader knew of the client at that time', async () => {
     const client = await connect();
     const openedMs = world.nowMs();
     for (let i = 1; i <= 5; i++) {
@@ -37,11 +37,11 @@ describe('how long the session is safe', () => {
       await client.getData('/a');
     }
     await client.setData('/a', 'x');
-    // Sent 5 s after the beginning; what came up to 2.5 s had been reported by then.
+    // Sent 5 s after the start; activity up to 2.5 s had been reported by then.
     expect(client.sessionSafeUntilMs).toBe(openedMs + 2_000 + 10_000);
   });
 
-  it('is not moved by a write that was refused', async () => {
+  it('is not extended by a rejected write', async () => {
     const client = await connectForLong();
     await world.advance(5_000);
     const beforeMs = client.sessionSafeUntilMs;
@@ -50,7 +50,7 @@ describe('how long the session is safe', () => {
     expect(client.sessionSafeUntilMs).toBe(beforeMs);
   });
 
-  it('is not moved by coming back to a server; a confirmation there does', async () => {
+  it('is extended by a confirmation after a reconnect, but not by the reconnect itself', async () => {
     const client = await connectForLong();
     const beforeMs = client.sessionSafeUntilMs;
     await world.advance(5_000);
@@ -61,7 +61,7 @@ describe('how long the session is safe', () => {
     expect(client.sessionSafeUntilMs).toBeGreaterThan(world.nowMs() + 9_000);
   });
 
-  it('stays in the future while it is kept confirmed, and costs nothing when not', async () => {
+  it('stays in the future while confirmation is on, and costs nothing while it is off', async () => {
     const client = await connect();
     const end = client.keepSessionConfirmed();
     let least = Number.POSITIVE_INFINITY;
@@ -79,7 +79,7 @@ describe('how long the session is safe', () => {
     expect(count()).toBe(before);
   });
 
-  it('stays so for the next one when an earlier one has ended twice', async () => {
+  it('stays confirmed for the next holder when an earlier one is released twice', async () => {
     const client = await connectForLong();
     const endFirst = client.keepSessionConfirmed();
     endFirst();
@@ -90,7 +90,7 @@ describe('how long the session is safe', () => {
     end();
   });
 
-  it('is over when the machine was suspended for longer, until a quorum says that it lives', async () => {
+  it('passes after a longer machine suspend, until a quorum confirms the session', async () => {
     const client = await connect();
     const end = client.keepSessionConfirmed();
     await world.advance(5_000);
@@ -99,7 +99,7 @@ describe('how long the session is safe', () => {
     one.react = () => 'ignore';
     const late = client.setData('/a', 'x');
     await settle();
-    // Linux does not count this time, other than by the wall clock.
+    // On Linux, only the wall clock counts suspended time.
     world.wallAheadMs += 3_600_000;
     expect(client.sessionSafeUntilMs - world.nowMs()).toBeCloseTo(safeMs - 3_600_000);
     for (const connection of one.connections) connection.answer(one.received.at(-1)!, 0);
@@ -111,7 +111,7 @@ describe('how long the session is safe', () => {
     end();
   });
 
-  it('is not moved by a wall clock that is set back', async () => {
+  it('is not extended when the wall clock is set back', async () => {
     const client = await connect();
     const beforeMs = client.sessionSafeUntilMs;
     world.wallAheadMs -= 3_600_000;
@@ -137,12 +137,12 @@ describe('how long the session is safe', () => {
     expect(other.sessionSafeUntilMs).toBe(openedMs + 2_000 - 750 + 3_000);
   });
 
-  it('is kept by going to another server when one brings no answer, long before it is over', async () => {
+  it('is preserved by switching servers early when one does not respond', async () => {
     const client = await connectForLong('one,two');
     const [first, second] = client.server?.host === 'one' ? [one, two] : [two, one];
     const end = client.keepSessionConfirmed();
     await world.advance(5_000);
-    // It goes on answering reads and pings: cut off from the others, it can decide nothing.
+    // The server is partitioned: it still answers reads and pings, but cannot commit.
     first.react = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
     let leastMs = Number.POSITIVE_INFINITY;
     for (let i = 0; i < 100; i++) {
@@ -154,7 +154,7 @@ describe('how long the session is safe', () => {
     end();
   });
 
-  it('does not blame the server when this process stood still', async () => {
+  it('does not blame the server when this process was paused', async () => {
     const client = await connectForLong();
     const states = statesOf(client);
     const end = client.keepSessionConfirmed();
@@ -167,7 +167,7 @@ describe('how long the session is safe', () => {
     end();
   });
 
-  it('is over with the session', () => {
+  it('ends with the session', () => {
     const safety = new SessionSafety();
     safety.onOpened(1_000, 4_000, 'new');
     expect(safety.untilMs).toBe(5_000);
@@ -177,7 +177,7 @@ describe('how long the session is safe', () => {
     expect(safety.untilMs).toBe(0);
   });
 
-  it('remembers no more moments than it needs', () => {
+  it('keeps no more timestamps than it needs', () => {
     const safety = new SessionSafety();
     safety.onOpened(0, 1_000, 'new');
     for (let nowMs = 0; nowMs < 1_000_000; nowMs += 5) safety.onSent(nowMs);

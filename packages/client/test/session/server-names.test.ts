@@ -9,8 +9,8 @@ const answerWith = (discover: () => Promise<readonly FoundServer[]>) =>
   Object.assign(world, { discover });
 const record = (host: string, priority = 0) => ({ target: { host, port: 2181 }, priority });
 
-describe('a name that stands for several servers', () => {
-  it('spreads clients over those of the lowest priority', async () => {
+describe('a name that resolves to several servers', () => {
+  it('spreads clients over the servers with the lowest priority value', async () => {
     const hostsOfClients = async (): Promise<unknown> => {
       const clients = Array.from({ length: 12 }, () => make(SERVICE));
       await world.advance(10);
@@ -37,7 +37,7 @@ describe('a name that stands for several servers', () => {
     expect(client.server?.host).toBe(host);
   });
 
-  it('says that it has no records, and connects once it has', async () => {
+  it('reports that it has no records, and connects once it has', async () => {
     answerWith(() => Promise.reject(new Error('no SRV records')));
     const client = make(SERVICE);
     const problems = new Set<string>();

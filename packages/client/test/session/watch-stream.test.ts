@@ -6,7 +6,7 @@ import { connect, failure, one, useTwoServers, world } from '../support/two-serv
 useTwoServers();
 
 describe('a watch stream', () => {
-  it('is set up although a server was too slow at first', async () => {
+  it('is established even if the server is too slow at first', async () => {
     const client = await connect('one', { requestTimeoutMs: 1_000 });
     let slow = 2;
     one.react = ({ opCode }) => {
@@ -16,7 +16,7 @@ describe('a watch stream', () => {
     };
     const stream = client.watch('/a');
     await world.advance(1_300);
-    // An answer that never came holds up those behind it: the connection is made anew.
+    // A missing reply blocks the later ones, so the client reconnects.
     one.disconnect();
     await world.advance(3_000);
     await stream.ready;
@@ -27,7 +27,7 @@ describe('a watch stream', () => {
     expect(types).toContain('dataChanged');
   });
 
-  it('ends when the loop is left, and the server forgets the watch', async () => {
+  it('ends when the loop exits, and removes the watch from the server', async () => {
     const client = await connect('one');
     const stream = client.watch('/a');
     await stream.ready;
@@ -41,7 +41,7 @@ describe('a watch stream', () => {
     expect(client.watchCount).toBe(0);
   });
 
-  it('leaves the server alone while somebody else here needs a watch on the path', async () => {
+  it("keeps the server's watch while another listener needs it", async () => {
     const client = await connect('one');
     const stream = client.watch('/a');
     await stream.ready;
@@ -53,7 +53,7 @@ describe('a watch stream', () => {
     expect(await stream.next()).toEqual({ done: true, value: undefined });
   });
 
-  it('turns more events than it may keep into a gap', async () => {
+  it('replaces events with a gap when its buffer overflows', async () => {
     const client = await connect('one');
     const stream = client.watch('/a', { eventsMax: 3 });
     await stream.ready;
@@ -64,7 +64,7 @@ describe('a watch stream', () => {
     expect(events).toEqual(['gap', 'dataChanged']);
   });
 
-  it('rejects when the watch is refused, and ends with its signal or its client', async () => {
+  it('rejects if the watch is denied, and ends with its signal or its client', async () => {
     const client = await connect('one');
     one.react = ({ opCode }) =>
       opCode === OpCode.addWatch ? { error: ErrorCode.unimplemented } : 'answer';

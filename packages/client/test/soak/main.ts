@@ -1,4 +1,4 @@
-// `npm run proof -- soak`: faults for as long as one wants, and then a verdict.
+// `npm run proof -- soak`: injects faults for a given time, then reports the result.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../src/client.ts';
 import { Ensemble } from '../servers/ensemble.ts';
@@ -13,15 +13,15 @@ import { WorkerProcess } from './worker-process.ts';
 const SERVERS = 3;
 const SESSION_TIMEOUT_MS = 4_000;
 const PAUSE_MS = 250;
-/** Between two times when everything is healed and looked at. */
+/** The interval at which all faults are healed and everything is checked. */
 const EPOCH_MS = 60_000;
 /**
- * Once all is healed, a line moves on within this; on a slow machine it may take long until all had
- * a turn.
+ * After healing, each wait queue must advance within this time. On a slow machine it can take long
+ * until every client has had a turn.
  */
 const RECOVERY_MS_MAX = 150_000;
 const SETTLE = { ask: 'settle', withinMs: RECOVERY_MS_MAX } as const;
-/** What a heap may have grown by from the first look to the last. */
+/** The allowed heap growth between the first and the last measurement. */
 const HEAP_GROWTH_BYTES_MAX = 12 * 1024 * 1024;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -62,7 +62,7 @@ class Soak {
     });
   }
 
-  /** Returns what was wrong. */
+  /** Returns the problems found. */
   async run(): Promise<readonly string[]> {
     await this.#play();
     const endMs = performance.now() + this.#options.minutes * 60_000;
@@ -91,7 +91,7 @@ class Soak {
     await this.#lookAtAll();
   }
 
-  /** All is healed: everybody goes on, copies are right, and nothing has piled up. */
+  /** After healing, checks that all clients make progress, caches are correct and nothing leaks. */
   async #lookAtAll(): Promise<void> {
     const startedMs = performance.now();
     const stuck = await this.#waitForProgress();
@@ -107,7 +107,7 @@ class Soak {
     const sessions = reports.reduce((sum, report) => sum + report.sessions, 0);
     const strikes = [...this.#nemesis.strikes.values()].reduce((sum, count) => sum + count, 0);
     say(
-      `${strikes} strikes; all well after ${recoveryMs} ms; ${sessions} sessions so far; ` +
+      `${strikes} faults; recovered after ${recoveryMs} ms; ${sessions} sessions so far; ` +
         `${this.#judge.referee.refused} refused by token; heaps ${megabytes} MiB`,
     );
   }
@@ -120,7 +120,7 @@ class Soak {
       const now = await this.#progress();
       const stuck = [...now].filter(([role, count]) => count <= (before.get(role) ?? 0));
       if (stuck.length === 0) return [];
-      // Those before them in the same lines go on: they only wait for their turn.
+      // A role is not stuck if others in the same queue make progress: it is waiting for its turn.
       const lines = new Set(stuck.map(([role]) => role.replace(/^client \d+: /, '')));
       const moving = [...now].filter(([role]) => lines.has(role.replace(/^client \d+: /, '')));
       const seen = JSON.stringify(moving);
@@ -150,7 +150,7 @@ class Soak {
     return Promise.all(this.#workers.map((worker) => worker.ask<Answer>(question)));
   }
 
-  /** Roles end first, then what they leave is looked at, then the clients are closed. */
+  /** Stops the roles, checks what they left behind, and closes the clients. */
   async #end(): Promise<void> {
     await this.#askAll({ ask: 'rest' });
     this.#wrong.push(...(await this.#askAll<readonly string[]>({ ask: 'problems' })).flat());
@@ -165,7 +165,7 @@ class Soak {
     this.#reports.push(reports);
     this.#wrong.push(...this.#judgeLeaks(reports));
     const ended = await Promise.all(this.#workers.map((worker) => worker.close()));
-    if (ended.includes(false)) this.#wrong.push('a worker that closed its clients did not end');
+    if (ended.includes(false)) this.#wrong.push('a worker did not exit after closing its clients');
   }
 
   async #untilNone(find: () => Promise<readonly string[]>): Promise<readonly string[]> {
@@ -177,7 +177,7 @@ class Soak {
     }
   }
 
-  /** When all roles have ended, what is left is a connection for each client and its timers. */
+  /** After all roles have ended, only each client's connection and timers may remain. */
   #judgeLeaks(reports: readonly WorkerReport[]): readonly string[] {
     const clientsEach = Math.ceil(this.#options.clients / this.#options.workers);
     const wrong: string[] = [];
@@ -188,7 +188,7 @@ class Soak {
       }
       const sockets = resources['TCPSocketWrap'] ?? 0;
       if (sockets > clientsEach) wrong.push(`worker ${at}: ${sockets} sockets are left`);
-      // Each client keeps its connection alive, and watches over the deadlines of requests.
+      // Each client has a heartbeat timer and a timer for request deadlines.
       const timers = resources['Timeout'] ?? 0;
       if (timers > 2 * clientsEach + 1) wrong.push(`worker ${at}: ${timers} timers are left`);
       const first = this.#reports[0]![at]!.heapBytes;
@@ -227,14 +227,16 @@ async function main(): Promise<number> {
   say(
     `${system.name}, ${SERVERS} servers; ${clients} clients in ${workers} processes; ${minutes} min`,
   );
-  say(`again: npm run proof -- soak --seed ${seed} --minutes ${minutes} --clients ${clients}`);
+  say(
+    `to reproduce: npm run proof -- soak --seed ${seed} --minutes ${minutes} --clients ${clients}`,
+  );
   const ensemble = await Ensemble.start(system, SERVERS);
   const soak = new Soak(options, ensemble);
   try {
     const wrong = await soak.run();
     say(soak.summary());
     for (const what of wrong.slice(0, 50)) say(`WRONG ${what}`);
-    say(wrong.length === 0 ? 'nothing was wrong' : `${wrong.length} things were wrong`);
+    say(wrong.length === 0 ? 'all checks passed' : `${wrong.length} checks failed`);
     return wrong.length === 0 ? 0 : 1;
   } finally {
     soak.kill();

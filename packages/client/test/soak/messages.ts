@@ -1,6 +1,5 @@
 import type { Judge } from '../../src/testing/judge.ts';
 
-/** What a worker is started with. */
 export interface WorkerOptions {
   readonly servers: string;
   /** Indexes of its clients. */
@@ -11,10 +10,10 @@ export interface WorkerOptions {
   readonly seed: number;
 }
 
-/** What a worker has, when it was asked to collect its garbage. */
+/** A worker's resource usage after a garbage collection. */
 export interface WorkerReport {
   readonly heapBytes: number;
-  /** Sockets, timers and the like, by their kind. */
+  /** Counts of sockets, timers and other resources, by type. */
   readonly resources: Readonly<Record<string, number>>;
   readonly watches: number;
   readonly pendingRequests: number;
@@ -22,7 +21,7 @@ export interface WorkerReport {
   readonly sessions: number;
 }
 
-/** What the soak asks a worker. */
+/** A request to a worker. */
 export type Question =
   | { readonly ask: 'play'; readonly options: WorkerOptions }
   | { readonly ask: 'cut' | 'heal'; readonly index: number }
@@ -31,17 +30,17 @@ export type Question =
   | { readonly ask: 'problems' }
   | { readonly ask: 'settle'; readonly withinMs: number }
   | { readonly ask: 'report' }
-  /** The roles end; the clients live on. */
+  /** Stops the roles, but keeps the clients open. */
   | { readonly ask: 'rest' }
-  /** The clients are closed; then the process has to end by itself. */
+  /** Closes the clients, after which the process must exit on its own. */
   | { readonly ask: 'close' };
 
-/** To a worker: a question, or what the judge says. */
+/** To a worker: a request, or a reply from the judge. */
 export type ToWorker =
   | { readonly type: 'question'; readonly id: number; readonly question: Question }
   | { readonly type: 'judged'; readonly id: number; readonly result: unknown };
 
-/** From a worker: an answer, or something for the judge. */
+/** From a worker: a reply, or a call to the judge. */
 export type FromWorker =
   | { readonly type: 'answer'; readonly id: number; readonly result: unknown }
   | {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ensemble, TestServer } from '../servers/ensemble.ts';
 
-/** What may strike; what stands there more often strikes more often. */
+/** The faults. One that is listed more often is injected more often. */
 export const STRIKES = [
   'leader killed',
   'server killed',
@@ -16,13 +16,12 @@ export const STRIKES = [
 ] as const;
 export type Strike = (typeof STRIKES)[number];
 
-/** A process with clients that can be frozen, and the clients in it that can be cut off. */
+/** A client process that can be paused. */
 export interface Victim {
   freeze(): void;
   thaw(): void;
 }
 
-/** What strikes. */
 export interface NemesisOptions {
   readonly strikes: readonly Strike[];
   readonly ensemble: Ensemble;
@@ -34,7 +33,7 @@ export interface NemesisOptions {
   readonly random: () => number;
 }
 
-/** Kills, freezes and cuts, one thing at a time, so that each is healed before the next. */
+/** Injects one fault at a time, and heals each before the next. */
 export class Nemesis {
   readonly strikes = new Map<Strike, number>();
   readonly #options: NemesisOptions;
@@ -96,8 +95,8 @@ export class Nemesis {
   }
 
   /**
-   * Often for longer than its sessions live: it wakes up, and may not believe that it holds
-   * anything.
+   * Pauses a worker, often beyond its session timeout. It must not believe that it holds anything
+   * when it resumes.
    */
   async #freezeWorker(): Promise<void> {
     const worker = this.#pick(this.#options.workers);
@@ -106,7 +105,7 @@ export class Nemesis {
     worker.thaw();
   }
 
-  /** One or several at once, often for longer than their sessions live. */
+  /** Partitions one or more clients, often beyond their session timeout. */
   async #cutClients(): Promise<void> {
     const { clients, random, cut, heal, sessionTimeoutMs } = this.#options;
     const share = this.#pick([0.05, 0.2, 0.5]);

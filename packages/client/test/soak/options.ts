@@ -1,21 +1,20 @@
 import { parseArgs } from 'node:util';
 import { SYSTEMS, type System } from '../servers/systems.ts';
 
-export const USAGE = `Kills and freezes servers and clients while clients play every recipe, and judges what they did.
+export const USAGE = `Kills and pauses servers and clients while the clients use every recipe, and checks the results.
 
 usage: npm run proof -- soak [options]
-  --minutes N     length of the time with faults (default 4)
-  --clients N     clients, each of which plays every recipe (default 20)
-  --workers N     processes that they are in (default 4)
-  --seed N        decides what strikes when, and what clients do (default: by the clock)
+  --minutes N     length of the fault phase (default 4)
+  --clients N     clients, each of which uses every recipe (default 20)
+  --workers N     client processes (default 4)
+  --seed N        determines the faults and the workload (default: from the clock)
   --server NAME   bellwether (default), or one of: ${SYSTEMS.slice(1)
     .map(({ name }) => name)
     .join(', ')}
   --help          this text
 
-It ends with 1 when something was wrong.`;
+The exit code is 1 if a check fails.`;
 
-/** What a soak is told. */
 export interface SoakOptions {
   readonly minutes: number;
   readonly clients: number;
@@ -24,7 +23,7 @@ export interface SoakOptions {
   readonly system: System;
 }
 
-/** undefined: only the usage was asked for. Throws for what makes no sense. */
+/** Returns undefined if only the usage was requested. Throws on invalid arguments. */
 export function parseOptions(args: readonly string[]): SoakOptions | undefined {
   const { values } = parseArgs({
     args: [...args],
@@ -40,7 +39,7 @@ export function parseOptions(args: readonly string[]): SoakOptions | undefined {
   if (values.help) return undefined;
   const wanted = values.server.toLowerCase();
   const system = SYSTEMS.find(({ name }) => name.toLowerCase().startsWith(wanted));
-  if (system === undefined) throw new Error(`there is no server ${values.server}`);
+  if (system === undefined) throw new Error(`unknown server ${values.server}`);
   if (system.missing !== undefined) throw new Error(`${system.name}: ${system.missing}`);
   const numbers = {
     minutes: Number(values.minutes),
@@ -49,7 +48,7 @@ export function parseOptions(args: readonly string[]): SoakOptions | undefined {
     seed: Number(values.seed),
   };
   for (const [name, value] of Object.entries(numbers)) {
-    if (!(value >= 0)) throw new Error(`--${name} is no number`);
+    if (!(value >= 0)) throw new Error(`--${name} is not a number`);
   }
   return { ...numbers, system };
 }

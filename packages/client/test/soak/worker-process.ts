@@ -11,14 +11,14 @@ const living = new Set<ChildProcess>();
 // A soak that ends early leaves no worker behind.
 process.on('exit', () => living.forEach((child) => child.kill('SIGKILL')));
 
-/** A process with clients, as the soak sees it. */
+/** The main process's handle on a worker. */
 export class WorkerProcess {
   readonly #child: ChildProcess;
   readonly #judge: Judge;
   readonly #answers = new Map<number, (result: unknown) => void>();
   #questions = 0;
   #onGone: (error: Error) => void = () => undefined;
-  /** Rejects when the process ends before it was told to. */
+  /** Rejects if the process exits unexpectedly. */
   readonly gone: Promise<never>;
 
   constructor(judge: Judge) {
@@ -30,11 +30,10 @@ export class WorkerProcess {
     this.#child.on('message', (message: FromWorker) => void this.#onMessage(message));
     this.#child.once('exit', (code, signal) => {
       living.delete(this.#child);
-      this.#onGone(new Error(`a worker ended with ${code ?? signal}`));
+      this.#onGone(new Error(`a worker exited with ${code ?? signal}`));
     });
   }
 
-  /** Resolves with the answer. */
   ask<Answer>(question: Question): Promise<Answer> {
     const answered = new Promise<Answer>((resolve) => {
       const id = ++this.#questions;
@@ -48,7 +47,7 @@ export class WorkerProcess {
     this.#child.kill(signal);
   }
 
-  /** Its clients are closed; false: something keeps the process alive all the same. */
+  /** Closes its clients. Returns false if something still keeps the process alive. */
   async close(): Promise<boolean> {
     const exit = once(this.#child, 'exit');
     await this.ask({ ask: 'close' }).catch(() => undefined);

@@ -1,4 +1,4 @@
-// A process with some of the clients: `main.ts` starts it, and talks to it by messages.
+// A process that runs some of the clients. `main.ts` starts it and controls it by messages.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Judge } from '../../src/testing/judge.ts';
 import type { FromWorker, Question, ToWorker, WorkerOptions, WorkerReport } from './messages.ts';
@@ -89,7 +89,7 @@ async function answer(question: Question): Promise<unknown> {
       return Promise.all(players.map((player) => player.rest()));
     case 'close':
       await Promise.all(players.map(({ client }) => client.close()));
-      // Nothing but this channel may keep the process alive now.
+      // Only this channel may still keep the process alive.
       setImmediate(() => process.disconnect());
       return;
     default:
@@ -107,6 +107,6 @@ process.on('message', (message: ToWorker) => {
   void answer(question).then((result) => tell({ type: 'answer', id, result }));
 });
 process.on('disconnect', () => {
-  // The soak is gone: nobody is left to answer.
+  // The main process has exited.
   if (played.some(({ player }) => player.client.state !== 'closed')) process.exit(1);
 });

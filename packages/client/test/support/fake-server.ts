@@ -34,28 +34,30 @@ export const STAT: Stat = {
   pzxid: 7,
 };
 
-/** A request as it came. */
+/** A received request. */
 export interface Received {
   readonly xid: number;
   readonly opCode: number;
-  /** The body, behind the header. */
+  /** The body, without the header. */
   readonly body: Uint8Array;
 }
 
-/** What a script does with a request: answer as usual, in its own way, or not at all. */
+/** How to handle a request: the default reply, a custom reply, or none. */
 export type Reaction =
   'answer' | 'ignore' | 'close' | { readonly error: number; readonly body?: BodyWriter };
 export type BodyWriter = (writer: JuteWriter) => void;
 
 const PASSWORD = new Uint8Array(16).fill(5);
 
-/** A server that does as it is told, and writes down what it was asked. */
+/** A scripted server that records its requests. */
 export class FakeServer {
   readonly address: string;
-  /** up: accepts. refusing: closes at once. hanging: never answers the dialling. */
+  /** up: accepts connections. refusing: closes them immediately. hanging: never responds. */
   mode: 'up' | 'refusing' | 'hanging' = 'up';
   handshake: 'accept' | 'expire' | 'readOnly' | 'ignore' = 'accept';
-  /** Closes the connection of whoever has seen a later zxid, as servers do. */
+  /**
+   * 'laterZxids': closes the connection of a client that has seen a later zxid, as real servers do.
+   */
   minds: 'laterZxids' | 'nothing' = 'nothing';
   answersPings = true;
   sessionTimeoutMs = 10_000;
@@ -81,17 +83,17 @@ export class FakeServer {
     return connection;
   }
 
-  /** Op codes of what was asked, without pings. */
+  /** The op codes of the received requests, without pings. */
   get opCodes(): number[] {
     return this.received.map(({ opCode }) => opCode).filter((code) => code !== OpCode.ping);
   }
 
-  /** All connections break. */
+  /** Resets all connections. */
   disconnect(): void {
     for (const connection of this.connections) connection.close('ECONNRESET');
   }
 
-  /** A watch event to everybody. Servers before 3.9 don't say its zxid. */
+  /** Sends a watch event to all clients. Servers before 3.9 do not include the zxid. */
   sendEvent(type: number, path: string, zxid = -1): void {
     for (const connection of this.connections) {
       connection.send((writer) => {
@@ -195,7 +197,7 @@ export class FakeConnection implements Transport {
     if (isGone) this.close('expired');
   }
 
-  /** The usual reply, or an error. */
+  /** Sends the default reply, or an error. */
   answer({ xid, opCode, body }: Received, error: number, write?: BodyWriter): void {
     this.send((writer) => {
       this.#server.zxid++;

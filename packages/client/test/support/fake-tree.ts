@@ -30,9 +30,9 @@ interface FakeNode {
 
 const OK = { error: ErrorCode.ok };
 
-/** Gives a fake server znodes and one-shot watches: as much as recipes need, for one session. */
+/** Adds znodes and one-shot watches to a fake server: enough for the recipes, with one session. */
 export class FakeTree {
-  /** What becomes of an answer, after its request has been executed. */
+  /** Decides what happens to the reply after a request has been executed. */
   afterExecution: (received: Received) => Reaction = () => 'answer';
   readonly #server: FakeServer;
   readonly #nodes = new Map<string, FakeNode>();
@@ -50,19 +50,19 @@ export class FakeTree {
     this.#put('/', null, CreateMode.persistent);
   }
 
-  /** Paths that somebody watches, as the server knows it. */
+  /** The paths that are watched on the server. */
   get watched(): readonly string[] {
     return [...this.#dataWatches, ...this.#childWatches].toSorted();
   }
 
-  /** Names, in order. */
+  /** Returns the sorted names. */
   childrenOf(path: string): string[] {
     const prefix = path === '/' ? '/' : `${path}/`;
     const paths = [...this.#nodes.keys()].filter((each) => each !== '/' && parentOf(each) === path);
     return paths.map((each) => each.slice(prefix.length)).toSorted(bySequence);
   }
 
-  /** With all that is below, by somebody else's hand. */
+  /** Deletes a subtree, as another client would. */
   remove(path: string): void {
     for (const each of [...this.#nodes.keys()].toReversed()) {
       if (each.startsWith(`${path}/`)) this.#delete(each);
@@ -70,7 +70,7 @@ export class FakeTree {
     this.#delete(path);
   }
 
-  /** An ephemeral of somebody else's session, or a persistent one. */
+  /** Creates an ephemeral of another session, or a persistent znode. */
   put(path: string, owner = 0): void {
     const node = this.#put(path, null, CreateMode.persistent);
     const stat = { ...node.stat, ephemeralOwner: owner, ephemeralOwnerLow: owner };
@@ -82,7 +82,7 @@ export class FakeTree {
     return this.#nodes.has(path);
   }
 
-  /** The session's ephemerals go. */
+  /** Deletes the session's ephemerals. */
   expire(): void {
     for (const [path, { isEphemeral }] of this.#nodes) if (isEphemeral) this.#nodes.delete(path);
     this.#dataWatches.clear();
@@ -111,7 +111,7 @@ export class FakeTree {
     }
   }
 
-  /** Deletes and checks: all of them, or nothing. */
+  /** Applies deletes and checks atomically. */
   #multi(operations: readonly MultiOperation[]): Reaction {
     const failed = operations.findIndex(({ request }) => !this.#nodes.has(request.path));
     const results = operations.map(({ opCode, request }, i): MultiResult => {

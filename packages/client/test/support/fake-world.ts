@@ -7,15 +7,15 @@ interface Timer {
   readonly onTime: () => void;
 }
 
-/** A clock that tests move, and servers that are objects. The same calls give the same run. */
+/** A deterministic runtime with a manual clock and in-memory servers. */
 export class FakeWorld implements Runtime {
   readonly #servers = new Map<string, FakeServer>();
   readonly #timers = new Set<Timer>();
   readonly dialled: string[] = [];
   #nowMs = 1_000;
-  /** By how much the wall clock is ahead: it was set, or the machine was suspended. */
+  /** How far the wall clock is ahead, after it was set or the machine was suspended. */
   wallAheadMs = 0;
-  /** How long the name servers take; 0: nobody looks anything up. */
+  /** The duration of a DNS lookup; 0 means that there is no lookup. */
   lookupMs = 0;
   #order = 0;
   #seed = 1;
@@ -86,7 +86,7 @@ export class FakeWorld implements Runtime {
     return { write: (bytes, onWritten) => transport?.write(bytes, onWritten), destroy };
   }
 
-  /** Lets everything happen that happens within this time. */
+  /** Runs everything that is due within this time. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await settle();
@@ -102,13 +102,13 @@ export class FakeWorld implements Runtime {
     this.#nowMs = untilMs;
   }
 
-  /** The process stands still: time passes, and nothing runs. */
+  /** Pauses the process: time passes, but nothing runs. */
   stall(ms: number): void {
     this.#nowMs += ms;
   }
 }
 
-/** All promises that can be settled are. */
+/** Waits for all pending promise callbacks. */
 export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

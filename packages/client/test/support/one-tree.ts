@@ -5,7 +5,7 @@ import { FakeTree } from './fake-tree.ts';
 import { FakeWorld } from './fake-world.ts';
 
 /**
- * Made anew for each test: one server with znodes, and a client that has been connected for a
+ * Recreated for each test: one server with znodes, and a client that has been connected for a
  * while.
  */
 export let world: FakeWorld;
@@ -33,7 +33,7 @@ export function useTree(): void {
   });
 }
 
-/** The connection breaks after the server has executed a request of this kind, once. */
+/** Breaks the connection once, after the server has executed a request of this type. */
 export function loseAnswerOf(opCode: number, beforeItBreaks = (): void => undefined): void {
   let isDue = true;
   tree.afterExecution = (received: Received) => {
@@ -44,7 +44,7 @@ export function loseAnswerOf(opCode: number, beforeItBreaks = (): void => undefi
   };
 }
 
-/** The session is gone at the next reconnect, its ephemerals too; then there is a new one. */
+/** Expires the session and its ephemerals at the next reconnect. The client then gets a new one. */
 export function expireSession(): void {
   server.handshake = 'expire';
   client.once('lost', () => {

@@ -5,13 +5,13 @@ import type { ClientOptions } from '../../src/options.ts';
 import { FakeServer } from './fake-server.ts';
 import { FakeWorld, settle } from './fake-world.ts';
 
-/** Made anew for each test: a world with two servers, `one` and `two`. */
+/** Recreated for each test: a runtime with two servers, `one` and `two`. */
 export let world: FakeWorld;
 export let one: FakeServer;
 export let two: FakeServer;
 let clients: Client[] = [];
 
-/** Call it once in a test file. After each test nothing may be left of its clients. */
+/** Call it once in a test file. After each test, its clients must have left nothing behind. */
 export function useTwoServers(): void {
   beforeEach(() => {
     world = new FakeWorld();
@@ -28,7 +28,7 @@ export function useTwoServers(): void {
   });
 }
 
-/** A client that begins to connect; it is closed after the test. */
+/** Returns a client that is connecting. It is closed after the test. */
 export function make(servers: string, options: ClientOptions = {}): Client {
   const client = new Client(servers, { runtime: world, ...options });
   clients.push(client);
@@ -42,9 +42,7 @@ export async function connect(servers = 'one', options: ClientOptions = {}): Pro
   return client;
 }
 
-/**
- * With a connection that has been there for a while, so that the next one comes without a pause.
- */
+/** Returns a client that has been connected long enough to reconnect without a backoff. */
 export async function connectForLong(
   servers = 'one',
   options: ClientOptions = {},
@@ -54,7 +52,7 @@ export async function connectForLong(
   return client;
 }
 
-/** What the client tells of its connection, as it comes. */
+/** Records the client's connection events. */
 export function statesOf(client: Client): string[] {
   const states: string[] = [];
   for (const name of ['connected', 'readOnly', 'suspended', 'reconnected', 'lost', 'closed']) {

@@ -13,7 +13,7 @@ export type Command =
 
 export type Query = { readonly balanceOf: string };
 
-/** Money on accounts: enough for mistakes of every kind. */
+/** Account balances: a state machine that is rich enough for every kind of bug. */
 export class Ledger implements StateMachine<Command, number, Query, number> {
   readonly codec = jsonCodec<Command>();
   balances = new Map<string, number>();
@@ -53,7 +53,7 @@ export class Ledger implements StateMachine<Command, number, Query, number> {
   }
 }
 
-/** The same with nothing but arrays. */
+/** The same ledger, using only arrays. */
 class Model implements MachineModel<Command, number, Query, number> {
   readonly #entries: [string, number][] = [];
 
@@ -85,7 +85,7 @@ function workload({ random }: WorkloadContext): { command: Command } | { query: 
 
 type Test = MachineTest<Command, number, Query, number, Ledger>;
 
-/** A test of a ledger, or of one with a mistake in it. */
+/** Returns the test for a correct or a faulty ledger. */
 export function testOf(stateMachine: () => Ledger = () => new Ledger()): Test {
   return {
     stateMachine,

@@ -6,7 +6,7 @@ import { Ledger, testOf, type Command } from './ledger.ts';
 /** Seeds with fast disks and links: a short run in a slow world has few operations. */
 const FAST = [6, 8, 3, 4, 7];
 
-/** What a simulation of a machine with a mistake says. */
+/** Returns the error from simulating a faulty state machine. */
 function mistakeIn(create: () => Ledger, seeds: number | number[] = 20): SimulationError {
   try {
     simulate({ ...testOf(create), seeds, safetyMs: 1_500 });
@@ -17,8 +17,8 @@ function mistakeIn(create: () => Ledger, seeds: number | number[] = 20): Simulat
   return expect.unreachable('the mistake was not found');
 }
 
-describe('a state machine without a mistake', () => {
-  it('passes, while its cluster suffers', () => {
+describe('a correct state machine', () => {
+  it('passes under faults', () => {
     const report = simulate({ ...testOf(), seeds: FAST, safetyMs: 1_500 });
     expect(report.seeds).toBe(5);
     expect(report.operations.done).toBeGreaterThan(800);
@@ -28,7 +28,7 @@ describe('a state machine without a mistake', () => {
     expect(Object.keys(report.faults).length).toBeGreaterThan(5);
   });
 
-  it('does the same again for the same seeds', () => {
+  it('runs the same for the same seeds', () => {
     const one = simulate({ ...testOf(), seeds: [7, 8], safetyMs: 400 });
     const again = simulate({ ...testOf(), seeds: [7, 8], safetyMs: 400 });
     expect(again).toEqual(one);
@@ -38,20 +38,20 @@ describe('a state machine without a mistake', () => {
 
 it.each([
   [{ seed: 5 }, 'unknown option "seed": did you mean "seeds"?'],
-  [{ seeds: 0 }, 'seeds must be how many, from 1'],
-  [{ seeds: ['1'] }, 'seeds must be how many, from 1'],
-  [{ safetyMs: Infinity }, 'a simulation has an end'],
+  [{ seeds: 0 }, 'seeds must be a count of at least 1'],
+  [{ seeds: ['1'] }, 'seeds must be a count of at least 1'],
+  [{ safetyMs: Infinity }, 'it must be finite'],
   [{ nodes: 2.5 }, 'nodes is 2.5: it must be a whole number'],
   [{ stateMachine: new Ledger() }, 'expected a function that creates a state machine'],
   [{ workload: undefined }, 'workload is undefined'],
-])('what can’t be is refused: %o', (given, sentence) => {
+])('invalid options are rejected: %o', (given, sentence) => {
   const attempt = (): unknown => simulate({ ...testOf(), ...given } as ReturnType<typeof testOf>);
   expect(attempt).toThrow(sentence);
   expect(attempt).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
 });
 
-describe('a mistake is found, and what it is:', () => {
-  it('chance in a result', () => {
+describe('the simulator finds and identifies', () => {
+  it('randomness in a result', () => {
     class Random extends Ledger {
       override apply(command: Command, context: CommandContext): number {
         const result = super.apply(command, context);
@@ -65,7 +65,7 @@ describe('a mistake is found, and what it is:', () => {
     );
   });
 
-  it('a clock that is looked at', () => {
+  it('a dependence on the clock', () => {
     class Late extends Ledger {
       override apply(command: Command, context: CommandContext): number {
         if (new Date().getTime() % 20 === 0 && command.kind === 'move') return 0;
@@ -75,7 +75,7 @@ describe('a mistake is found, and what it is:', () => {
     expect(mistakeIn(() => new Late()).check).toBe('stateMachine.results');
   });
 
-  it('something that is kept on the side', () => {
+  it('state that is kept outside the state machine', () => {
     let calls = 0;
     class Aside extends Ledger {
       override apply(command: Command, context: CommandContext): number {
@@ -86,7 +86,7 @@ describe('a mistake is found, and what it is:', () => {
     expect(mistakeIn(() => new Aside()).check).toBe('stateMachine.results');
   });
 
-  it('a state that differs although no result does', () => {
+  it('diverging states with equal results', () => {
     class Secret extends Ledger {
       override apply(command: Command, context: CommandContext): number {
         const result = super.apply(command, context);
@@ -97,7 +97,7 @@ describe('a mistake is found, and what it is:', () => {
     expect(mistakeIn(() => new Secret()).check).toBe('replicasAgree');
   });
 
-  it('what a snapshot leaves out', () => {
+  it('an incomplete snapshot', () => {
     class Forgetful extends Ledger {
       override restore(): RestoreSink {
         const sink = super.restore();
@@ -107,7 +107,7 @@ describe('a mistake is found, and what it is:', () => {
     expect(mistakeIn(() => new Forgetful()).check).toBe('stateMachine.restore');
   });
 
-  it('a snapshot that does not keep the moment', () => {
+  it('a snapshot that is not point-in-time', () => {
     class Live extends Ledger {
       override *snapshot(): Generator<Uint8Array, void> {
         for (const entry of this.balances) yield Buffer.from(JSON.stringify(entry));
@@ -152,7 +152,7 @@ describe('a mistake is found, and what it is:', () => {
     expect(error.message).toMatch(/the state machine threw in apply\(\) at index \d+ .*too much/);
   });
 
-  it('what the model would not do', () => {
+  it('a deviation from the model', () => {
     class Generous extends Ledger {
       protected override add(account: string, amount: number): number {
         return super.add(account, amount === 7 ? 8 : amount);
@@ -166,7 +166,7 @@ describe('a mistake is found, and what it is:', () => {
     );
   });
 
-  it('an invariant that does not hold', () => {
+  it('a violated invariant', () => {
     class Inflation extends Ledger {
       override apply(command: Command, context: CommandContext): number {
         const result = super.apply(command, context);
@@ -180,7 +180,7 @@ describe('a mistake is found, and what it is:', () => {
     );
   });
 
-  it('an answer that is not of the state', () => {
+  it('a query result that does not come from the state', () => {
     class Vague extends Ledger {
       override query(query: { readonly balanceOf: string }): number {
         return super.query(query) + (Math.random() < 0.05 ? 1 : 0);
@@ -192,7 +192,7 @@ describe('a mistake is found, and what it is:', () => {
   });
 });
 
-describe('a run that fails', () => {
+describe('a failing run', () => {
   class Fragile extends Ledger {
     override apply(command: Command, context: CommandContext): number {
       const result = super.apply(command, context);
@@ -201,7 +201,7 @@ describe('a run that fails', () => {
     }
   }
 
-  it('is made smaller, and replayed by what its message says', () => {
+  it('is shrunk, and can be replayed from its message', () => {
     const found = mistakeIn(() => new Fragile(), FAST);
     expect(found.message).toMatch(/smallest run that fails like this, of \d+: 1 nodes, \d clients/);
     expect(found.replay).toMatch(/^\d+\/1\/\d+\/\d\/none$/);
@@ -215,6 +215,8 @@ describe('a run that fails', () => {
       });
     expect(again).toThrow(/stateMachine.threw.* too much/);
     expect(lines.length).toBeGreaterThan(0);
-    expect(() => simulate({ ...testOf(), replay: 'seventeen' })).toThrow(/not what a failed run/);
+    expect(() => simulate({ ...testOf(), replay: 'seventeen' })).toThrow(
+      /not a valid replay string/,
+    );
   });
 });

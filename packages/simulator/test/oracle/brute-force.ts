@@ -1,7 +1,8 @@
 import type { Model, Operation } from '../../src/oracle/linearizability/model.ts';
 
 /**
- * The definition, word for word: tries every order of every choice of the unanswered operations.
+ * Applies the definition literally: tries every order, with every subset of the unanswered
+ * operations.
  */
 export function isLinearizableByDefinition<S, I, O>(
   model: Model<S, I, O>,

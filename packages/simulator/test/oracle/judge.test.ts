@@ -1,4 +1,4 @@
-/* Every promise on a history that keeps it, and on one that breaks it. */
+/* Tests every guarantee on a valid history and on one that violates it. */
 import { describe, expect, it } from 'vitest';
 import type {
   Change,
@@ -11,7 +11,7 @@ import type {
 import { OracleError } from '../../src/oracle/history.ts';
 import { judge } from '../../src/oracle/judge.ts';
 
-/** Records are one after the other unless they say otherwise. */
+/** Builds a history. Records are sequential unless specified otherwise. */
 class Teller {
   readonly records: HistoryRecord[] = [];
   #nowMs = 0;
@@ -70,19 +70,19 @@ const seen = (value: string, version: number, mzxid: number, czxid = 100, owner 
 
 const begun = (): Teller => tell().write(1, 100, [made('/r', 'first', 0)]);
 
-describe('the order in which a client is answered', () => {
-  it('rises, or stays', () => {
+describe('the zxids that a client sees', () => {
+  it('increase or stay the same', () => {
     expect(begun().read(1, 100, '/r', seen('first', 0, 100)).verdict).toBe('kept');
   });
 
-  it('never goes back, on whichever server', () => {
+  it('never decrease, on any server', () => {
     const history = begun().read(2, 120, '/x').read(2, 110, '/x');
     expect(history.verdict).toBe('clientOrder');
   });
 });
 
-describe('what clients are shown', () => {
-  it('fits together', () => {
+describe('the state that clients observe', () => {
+  it('is consistent', () => {
     const history = begun()
       .write(1, 105, [made('/r', 'second', 1)])
       .read(2, 104, '/r', seen('first', 0, 100))
@@ -90,35 +90,35 @@ describe('what clients are shown', () => {
     expect(history.verdict).toBe('kept');
   });
 
-  it('is not one thing for one and another for the other', () => {
+  it('does not differ between clients', () => {
     const history = begun().read(2, 101, '/r', seen('other', 0, 100));
     expect(history.verdict).toBe('oneHistory');
   });
 
-  it('is not a write that was done twice', () => {
+  it('does not include a write that was applied twice', () => {
     const history = begun()
       .read(2, 105, '/r', seen('again', 1, 105))
       .read(2, 106, '/r', seen('again', 2, 106));
     expect(history.verdict).toBe('appliedOnce');
   });
 
-  it('is not older than the state that answers', () => {
+  it('is not older than the zxid of the reply', () => {
     const history = begun()
       .write(1, 105, [made('/r', 'second', 1)])
       .read(2, 106, '/r', seen('first', 0, 100));
     expect(history.verdict).toBe('readsSeeTheirState');
   });
 
-  it('is not newer than the state that answers', () => {
+  it('is not newer than the zxid of the reply', () => {
     const history = begun().read(2, 104, '/r', seen('second', 1, 105));
     expect(history.verdict).toBe('readsSeeTheirState');
   });
 
-  it('is not gone without anybody having deleted it', () => {
+  it('does not lose a znode that was never deleted', () => {
     expect(begun().read(2, 104, '/r').verdict).toBe('readsSeeTheirState');
   });
 
-  it('is a multi as a whole or not at all, also when nobody was answered', () => {
+  it('includes all of a multi or none of it, even without a reply', () => {
     const part = { action: 'set', value: 'both', expectedVersion: -1, kind: 'persistent' } as const;
     const parts: Change[] = [
       { ...part, path: '/a' },
@@ -144,21 +144,21 @@ describe('real time', () => {
     expect(history.verdict).toBe('realTimeOrder');
   });
 
-  it('orders reads behind a sync', () => {
+  it('orders reads after a sync', () => {
     const history = begun()
       .write(1, 105, [made('/r', 'second', 1)])
       .read(2, 104, '/r', { ...seen('first', 0, 100), guarantee: 'linearizable' });
     expect(history.verdict).toBe('realTimeOrder');
   });
 
-  it('does not order what overlaps', () => {
+  it('does not order overlapping operations', () => {
     const history = begun()
       .write(1, 105, [made('/r', 'second', 1)])
       .write(2, 104, [made('/q', 'other', 0)], { invokedMs: 1 });
     expect(history.verdict).toBe('kept');
   });
 
-  it('is held against what values and versions say, too', () => {
+  it('is also checked against values and versions', () => {
     const history = begun()
       .write(1, 105, [made('/r', 'second', 1)])
       .write(2, 106, [made('/r', 'third', 1)]);
@@ -171,11 +171,11 @@ describe('sequential znodes', () => {
     made('/q/n-', name, 0, { kind: 'sequential', made: { path: `/q/n-${name}`, version: 0 } }),
   ];
 
-  it('have names that rise', () => {
+  it('have increasing names', () => {
     expect(tell().write(1, 5, next('01')).write(2, 6, next('02')).verdict).toBe('kept');
   });
 
-  it('never have the same name, or a lower one', () => {
+  it('never repeat or decrease', () => {
     expect(tell().write(1, 5, next('02')).write(2, 6, next('01')).verdict).toBe('sequences');
     const twice = tell().write(1, 5, next('01'));
     const again = [{ ...(next('01')[0] as Change), value: 'again' }];
@@ -187,7 +187,7 @@ describe('an ephemeral', () => {
   const own = [made('/e/x', 'mine', 0, { kind: 'ephemeral' })];
   const children = (...names: string[]) => ({ children: names });
 
-  it('is there as long as its session, and gone when that is closed', () => {
+  it('exists while its session does, and is deleted when the session closes', () => {
     const history = tell()
       .write(1, 100, own)
       .read(2, 101, '/e', children('x'))
@@ -206,12 +206,12 @@ describe('an ephemeral', () => {
     expect(replaced.verdict).toBe('ephemerals');
   });
 
-  it('does not go before its session', () => {
+  it('does not disappear before its session ends', () => {
     const history = tell().write(1, 100, own).read(2, 101, '/e', children()).read(1, 102, '/y');
     expect(history.verdict).toBe('ephemerals');
   });
 
-  it('goes when it is deleted', () => {
+  it('disappears when it is deleted', () => {
     const history = tell()
       .write(1, 100, own)
       .write(1, 101, [{ ...(own[0] as Change), action: 'delete', value: '', kind: 'persistent' }])
@@ -227,32 +227,32 @@ describe('a watch', () => {
       .read(2, 101, '/r', { ...seen('first', 0, 100), watch: 'data' })
       .write(1, 105, [made('/r', 'second', 1)]);
 
-  it('tells of a change before anything that shows it', () => {
+  it('fires before any reply that shows the change', () => {
     const history = watched()
       .event(2, '/r')
       .read(2, 105, '/r', seen('second', 1, 105));
     expect(history.verdict).toBe('kept');
   });
 
-  it('does not tell of it later, on whatever znode', () => {
+  it('does not fire after such a reply, for any znode', () => {
     const history = watched().read(2, 105, '/other').event(2, '/r');
     expect(history.verdict).toBe('watches');
   });
 
-  it('may still be silent when the state is older', () => {
+  it('may not have fired yet if the reply shows an older state', () => {
     expect(watched().read(2, 104, '/other').verdict).toBe('kept');
   });
 
-  it('does not tell twice', () => {
+  it('does not fire twice', () => {
     expect(watched().event(2, '/r').event(2, '/r').verdict).toBe('watches');
   });
 
-  it('goes along to another server', () => {
+  it('follows its session to another server', () => {
     const moved = watched().session(2, 'resumed');
     expect(moved.read(2, 106, '/other').verdict).toBe('watches');
   });
 
-  it('can miss what came and went while its session had no connection', () => {
+  it('can miss a znode that was created and deleted while disconnected', () => {
     const deletion = { ...made('/d', '', 0), action: 'delete' as const };
     const history = tell()
       .read(2, 101, '/d', { watch: 'data' })
@@ -263,7 +263,7 @@ describe('a watch', () => {
     expect(history.verdict).toBe('kept');
   });
 
-  it('of children tells of those that come', () => {
+  it('on children fires when a child is added', () => {
     const listed = tell()
       .read(2, 101, '/e', { children: [], watch: 'children' })
       .write(1, 103, [made('/e/x', 'mine', 0, { kind: 'ephemeral' })]);

@@ -22,25 +22,25 @@ const set = (value: string, expectedVersion = -1) =>
 const read = { kind: 'read' } as const;
 const shows = (value: string, version: number): ZnodeOutput => ({ error: 0, value, version });
 
-/** The znode is there with value '0'. */
+/** Creates the znode with the value '0'. */
 const born: ZnodeOperation = { input: create('0'), output: done(0), ...at(0, 1) };
 
-describe('linearizable are', () => {
-  it('operations one after the other', () => {
+describe('the checker accepts', () => {
+  it('sequential operations', () => {
     const first = { input: set('a'), output: done(1), ...at(2, 3) };
     expect(verdictOf([born, first, { input: read, output: shows('a', 1), ...at(4, 5) }])).toBe(
       'linearizable',
     );
   });
 
-  it('reads that overlap a write and see either side of it, in that order', () => {
+  it('reads that overlap a write and see the old value, then the new one', () => {
     const write = { input: set('a'), output: done(1), ...at(2, 9) };
     const before = { input: read, output: shows('0', 0), ...at(3, 4) };
     const after = { input: read, output: shows('a', 1), ...at(5, 6) };
     expect(verdictOf([born, write, before, after])).toBe('linearizable');
   });
 
-  it('a write without an answer, seen long after, or never', () => {
+  it('an unanswered write that is seen much later, or never', () => {
     const write = { input: set('a'), output: undefined, ...at(2, 3) };
     const old = { input: read, output: shows('0', 0), ...at(50, 51) };
     const young = { input: read, output: shows('a', 1), ...at(90, 91) };
@@ -48,14 +48,14 @@ describe('linearizable are', () => {
     expect(verdictOf([born, write, old])).toBe('linearizable');
   });
 
-  it('a refusal, where the version was another one', () => {
+  it('a rejection caused by a version mismatch', () => {
     const refused = { input: set('b', 0), output: { error: -103 }, ...at(4, 5) };
     const write = { input: set('a'), output: done(1), ...at(2, 3) };
     expect(verdictOf([born, write, refused])).toBe('linearizable');
   });
 });
 
-describe('not linearizable are', () => {
+describe('the checker rejects', () => {
   it('a stale read', () => {
     const write = { input: set('a'), output: done(1), ...at(2, 3) };
     const stale = { input: read, output: shows('0', 0), ...at(4, 5) };
@@ -63,14 +63,14 @@ describe('not linearizable are', () => {
     expect(result).toMatchObject({ verdict: 'notLinearizable', stuck: [stale] });
   });
 
-  it('reads that go back', () => {
+  it('reads that go back in time', () => {
     const write = { input: set('a'), output: done(1), ...at(2, 9) };
     const after = { input: read, output: shows('a', 1), ...at(3, 4) };
     const before = { input: read, output: shows('0', 0), ...at(5, 6) };
     expect(verdictOf([born, write, after, before])).toBe('notLinearizable');
   });
 
-  it('an acknowledged write that nobody sees any more', () => {
+  it('a lost acknowledged write', () => {
     const lost = { input: set('a'), output: done(1), ...at(2, 3) };
     const next = { input: set('b'), output: done(1), ...at(4, 5) };
     expect(verdictOf([born, lost, next])).toBe('notLinearizable');
@@ -82,20 +82,20 @@ describe('not linearizable are', () => {
     expect(verdictOf([born, once, other])).toBe('notLinearizable');
   });
 
-  it('an unanswered write before it was asked for', () => {
+  it('an unanswered write that is seen before it was sent', () => {
     const early = { input: read, output: shows('a', 1), ...at(2, 3) };
     const write = { input: set('a'), output: undefined, ...at(4, 5) };
     expect(verdictOf([born, early, write])).toBe('notLinearizable');
   });
 
-  it('two that were both told that their version fits', () => {
+  it('two successful writes with the same expected version', () => {
     const one = { input: set('a', 0), output: done(1), ...at(2, 9) };
     const two = { input: set('b', 0), output: done(1), ...at(2, 9) };
     expect(verdictOf([born, one, two])).toBe('notLinearizable');
   });
 });
 
-it('many unanswered writes are decided quickly', () => {
+it('many unanswered writes are checked quickly', () => {
   const unanswered = Array.from({ length: 60 }, (_, i): ZnodeOperation => {
     const expectedVersion = i % 3 === 0 ? i % 7 : -1;
     const label = `set ${expectedVersion}`;
@@ -134,7 +134,7 @@ const outputs: fc.Arbitrary<ZnodeOutput | undefined> = fc.oneof(
 const operations: fc.Arbitrary<ZnodeOperation[]> = fc.array(
   fc.record({ input: inputs, output: outputs, from: fc.nat(8), length: fc.nat(5) }).map((draft) => {
     const { input, output, from, length } = draft;
-    // Deletes don't tell a version, and what is refused tells nothing.
+    // Deletes and rejected operations return no version.
     const version = input.kind === 'delete' || output?.error !== 0 ? undefined : output.version;
     const answer = output === undefined ? undefined : { error: output.error, version };
     return { input, output: answer, invokedMs: from, endedMs: from + length };
@@ -142,7 +142,7 @@ const operations: fc.Arbitrary<ZnodeOperation[]> = fc.array(
   { maxLength: 6 },
 );
 
-/** As the oracle labels them: nobody was ever shown what they wrote. */
+/** Labels an unanswered write as the oracle does when no client ever saw its value. */
 function labelled(operation: ZnodeOperation): ZnodeOperation {
   const { input, output } = operation;
   if (output !== undefined || input.kind === 'read') return operation;

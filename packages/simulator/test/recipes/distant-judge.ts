@@ -6,8 +6,8 @@ import type { World } from '../../src/world.ts';
 const WAY_MS_MAX = 3;
 
 /**
- * The judge as a client reaches it: what is said takes a while, and the answer waits while the
- * client stands still. Between looking and claiming anything may happen.
+ * The judge as seen from a client: calls are delayed, and replies wait while the client is paused.
+ * Anything can happen between checking a hold and claiming it.
  */
 export function distantJudge(
   judge: Judge,
@@ -23,7 +23,7 @@ export function distantJudge(
       });
     });
   return {
-    look: () => ask(() => judge.now()),
+    now: () => ask(() => judge.now()),
     claim: (claim) => ask(() => judge.claim(claim)),
     leave: (resource, token) => ask(() => judge.leave(resource, token)),
     count: (counter, outcome) => ask(() => judge.count(counter, outcome)),

@@ -1,17 +1,17 @@
-// `npm run simulate -- recipes`: many seeds, one after the other.
+// `npm run simulate -- recipes`: runs many seeds in sequence.
 import { parseArgs } from 'node:util';
 import { simulateRecipes, type RecipeRun } from './recipe-simulation.ts';
 
 const USAGE = `Runs the client's recipes in the simulator, one seed after the other.
 
 usage: npm run simulate -- recipes [options]
-  --seed N        the first seed (default 1); the only one, unless --seeds says how many
-  --seeds N       how many (default 1)
-  --minutes N     no more are begun after that
+  --seed N        the first seed (default 1); the only one, unless --seeds is given
+  --seeds N       number of seeds (default 1)
+  --minutes N     start no more seeds after N minutes
   --nodes N       servers (default 3)
-  --clients N     clients, each of which plays every recipe (default 4)
-  --safety-ms N   length of the phase with faults, in virtual time (default 4000)
-  --log           every line of the event log
+  --clients N     clients, each of which uses every recipe (default 4)
+  --safety-ms N   length of the fault phase, in virtual time (default 4000)
+  --log           print the event log
   --help          this text`;
 
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -27,7 +27,7 @@ function list(counts: ReadonlyMap<string, number>): string {
 }
 
 function describeFailure({ seed, wrong, recent }: RecipeRun, again: string): void {
-  say(`seed ${seed} failed; again: npm run simulate -- recipes --seed ${seed} ${again}`);
+  say(`seed ${seed} failed; to reproduce: npm run simulate -- recipes --seed ${seed} ${again}`);
   for (const line of recent) say(`  ${line}`);
   for (const what of wrong) say(`WRONG ${what}`);
 }

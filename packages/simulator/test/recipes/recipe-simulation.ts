@@ -18,20 +18,19 @@ import { SimulatedRuntime } from './simulated-runtime.ts';
 
 const SESSION_TIMEOUT_MS = 800;
 const PAUSE_MS = 120;
-/** Between two faults, on average: seldom enough that recipes get something done. */
+/** The mean interval between faults: long enough for recipes to make progress. */
 const FAULT_INTERVAL_MS = 250;
-/** Virtual time between two looks at whether somebody is stuck. */
+/** The virtual time between checks for stuck clients. */
 const POLL_MS = 20;
-/** A holder trusts that clocks run this nearly alike: docs/guides/recipes.md. */
+/** The clock drift that a holder tolerates; see docs/guides/recipes.md. */
 const CLOCK_RATES = { min: 0.98, max: 1.02 };
-/** Longest that a client stands still: some sessions end meanwhile. */
+/** The longest client pause. Some sessions expire during it. */
 const FREEZE_MS_MAX = 1_600;
-/** Between two freezes, on average. */
+/** The mean interval between pauses. */
 const FREEZE_INTERVAL_MS = 500;
-/** This much virtual time after all is healed, everybody goes on and has ended. */
+/** The virtual time after healing within which every client must make progress and finish. */
 const LIVENESS_MS = 60_000;
 
-/** What a run is told. */
 export interface RecipeRunOptions {
   readonly seed: number;
   readonly nodes?: number;
@@ -41,10 +40,9 @@ export interface RecipeRunOptions {
   readonly onLine?: (line: string) => void;
 }
 
-/** What came out. */
 export interface RecipeRun {
   readonly seed: number;
-  /** What was wrong; empty when everything held. */
+  /** The problems found; empty if all checks passed. */
   readonly wrong: readonly string[];
   /** A hash of the event log: equal for equal runs. */
   readonly digest: string;
@@ -53,14 +51,14 @@ export interface RecipeRun {
   readonly events: number;
   readonly virtualMs: number;
   readonly sessions: number;
-  /** Steps that ended well, by role. */
+  /** Successful steps, by role. */
   readonly steps: ReadonlyMap<string, number>;
-  /** Claims that came too late, and were refused by their token. */
+  /** Late claims that were rejected because of their token. */
   readonly refused: number;
   readonly faults: ReadonlyMap<string, number>;
 }
 
-/** Servers, faults and clients as in every other simulation; the clients are the real ones. */
+/** Runs real clients against the usual simulated servers and faults. */
 class RecipeSimulation {
   readonly #options: Required<Omit<RecipeRunOptions, 'onLine'>>;
   readonly #world: World;
@@ -74,7 +72,7 @@ class RecipeSimulation {
   readonly #runtimes: SimulatedRuntime[] = [];
   readonly #players: Player[] = [];
   readonly #servers: string;
-  /** A client's code has run since its promises were settled last. */
+  /** True if client code has run since promises were last settled. */
   #hasRan = false;
   #isHealed = false;
 
@@ -124,7 +122,7 @@ class RecipeSimulation {
         this.#clientNetwork.disturb(disturbed);
         return true;
       },
-      // They press on by themselves, and lose connections by what is done to their network.
+      // These clients generate their own load, and lose connections through network faults.
       press: () => undefined,
       evict: () => undefined,
       clockRates: CLOCK_RATES,
@@ -153,7 +151,7 @@ class RecipeSimulation {
     await this.#runUntil(() => this.#world.nowMs >= untilMs);
   }
 
-  /** Returns what is wrong. */
+  /** Returns the problems found. */
   async #livenessPhase(): Promise<readonly string[]> {
     this.#isHealed = true;
     this.#nemesis.healAll();
@@ -185,7 +183,7 @@ class RecipeSimulation {
     }
   }
 
-  /** Nobody is stuck: each role gets something done again. */
+  /** Waits until every role makes progress again. */
   async #waitForProgress(): Promise<readonly string[]> {
     const before = this.#players.map(({ progress }) => new Map(progress));
     const isStuck = (): string[] =>
@@ -241,7 +239,7 @@ class RecipeSimulation {
     return { runtime, random };
   }
 
-  /** Now and then a client's process stands still, and wakes up without knowing. */
+  /** Occasionally pauses a client's process without its knowledge. */
   #freezeNow(): void {
     const random = this.#random.fork(`freeze ${this.#world.events}`);
     this.#world.after(random.exponential(FREEZE_INTERVAL_MS), () => {
@@ -255,22 +253,22 @@ class RecipeSimulation {
     });
   }
 
-  /** Lets the world go on until the promise is settled. */
+  /** Runs the simulation until the promise settles. */
   async #await<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => void (isSettled = true);
     promise.then(settle, settle);
     const untilMs = this.#world.nowMs + 2 * LIVENESS_MS;
     await this.#runUntil(() => isSettled || this.#world.nowMs > untilMs);
-    if (!isSettled) throw new Error('somebody waits for ever');
+    if (!isSettled) throw new Error('a promise never settled');
     return promise;
   }
 
-  /** Promises are settled between two events, without time passing. */
+  /** Promises settle between two events, without time passing. */
   async #runUntil(isDone: () => boolean): Promise<void> {
     await settlePromises();
     while (!isDone()) {
-      if (!this.#world.step()) throw new Error('nothing happens any more');
+      if (!this.#world.step()) throw new Error('the event queue is empty');
       if (!this.#hasRan) continue;
       this.#hasRan = false;
       await settlePromises();
@@ -302,8 +300,8 @@ function settlePromises(): Promise<void> {
 }
 
 /**
- * Runs one seed: real clients play every recipe against the whole server, while everything breaks
- * that can; then all heals, and everybody has to go on, and leave nothing behind.
+ * Runs one seed: real clients use every recipe against full servers under all faults. After
+ * healing, every client must make progress and leave nothing behind.
  */
 export function simulateRecipes(options: RecipeRunOptions): Promise<RecipeRun> {
   return new RecipeSimulation(options).run();

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { simulateRecipes } from './recipe-simulation.ts';
 
-/** Seeds that are soon done, with sessions that are lost. */
+/** Seeds that finish quickly and include lost sessions. */
 const SEEDS = [3, 4];
 
 it(
-  `${SEEDS.length} seeds pass, with clients that play every recipe`,
+  `${SEEDS.length} seeds pass with clients that use every recipe`,
   { timeout: 120_000 },
   async () => {
     const steps = new Map<string, number>();
@@ -17,14 +17,14 @@ it(
       for (const [role, count] of run.steps) steps.set(role, (steps.get(role) ?? 0) + count);
       sessions += run.sessions;
     }
-    // So that nobody takes silence for success: recipes worked, and were made to suffer.
+    // Guard against a vacuous pass: the recipes did real work, and faults were injected.
     for (const [role, count] of steps) expect(count, role).toBeGreaterThan(5);
     expect(steps.size).toBeGreaterThan(18);
     expect(sessions).toBeGreaterThan(SEEDS.length * 3);
   },
 );
 
-it('a seed does the same again, byte for byte', { timeout: 60_000 }, async () => {
+it('a seed runs the same again, byte for byte', { timeout: 60_000 }, async () => {
   const options = { seed: 7, clients: 2, safetyMs: 500 };
   const [first, second] = [await simulateRecipes(options), await simulateRecipes(options)];
   expect(second).toEqual(first);

@@ -8,7 +8,7 @@ import type { ClientNetwork } from '../../src/zookeeper/client-network.ts';
 
 /** How much faster or slower than the servers' a client's clock may run. */
 const DRIFT_MAX = 0.03;
-/** After which the kernel has taken what was written. */
+/** The maximum time until the kernel accepts a write. */
 const WRITE_MS_MAX = 0.1;
 
 /** Where a client runs. */
@@ -17,11 +17,11 @@ export interface RuntimePlace {
   readonly network: ClientNetwork;
   readonly client: number;
   readonly random: RandomSource;
-  /** The client's code has run: promises may have been settled. */
+  /** Called after client code has run, since promises may have been settled. */
   readonly onRan: () => void;
 }
 
-/** The world outside a client, simulated: its process can be frozen, its clock drifts. */
+/** A simulated client runtime, whose process can be paused and whose clock drifts. */
 export class SimulatedRuntime implements Runtime {
   readonly thread: SimulatedThread;
   readonly #place: RuntimePlace;
@@ -81,7 +81,7 @@ export class SimulatedRuntime implements Runtime {
   }
 }
 
-/** The client's socket: what the network does reaches the process when it runs. */
+/** The client's socket. Network events are delivered only while the process runs. */
 class SimulatedSocket implements Transport {
   readonly #runtime: SimulatedRuntime;
   readonly #handlers: TransportHandlers;

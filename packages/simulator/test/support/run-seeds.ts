@@ -7,7 +7,7 @@ import {
 } from '../../src/index.ts';
 import { describeFailure } from '../../src/summary.ts';
 
-/** Runs a range of seeds, and fails with how to replay the first that does not pass. */
+/** Runs a range of seeds, and fails with the replay command of the first failing one. */
 export function expectSeedsToPass(
   range: { readonly first: number; readonly last: number },
   options: Omit<SimulationOptions, 'seed' | 'application'>,

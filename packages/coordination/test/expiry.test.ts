@@ -19,7 +19,7 @@ function due(world: World, timeMs = World.timeOf(world.index), neverUsedMsMax = 
 }
 
 describe('a container', () => {
-  it('has no owner that a client could see, and children', () => {
+  it('has no owner visible to clients, and can have children', () => {
     const world = new World();
     expect(world.createContainer('/c')).toMatchObject({ kind: 'created', path: '/c' });
     expect(world.kindAt('/c')).toBe(CONTAINER);
@@ -29,7 +29,7 @@ describe('a container', () => {
     expect(world.coordinator.ephemeralsOf(1)).toEqual([]);
   });
 
-  it('is due when its last child is gone, not before it had one', () => {
+  it('expires when its last child is deleted, but not before it has had one', () => {
     const world = new World();
     world.createContainer('/c');
     expect(due(world)).toEqual([]);
@@ -45,7 +45,7 @@ describe('a container', () => {
     expect(due(world)).toEqual([]);
   });
 
-  it('that was never used goes only after a time, if one is set', () => {
+  it('that was never used expires only after a delay, if one is configured', () => {
     const world = new World();
     world.createContainer('/c');
     const { ctime } = world.at('/c');
@@ -56,7 +56,7 @@ describe('a container', () => {
     expect(world.deleteMortal('/c', ctime + 501, 500)).toBe(ok);
   });
 
-  it('that was made anew since it was found stays', () => {
+  it('is kept if it was recreated after the scan', () => {
     const world = new World();
     world.createContainer('/c');
     world.create('/c/child');
@@ -67,7 +67,7 @@ describe('a container', () => {
     expect(world.deleteMortal('/c')).toBe(badVersion);
   });
 
-  it('may be sequential, and is one whatever its mode says, as in ZooKeeper', () => {
+  it('can be sequential, and is a container regardless of its mode, as in ZooKeeper', () => {
     const world = new World();
     expect(world.createContainer('/s', 2)).toMatchObject({ path: '/s0000000000' });
     world.createContainer('/e', 1);
@@ -78,13 +78,13 @@ describe('a container', () => {
     expect(world.createContainer('/t', 9).code).toBe(badArguments);
   });
 
-  it('is none when another operation asks with its mode', () => {
+  it('is not created when another operation uses its mode', () => {
     const world = new World();
     world.create('/c', '', 4);
     expect(world.kindAt('/c')).toBe(PERSISTENT);
   });
 
-  it('tells its watchers that it goes', () => {
+  it('notifies its watchers when it is deleted', () => {
     const world = new World();
     world.createContainer('/c');
     world.create('/c/child');
@@ -98,7 +98,7 @@ describe('a container', () => {
 });
 
 describe('a TTL node', () => {
-  it('keeps its TTL exactly, and shows it to nobody', () => {
+  it('stores its TTL exactly, and hides it from clients', () => {
     const world = new World();
     world.createTtl('/t', TTL_MS_MAX);
     expect(ownerWordsOf(world.kindAt('/t'))).toEqual(ownerOfTtl(TTL_MS_MAX));
@@ -111,7 +111,7 @@ describe('a TTL node', () => {
     expect([ephemeralOwner, ephemeralOwnerHigh, ephemeralOwnerLow]).toEqual([0, 0, 0]);
   });
 
-  it('is due when it has had no change and no children for longer than that', () => {
+  it('expires after having no change and no children for longer than its TTL', () => {
     const world = new World();
     world.createTtl('/t', 100);
     const bornMs = world.at('/t').mtime;
@@ -128,7 +128,7 @@ describe('a TTL node', () => {
     expect(world.deleteMortal('/t', changedMs + 101)).toBe(ok);
   });
 
-  it('needs a TTL that fits, and its own operation', () => {
+  it('requires a valid TTL and its own operation', () => {
     const world = new World();
     for (const ttlMs of [0, -1, -7, TTL_MS_MAX + 1]) {
       expect(world.createTtl('/t', ttlMs).code).toBe(badArguments);
@@ -142,8 +142,8 @@ describe('a TTL node', () => {
   });
 });
 
-describe('what was made to stay', () => {
-  it('is never removed as a container is', () => {
+describe('a persistent znode', () => {
+  it('is never removed like a container', () => {
     const world = new World();
     world.create('/p');
     world.create('/e', '', 1);
@@ -159,7 +159,7 @@ describe('what was made to stay', () => {
 });
 
 describe('a multi', () => {
-  it('makes containers and TTL nodes, and answers as create2 does', () => {
+  it('creates containers and TTL nodes, and replies like create2', () => {
     const world = new World();
     const outcome = world.multi(op.createContainer('/c'), op.createTtl('/t', 50), op.create('/p'));
     expect(outcome).toMatchObject({
@@ -173,7 +173,7 @@ describe('a multi', () => {
     expect(ttlOf(ownerWordsOf(world.kindAt('/t')))).toBe(50);
   });
 
-  it('lets the mode decide what is made', () => {
+  it('creates the kind that the mode specifies', () => {
     const world = new World();
     const outcome = world.multi(
       op.create('/c1', 4),
@@ -195,7 +195,7 @@ describe('a multi', () => {
     expect(world.kindAt('/p')).toBe(PERSISTENT);
   });
 
-  it('is malformed with a mode that can not be, and fails with a TTL that can not', () => {
+  it('is malformed with an invalid mode, and fails with an invalid TTL', () => {
     const world = new World();
     for (const bad of [op.create('/a', 7), op.create2('/a', 5), op.createContainer('/a', 6)]) {
       expect(world.multi(op.create('/b'), bad).code).toBe(ErrorCode.marshallingError);
@@ -207,7 +207,7 @@ describe('a multi', () => {
     expect(world.has('/b')).toBe(false);
   });
 
-  it('that fails leaves neither behind', () => {
+  it('that fails creates neither', () => {
     const world = new World();
     world.createTtl('/old', 5);
     const before = world.coordinator.approximateDataSize;
@@ -218,7 +218,7 @@ describe('a multi', () => {
 });
 
 describe('a scan', () => {
-  it('goes in slices, over changes made between them', () => {
+  it('runs in slices, and tolerates changes between them', () => {
     const world = new World();
     for (let i = 0; i < 5; i++) world.createTtl(`/t${i}`, 1);
     const late = World.timeOf(1000);
@@ -236,7 +236,7 @@ describe('a scan', () => {
 });
 
 describe('a snapshot', () => {
-  it('keeps both kinds', () => {
+  it('preserves both kinds', () => {
     const world = new World();
     world.createContainer('/c');
     world.createTtl('/t', 2 ** 39 + 7);
@@ -251,7 +251,7 @@ describe('a snapshot', () => {
     expect(copy.approximateDataSize).toBe(world.coordinator.approximateDataSize);
   });
 
-  it('of version 1 is still read', () => {
+  it('of version 1 is still readable', () => {
     const world = new World();
     world.create('/e', 'x', 1);
     const chunks = takeSnapshot(world.coordinator.snapshot()).map((chunk) => chunk.slice());
@@ -264,7 +264,7 @@ describe('a snapshot', () => {
 });
 
 describe('sequence numbers', () => {
-  it('end with a clear error when they have run out', () => {
+  it('fail with a clear error when they are exhausted', () => {
     const world = new World();
     world.create('/p');
     world.digestCheck = 'off';

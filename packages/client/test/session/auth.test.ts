@@ -4,14 +4,14 @@ import { connect, failure, make, one, useTwoServers, world } from '../support/tw
 
 useTwoServers();
 
-describe('a proof that is added', () => {
+describe('adding a credential', () => {
   it('resolves when the server has accepted it', async () => {
     const client = await connect();
     await client.addAuth('digest', 'ann:secret');
     expect(one.opCodes).toEqual([OpCode.auth]);
   });
 
-  it('rejects when it is refused, and closes the client', async () => {
+  it('rejects and closes the client if the server rejects it', async () => {
     const client = await connect();
     one.react = () => ({ error: ErrorCode.authFailed });
     expect((await failure(client.addAuth('digest', 'x'))).code).toBe('authFailed');
@@ -19,7 +19,7 @@ describe('a proof that is added', () => {
     expect((await failure(client.addAuth('digest', 'x'))).code).toBe('closed');
   });
 
-  it('waits for a connection no longer than it may, and is presented all the same', async () => {
+  it('times out without a connection, but is still sent later', async () => {
     one.mode = 'refusing';
     const client = make('one');
     const adding = failure(client.addAuth('digest', 'ann:secret', { timeoutMs: 100 }));
@@ -31,7 +31,7 @@ describe('a proof that is added', () => {
   });
 });
 
-it('a proof by SASL leaves no timer behind', async () => {
+it('SASL authentication leaves no timer behind', async () => {
   const challenge = Buffer.from('realm="zk",nonce="once",qop="auth",algorithm=md5-sess');
   one.react = ({ opCode }) => {
     if (opCode !== OpCode.sasl) return 'answer';
@@ -45,7 +45,7 @@ it('a proof by SASL leaves no timer behind', async () => {
   expect(world.timerCount).toBe(0);
 });
 
-it('a proof by SASL that fails leaves no timer behind either', async () => {
+it('failed SASL authentication leaves no timer behind', async () => {
   one.react = ({ opCode }) => (opCode === OpCode.sasl ? { error: ErrorCode.authFailed } : 'answer');
   make('one', { sasl: { username: 'ann', password: 'wrong' } });
   await world.advance(0);

@@ -7,7 +7,7 @@ import { command, op, RecordingWatcher, takeSnapshot, World } from './world.ts';
 const { persistent, persistentRecursive } = AddWatchMode;
 
 describe('a persistent watch', () => {
-  it('hears of everything at its path, again and again', () => {
+  it('fires for every change at its path', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.coordinator.addWatch(persistent, '/a', watcher);
@@ -30,7 +30,7 @@ describe('a persistent watch', () => {
     ]);
   });
 
-  it('and a watch of a read together tell an event once', () => {
+  it('and a one-shot watch on the same path deliver an event once', () => {
     const world = new World();
     world.create('/a');
     const watcher = new RecordingWatcher();
@@ -46,7 +46,7 @@ describe('a persistent watch', () => {
 });
 
 describe('a persistent recursive watch', () => {
-  it('hears of everything at and below its path, but not of changes of children', () => {
+  it('fires for every change at and below its path, except childrenChanged', () => {
     const world = new World();
     world.create('/a');
     const watcher = new RecordingWatcher();
@@ -69,7 +69,7 @@ describe('a persistent recursive watch', () => {
     ]);
   });
 
-  it('of the root hears of everything', () => {
+  it('on the root fires for every change', () => {
     const world = new World();
     const watcher = new RecordingWatcher();
     world.coordinator.addWatch(persistentRecursive, '/', watcher);
@@ -79,7 +79,7 @@ describe('a persistent recursive watch', () => {
     expect(watcher.events).toEqual(['created /a', 'dataChanged /', 'deleted /a']);
   });
 
-  it('tells an event once, however many of its paths it is on', () => {
+  it('delivers an event once, however many of its paths match', () => {
     const world = new World();
     world.create('/a');
     const watcher = new RecordingWatcher();
@@ -91,7 +91,7 @@ describe('a persistent recursive watch', () => {
     expect(watcher.events).toEqual(['created /a/b']);
   });
 
-  it('is kept from those who may not read the znode that changed', () => {
+  it('does not fire for a watcher that cannot read the changed znode', () => {
     const world = new World();
     const ann = { scheme: 'digest', id: 'ann:hash' };
     world.identities = [ann];
@@ -107,7 +107,7 @@ describe('a persistent recursive watch', () => {
 });
 
 describe('removing watches', () => {
-  it('removes those of one type, and says whether there was one', () => {
+  it('removes those of one type, and returns whether there was one', () => {
     const world = new World();
     world.create('/a');
     const { watches } = world.coordinator;
@@ -139,7 +139,7 @@ describe('removing watches', () => {
     expect(watcher.events).toEqual([]);
   });
 
-  it('leaves those of others, and of other paths', () => {
+  it('keeps those of other watchers and other paths', () => {
     const world = new World();
     const { watches } = world.coordinator;
     const [one, other] = [new RecordingWatcher(), new RecordingWatcher()];
@@ -155,7 +155,7 @@ describe('removing watches', () => {
     expect(other.events).toEqual([]);
   });
 
-  it('knows five types', () => {
+  it('supports five types', () => {
     const { watches } = new World().coordinator;
     for (const type of [0, 6, -1]) {
       expect(watches.has(type, '/a', new RecordingWatcher())).toBeUndefined();
@@ -165,7 +165,7 @@ describe('removing watches', () => {
 });
 
 describe('setWatches2', () => {
-  it('registers lasting watches without telling what was missed', () => {
+  it('registers persistent watches without reporting missed events', () => {
     const world = new World();
     world.create('/a');
     const watcher = new RecordingWatcher();
@@ -188,8 +188,8 @@ describe('setWatches2', () => {
   });
 });
 
-describe('a lasting watch over a restore', () => {
-  it('hears of what is different in the new state, and stays', () => {
+describe('a persistent watch across a restore', () => {
+  it('fires for the differences in the new state, and stays registered', () => {
     const [leader, follower] = [new World(), new World()];
     for (const world of [leader, follower]) {
       for (const path of ['/a', '/a/same', '/a/data', '/a/gone', '/b']) world.create(path);
@@ -219,7 +219,7 @@ describe('a lasting watch over a restore', () => {
   });
 });
 
-/** Watches as one would write them on the back of an envelope: a list of (watcher, path, mode). */
+/** A naive reference implementation: a list of (watcher, path, mode). */
 class NaiveWatches {
   private all: { who: number; path: string; table: 'data' | 'child'; mode: string }[] = [];
 
@@ -283,7 +283,7 @@ describe('the watch table', () => {
     }),
   );
 
-  it('tells whom a naive list of watches would tell, and counts the same (property)', () => {
+  it('notifies the same watchers and has the same counts as a naive list (property)', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const table = new WatchTable();
@@ -339,7 +339,7 @@ const OPEN = {
   worldPerms: 31,
   hash: 0,
 };
-/** Watcher 1 may read, and nobody else. */
+/** Only watcher 1 may read. */
 const FOR_THE_FIRST = {
   id: 1,
   acls: [{ perms: 31, scheme: 'digest', id: '1' }],

@@ -15,15 +15,15 @@ import {
 import { client, server, tree, useTree, world } from '../support/one-tree.ts';
 
 /*
- * Whoever waits in vain is told what for, and who is in the way. Znodes of the fake server were
- * made in 1970.
+ * A timeout error names what the call waited for and what blocked it. The fake server's znodes have
+ * a ctime of 0.
  */
 
 useTree();
 
 const MADE = '1970-01-01T00:00:00.000Z';
 
-/** What it says when the time is over. */
+/** Returns the error text after the timeout. */
 async function hear(wait: (options: WaitOptions) => Promise<unknown>): Promise<string> {
   const waiting = wait({ timeoutMs: 700 }).then(
     () => 'it did not wait',
@@ -34,7 +34,7 @@ async function hear(wait: (options: WaitOptions) => Promise<unknown>): Promise<s
 }
 
 interface Case {
-  /** Puts something in the way, and says how to take it away. */
+  /** Blocks the recipe, and returns a function that unblocks it. */
   readonly occupy: () => Promise<() => unknown>;
   readonly wait: (options: WaitOptions) => Promise<unknown>;
   readonly says: string;
@@ -45,33 +45,33 @@ const held = async (holding: Promise<{ release(): unknown }>): Promise<() => unk
   return () => hold.release();
 };
 const id = { id: 'worker 1' };
-const byWorker = `held by "worker 1", who asked for it at ${MADE}`;
+const byWorker = `held by "worker 1", requested at ${MADE}`;
 
 const cases: Record<string, Case> = {
   Lock: {
     occupy: () => held(new Lock(client, '/a', id).acquire()),
     wait: (options) => new Lock(client, '/a').acquire(options),
-    says: `/a: nothing within 700 ms: ${byWorker}`,
+    says: `/a: timed out after 700 ms: ${byWorker}`,
   },
   'Lock, of one who says nothing about itself': {
     occupy: () => held(new Lock(client, '/a').acquire()),
     wait: (options) => new Lock(client, '/a').use(() => undefined, options),
-    says: `/a: nothing within 700 ms: held by session 0x42, who asked for it at ${MADE}`,
+    says: `/a: timed out after 700 ms: held by session 0x42, requested at ${MADE}`,
   },
   ReadWriteLock: {
     occupy: () => held(new ReadWriteLock(client, '/a', id).acquireWrite()),
     wait: (options) => new ReadWriteLock(client, '/a').acquireRead(options),
-    says: `/a: nothing within 700 ms: ${byWorker}`,
+    says: `/a: timed out after 700 ms: ${byWorker}`,
   },
   LeaderElection: {
     occupy: () => held(new LeaderElection(client, '/a', id).campaign()),
     wait: (options) => new LeaderElection(client, '/a').campaign(options),
-    says: `/a: nothing within 700 ms: ${byWorker}`,
+    says: `/a: timed out after 700 ms: ${byWorker}`,
   },
   Semaphore: {
     occupy: () => held(new Semaphore(client, '/a', 1, id).acquire()),
     wait: (options) => new Semaphore(client, '/a', 1).acquire(options),
-    says: `/a: nothing within 700 ms: all 1 leases are held, the first by "worker 1" since ${MADE}`,
+    says: `/a: timed out after 700 ms: all 1 leases are held, the first by "worker 1" since ${MADE}`,
   },
   Barrier: {
     occupy: async () => {
@@ -79,12 +79,12 @@ const cases: Record<string, Case> = {
       return () => undefined;
     },
     wait: (options) => new Barrier(client, '/a').wait(options),
-    says: `/a: nothing within 700 ms: the barrier has been raised since ${MADE}`,
+    says: `/a: timed out after 700 ms: the barrier has been raised since ${MADE}`,
   },
   DoubleBarrier: {
     occupy: () => Promise.resolve(() => undefined),
     wait: (options) => new DoubleBarrier(client, '/a', 3).enter(options),
-    says: '/a: nothing within 700 ms: 0 of 2 other members have entered',
+    says: '/a: timed out after 700 ms: 0 of 2 other members have entered',
   },
   Queue: {
     occupy: async () => {
@@ -93,7 +93,7 @@ const cases: Record<string, Case> = {
       return held(queue.take());
     },
     wait: (options) => new Queue(client, '/a').take(options),
-    says: '/a: nothing within 700 ms: of 1 items none is free',
+    says: '/a: timed out after 700 ms: all 1 items are taken',
   },
   GroupMembership: {
     occupy: async () => {
@@ -102,7 +102,7 @@ const cases: Record<string, Case> = {
       return () => undefined;
     },
     wait: (options) => new GroupMembership(client, '/a').join('ann', '', options),
-    says: `/a/ann: nothing within 700 ms: it belongs to session 0x99 since ${MADE}`,
+    says: `/a/ann: timed out after 700 ms: owned by session 0x99 since ${MADE}`,
   },
   ServiceRegistry: {
     occupy: () => Promise.resolve(() => undefined),
@@ -110,7 +110,7 @@ const cases: Record<string, Case> = {
       const web = await new ServiceRegistry(client, '/a').discover('web');
       return web.waitForInstance(options).finally(() => web.close());
     },
-    says: '/a/web: nothing within 700 ms: of 0 instances of web none wants calls',
+    says: '/a/web: timed out after 700 ms: none of the 0 instances of web is enabled',
   },
 };
 
@@ -120,22 +120,22 @@ it.each(Object.entries(cases))('%s', async (_name, { occupy, wait, says }) => {
   await leave();
 });
 
-it('without a connection there is nobody to ask', async () => {
+it('the timeout reports the connection state if there is no connection', async () => {
   server.mode = 'refusing';
   server.disconnect();
   const said = await hear((options) => new Lock(client, '/a').acquire(options));
-  expect(said).toBe('operationTimeout /a: nothing within 700 ms: the client is suspended');
+  expect(said).toBe('operationTimeout /a: timed out after 700 ms: the client is suspended');
   server.mode = 'up';
 });
 
-it('a server that says nothing holds nobody up', async () => {
+it('ends on time when the server does not respond', async () => {
   const hold = await new Lock(client, '/a').acquire();
   const waiting = new Lock(client, '/a').acquire({ timeoutMs: 700 });
   waiting.catch(() => undefined);
   await world.advance(600);
   tree.afterExecution = () => 'ignore';
   await world.advance(400);
-  await expect(waiting).rejects.toMatchObject({ message: '/a: nothing within 700 ms' });
+  await expect(waiting).rejects.toMatchObject({ message: '/a: timed out after 700 ms' });
   tree.afterExecution = () => 'answer';
   server.disconnect();
   await world.advance(1_000);
