@@ -62,9 +62,7 @@ export class CheckedSession {
   }
 
   /** Connects in both systems. `wasBehind`: ZooKeeper's server lagged, and needed a retry. */
-  async connect(
-    greeting: ConnectSpec,
-  ): Promise<{
+  async connect(greeting: ConnectSpec): Promise<{
     readonly ours: ConnectOutcome;
     readonly theirs: ConnectOutcome;
     readonly wasBehind: boolean;

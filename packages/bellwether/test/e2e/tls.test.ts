@@ -69,10 +69,10 @@ async function mistakes({ dev, fronts, directory }: Secured): Promise<void> {
   const plain = `127.0.0.1:${dev.port}`;
   const wrong = `127.0.0.1:${fronts[0]!.port}`;
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [['--server', server], /speaks TLS at this port: say --tls, or --ca FILE/],
-    [['--server', server, ...ca], /wants a certificate from its clients: .*--cert FILE/],
+    [['--server', server], /requires TLS on this port: add --tls, or --ca FILE/],
+    [['--server', server, ...ca], /requires a client certificate: .*--cert FILE/],
     [['--server', server, ...own], /authority that this client does not know: .*--ca FILE/],
-    [['--server', plain, ...ca], /speaks no TLS at this port: use its TLS port/],
+    [['--server', plain, ...ca], /does not use TLS on this port: use its TLS port/],
     [['--server', wrong, ...ca, ...own], /not for 127.0.0.1, but for localhost: use a name/],
   ];
   for (const [args, words] of cases) {

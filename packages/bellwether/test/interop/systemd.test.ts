@@ -53,7 +53,7 @@ describe.skipIf(!RUNS_ALL || systemd.missing !== undefined)(titleOfLong(systemd)
     });
     try {
       await listener.waitForOutput(/^READY=1$[\s\S]*^READY=1$/m);
-      await listener.waitForOutput(/^STATUS=it leads$/m);
+      await listener.waitForOutput(/^STATUS=the node is the leader$/m);
       await listener.waitForOutput(/^WATCHDOG=1$[\s\S]*^WATCHDOG=1$/m);
       await node.end('SIGTERM');
       await listener.waitForOutput(/^STOPPING=1$/m);

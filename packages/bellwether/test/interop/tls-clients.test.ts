@@ -52,7 +52,7 @@ const REASONS = [
   ],
   ["the client's certificate expired on", "the client's certificate was revoked: issue a new one"],
   [
-    "it does not take this node's certificate: that needs the name by which it is called, and a " +
+    "it rejects this node's certificate, which must cover the dialled name and come from a " +
       'CA that is trusted there',
   ],
 ];

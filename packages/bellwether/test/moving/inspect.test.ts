@@ -139,7 +139,7 @@ describe('bellwether inspect', () => {
   });
 
   test.each([
-    ['hello, hello, hello', /no snapshot of ZooKeeper 3\.0 or later/],
+    ['hello, hello, hello', /not a snapshot of ZooKeeper 3\.0 or later/],
     ['', /ends before its first record/],
   ])('a file with "%s" in it is refused', async (content, reason) => {
     const file = join(scratchDirectory({ 'snapshot.1': content }), 'snapshot.1');

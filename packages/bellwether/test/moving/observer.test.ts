@@ -107,11 +107,11 @@ describe('an observer', () => {
   });
 
   it.each([
-    ['gone back to 0x5', [packet('trunc', 5)]],
+    ['truncated its log to 0x5', [packet('trunc', 5)]],
     ['missing between 0x100000000 and 0x100000002', [packet('diff', 0), create('inform', 2)]],
     ['digest differs', [packet('diff', 0), create('inform', 1, 42)]],
     ['digest differs', [snap(EPOCH_1), create('inform', 1, 42), ...SYNCED]],
-    ['no packets of a quorum port', [Buffer.from('HTTP/1.1 400 Bad Request')]],
+    ['not a ZooKeeper quorum packet', [Buffer.from('HTTP/1.1 400 Bad Request')]],
   ])('gives up with "%s"', (text, parts) => {
     expect(() => observe(parts, newCopy())).toThrow(text);
   });

@@ -69,7 +69,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     await expectOnEveryNode(site, ['first', 'heard', 'logged']);
 
     await old.start([3]);
-    await expectRefusal(site, ['--check'], /ZooKeeper runs again/);
+    await expectRefusal(site, ['--check'], /ZooKeeper is running again/);
     await nodes[0]!.end('SIGTERM');
     const again = site.follow(1);
     await again.waitForOutput(/a server of the old ensemble is running/);
@@ -117,7 +117,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     const nodes = await site.followAll();
     const gone = ['--gone', `127.0.0.1:${site.port(3, 'quorum')}`];
     await expectRefusal(site, [], new RegExp(`add ${gone.join(' ')}`));
-    await expectRefusal(site, gone, /no majority.*--accept-loss/);
+    await expectRefusal(site, gone, /cannot read the logs of a majority.*--accept-loss/);
     expect(await site.takeover(...gone, '--accept-loss', '--check')).toMatchObject({ code: 0 });
     old.stop();
     await site.until(({ phase }) => phase === 'looking');

@@ -92,7 +92,7 @@ function reportedMember(member: ListedMember, nodes: readonly NodeHealth[]): Rep
 
 const HEADINGS = ['node', 'address', 'clients', 'role', 'state'];
 
-/** For people: the members, and how many failures are tolerated. */
+/** Renders the members and the failure tolerance. */
 export function membersText({ version, members }: MembersReport, health: ClusterHealth): string {
   const { voters, votersAlive, tolerance } = health;
   const table = textTable(withZoneColumn([HEADINGS, ...members.map(cellsOf)], members));

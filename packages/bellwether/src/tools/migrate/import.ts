@@ -33,7 +33,7 @@ export interface ImportReport {
   readonly ephemeralsDeleted: number;
   /** The zxid of the last transaction that was read. */
   readonly lastZxid: string;
-  /** Where the cluster continues: above all that any client has seen. */
+  /** The new cluster's first zxid, above any that a client has seen. */
   readonly nextZxid: string;
   readonly digest: Proof['digest'];
   /** The digest of the imported state; equal on all nodes that import the same data. */
