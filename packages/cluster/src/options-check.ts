@@ -14,7 +14,7 @@ import { ENTRY_ID } from './embedding/machine-failure.ts';
 import { ClusterError } from './errors.ts';
 import { LIMITS } from './limits.ts';
 import { memberOf } from './membership/initial-membership.ts';
-import { mistakesIn } from './membership/members-check.ts';
+import { problemsInMembers } from './membership/members-check.ts';
 import { isZone, ZONE_RULE } from './membership/zones.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -150,7 +150,7 @@ function problemsInPeers({ id, peers }: Pick<ClusterOptions, 'id' | 'peers'>): P
   }
   const named = peers.flatMap((peer) => byName('peers: ', peer, MEMBER));
   if (named.length > 0) return named;
-  const problems = mistakesIn(peers.map(memberOf)).map((problem) => `peers: ${problem}`);
+  const problems = problemsInMembers(peers.map(memberOf)).map((problem) => `peers: ${problem}`);
   if (peers.some((peer) => peer.id === id)) return problems;
   const what = typeof id === 'number' ? `node ${id} is not among the peers` : notANumber(id);
   return [...problems, `id: ${what}`];

@@ -17,7 +17,7 @@ function fixture(
     onDeposed: () => undefined,
     onLeaderChanged: () => undefined,
     onSeen: (leadership) => seen.push(leadership),
-    onTold: (leadership) => told.push(leadership),
+    onReported: (leadership) => told.push(leadership),
   });
   /** Sets the state of the core and the service, and lets the driver work. */
   const work = (now: Partial<Leadership> = {}): void => {

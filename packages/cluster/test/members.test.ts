@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CatchUpWatch } from '../src/membership/catch-up-watch.ts';
 import { DeadVoterWatch } from '../src/membership/dead-voter-watch.ts';
-import { mistakesIn } from '../src/membership/members-check.ts';
+import { problemsInMembers } from '../src/membership/members-check.ts';
 import { decodeMembers, encodeMembers, membersInEntry } from '../src/membership/members-codec.ts';
 import type { MembersMessage } from '../src/membership/members-message.ts';
 import { decodeMembersMessage, encodeMembersMessage } from '../src/membership/members-message.ts';
@@ -195,11 +195,11 @@ describe('a list of members', () => {
     [[member(1), { ...member(2), port: 0 }], /node 2 has no port/],
     [[{ ...member(1), note: 'x'.repeat(2_000) }], /note of node 1/],
   ])('%# is refused', (members, why) => {
-    expect(mistakesIn(members).join('; ')).toMatch(why);
+    expect(problemsInMembers(members).join('; ')).toMatch(why);
   });
 
   it('of one node needs no port', () => {
-    expect(mistakesIn([{ ...member(1), port: 0 }])).toEqual([]);
+    expect(problemsInMembers([{ ...member(1), port: 0 }])).toEqual([]);
   });
 });
 

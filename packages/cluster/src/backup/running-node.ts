@@ -97,17 +97,17 @@ export class ReplicaBackups {
 
 /** Takes backups of all groups of a host, and sends its peers the groups that they lack. */
 export class HostBackups {
-  readonly #unnamed: ReplicaBackups;
+  readonly #defaultGroup: ReplicaBackups;
   readonly #catalogue: Catalogue;
   readonly #find: (name: string) => object | undefined;
   readonly #streams: PeerStreams<Pick<GroupRecord, 'id' | 'name'>>;
 
   /** @param find returns the `Cluster` of a group that is open on this node */
-  constructor(unnamed: object, catalogue: Catalogue, find: (name: string) => object | undefined) {
-    this.#unnamed = registry.get(unnamed) as ReplicaBackups;
+  constructor(defaultGroup: object, catalogue: Catalogue, find: (name: string) => object | undefined) {
+    this.#defaultGroup = registry.get(defaultGroup) as ReplicaBackups;
     this.#catalogue = catalogue;
     this.#find = find;
-    const { consensus, service } = this.#unnamed.parts;
+    const { consensus, service } = this.#defaultGroup.parts;
     this.#streams = new PeerStreams(
       (to, bytes) => consensus.sendTo(to, bytes),
       (group) => this.#ownStream(group),
@@ -117,7 +117,7 @@ export class HostBackups {
 
   write(file: string, options: HostBackupOptions): Promise<BackupInfo> {
     return writeBackup(file, options, HOST_BACKUP_OPTIONS, async (signal) => {
-      const manifest = await this.#unnamed.manifest('host', signal);
+      const manifest = await this.#defaultGroup.manifest('host', signal);
       const groups = this.#select(options.groups);
       const listed = { newestGroup: this.#catalogue.newest, groups: groups.map(savedGroupOf) };
       return { manifest: { ...manifest, ...listed }, parts: this.#parts(groups, signal) };
@@ -137,8 +137,8 @@ export class HostBackups {
   }
 
   async *#parts(groups: readonly GroupRecord[], signal: AbortSignal): AsyncGenerator<Part> {
-    const { consensus } = this.#unnamed.parts;
-    yield { group: null, ...this.#unnamed.head(), chunks: [] };
+    const { consensus } = this.#defaultGroup.parts;
+    yield { group: null, ...this.#defaultGroup.head(), chunks: [] };
     for (const group of groups) {
       const { id, name } = group;
       const read = (node: NodeId): AsyncGenerator<Uint8Array> =>

@@ -63,7 +63,7 @@ export class Survivors {
   readonly #groups: readonly SavedGroup[];
   readonly #newestGroup: number;
   /** The default group is replayed at once, since its catalogue names the others. */
-  readonly #unnamed: Replayer;
+  readonly #defaultGroup: Replayer;
 
   /** Blocks. @throws ClusterError; StorageError; system errors; errors of a replayer */
   constructor(
@@ -79,15 +79,15 @@ export class Survivors {
     this.#fingerprints = this.#nodes.map(fingerprintOf);
     const skipped = this.#nodes.flatMap(({ damage }) => damage);
     const nodes = ofOneHistory(this.#nodes, (text) => skipped.push(text));
-    const unnamed = this.#find(null, nodes, ({ log }) => log);
-    if (unnamed === undefined) throw nothingUsable(directories, skipped);
+    const defaultGroup = this.#find(null, nodes, ({ log }) => log);
+    if (defaultGroup === undefined) throw nothingUsable(directories, skipped);
     const ids = new Set(nodes.flatMap(({ groups }) => [...groups.keys()]));
     if (kind === 'cluster' && ids.size > 0) {
       const message = 'the directories belong to a node with groups: pass stateMachineFor';
       throw new ClusterError('RECOVERY_REFUSED', message);
     }
-    this.#unnamed = this.#replay(null, unnamed.chain);
-    const { groups = new Map<string, SavedGroup>(), newest = 0 } = this.#unnamed.catalogue ?? {};
+    this.#defaultGroup = this.#replay(null, defaultGroup.chain);
+    const { groups = new Map<string, SavedGroup>(), newest = 0 } = this.#defaultGroup.catalogue ?? {};
     this.#groups = [...groups.values()].map(savedGroupOf);
     this.#newestGroup = Math.max(newest, ...ids);
     for (const { id, name } of this.#groups) this.#find(name, nodes, (it) => it.groups.get(id));
@@ -136,7 +136,7 @@ export class Survivors {
     let highest = { index: 0, term: 0, timeMs: 0 };
     for (const group of names) {
       const found = this.#found.get(group);
-      const replayer = group === null ? this.#unnamed : this.#replay(group, found?.chain);
+      const replayer = group === null ? this.#defaultGroup : this.#replay(group, found?.chain);
       const { index, ...content } = await replayer.finish();
       const head = found && { index, term: found.term, timeMs: found.report.lastWriteMs };
       yield { group, ...(head ?? highest), ...content };

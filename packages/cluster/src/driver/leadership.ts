@@ -22,7 +22,7 @@ export interface LeadershipEvents {
   /** Called for every change. */
   onSeen(leadership: Leadership): void;
   /** Called for the changes that the service should see. */
-  onTold(leadership: Leadership): void;
+  onReported(leadership: Leadership): void;
 }
 
 /**
@@ -87,7 +87,7 @@ export class LeadershipWatch {
     if (this.#current === this.#reported || !this.#isDue()) return;
     this.#ticksUnreported = 0;
     this.#reported = this.#current;
-    this.#events.onTold(this.#reported);
+    this.#events.onReported(this.#reported);
   }
 
   #isDue(): boolean {
@@ -158,7 +158,7 @@ export function watchLeadership(
       reads.onLeaderChanged();
     },
     onSeen: (leadership) => timeline.onLeadership(leadership),
-    onTold: (leadership) => {
+    onReported: (leadership) => {
       service.post({ type: 'leadership', leadership });
       transfers.onLeadership(leadership);
     },

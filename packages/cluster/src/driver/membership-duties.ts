@@ -5,7 +5,7 @@ import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { DeadVoterRules } from '../membership/dead-voter-watch.ts';
 import { decodeMembersMessage, encodeMembersMessage } from '../membership/members-message.ts';
-import { mistakesIn } from '../membership/members-check.ts';
+import { problemsInMembers } from '../membership/members-check.ts';
 import type { MembersMessage } from '../membership/members-message.ts';
 import type { Members, MembersChange, MembersOutcome } from '../membership/members.ts';
 import { versionText } from '../membership/members.ts';
@@ -115,7 +115,7 @@ export class MembershipDuties {
   /** Handles a change requested by this node's service. An invalid one is refused locally. */
   onChangeRequest(requestId: RequestId, change: MembersChange): void {
     const { members } = this;
-    const message = mistakesIn(change.members).join('; ');
+    const message = problemsInMembers(change.members).join('; ');
     if (message === '' || members === undefined) return this.#pending.add(requestId, change);
     this.#onOutcome(requestId, { outcome: 'refused', reason: 'badMembers', message, members });
   }

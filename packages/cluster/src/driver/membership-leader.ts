@@ -8,7 +8,7 @@ import {
   DeadVoterWatch,
   type Remedy,
 } from '../membership/dead-voter-watch.ts';
-import { mistakesIn } from '../membership/members-check.ts';
+import { problemsInMembers } from '../membership/members-check.ts';
 import { encodeMembers } from '../membership/members-codec.ts';
 import type { ChangeRequest, SendMembersMessage } from '../membership/members-message.ts';
 import type { Member, Members, MembersOutcome, MembersRefusal } from '../membership/members.ts';
@@ -130,7 +130,7 @@ export class MembershipLeader {
     const isAlive = this.#livenessOfVoters();
     const isReady = (id: NodeId): boolean => isAlive(id) && this.#catchUp.hasKeptUp(id);
     const remedy = this.#deadVoters.remedy(current.members, isReady, this.#clock.nowMs());
-    if (remedy === undefined || mistakesIn(remedy.members).length > 0) return;
+    if (remedy === undefined || problemsInMembers(remedy.members).length > 0) return;
     const { dead, members } = remedy;
     // Swap in one step: a standby that failed between two steps would block the choice of another.
     const step = stepTo(membership, members, isReady);
@@ -159,7 +159,7 @@ export class MembershipLeader {
       const text = `the membership version is ${newest}, not ${asked}`;
       return refused('versionMismatch', text, current);
     }
-    const problems = mistakesIn(request.members);
+    const problems = problemsInMembers(request.members);
     return problems.length > 0 ? refused('badMembers', problems.join('; '), current) : undefined;
   }
 

@@ -6,7 +6,7 @@ import { isZone, ZONE_RULE } from './zones.ts';
 const PORT_MAX = 65_535;
 
 /** Validates a member list. Returns one message per problem. */
-export function mistakesIn(members: readonly Member[]): string[] {
+export function problemsInMembers(members: readonly Member[]): string[] {
   const problems = members.flatMap(problemsInMember);
   const ids = members.map(({ id }) => id);
   const twice = ids.find((id, at) => ids.indexOf(id) !== at);

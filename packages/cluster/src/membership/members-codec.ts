@@ -5,7 +5,7 @@
 import { decodeMembership } from '@bellwether/raft';
 import { identityIn, type Identity } from '@bellwether/storage';
 import { isCount, isMembers, isRecord, parseJson, writeJson } from './json.ts';
-import { mistakesIn } from './members-check.ts';
+import { problemsInMembers } from './members-check.ts';
 import type { Members } from './members.ts';
 
 /** @param previous the context that this one replaces, whose identity it keeps */
@@ -33,7 +33,7 @@ export function readMembers(value: unknown): Members | undefined {
   if (!isRecord(value)) return undefined;
   const { version, timeMs, changeId, members, leaving } = value;
   if (!isCount(version) || !isCount(timeMs) || typeof changeId !== 'string') return undefined;
-  if (!isMembers(members) || !isMembers(leaving) || mistakesIn(members).length > 0)
+  if (!isMembers(members) || !isMembers(leaving) || problemsInMembers(members).length > 0)
     return undefined;
   return { version, timeMs, changeId, members, leaving };
 }

@@ -24,16 +24,16 @@ interface Owner extends SharedParts {
 /** Routes transport events to their groups. */
 export class GroupRouter implements TransportHandler {
   readonly #owner: Owner;
-  readonly #unnamed: TransportHandler;
+  readonly #defaultGroup: TransportHandler;
 
-  /** @param unnamed the default group, which receives everything that names no other group */
-  constructor(owner: Owner, unnamed: TransportHandler) {
+  /** @param defaultGroup receives everything that names no other group */
+  constructor(owner: Owner, defaultGroup: TransportHandler) {
     this.#owner = owner;
-    this.#unnamed = unnamed;
+    this.#defaultGroup = defaultGroup;
   }
 
   onMessage(message: PeerMessage): void {
-    if (message.type !== 'Groups') return this.#unnamed.onMessage(message);
+    if (message.type !== 'Groups') return this.#defaultGroup.onMessage(message);
     const { peers, groups, health, id } = this.#owner;
     const peer = peers.get(message.from);
     if (peer === undefined) return;
@@ -44,17 +44,17 @@ export class GroupRouter implements TransportHandler {
       if (inner !== undefined) groups.get(group)?.driver.onMessage(inner);
     });
     // Counts as life for the default group too, whose heartbeats were queued after this bundle.
-    this.#unnamed.onPart?.(peer.id);
+    this.#defaultGroup.onPart?.(peer.id);
   }
 
   onPart(id: NodeId): void {
-    this.#unnamed.onPart?.(id);
+    this.#defaultGroup.onPart?.(id);
     this.#owner.peers.get(id)?.detector.onHeard(this.#owner.health.nowMs);
   }
 
   onConnected(to: NodeId): void {
     const { peers, groups, timing, health, transport, planTurn, id: from } = this.#owner;
-    this.#unnamed.onConnected(to);
+    this.#defaultGroup.onConnected(to);
     this.forget(to);
     const send = (bytes: Uint8Array): void => {
       transport.send({ type: 'Groups', from, to, bytes });
@@ -67,16 +67,16 @@ export class GroupRouter implements TransportHandler {
   }
 
   onDisconnected(id: NodeId): void {
-    this.#unnamed.onDisconnected(id);
+    this.#defaultGroup.onDisconnected(id);
     this.forget(id);
   }
 
   mayBeMember(nonMember: NodeId): boolean {
-    return this.#unnamed.mayBeMember(nonMember);
+    return this.#defaultGroup.mayBeMember(nonMember);
   }
 
   onSnapshot(offer: SnapshotOffer): SnapshotSink | undefined {
-    if (offer.group === undefined) return this.#unnamed.onSnapshot(offer);
+    if (offer.group === undefined) return this.#defaultGroup.onSnapshot(offer);
     return this.#owner.groups.get(offer.group)?.onSnapshot(offer);
   }
 

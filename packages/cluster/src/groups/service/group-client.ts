@@ -8,22 +8,22 @@ import type { NodeStatus, PeerStatus } from '../../service.ts';
 
 /** The service's end of a named group's consensus. */
 export class GroupClient extends ConsensusClient {
-  readonly #unnamed: ConsensusClient;
+  readonly #defaultGroup: ConsensusClient;
 
   constructor(
     options: ConsensusOptions,
     onEvent: OnEvent,
     channel: ConsensusChannel,
-    unnamed: ConsensusClient,
+    defaultGroup: ConsensusClient,
   ) {
     super(options, onEvent, channel);
-    this.#unnamed = unnamed;
+    this.#defaultGroup = defaultGroup;
   }
 
   /** A quiescent group sends no reports, so time-dependent fields come from the node's report. */
   override get status(): NodeStatus {
     const own = super.status;
-    const node = this.#unnamed.status;
+    const node = this.#defaultGroup.status;
     const { role, term, commit, loadBytes } = own.vitals;
     const peers = own.peers.map((peer): PeerStatus => {
       const heard = node.peers.find(({ nodeId }) => nodeId === peer.nodeId);
@@ -42,6 +42,6 @@ export class GroupClient extends ConsensusClient {
 
   /** Applies to the whole node, because its groups share the connections. */
   override renewCertificates(material: Given<KeyMaterial>): void {
-    this.#unnamed.renewCertificates(material);
+    this.#defaultGroup.renewCertificates(material);
   }
 }

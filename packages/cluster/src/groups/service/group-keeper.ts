@@ -5,7 +5,7 @@ import type { ConsensusOptions } from '../../consensus-options.ts';
 import { newIncarnation, type MakeConsensus } from '../../embedding/assembly.ts';
 import { ClusterError } from '../../errors.ts';
 import type { OnEvent } from '../../log-note.ts';
-import { mistakesIn } from '../../membership/members-check.ts';
+import { problemsInMembers } from '../../membership/members-check.ts';
 import type { Member } from '../../membership/members.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 import type { GroupSettings, Outcome } from '../control-messages.ts';
@@ -183,7 +183,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     if (!this.#replicas.has(group.id)) return;
     const members = membersOf(group, unnamed.status.members?.members ?? []);
     // All its voters were removed from the cluster: the group stays unchanged until it is moved.
-    if (mistakesIn(members).length > 0) return;
+    if (problemsInMembers(members).length > 0) return;
     channels.order({ type: 'place', group: group.id, place: { members, version: group.version } });
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { NodeId } from '@bellwether/raft';
 import { ClusterError } from '../../errors.ts';
-import { mistakesIn } from '../../membership/members-check.ts';
+import { problemsInMembers } from '../../membership/members-check.ts';
 import type { Member } from '../../membership/members.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 import type { GroupPlan } from './catalogue.ts';
@@ -31,7 +31,7 @@ export function checkGroupNodes(nodes: GroupPlan['nodes'], members: readonly Mem
   const problems =
     nonMembers.length > 0
       ? nonMembers.map((id) => `node ${id} is not a member of the cluster`)
-      : mistakesIn(members.filter(({ id }) => nodes.includes(id)));
+      : problemsInMembers(members.filter(({ id }) => nodes.includes(id)));
   if (problems.length > 0) throw new ClusterError('MEMBERS_REFUSED', problems.join('; '));
 }
 
