@@ -16,7 +16,7 @@ import { consensusLines } from './log/consensus-lines.ts';
 import { consensusMemberOf } from './members/member-note.ts';
 import { HISTORY_DEFAULT, type NodeConfig, type PeerListenConfig } from './node-config.ts';
 
-/** The service's end of a node's consensus, and what its named groups need to share it. */
+/** The service's client of the consensus, with the parts that named groups share. */
 export interface NodeConsensus {
   readonly consensus: ConsensusClient;
   readonly consensusOptions: ConsensusOptions;
@@ -29,7 +29,7 @@ const listenOnOf = ({ address, port, need }: PeerListenConfig): ListenAddress =>
   ...(need === undefined ? {} : { need }),
 });
 
-/** It is yet to be started. @param onEvent sees what is written to the log */
+/** Returns a consensus that has not been started. @param onEvent also receives each logged event */
 export function consensusOf(
   config: NodeConfig,
   consensusAs: 'process' | 'thread',

@@ -7,25 +7,25 @@ import { type KeyFiles, loadKeys } from '../tls/load-keys.ts';
 import type { NodeConfig } from './node-config.ts';
 
 /**
- * Where a node asks itself how it is, and the others after it: by TLS where clients come by TLS
- * alone.
+ * The address at which a node queries itself, and from there its peers. It uses TLS if the client
+ * port is TLS-only.
  */
 export function ownAddress({ address, port }: AddressInfo, config: NodeConfig): Server {
-  // A node that listens on every address is reached at its own.
+  // A node that listens on all interfaces is reached on loopback.
   const host = /^(0\.0\.0\.0|::)$/.test(address) ? 'localhost' : address;
   const files = config.client.port === undefined ? config.security?.clients?.files : undefined;
   if (files === undefined) return { host, port };
   return {
     host,
     port,
-    /** Renewed files count: they are read each time. */
+    /** The files are read on each access, so that renewed keys apply. */
     get tls() {
       return ownTls(files, host);
     },
   };
 }
 
-/** The same from the settings alone, without a listening socket. */
+/** The same address from the settings alone, without a listening socket. */
 export function configuredAddress(config: NodeConfig): Server {
   const { client, security } = config;
   const listen = client.port === undefined ? security?.clients?.listen : client;
@@ -33,7 +33,10 @@ export function configuredAddress(config: NodeConfig): Server {
   return ownAddress({ address, family: 'IPv4', port }, config);
 }
 
-/** With the keys that clients see. They need not have the name by which a node calls itself. */
+/**
+ * Uses the client port's keys. Their certificate need not list the name under which the node
+ * reaches itself.
+ */
 function ownTls(files: KeyFiles, host: string): ServerTls {
   return new ServerTls({
     ...contextOptions(loadKeys(files).material),

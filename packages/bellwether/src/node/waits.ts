@@ -1,4 +1,4 @@
-/** Lets long work wait for what the consensus brings, by the node's own clock. */
+/** Waits for conditions that events of the consensus make true. Timeouts use the node's clock. */
 export class Waits {
   readonly #nowMs: () => number;
   readonly #checks = new Set<() => void>();
@@ -8,7 +8,7 @@ export class Waits {
     this.#nowMs = nowMs;
   }
 
-  /** Resolves with true once `isDone` says so at a `check`, and with false when the time is over. */
+  /** Resolves with true once `isDone` holds at a `check`, and with false after the timeout. */
   until(isDone: () => boolean, timeoutMs: number): Promise<boolean> {
     const endMs = this.#nowMs() + timeoutMs;
     return new Promise((resolve) => {
@@ -23,7 +23,7 @@ export class Waits {
     });
   }
 
-  /** Something has happened, or time has passed. */
+  /** Call it after an event that may have changed a condition, and on each tick. */
   check(): void {
     for (const check of this.#checks) check();
   }

@@ -30,9 +30,8 @@ import type { LeaderContact } from './sessions/leader-contact.ts';
 import type { LocalSessions } from './sessions/local-sessions.ts';
 import type { ReadOnlyMode } from './sessions/read-only-mode.ts';
 import type { SessionHandshake } from './sessions/session-handshake.ts';
-import type { SessionUpkeep } from './sessions/session-tracker.ts';
+import type { SessionManager } from './sessions/session-tracker.ts';
 
-/** What the client side of a node works with. */
 export interface ClientSideParts {
   readonly settings: ServerConfig;
   readonly log: Logger;
@@ -40,7 +39,7 @@ export interface ClientSideParts {
   readonly nowMs: () => number;
   /** Wall clock, ms since 1970; only for reports. */
   readonly wallMs: () => number;
-  /** Runs an action once all that waits now has had its turn. */
+  /** Runs an action after the events that are already pending. */
   readonly soon: (action: () => void) => void;
   readonly consensus: Consensus;
   readonly coordinator: Coordinator;
@@ -50,24 +49,27 @@ export interface ClientSideParts {
   readonly order: ReplyOrder;
   readonly intake: RequestIntake;
   readonly handshake: SessionHandshake;
-  readonly upkeep: SessionUpkeep;
+  readonly sessionManager: SessionManager;
   readonly contact: LeaderContact;
   readonly readOnly: ReadOnlyMode;
   readonly inspection: Inspection;
   readonly replica: Replica;
 }
 
-/** Takes what connections tell, and brings it to those who deal with it. */
+/** Dispatches connection events, and disconnects the clients that this node should not keep. */
 export class ClientSide implements ConnectionEvents {
   readonly #parts: ClientSideParts;
   readonly #buffers = new OutputBuffers();
   readonly #longReplies: LongReplies;
   readonly #stats: ServerStats;
   readonly #intake: RequestIntake;
-  /** Sessions whose connection has ended, and when they were heard: that may not have arrived. */
+  /**
+   * Disconnected sessions with the time of their last activity, which may not have reached the
+   * leader yet.
+   */
   readonly #left = new Map<number, number>();
-  /** Since when this node has been no member. */
-  #strangerSinceMs: number | undefined;
+  /** The time since which this node has not been a member. */
+  #removedSinceMs: number | undefined;
 
   constructor(parts: ClientSideParts) {
     this.#parts = parts;
@@ -76,12 +78,14 @@ export class ClientSide implements ConnectionEvents {
     this.#intake = parts.intake;
   }
 
-  /** How many sessions depend on what the leader is told, and connections that may come to one. */
+  /**
+   * The number of connections and disconnected sessions that depend on reports reaching the leader.
+   */
   get dependants(): number {
     return this.#parts.connections.size + this.#left.size;
   }
 
-  /** Somebody connected, and has proved who it is if it has shown a certificate. */
+  /** @param proved the identities from the client's certificate, if it has presented one */
   onSocket(socket: ClientSocket, proved: readonly Identity[], reads: ReadGuarantee): void {
     const { settings, connections, nowMs, wallMs } = this.#parts;
     const connection = new Connection(socket, {
@@ -102,19 +106,19 @@ export class ClientSide implements ConnectionEvents {
   onTurnBegin(connection: Connection): void {
     this.#stats.beginTurn(this.#parts.nowMs());
     connection.heardMs = this.#stats.turnMs;
-    this.#parts.upkeep.touch(connection.sessionId);
+    this.#parts.sessionManager.touch(connection.sessionId);
   }
 
   onFrame(connection: Connection, bytes: Buffer, start: number, end: number): void {
     if (connection.isOpen) return this.#intake.onRequest(connection, bytes, start, end);
-    assert(connection.state === 'greeting', 'frames behind the first one wait for the handshake');
+    assert(connection.state === 'greeting', 'frames after the first one wait for the handshake');
     this.#stats.connectionRequests++;
     const { handshake, connections, consensus } = this.#parts;
     handshake.onConnect(connection, consensus.nodeId, bytes, start, end);
     if (connection.isReadOnly && connection.isOpen) connections.onOpen(connection);
   }
 
-  /** It is answered, and nothing else of its client is lost. */
+  /** The request is answered with an error, and the connection stays open. */
   onRequestTooLong(connection: Connection, bytes: Buffer, start: number, length: number): void {
     this.#stats.requestsTooLong++;
     const { log, settings, intake } = this.#parts;
@@ -124,14 +128,15 @@ export class ClientSide implements ConnectionEvents {
     intake.onTooLong(connection, bytes, start);
   }
 
-  /** Before the first frame it may be a four-letter word. */
+  /** In place of the first frame, it may be a four-letter word. */
   onBadLength(connection: Connection, length: number, rest: Buffer): void {
     const word = connection.state === 'greeting' ? wordOf(length) : undefined;
     if (word !== undefined) return this.#onWord(connection, word, rest);
     const speaksTls = connection.state === 'greeting' && length >>> 24 === TLS_FIRST_BYTE;
-    // A client whose connection was closed wants to know whether it should have spoken TLS.
+    // Our client sends this probe after a closed connection, to find out whether the port needs
+    // TLS.
     if (speaksTls && rest.includes(TLS_QUESTION)) return connection.destroy();
-    const reason = speaksTls ? 'it speaks TLS, and this port takes clients in clear' : undefined;
+    const reason = speaksTls ? 'the client uses TLS, but this port is plaintext' : undefined;
     const { remote: client } = connection;
     this.#parts.log.event('badFrame', 'bad frame length', { client, length, reason });
     connection.destroy();
@@ -161,7 +166,7 @@ export class ClientSide implements ConnectionEvents {
   onOverflow(connection: Connection): void {
     this.#stats.connectionsDropped++;
     const { remote: client, unsentBytes } = connection;
-    const text = 'client does not take its replies';
+    const text = 'client does not read its replies';
     this.#parts.log.event('slowClient', text, { client, unsentBytes });
   }
 
@@ -180,7 +185,7 @@ export class ClientSide implements ConnectionEvents {
     this.#parts.connections.remove(connection);
   }
 
-  /** What was answered in this turn goes out. */
+  /** Sends the replies of this turn. */
   endTurn(): void {
     this.#buffers.flushAll();
     this.#stats.endTurn(this.#parts.nowMs());
@@ -188,42 +193,42 @@ export class ClientSide implements ConnectionEvents {
   }
 
   /**
-   * There is another leader, none, or one that could not be reached: a connection that ends is the end of
-   * the leader, too, until it is heard again. What was told last may have been lost on the way, or with it.
+   * The leader has changed or become unreachable; a lost peer connection also counts until the
+   * leader is heard again. The last session reports may have been lost, so they are repeated.
    */
   onLeader(): void {
-    const { connections, contact, upkeep } = this.#parts;
-    this.#forgetTold();
-    for (const sessionId of this.#left.keys()) upkeep.touch(sessionId);
+    const { connections, contact, sessionManager } = this.#parts;
+    this.#forgetReported();
+    for (const sessionId of this.#left.keys()) sessionManager.touch(sessionId);
     for (const { sessionId, heardMs } of connections.all()) {
-      if (heardMs >= contact.contactMs) upkeep.touch(sessionId);
+      if (heardMs >= contact.contactMs) sessionManager.touch(sessionId);
     }
   }
 
-  #forgetTold(): void {
+  #forgetReported(): void {
     const { contact, coordinator } = this.#parts;
     for (const [sessionId, heardMs] of this.#left) {
-      const isTold = heardMs < contact.contactMs;
-      if (isTold || !coordinator.sessions.has(sessionId)) this.#left.delete(sessionId);
+      const isReported = heardMs < contact.contactMs;
+      if (isReported || !coordinator.sessions.has(sessionId)) this.#left.delete(sessionId);
     }
   }
 
-  /** One round of what nobody else brings up. */
+  /** Periodic housekeeping. */
   tick(): void {
-    const { connections, upkeep, order, nowMs } = this.#parts;
-    this.#forgetTold();
-    connections.touchHeld((sessionId) => upkeep.touch(sessionId));
+    const { connections, sessionManager, order, nowMs } = this.#parts;
+    this.#forgetReported();
+    connections.touchHeld((sessionId) => sessionManager.touch(sessionId));
     this.#stats.sessionlessExpired += connections.sweep(nowMs());
-    this.#cutSlowest();
-    this.#letGo();
-    this.#tickAlone();
-    this.#sendAwayFromStranger();
-    this.#sendAwayOutOfTouch();
-    // In case that somebody left who was part of a crowd.
+    this.#disconnectSlowest();
+    this.#disconnectLeaving();
+    this.#serveWhileIsolated();
+    this.#disconnectIfRemoved();
+    this.#disconnectOutOfTouch();
+    // A disconnect may have brought the outstanding requests back under their limit.
     order.endTurn();
   }
 
-  #cutSlowest(): void {
+  #disconnectSlowest(): void {
     const { connections } = this.#parts;
     for (const connection of connections.slowest(SERVER_LIMITS.outputBytesOfAllMax)) {
       this.onOverflow(connection);
@@ -231,7 +236,7 @@ export class ClientSide implements ConnectionEvents {
     }
   }
 
-  /** Nothing can be read here for a while. */
+  /** Disconnects all clients, because nothing can be read during a restore. */
   onRestore(): void {
     const { connections, log } = this.#parts;
     const { size: sentAway } = connections;
@@ -240,31 +245,32 @@ export class ClientSide implements ConnectionEvents {
   }
 
   /**
-   * What a node that was removed would tell its clients only gets older. A client that has asked for other members, perhaps for
-   * that very removal, hears first what came of it.
+   * Disconnects the clients of a removed node, whose state no longer advances. A client with a
+   * pending reconfig, which may be this removal, first gets its outcome.
    */
-  #sendAwayFromStranger(): void {
+  #disconnectIfRemoved(): void {
     const { connections, replica, log, nowMs } = this.#parts;
-    if (replica.status?.isMember ?? true) this.#strangerSinceMs = undefined;
-    else this.#strangerSinceMs ??= nowMs();
-    if (this.#strangerSinceMs === undefined || connections.size === 0) return;
-    const isPatient = nowMs() - this.#strangerSinceMs < SERVER_LIMITS.farewellMsMax;
+    if (replica.status?.isMember ?? true) this.#removedSinceMs = undefined;
+    else this.#removedSinceMs ??= nowMs();
+    if (this.#removedSinceMs === undefined || connections.size === 0) return;
+    const isInGracePeriod = nowMs() - this.#removedSinceMs < SERVER_LIMITS.removedGraceMsMax;
     const leaving = connections
       .all()
-      .filter(({ isReconfiguring }) => !(isPatient && isReconfiguring));
+      .filter(({ isReconfiguring }) => !(isInGracePeriod && isReconfiguring));
     if (leaving.length === 0) return;
-    const text = 'this node is no member of the cluster';
+    const text = 'this node is not a member of the cluster';
     log.event('notAMember', text, { sentAway: leaving.length });
     for (const connection of leaving) connection.end();
   }
 
   /**
-   * The leader may be ending the sessions of those of whom it can be told nothing. Before it does, they go
-   * elsewhere, or at least know that they are not connected: the holder of a lock must not believe in it
-   * any longer. Half of the timeout is left for that: a client that is well was heard in the last third.
-   * A client without a session waits for as long as a failover may take.
+   * Disconnects clients whose activity cannot reach the leader, before the leader expires their
+   * sessions. They then move to another node, or at least know that they are disconnected: a lock
+   * holder must stop relying on its lock. Half the timeout is allowed for this, since a healthy
+   * client was heard within the last third. A client without a session waits for as long as a
+   * failover may take.
    */
-  #sendAwayOutOfTouch(): void {
+  #disconnectOutOfTouch(): void {
     const { connections, contact, log } = this.#parts;
     const lostMs = contact.lostForMs(0);
     if (lostMs < SERVER_LIMITS.contactLostMsMin) return;
@@ -278,23 +284,26 @@ export class ClientSide implements ConnectionEvents {
     for (const connection of outOfTouch) connection.end();
     if (outOfTouch.length === 0) return;
     const fields = { sentAway: outOfTouch.length, lostMs: Math.round(lostMs) };
-    log.event('leaderOutOfReach', 'the leader is out of reach', fields);
+    log.event('leaderOutOfReach', 'the leader is unreachable', fields);
   }
 
   /**
-   * A client that closes its session waits for the answer, as a rule without end: a program could not
-   * be stopped while there is no quorum. Its connection ends instead. Whether the session does, the
-   * next leader decides; at the latest it expires.
+   * A client that closes its session usually waits for the answer without a timeout, so its program
+   * could not exit while there is no quorum. Its connection is closed instead. The next leader
+   * closes the session or lets it expire.
    */
-  #letGo(): void {
+  #disconnectLeaving(): void {
     if (!this.#parts.replica.isIsolated) return;
     for (const connection of this.#parts.connections.all()) {
       if (connection.isLeaving) connection.end();
     }
   }
 
-  /** Those who have waited for a leader all along are shown what is here, or sent elsewhere. */
-  #tickAlone(): void {
+  /**
+   * On an isolated node, clients that still wait for a session are served read-only or
+   * disconnected.
+   */
+  #serveWhileIsolated(): void {
     const { readOnly, connections, order, handshake, nowMs } = this.#parts;
     readOnly.closeTimedOut();
     if (!this.#parts.replica.isIsolated) return;
@@ -303,7 +312,7 @@ export class ClientSide implements ConnectionEvents {
       const { state, greeting } = connection;
       if (state !== 'handshake' || greeting === undefined) continue;
       order.abandon(connection);
-      handshake.serveAlone(connection, greeting);
+      handshake.serveIsolated(connection, greeting);
       if (connection.isOpen) connections.onOpen(connection);
     }
     this.endTurn();

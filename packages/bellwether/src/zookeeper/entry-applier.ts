@@ -12,9 +12,9 @@ import type { OwnEntries } from './requests/own-entries.ts';
 import type { ReplyOrder } from './requests/reply-order.ts';
 import { withoutStaleExpiry } from './sessions/expiry-command.ts';
 import type { SessionHandshake } from './sessions/session-handshake.ts';
-import type { SessionUpkeep } from './sessions/session-tracker.ts';
+import type { SessionManager } from './sessions/session-tracker.ts';
 
-/** Applies committed entries, and brings their outcomes to those clients of this node that wait. */
+/** Applies committed entries, and answers this node's clients that wait for them. */
 export class EntryApplier {
   readonly #coordinator: Coordinator;
   readonly #own: OwnEntries;
@@ -23,7 +23,7 @@ export class EntryApplier {
   readonly #connections: ClientConnections;
   readonly #stats: ServerStats;
   readonly #replica: Replica;
-  readonly #upkeep: SessionUpkeep;
+  readonly #sessionManager: SessionManager;
   readonly #audit: AuditLog | undefined;
   readonly #onLost = (request: WaitingRequest): void => this.#lose(request);
   #applying: Connection | undefined;
@@ -36,7 +36,7 @@ export class EntryApplier {
     readonly connections: ClientConnections;
     readonly stats: ServerStats;
     readonly replica: Replica;
-    readonly upkeep: SessionUpkeep;
+    readonly sessionManager: SessionManager;
     readonly audit: AuditLog | undefined;
   }) {
     this.#coordinator = options.coordinator;
@@ -46,16 +46,16 @@ export class EntryApplier {
     this.#connections = options.connections;
     this.#stats = options.stats;
     this.#replica = options.replica;
-    this.#upkeep = options.upkeep;
+    this.#sessionManager = options.sessionManager;
     this.#audit = options.audit;
   }
 
-  /** Whose request is being applied just now: it hears of it by its reply. */
+  /** The connection whose request is being applied. It learns the outcome from its reply. */
   get applying(): Connection | undefined {
     return this.#applying;
   }
 
-  /** The entry at which the batch stands. */
+  /** Applies the batch's current entry. */
   apply(entry: CommittedBatch): void {
     const isOfNode = this.#replica.applyNodeEntry(entry);
     if (entry.kind === 'membership') return this.#applyMembership(entry);
@@ -63,7 +63,7 @@ export class EntryApplier {
     if (payload === undefined) return this.#coordinator.skip(entry.index);
     this.#stats.commits++;
     this.#stats.proposalBytes.add(payload.length);
-    this.#upkeep.onApplied(payload);
+    this.#sessionManager.onApplied(payload);
     this.#audit?.beforeApply(payload, this.#coordinator);
     const own = entry.isOwn ? this.#own.take(entry.sequence, this.#onLost) : undefined;
     if (own !== undefined) this.#order.beforeApply(own);
@@ -74,7 +74,7 @@ export class EntryApplier {
     this.#coordinator.apply(entry.index, entry.timeMs, payload, 'none');
   }
 
-  /** It may be one step of many on the way to the same members. */
+  /** The entry may be one of several steps towards the same membership. */
   #applyMembership({ index, payload }: CommittedBatch): void {
     const members = membersInEntry(payload);
     if (members === undefined) return this.#coordinator.skip(index);
@@ -94,10 +94,10 @@ export class EntryApplier {
     this.#applying = connection;
     const outcome = this.#coordinator.apply(index, timeMs, payload, 'outcome');
     this.#applying = undefined;
-    assert(outcome !== undefined, 'an outcome was wanted');
+    assert(outcome !== undefined, 'an outcome was requested');
     if (own.kind === WaitKind.write)
       this.#audit?.onRequest(connection, payload, own.opCode, outcome);
-    // Its own watch events may have been more than its client takes.
+    // The request's own watch events may have overflowed the connection and closed it.
     if (own.connection === undefined) return this.#order.requests.release(own);
     const { zxid } = this.#order;
     if (own.kind !== WaitKind.write) {
@@ -111,7 +111,9 @@ export class EntryApplier {
     if (outcome.kind === 'sessionClosed') connection.end();
   }
 
-  /** Its entry was never seen here, so its client must be left to find out how it ended. */
+  /**
+   * The entry was never applied here, so the outcome is unknown, and the client is disconnected.
+   */
   #lose(request: WaitingRequest): void {
     request.connection?.destroy();
     this.#order.requests.release(request);

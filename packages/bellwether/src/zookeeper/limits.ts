@@ -4,98 +4,94 @@ import { assert } from '../common/assert.ts';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Every bound of the client side of a node. Bytes and milliseconds are named as such. */
+/** The limits of the ZooKeeper service. */
 export const SERVER_LIMITS = {
   /** Default of ZooKeeper's jute.maxbuffer: the longest request. */
   frameBytesMax: MIB - 1,
   /**
-   * The most that it can be set to. Heartbeats of a leader wait behind an entry that is on its way
-   * to the same node: 0.13 s at 1 Gbit/s, and a silence of 0.2 s is one.
+   * The largest configurable value. A leader's heartbeats queue behind an entry for the same node:
+   * this size takes 0.13 s at 1 Gbit/s, and 0.2 s of silence raises suspicion.
    */
   frameBytesMaxMax: 16 * MIB,
   /**
-   * A longer request up to this is passed over and answered with an error. What announces more is
-   * no request, but somebody who speaks another protocol: the connection is closed.
+   * A longer request up to this size is skipped and answered with an error. A larger length means
+   * another protocol, and the connection is closed.
    */
-  passedOverBytesMax: 256 * MIB,
-  /** The longest reply, as far as clients can count. */
+  skippedBytesMax: 256 * MIB,
+  /** The longest reply whose length clients can represent. */
   replyBytesMax: 2 ** 31 - 1,
-  /**
-   * Longer lists of names are sent part by part, as are those whose names have more characters
-   * together.
-   */
+  /** A list with more names, or more characters in total, is sent in parts. */
   namesAtOnceMax: 2_000,
   namesAtOnceLengthMax: 256 * KIB,
-  /**
-   * The next part of a reply that is sent part by part is made when the client has taken all but
-   * this.
-   */
+  /** The next part of such a reply is built when the unsent output falls to this size. */
   longReplyUnsentBytes: 512 * KIB,
-  /** The answers to one multiRead, which are made at once. */
+  /** The results of one multiRead, which are built at once. */
   collectiveBytesMax: 32 * MIB,
-  /** The first frame of a connection, by which strangers ask for a session. */
+  /**
+   * The first frame of a connection, which an unauthenticated client sends to request a session.
+   */
   greetingFrameBytesMax: 4 * KIB,
   /** Identities of one connection, as its requests carry them in the log. */
   identitiesBytesMax: 64 * KIB,
-  /** Replies of one turn that are sent before its end. */
+  /** This much output is sent at once, without waiting for the end of the turn. */
   outputFlushBytes: 64 * KIB,
-  /** Replies that a client has not taken yet; above it, nothing more is read from that client. */
+  /** Above this much unsent output, reading from the client pauses. */
   outputPauseBytes: 1 * MIB,
   /**
-   * The same; a client that has left more than this, and is to be sent something else, is
-   * disconnected. Watch events get it here, they can't be held.
+   * A client with more unsent output is disconnected at the next write. Watch events can cause
+   * this, because they cannot be held back.
    */
   outputBytesMax: 16 * MIB,
-  /**
-   * Replies that all clients together have not taken; above it, those go who have the most to take.
-   */
+  /** The unsent output of all clients. Above it, those with the most are disconnected. */
   outputBytesOfAllMax: 256 * MIB,
-  /**
-   * Requests of one connection that wait for their turn; above it, nothing more is read from it.
-   */
+  /** Above this many outstanding requests, reading from the connection pauses. */
   outstandingPerConnectionMax: 1_000,
-  /** When so few are left, reading goes on. */
+  /** Reading resumes at this many. */
   outstandingPerConnectionResume: 500,
   /**
-   * Default of ZooKeeper's globalOutstandingLimit: requests of all connections that wait. Above it,
-   * nothing more is read from those who have any. ZooKeeper's 1,000 would stop thirty clients that
-   * pipeline; what waits here is bounded in bytes too (pendingProposalBytesMax).
+   * Default of ZooKeeper's globalOutstandingLimit. Above this many outstanding requests in total,
+   * reading pauses on connections that have any. ZooKeeper's 1,000 would throttle thirty pipelining
+   * clients; `pendingProposalBytesMax` bounds the memory.
    */
   outstandingMax: 10_000,
   /** Default of ZooKeeper's znode.container.checkIntervalMs. */
   containerCheckMs: 60_000,
-  /** Containers and TTL nodes that the leader looks at in one tick. */
-  mortalsPerTick: 2_000,
-  /** The same quota is reported so often, and so many are remembered. */
+  /** Containers and TTL znodes that the leader checks in one tick. */
+  expiryChecksPerTick: 2_000,
+  /** The interval between warnings about the same quota, and the number of quotas remembered. */
   quotaWarningMs: 60_000,
   quotaWarningsKept: 1_000,
   /** Default of the watches that one session may have on this node. */
   watchesPerSessionMax: 1_000_000,
   /**
-   * Watches of all clients of this node: a Map of their paths holds 2^24, and one setWatches may be
-   * on top.
+   * Watches of all clients of this node. A Map holds 2^24 paths, and one setWatches may exceed this
+   * limit.
    */
   watchesMax: 14_000_000,
-  /** Bytes proposed and not yet applied; above it, nothing is read from any client. */
+  /** Bytes proposed and not yet applied. Above this, reading from all clients pauses. */
   pendingProposalBytesMax: 16 * MIB,
-  /** Below it reading goes on. */
+  /** Reading resumes below this. */
   pendingProposalBytesResume: 8 * MIB,
   /**
-   * How often a node with clients asks the leader whether it is heard, and how many questions may
-   * be under way. Without an answer for this long, or for half of its session's timeout if that is
-   * more, a client is let go: somewhere else its session can be kept.
+   * The interval at which a node with clients checks its contact with the leader, and the number of
+   * open questions. After `contactLostMsMin` without an answer, or half a session's timeout if that
+   * is longer, the client is disconnected so that another node can keep its session.
    */
   contactAskMs: 200,
   contactQuestionsMax: 256,
   contactLostMsMin: 1_000,
-  /** Nodes tell each other what their state comes to at most so often, and only after writes. */
+  /** The shortest interval between state digests. They are sent only after writes. */
   digestReportMs: 1_000,
-  /** A connection that says nothing first, or does not take its last reply, is cut after this. */
+  /**
+   * A connection that sends no first frame, or does not read its last reply, is closed after this
+   * long.
+   */
   transientMsMax: 30_000,
   /** A node that was removed waits this long for the outcomes of its clients' reconfigs. */
-  farewellMsMax: 2_000,
+  removedGraceMsMax: 2_000,
   /**
-   * A node that stops waits this long for what is in flight, and for clients to take their replies.
+   * A stopping node waits this long for requests in flight, and again for clients to read their
+   * replies.
    */
   drainMsMax: 500,
   /** Connections waiting to be accepted by the kernel. */
@@ -104,13 +100,10 @@ export const SERVER_LIMITS = {
   outputBuffersKept: 64,
   outputBufferKeptBytesMax: 128 * KIB,
   /**
-   * The buffer in which requests are written for the log is not kept when it has grown beyond this.
+   * The buffer that encodes requests for the log is released when it has grown beyond this size.
    */
   commandKeptBytesMax: 2 * MIB,
-  /**
-   * A reply that outgrows its buffer is given up at once: there can be gigabytes behind one
-   * request.
-   */
+  /** A reply that outgrows this size is abandoned at once: one request can ask for gigabytes. */
   outputBufferBytesMax: 80 * MIB,
   /** Reusable records of waiting requests. */
   requestsKept: 4_096,
@@ -120,18 +113,18 @@ const limits = SERVER_LIMITS;
 assert(limits.watchesPerSessionMax < limits.watchesMax, 'one session does not use up all watches');
 assert(
   limits.watchesMax + limits.frameBytesMaxMax / 8 < 2 ** 24,
-  'the watches of a setWatches fit, too, however short their paths are',
+  'one more setWatches fits into a Map, however short its paths are',
 );
 assert(limits.frameBytesMax < limits.outputPauseBytes, 'one reply does not pause a client');
-assert(limits.greetingFrameBytesMax < limits.frameBytesMax, 'strangers are allowed less');
+assert(limits.greetingFrameBytesMax < limits.frameBytesMax, 'the first frame has a lower limit');
 assert(limits.frameBytesMax < limits.frameBytesMaxMax, 'the default can be raised');
 assert(
   limits.frameBytesMaxMax + 2 * limits.identitiesBytesMax < CONSENSUS_LIMITS.proposalBytesMax,
-  'a request fits a proposal, with who sent it',
+  'a request and its identities fit into a proposal',
 );
 assert(
-  limits.frameBytesMaxMax < limits.passedOverBytesMax,
-  'what is a little too long is answered',
+  limits.frameBytesMaxMax < limits.skippedBytesMax,
+  'a slightly oversized request is answered',
 );
 assert(
   limits.collectiveBytesMax < limits.outputBufferBytesMax,
@@ -139,26 +132,26 @@ assert(
 );
 assert(
   limits.longReplyUnsentBytes < limits.outputPauseBytes,
-  'a long reply goes on without a pause',
+  'a long reply does not pause its client',
 );
-assert(
-  limits.longReplyUnsentBytes >= 128 * KIB,
-  'a socket that has more to send says when it is empty',
-);
+assert(limits.longReplyUnsentBytes >= 128 * KIB, 'the socket emits drain at this size');
 assert(
   limits.outstandingPerConnectionMax < limits.outstandingMax,
-  'one connection does not use up what all may have',
+  'one connection cannot exhaust the global limit',
 );
 assert(
   limits.frameBytesMaxMax * 4 + limits.outputFlushBytes < limits.outputBufferBytesMax,
-  'the reply to the longest multi fits, behind what was not sent yet',
+  'the reply to the longest multi fits after the unsent output',
 );
 assert(
   limits.outputBytesMax * 4 <= limits.outputBytesOfAllMax,
-  'one client does not use up what all may have',
+  'one client cannot exhaust the global limit',
 );
 assert(limits.outputFlushBytes < limits.outputPauseBytes, 'a pause is seen within the turn');
-assert(limits.outputPauseBytes * 2 < limits.outputBytesMax, 'a paused client is not yet lost');
+assert(
+  limits.outputPauseBytes * 2 < limits.outputBytesMax,
+  'a client is paused before it is disconnected',
+);
 assert(
   limits.outstandingPerConnectionResume < limits.outstandingPerConnectionMax,
   'reading resumes below where it stops',

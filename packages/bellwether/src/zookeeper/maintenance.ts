@@ -3,7 +3,7 @@ import { Backups } from './backups/backups.ts';
 import { ReplicaCheck } from './replica-check.ts';
 import { ExpiringZnodes } from './sessions/expiring-znodes.ts';
 import { LeaderContact } from './sessions/leader-contact.ts';
-import { SessionUpkeep } from './sessions/session-tracker.ts';
+import { SessionManager } from './sessions/session-tracker.ts';
 import { ClientSpread, type SpreadParts } from './spread/client-spread.ts';
 import { Shedding } from './spread/shedding.ts';
 
@@ -12,7 +12,7 @@ import { Shedding } from './spread/shedding.ts';
  * leader, the comparison of replicas, and the rebalancing of clients.
  */
 export class Maintenance {
-  readonly sessions: SessionUpkeep;
+  readonly sessions: SessionManager;
   readonly contact: LeaderContact;
   readonly backups: Backups;
   readonly shedding: Shedding;
@@ -23,8 +23,8 @@ export class Maintenance {
   constructor(parts: SpreadParts) {
     const { options, replica, coordinator, stats } = parts;
     const { consensus, settings, log, nowMs, wallMs } = options;
-    this.sessions = new SessionUpkeep(coordinator, consensus, nowMs, log);
-    this.contact = new LeaderContact(replica, () => this.sessions.judges);
+    this.sessions = new SessionManager(coordinator, consensus, nowMs, log);
+    this.contact = new LeaderContact(replica, () => this.sessions.isLeader);
     this.backups = new Backups(replica, coordinator);
     this.shedding = new Shedding(parts);
     this.#spread = new ClientSpread(parts);
@@ -51,7 +51,7 @@ export class Maintenance {
   tick(dependants: number): void {
     this.sessions.tick();
     this.contact.tick(dependants);
-    this.backups.tick(this.sessions.judges);
+    this.backups.tick(this.sessions.isLeader);
     this.#expiring.tick();
     this.#replicas.tick();
     this.#spread.tick();

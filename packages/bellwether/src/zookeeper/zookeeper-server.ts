@@ -81,8 +81,8 @@ export class ZookeeperServer implements ProtocolService {
     const intake = new RequestIntake({ ...parts, answers });
     const handshake = new SessionHandshake({ ...parts, intake, readOnly });
     const maintenance = new Maintenance(parts);
-    const { sessions: upkeep, contact } = maintenance;
-    const inspection = new Inspection({ ...parts, upkeep });
+    const { sessions: sessionManager, contact } = maintenance;
+    const inspection = new Inspection({ ...parts, sessionManager });
     this.options = options;
     this.replica = replica;
     this.coordinator = coordinator;
@@ -98,13 +98,13 @@ export class ZookeeperServer implements ProtocolService {
       onDecided: (request) => order.onReconfigDecided(request),
     });
     order.beginReconfig = (request) => this.#reconfigurations.begin(request);
-    this.#applier = new EntryApplier({ ...parts, upkeep, handshake, audit });
+    this.#applier = new EntryApplier({ ...parts, sessionManager, handshake, audit });
     this.#clients = new ClientSide({
       ...options,
       ...parts,
       intake,
       handshake,
-      upkeep,
+      sessionManager,
       contact,
       readOnly,
       inspection,

@@ -62,9 +62,9 @@ it('is alive and not ready while it starts, and ready once it leads', async () =
 it('is ready as a follower once it has what the leader had committed', async () => {
   condition.onStarted();
   node.consensus.follow(2);
-  expect(await checks()).toBe('200 503 503 503 no: it is catching up with its leader');
+  expect(await checks()).toBe('200 503 503 503 no: the node is catching up with the leader');
   node.consensus.peers = [leaderAt(5)];
-  expect(await checks()).toBe('200 503 503 503 no: it is catching up with its leader');
+  expect(await checks()).toBe('200 503 503 503 no: the node is catching up with the leader');
   node.consensus.peers = [leaderAt(0)];
   expect(await checks()).toBe('200 200 503 200 yes: it follows');
   // What is under way is no reason to send anybody away.
@@ -80,7 +80,7 @@ it('stays ready for as long as a failover may take, and no longer', async () => 
   expect(await checks()).toBe('200 200 200 503 yes: it leads');
   node.consensus.follow(0);
   node.nowMs += NODE_LIMITS.isolatedAfterMs - 1;
-  expect(await checks()).toBe('200 200 503 503 yes: its leader is being replaced');
+  expect(await checks()).toBe('200 200 503 503 yes: a failover is in progress');
   node.nowMs += 1;
   expect(await checks()).toBe('200 503 503 503 no: it has no leader');
   expect(await heartbeat()).toMatchObject({ phase: 'leaderless', leader: null, live: true });
@@ -91,7 +91,7 @@ it('is alive and not ready while a snapshot is restored', async () => {
   node.consensus.lead();
   const chunks = [...{ [Symbol.iterator]: () => node.server.coordinator.snapshot() }];
   node.replica.onRestoreBegin();
-  expect(await checks()).toBe('200 503 503 503 no: it is restoring a snapshot');
+  expect(await checks()).toBe('200 503 503 503 no: the node is restoring a snapshot');
   for (const chunk of chunks) node.replica.onRestoreChunk(chunk);
   node.replica.onRestoreEnd(node.consensus.appliedIndex);
   expect(await checks()).toBe('200 200 200 503 yes: it leads');

@@ -54,7 +54,7 @@ describe('a change of leader, of which the status tells a moment later,', () => 
 
   function expectToldSoon(...viewers: readonly Viewer[]): void {
     catchUp();
-    vi.advanceTimersByTime(DASHBOARD_LIMITS.changeToldMs[0]);
+    vi.advanceTimersByTime(DASHBOARD_LIMITS.changeUpdateMs[0]);
     for (const { leaders } of viewers) expect([leaders[0], leaders.at(-1)]).toEqual([3, 1]);
   }
 

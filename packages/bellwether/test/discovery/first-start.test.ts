@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { firstStart, type Surroundings, type Waiting } from '../../src/node/discovery/bootstrap.ts';
+import { firstStart, type Inputs, type Waiting } from '../../src/node/discovery/bootstrap.ts';
 import { numberInName } from '../../src/node/discovery/named-nodes.ts';
 import { waitingView } from '../../src/node/discovery/waiting-view.ts';
 import { configurationOf, viewOf } from '../health/support.ts';
@@ -7,7 +7,7 @@ import { configurationOf, viewOf } from '../health/support.ts';
 const discovery = { name: 'zk.test', founders: 3, peerPort: 2888, emptyVoter: 'waits' } as const;
 const named = (...ids: number[]) => ids.map((id) => ({ id, host: `db${id}.test`, port: 2181 }));
 
-function startOf(id: number, change: Partial<Surroundings> = {}): string {
+function startOf(id: number, change: Partial<Inputs> = {}): string {
   const usual = { discovery, named: named(1, 2, 3), views: [], hasData: false, unclear: undefined };
   const next = firstStart({ id, ...usual, ...change });
   return 'start' in next
@@ -18,7 +18,7 @@ function startOf(id: number, change: Partial<Surroundings> = {}): string {
 describe('the first start of a node that discovers the others', () => {
   it('founds a cluster only on the lowest node, and only with all founders', () => {
     expect(startOf(1)).toBe('founds 1,2,3');
-    expect(startOf(2)).toContain('node 1 founds the cluster');
+    expect(startOf(2)).toContain('node 1 bootstraps the cluster');
     expect(startOf(2, { named: named(2, 3) })).toContain('names 2 nodes');
     expect(startOf(1, { named: named(1, 2, 3, 4) })).toContain('names 4 nodes');
     expect(startOf(1, { discovery: { ...discovery, founders: undefined } })).toMatch(/^no member/);
@@ -33,7 +33,7 @@ describe('the first start of a node that discovers the others', () => {
     const known = { discovery, named: named(1, 2, 3), views: [], hasData: false };
     const next = firstStart({ id: 1, ...known, unclear: 'db2: connection refused' }) as Waiting;
     const proposal = waitingView(1, next.waitsFor, next.proposes);
-    expect(startOf(2, { views: [proposal] })).toContain('node 1 founds the cluster');
+    expect(startOf(2, { views: [proposal] })).toContain('node 1 bootstraps the cluster');
     // An earlier release does not know the field, and opens no port until it has a list.
     const { waitsFor: _, ...asEarlierReleasesReadIt } = proposal;
     expect(startOf(2, { views: [asEarlierReleasesReadIt] })).toBe('founds 1,2,3');
@@ -47,7 +47,7 @@ describe('the first start of a node that discovers the others', () => {
   it('does not join the cluster that its recovered data replaces', () => {
     const views = [viewOf(3, { mode: null, term: 17, applied: 500 })];
     const recovered = { hasData: true, initialIndex: 2 ** 40 };
-    expect(startOf(2, { ...recovered, views })).toContain('node 1 founds the cluster');
+    expect(startOf(2, { ...recovered, views })).toContain('node 1 bootstraps the cluster');
     expect(startOf(1, { ...recovered, views })).toBe('founds 1,2,3');
   });
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { readBeginning } from '../../src/node/discovery/bootstrap-file.ts';
+import { readInitialMembership } from '../../src/node/discovery/bootstrap-file.ts';
 import { assumedScenario, withConfig } from '../../src/tools/plan/plan-scenario.ts';
 import { nodeIdOf } from '../../src/common/server-id.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
@@ -66,7 +66,8 @@ describe('one file for all nodes', () => {
   });
 
   it('reads what a node has discovered, and says what to do if that is damaged', () => {
-    const kept = (text: string) => readBeginning(scratchDirectory({ 'discovered.json': text }));
+    const kept = (text: string) =>
+      readInitialMembership(scratchDirectory({ 'discovered.json': text }));
     const text = '{"join":true,"peers":[{"id":0,"host":"zk-0","port":2888}]}';
     expect(kept(text)).toMatchObject({ start: 'joins', members: [{ id: nodeIdOf(0) }] });
     expect(() => kept(text.slice(0, -3))).toThrow('is damaged: delete it');

@@ -92,7 +92,7 @@ describe('the texts that alerts search for', () => {
     });
     expect(messagesOf((log) => logFatalError(log, error, config))).toEqual([
       'Severe unrecoverable error, from thread : SyncThread:1. ' +
-        'The node stops, because going on would not be safe',
+        'The node stops, because continuing would not be safe',
     ]);
   });
 });

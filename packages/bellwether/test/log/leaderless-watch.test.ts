@@ -51,7 +51,7 @@ describe('a node without a leader', () => {
 
   it('has another advice where a majority is there', () => {
     expect(saidIn(6, [3], Infinity)[0]).toContain(
-      'nobody leads, though this node reaches 2 of 3 voters away=2 ',
+      'no leader, although this node reaches 2 of 3 voters away=2 ',
     );
   });
 

@@ -45,7 +45,7 @@ describe('the report on the nodes', () => {
   it('is a table that shows what is owed', () => {
     expect(healthLines(status)).toEqual([
       'leader silent for 12 ms, suspected after 205 ms',
-      'node  role      term  commit  load B  loop ms  flush ms  service ms  said ms ago',
+      'node  role      term  commit  load B  loop ms  flush ms  service ms  age ms',
       '1     leader    4     90      12      1        3         40 +400     20',
       '2     follower  4     90      12      1        3         40          0',
     ]);
@@ -55,8 +55,8 @@ describe('the report on the nodes', () => {
     expect(healthJson(status).peersInClear).toBeNull();
     const moving = { ...status, peersInClear: [3, 1] };
     expect(healthJson(moving).peersInClear).toEqual([1, 3]);
-    expect(healthLines(moving)[1]).toBe('peers in clear: 1, 3');
-    expect(healthLines({ ...moving, peersInClear: [] })[1]).toBe('peers in clear: none');
+    expect(healthLines(moving)[1]).toBe('plaintext peers: 1, 3');
+    expect(healthLines({ ...moving, peersInClear: [] })[1]).toBe('plaintext peers: none');
   });
 
   it('says nothing of silence on the leader', () => {

@@ -113,7 +113,7 @@ describe('the limits of the server', () => {
     server.consensus.release();
     expect((await writer.sync('/')).error).toBe(ErrorCode.ok);
     expect(server.server.stats.connectionsDropped).toBe(1);
-    expect(server.lines.join('')).toContain('client does not take its replies');
+    expect(server.lines.join('')).toContain('client does not read its replies');
     slow.socket.resume();
     await slow.closed;
   });
@@ -196,7 +196,7 @@ describe('a reply that is longer than a request may be', () => {
   });
 });
 
-describe('requests that wait', () => {
+describe('outstanding requests', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 

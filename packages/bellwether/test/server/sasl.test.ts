@@ -82,7 +82,7 @@ describe('SASL', () => {
     const reply = await say(client, Uint8Array.of(0x60, 0x81, 0x90));
     expect(reply.error).toBe(ErrorCode.authFailed);
     await client.closed;
-    expect(server.lines.join('')).toContain('reason="Kerberos is not spoken here"');
+    expect(server.lines.join('')).toContain('reason="Kerberos is not supported"');
   });
 
   it('is refused where there are no users, and what is malformed everywhere', async () => {

@@ -24,22 +24,22 @@ import type { ServerConfig } from '../../zookeeper/server-config.ts';
 export interface ServeOptions {
   /** Only check the configuration. */
   readonly check: boolean;
-  /** With `check`. */
+  /** Only with `check`. */
   readonly json: boolean;
-  /** Before what the configuration says of the log. */
+  /** These override the configuration's log settings. */
   readonly logLevel?: LogLevel;
   readonly logFormat?: LogFormat;
-  /** A child of `bellwether dev`: reports to its parent, and ends with it. */
+  /** A child of `bellwether dev`: it reports to its parent, and exits with it. */
   readonly supervised: boolean;
 }
 
-/** After this a stop that hangs is cut short. */
+/** A shutdown that takes longer is cut short. */
 const STOP_MS_MAX = 10_000;
-/** A change of leadership is logged and reported so much later. */
-const LEADERSHIP_TOLD_MS = 25;
+/** A leader change is logged and reported after this delay. */
+const LEADERSHIP_LOG_DELAY_MS = 25;
 
 /**
- * Runs one node until it is told to stop.
+ * Runs one node until it receives a stop signal.
  *
  * @throws ConfigError; UserError when the node cannot start
  */
@@ -56,14 +56,14 @@ export async function serve(file: string, options: ServeOptions): Promise<number
   return await runNode(config, options);
 }
 
-/** As `loadConfig`, without the time and memory that the reader of the other format takes. */
+/** Like `loadConfig`, but loads only the parser of the file's format, to save time and memory. */
 async function load(file: ConfigFile): Promise<LoadedConfig> {
   if (file.isYaml)
     return file.readWith((await import('../../config/yaml/yaml-config.ts')).readYamlConfig);
   return file.readWith((await import('../../config/zoo-cfg/zoo-cfg.ts')).readZooConfig);
 }
 
-/** As `serve`, with settings that have been read. */
+/** Like `serve`, with settings that have already been read. */
 export async function runNode(
   config: ServerConfig,
   options: Pick<ServeOptions, 'supervised'> & {
@@ -71,7 +71,7 @@ export async function runNode(
   },
 ): Promise<number> {
   const log = createLogger(config.log, 'serve');
-  // Before anything starts: whoever stops us while we do must be heard.
+  // Installed first, so that a signal during the start is handled.
   const stopReason = stopRequest(options.supervised, log);
   const condition = new NodeCondition();
   const systemd = Systemd.connect(condition, log, process.env);
@@ -91,10 +91,10 @@ export async function runNode(
     leadership.note({ ...defaultGroup.leadership, leaderId: leaderIdOf(defaultGroup.report()) });
     report?.();
   };
-  const tellSoon = soonOnce(tell);
-  defaultGroup.onLeadershipChange(tellSoon);
-  // A node may have its leader before it has its port.
-  if (defaultGroup.leadership.isServing) tellSoon();
+  const logSoon = soonOnce(tell);
+  defaultGroup.onLeadershipChange(logSoon);
+  // A node may find its leader before its port is open.
+  if (defaultGroup.leadership.isServing) logSoon();
   log.event('stopping', 'stopping', { because: await stopReason });
   systemd?.stop();
   await stopWithin(started, STOP_MS_MAX);
@@ -103,17 +103,14 @@ export async function runNode(
   process.exit(0);
 }
 
-/**
- * Called any number of times, calls `action` once a moment later. When a leader is lost its followers have many
- * a step to tell of, and something better to do.
- */
+/** Coalesces calls into one delayed call of `action`, so that logging does not slow a failover. */
 function soonOnce(action: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   const act = (): void => {
     timer = undefined;
     action();
   };
-  return () => void (timer ??= setTimeout(act, LEADERSHIP_TOLD_MS));
+  return () => void (timer ??= setTimeout(act, LEADERSHIP_LOG_DELAY_MS));
 }
 
 export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): void {
@@ -137,28 +134,28 @@ async function start(config: ServerConfig, condition: NodeCondition): Promise<Ru
 function advise(error: Error, config: ServerConfig): string {
   const system = (error.cause ?? error) as NodeJS.ErrnoException;
   const { code, syscall } = system;
-  // Behind address translation, as in a cloud, the others know an address that this machine has not.
+  // Behind NAT, as in a cloud, peers use an address that this machine does not have.
   const isForeign = code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND';
   if (isForeign && isClusterError(error, 'LISTEN_FAILED')) {
     const everywhere = 'peerListenAddress: 0.0.0.0 (zoo.cfg: quorumListenOnAllIPs=true)';
-    return `${error.message}: if the others reach it there all the same, write ${everywhere}`;
+    return `${error.message}: if the other nodes reach it at that address, set ${everywhere}`;
   }
   if (code === 'EADDRINUSE') return `${error.message}: another process has the port`;
   if (code === 'EADDRNOTAVAIL') return `${error.message}: this machine has no such address`;
-  if (syscall === 'listen') return `${error.message}: is the port allowed to this user?`;
+  if (syscall === 'listen') return `${error.message}: check that this user may open the port`;
   const isDirectory = isClusterError(error, 'DATA_DIR_FAILED') || system.path === config.dataDir;
   if (!isDirectory) return error.message;
   return `${directoriesFor(system, config)}: ${describeFileError(system)}${ownerAdvice(system)}`;
 }
 
-/** Such as for a volume that root has created, or files that root has imported. */
+/** For a volume that root has created, or files that root has imported. */
 function ownerAdvice({ code }: NodeJS.ErrnoException): string {
   const user = process.getuid?.();
   if (code !== 'EACCES' || user === undefined) return '';
   return `: give the directory and its files to user ${user} with "chown -R ${user} DIRECTORY"`;
 }
 
-/** The directory that an error is about, or both where it does not say. */
+/** The directory that an error names, or both if it names neither. */
 function directoriesFor({ message }: Error, { dataDir, dataLogDir }: ServerConfig): string {
   const ofData = `dataDir is ${dataDir}`;
   const ofLog = `dataLogDir is ${dataLogDir}`;
@@ -167,8 +164,9 @@ function directoriesFor({ message }: Error, { dataDir, dataLogDir }: ServerConfi
 }
 
 /**
- * Resolves with why the node is to stop. A second signal ends it at once. Ctrl-C and the end of the terminal reach
- * the whole process group: `bellwether dev` decides in which order things end.
+ * Resolves with the reason to stop. A second signal exits at once. A supervised node ignores SIGINT
+ * and SIGHUP: they reach the whole process group, and `bellwether dev` decides the order of the
+ * shutdown.
  */
 function stopRequest(isSupervised: boolean, log: Logger): Promise<string> {
   return new Promise((resolve) => {
@@ -181,7 +179,7 @@ function stopRequest(isSupervised: boolean, log: Logger): Promise<string> {
     if (!isSupervised) return void onStopSignals(onSignal);
     process.on('SIGTERM', onSignal);
     for (const signal of ['SIGINT', 'SIGHUP'] as const) {
-      process.on(signal, () => log.debug(`${signal} is not for us`));
+      process.on(signal, () => log.debug(`${signal} is left to the parent process`));
     }
     process.on('disconnect', () => resolve('the parent process is gone'));
     if (!process.connected) resolve('the parent process is gone');

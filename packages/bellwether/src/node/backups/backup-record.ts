@@ -1,7 +1,7 @@
 import type { BackupStatus, FailedBackup, GoodBackup } from '../../remote/reports/node-view.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
 
-/** What the nodes know of the cluster's scheduled backups. They exchange it, and merge it. */
+/** The state of the cluster's scheduled backups. Nodes exchange and merge it. */
 export type BackupRecord = {
   /** When the schedule first ran. */
   readonly sinceMs: number;
@@ -10,7 +10,7 @@ export type BackupRecord = {
   readonly failure?: FailedBackup;
 };
 
-/** The same in any order, and any number of times. */
+/** Commutative and idempotent. */
 export function mergeRecords(one: BackupRecord, other: BackupRecord): BackupRecord {
   const last = newerOf(one.last, other.last);
   const failure = newerOf(one.failure, other.failure);

@@ -9,7 +9,7 @@ import { type BackupRecord, isDue, mergeRecords, statusOf } from './backup-recor
 import { BackupStore } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
 
-/** Between services: an int for the kind, then this as JSON. A node without a schedule ignores it. */
+/** The body of a `backupRecord` message. A node without a schedule ignores it. */
 interface Announcement {
   readonly record: BackupRecord;
   readonly state: 'unable' | 'able' | 'taking';
@@ -38,12 +38,12 @@ export class BackupSchedule {
   readonly #stopTicking: () => void;
   #record: BackupRecord;
   #announcedMs = -Infinity;
-  /** Since when this node has been serving without a break. */
+  /** The start of this node's current uninterrupted period of serving. */
   #servingSinceMs: number | undefined;
   #isTaking = false;
   #isStopped = false;
 
-  /** The consensus has started. */
+  /** The consensus must have started. */
   constructor(config: BackupsConfig, parts: ScheduleParts) {
     this.#config = config;
     this.#parts = parts;

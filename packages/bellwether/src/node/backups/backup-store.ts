@@ -6,7 +6,9 @@ import { PRIVATE_FILE, readIdentity, RealFileSystem } from '@bellwether/storage'
 import type { BackupsConfig, NodeConfig } from '../node-config.ts';
 import type { BackupRecord } from './backup-record.ts';
 
-/** In the data directory: the record, so that a restart of all nodes does not cause a backup. */
+/**
+ * Keeps the record in the data directory, so that a restart of all nodes does not cause a backup.
+ */
 const RECORD_FILE = 'last-backup.json';
 
 /** The files of scheduled backups on this node. */
@@ -65,7 +67,7 @@ export class BackupStore {
     return this.#saving;
   }
 
-  /** Short for the cluster's identity, which it may lack during an upgrade. */
+  /** A short hash of the cluster's identity, or of its id if it has no identity yet. */
   #tag(): string {
     const { dataDir, clusterId } = this.#node;
     const id = readIdentity(new RealFileSystem(), dataDir)?.id ?? clusterId;

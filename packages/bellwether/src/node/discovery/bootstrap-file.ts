@@ -5,17 +5,17 @@ import { z } from 'zod';
 import { isHost, PORT_MAX } from '../../common/addresses.ts';
 import { nodeIdOf, serverIdOf } from '../../common/server-id.ts';
 import { readSettingsFile } from '../../common/settings-file.ts';
-import type { Beginning } from './bootstrap.ts';
+import type { InitialMembership } from './bootstrap.ts';
 
 /*
- * The founders of a cluster are not in its log, so every start needs the list of the first one. It is kept in the
- * data directory, as the settings `join` and `peers` would have it.
+ * The initial members are not in the log, so every start needs the list from the first start. This
+ * file in the data directory keeps it, in the format of the settings `join` and `peers`.
  */
 const FILE = 'discovered.json';
 const port = z.int().min(1).max(PORT_MAX);
 const peerSchema = z.object({
   id: z.int().min(0).transform(nodeIdOf),
-  role: z.enum(['voter', 'learner']),
+  role: z.enum(['voter', 'learner']).default('voter'),
   host: z.string().refine(isHost),
   port,
   clientPort: port.optional(),
@@ -27,7 +27,7 @@ const fileSchema = z.object({ join: z.boolean(), peers: z.array(peerSchema).min(
  *
  * @throws Error when the file is damaged
  */
-export function readBeginning(dataDir: string): Beginning | undefined {
+export function readInitialMembership(dataDir: string): InitialMembership | undefined {
   const path = join(dataDir, FILE);
   if (!existsSync(path)) return undefined;
   const text = readSettingsFile(path);
@@ -42,7 +42,10 @@ export function readBeginning(dataDir: string): Beginning | undefined {
 }
 
 /** Durable when it returns; a crash leaves the whole file or none. */
-export function writeBeginning(dataDir: string, { start, members }: Beginning): void {
+export function writeInitialMembership(
+  dataDir: string,
+  { start, members }: InitialMembership,
+): void {
   const path = join(dataDir, FILE);
   const peers = members.map((member) => ({ ...member, id: serverIdOf(member.id) }));
   const text = JSON.stringify({ join: start === 'joins', peers }, undefined, 2);

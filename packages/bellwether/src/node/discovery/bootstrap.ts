@@ -4,44 +4,45 @@ import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
 import type { NamedNode } from './named-nodes.ts';
 
-/** What `peers` and `join` say where people write them. */
-export type Beginning = Pick<NodeConfig, 'start' | 'members'>;
+/** The values that `join` and `peers` have in a static configuration. */
+export type InitialMembership = Pick<NodeConfig, 'start' | 'members'>;
 
 /** The node cannot decide yet. */
 export interface Waiting {
   readonly waitsFor: string;
-  /** The founders, when this node founds the cluster as soon as all of them answer. */
+  /** The initial members, if this node will bootstrap the cluster once all of them answer. */
   readonly proposes?: readonly MemberConfig[];
 }
 
-/** What a node knows when it starts for the first time. */
-export interface Surroundings {
-  /** Its own, as people call it. */
+/** The inputs of the decision at a node's first start. */
+export interface Inputs {
+  /** This node's server id. */
   readonly id: number;
   readonly discovery: DiscoveryConfig;
-  /** In order of their ids. */
+  /** Sorted by id. */
   readonly named: readonly NamedNode[];
   /** The views of the others that answer. */
   readonly views: readonly NodeView[];
-  /** A node that has not said whether it is a member, with the reason. */
+  /** Names a node whose membership is unknown, with the reason. */
   readonly unclear: string | undefined;
   /** Its directory has a log or a snapshot. */
   readonly hasData: boolean;
-  /** Of an import, a restore or a recovery in its directory, on which no cluster has run yet. */
+  /** The index of an imported, restored or recovered snapshot on which no cluster has run yet. */
   readonly initialIndex?: number | undefined;
 }
 
 /**
- * Decides whether a node founds a cluster, joins one, or can't know yet.
+ * Decides whether a node bootstraps a cluster, joins one, or has to wait.
  *
- * Two nodes may get different answers from DNS, and two lists of founders could become two clusters. So one node
- * alone, that with the lowest id, makes a list out of the records; all others take the list of a node that has one.
- * It does so only after every other node has answered, because a silent node may be a member with data.
+ * Two nodes may get different answers from DNS, and two lists of initial members could become two
+ * clusters. So only the node with the lowest id builds a list from the records, and the others copy
+ * the list of a node that has one. The lowest node does so only after every other node has
+ * answered, because a silent node may be a member with data.
  *
- * Nodes of earlier releases open no port until they have a list. The lowest node therefore proposes its
- * list while it waits: they take it and start, and then they answer.
+ * Nodes of earlier releases open no port until they have a list. The lowest node therefore proposes
+ * its list while it waits: they adopt it, start, and then answer.
  */
-export function firstStart(known: Surroundings): Beginning | Waiting {
+export function firstStart(known: Inputs): InitialMembership | Waiting {
   const { id, discovery, named, hasData, initialIndex = 0 } = known;
   if (named.every((node) => node.id !== id)) {
     return { waitsFor: `${discovery.name} does not name node ${id}, only ${idsOf(named)}` };
@@ -49,11 +50,12 @@ export function firstStart(known: Surroundings): Beginning | Waiting {
   // A node that waits to be added knows no voters, and a proposal is not a cluster.
   const views = known.views
     .filter((view) => view.voters.length > 0 && view.waitsFor === undefined)
-    // A cluster that is below the initial snapshot is the one that the snapshot replaces.
+    // A cluster whose log ends before the initial snapshot is the one that the snapshot replaces.
     .filter((view) => view.term === 0 || view.applied >= initialIndex);
   const [newest] = views.sort((a, b) => b.term - a.term || b.applied - a.applied);
   if (newest === undefined) return founding(known);
-  // It may have lost what it acknowledged. The consensus sees to that, unless a peer is too old.
+  // An empty voter may have lost acknowledged entries. The consensus handles that, unless a peer is
+  // too old.
   const hasOlderPeer = views.some(({ history }) => history === undefined);
   const isEmptyVoter = !hasData && newest.voters.includes(id) && hasOlderPeer;
   const isLed = views.some(({ mode }) => mode === 'leader');
@@ -64,31 +66,31 @@ export function firstStart(known: Surroundings): Beginning | Waiting {
     // The nodes that answer have seen no election, but a silent one may have.
     if (known.unclear !== undefined) return { waitsFor: known.unclear };
   }
-  const founders = foundersIn(newest);
+  const founders = initialMembersIn(newest);
   return founders.some((member) => member.id === nodeIdOf(id))
     ? { start: 'founds', members: founders }
     : { start: 'joins', members: membersOf(known) };
 }
 
-function founding(known: Surroundings): Beginning | Waiting {
+function founding(known: Inputs): InitialMembership | Waiting {
   const { id, named, discovery, unclear } = known;
   const { name, founders } = discovery;
   if (founders === undefined) return { waitsFor: `no member answers among ${idsOf(named)}` };
   if (named.length !== founders) {
-    const count = `${name} names ${named.length} nodes where discovery.founders is ${founders}`;
+    const count = `${name} names ${named.length} nodes, but discovery.initialMembers is ${founders}`;
     return { waitsFor: `no member answers, and ${count}` };
   }
   const first = named[0]!.id;
   if (first !== id) {
-    return { waitsFor: unclear ?? `no member answers: node ${first} founds the cluster` };
+    return { waitsFor: unclear ?? `no member answers: node ${first} bootstraps the cluster` };
   }
   const members = membersOf(known);
   if (unclear !== undefined) return { waitsFor: unclear, proposes: members };
   return { start: 'founds', members };
 }
 
-/** None once the members have changed: from then on the log tells them. */
-function foundersIn({ configuration }: NodeView): readonly MemberConfig[] {
+/** Empty once the membership has changed, because the log then provides it. */
+function initialMembersIn({ configuration }: NodeView): readonly MemberConfig[] {
   const list = readMemberList(configuration);
   if (list?.version !== '0') return [];
   const members = list.members.map(({ id, role, host, port, clientPort }) => {
@@ -97,7 +99,7 @@ function foundersIn({ configuration }: NodeView): readonly MemberConfig[] {
   return members.sort(byId);
 }
 
-function membersOf({ named, discovery }: Surroundings): readonly MemberConfig[] {
+function membersOf({ named, discovery }: Inputs): readonly MemberConfig[] {
   const members = named.map(({ id, host, port }): MemberConfig => {
     return { id: nodeIdOf(id), role: 'voter', host, port: discovery.peerPort, clientPort: port };
   });

@@ -7,7 +7,7 @@ import { nameOf } from '../../remote/ask-word.ts';
 import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
 import { configuredAddress } from '../own-address.ts';
 import { NodeCondition } from '../probes/node-condition.ts';
-import { type Beginning, firstStart, type Surroundings, type Waiting } from './bootstrap.ts';
+import { type InitialMembership, firstStart, type Inputs, type Waiting } from './bootstrap.ts';
 import { type NamedNode, namedNodes } from './named-nodes.ts';
 import { StartupPorts, type ViewAnswer, type ViewExchange } from './startup-ports.ts';
 import { waitingView } from './waiting-view.ts';
@@ -15,7 +15,7 @@ import { waitingView } from './waiting-view.ts';
 const AGAIN_MS = 500;
 const ANSWER_MS_MAX = 3_000;
 
-/** Where a node reports what it waits for. */
+/** The channels through which a node reports why it is waiting. */
 export interface Reports {
   readonly log: Logger;
   readonly condition: NodeCondition;
@@ -23,19 +23,19 @@ export interface Reports {
 }
 
 /**
- * The settings with the members that `discovery` leads to. At a node's first start this waits, and
- * reports for what, until it is clear whether the node founds a cluster or joins one.
+ * Returns the settings with the discovered members. At a node's first start, this waits until it is
+ * clear whether the node bootstraps a cluster or joins one, and reports why it is waiting.
  */
 export async function withDiscovered(config: NodeConfig, reports: Reports): Promise<NodeConfig> {
   const { discovery, dataDir } = config;
   if (discovery === undefined) return config;
-  const { readBeginning, writeBeginning } = await import('./bootstrap-file.ts');
-  const kept = readBeginning(dataDir);
+  const { readInitialMembership, writeInitialMembership } = await import('./bootstrap-file.ts');
+  const kept = readInitialMembership(dataDir);
   if (kept !== undefined) return { ...config, ...kept };
   const beginning = await discover(config, discovery, reports);
-  writeBeginning(dataDir, beginning);
+  writeInitialMembership(dataDir, beginning);
   const nodes = beginning.members.map(({ host }) => host).sort();
-  const text = `this node ${beginning.start} the cluster`;
+  const text = `this node ${beginning.start === 'joins' ? 'joins' : 'bootstraps'} the cluster`;
   reports.log.event('discovered', text, { nodes: nodes.join(',') });
   return { ...config, ...beginning };
 }
@@ -44,7 +44,7 @@ async function discover(
   config: NodeConfig,
   discovery: DiscoveryConfig,
   { log, condition, ports }: Reports,
-): Promise<Beginning> {
+): Promise<InitialMembership> {
   const id = serverIdOf(config.nodeId);
   const hasData = checkDirectory(config.dataDir);
   const initialIndex = initialIndexIn(config);
@@ -91,8 +91,8 @@ function initialIndexIn({ dataDir, clusterId }: NodeConfig): number | undefined 
 async function askOnce(
   config: NodeConfig,
   exchange: ViewExchange,
-  own: Pick<Surroundings, 'id' | 'discovery' | 'hasData' | 'initialIndex'>,
-): Promise<Beginning | Waiting> {
+  own: Pick<Inputs, 'id' | 'discovery' | 'hasData' | 'initialIndex'>,
+): Promise<InitialMembership | Waiting> {
   const { id, discovery } = own;
   const { port, tls } = configuredAddress(config);
   const named = await namedNodes(discovery.name, port).catch((error: Error) => error);

@@ -1,19 +1,19 @@
 import { isServiceName, lookUpAddresses, lookUpNames, lookUpService } from '@bellwether/basics';
 
-/** A node as DNS has it. */
+/** A node found in DNS. */
 export interface NamedNode {
-  /** As people call it. */
+  /** Its server id. */
   readonly id: number;
   readonly host: string;
-  /** For clients. */
+  /** Its client port. */
   readonly port: number;
 }
 
 /**
- * The nodes that a name stands for, in order of their ids: the targets of its SRV records, or the owners of its
- * addresses. They are known by name, so that their addresses may change.
+ * Resolves a name to nodes, sorted by id: the targets of its SRV records, or the reverse records of
+ * its addresses. Nodes are identified by host name, so their addresses may change.
  *
- * @param port for clients, where no SRV record says it
+ * @param port the client port, unless an SRV record gives one
  * @throws Error that says what is wrong with the records
  */
 export async function namedNodes(name: string, port: number): Promise<readonly NamedNode[]> {
@@ -27,9 +27,9 @@ export async function namedNodes(name: string, port: number): Promise<readonly N
     if (id === undefined) {
       throw new Error(`${name} names ${host}, which has no id: name nodes like db1 or zk-0`);
     }
-    const twin = nodes.get(id);
-    if (twin !== undefined) {
-      throw new Error(`${name} has node ${id} twice: as ${twin.host} and as ${host}`);
+    const duplicate = nodes.get(id);
+    if (duplicate !== undefined) {
+      throw new Error(`${name} has node ${id} twice: as ${duplicate.host} and as ${host}`);
     }
     nodes.set(id, { id, host, port: server.port });
   }
@@ -40,7 +40,7 @@ async function ownersOf(name: string): Promise<readonly string[]> {
   const addresses = await lookUpAddresses(name);
   const owners = addresses.map(async (address) => {
     const all = (await lookUpNames(address)).map((one) => one.toLowerCase()).sort();
-    // A pod has a name below each of its services.
+    // A Kubernetes pod has one name per service that selects it.
     const owner = all.find((one) => one.includes(`.${name.toLowerCase()}`)) ?? all[0];
     if (owner !== undefined) return owner;
     throw new Error(`${address} of ${name} has no reverse record: add one, or use SRV records`);

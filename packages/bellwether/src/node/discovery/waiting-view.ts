@@ -4,10 +4,10 @@ import { memberLines } from '../members/member-note.ts';
 import type { MemberConfig } from '../node-config.ts';
 
 /**
- * The answer to `view` of a node that waits in discovery.
+ * The view of a node that waits in discovery.
  *
- * @param proposed the founders that this node proposes, if any. Nodes that do not know the field
- *   `waitsFor` read them as the list of a cluster that has not had an election yet.
+ * @param proposed the initial members that this node proposes, if any. Releases that do not know
+ *   the field `waitsFor` read them as the members of a cluster that has not had an election yet.
  */
 export function waitingView(
   id: number,

@@ -1,18 +1,18 @@
 /*
- * The catalogue of groups lies in the log and the snapshots of the group without a name, beside
- * its tree and not in it: no client can change it, and no restore replaces it.
+ * The catalogue of groups is stored in the default group's log and snapshots, outside the
+ * protocol's state: no client can change it, and no restore replaces it.
  *
- *   entry      byte 128 | a CatalogueCommand as JSON
- *   snapshot   chunks of byte 128 | a piece of the catalogue as JSON, before those of the tree
+ * - entry: byte 128 | a CatalogueCommand as JSON
+ * - snapshot: chunks of byte 128 | a piece of the catalogue as JSON, before the protocol's chunks
  *
- * A cluster that never had a group writes neither.
+ * A cluster that never had a named group writes neither.
  */
 import { type Catalogue, isClusterError } from '@bellwether/cluster/internal';
 
 const MARK = 128;
 const PIECE_BYTES = 64 * 1024;
 
-/** Of an entry's payload, or of a chunk. */
+/** Takes an entry's payload or a snapshot chunk. */
 export const isOfCatalogue = (bytes: Uint8Array): boolean => bytes[0] === MARK;
 
 export const marked = (json: Uint8Array): Uint8Array => Buffer.concat([Buffer.of(MARK), json]);
@@ -27,7 +27,7 @@ export function applyMarked(catalogue: Catalogue, payload: Uint8Array): void {
   }
 }
 
-/** The catalogue as it is at this call, then the tree. */
+/** Yields the catalogue as of this call, then the chunks of `tree`. */
 export function withCatalogue(
   catalogue: Catalogue,
   tree: Iterator<Uint8Array>,

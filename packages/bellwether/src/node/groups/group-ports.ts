@@ -1,6 +1,6 @@
 /*
- * A group's port lies at the same distance from the client port of every node. So it is the same
- * everywhere when the client ports are, and nodes on one machine get different ones.
+ * A group's port has the same offset from the client port on every node. It is therefore the same
+ * everywhere if the client ports are, and differs between nodes on one machine.
  */
 import { createServer } from 'node:net';
 import type { Member, NodeStatus } from '@bellwether/cluster';
@@ -13,7 +13,10 @@ import type { MemberConfig, NodeConfig } from '../node-config.ts';
 
 type Placed = Omit<GroupPlan, 'founders'>;
 
-/** With the group's own ports: clients that follow /zookeeper/config must stay in the group. */
+/**
+ * The members with the group's client ports, so that clients that follow /zookeeper/config stay in
+ * the group.
+ */
 export function serversOfGroup(group: Placed, members: readonly Member[]): Member[] {
   return membersOfGroup(group, members).map((member) => {
     const config = memberConfigOf(member);
@@ -25,14 +28,20 @@ export function serversOfGroup(group: Placed, members: readonly Member[]): Membe
 /** A member with the port at which it accepts clients. */
 export type MemberEndpoint = MemberConfig & { readonly clientPort: number };
 
-/** Members may name no client port, or a plain one where there is only TLS: they are taken to be like this node. */
+/**
+ * A member may list no client port, or a plaintext one although it has only TLS. Its real port is
+ * assumed to differ from the listed one in the same way as this node's.
+ */
 export function endpointsOf({ members, raft }: NodeStatus, ownPort: number): MemberEndpoint[] {
   const all = members?.members.map(memberConfigOf) ?? [];
   const named = all.find(({ id }) => id === raft.id)?.clientPort ?? ownPort;
   return all.map((one) => ({ ...one, clientPort: (one.clientPort ?? named) - named + ownPort }));
 }
 
-/** A group's one port takes what the node's ports take at that address; TLS where they differ. */
+/**
+ * A group's single port accepts what the node's ports accept at that address, or only TLS if their
+ * addresses differ.
+ */
 export function listenerOfGroup(
   { client, security }: NodeConfig,
   port: number,
@@ -49,14 +58,17 @@ export function listenerOfGroup(
   return { client: { ...client, port: undefined }, security: { ...security, clients } };
 }
 
-/** What a new group's port must keep clear of. */
+/** The ports that a new group must avoid. */
 export interface PortsInUse {
   readonly own: { readonly address: string; readonly port: number };
   readonly members: readonly MemberEndpoint[];
   readonly groups: Iterable<Placed>;
 }
 
-/** `wanted` if it can be had, or the first that can when it is undefined. @throws Refusal */
+/**
+ * Returns `wanted` if its ports are free, or else the first free offset when it is undefined.
+ * @throws Refusal
+ */
 export async function chooseOffset(wanted: number | undefined, use: PortsInUse): Promise<number> {
   const { own, members, groups } = use;
   const endpoints = members.map(({ host, clientPort }) => ({ host, port: clientPort }));
@@ -71,8 +83,9 @@ export async function chooseOffset(wanted: number | undefined, use: PortsInUse):
     for (const endpoint of endpoints) {
       const port = endpoint.port + offset;
       const holder = holders.get(`${endpoint.host} ${port}`);
-      if (holder !== undefined) return `port ${port} of ${endpoint.host} is that of ${holder}`;
-      if (port < 1 || port > PORT_MAX) return `a node would have port ${port}, which there is not`;
+      if (holder !== undefined) return `port ${port} of ${endpoint.host} is used by ${holder}`;
+      if (port < 1 || port > PORT_MAX)
+        return `a node would have port ${port}, which is out of range`;
     }
     return await whyTaken(own.address, own.port + offset);
   };
@@ -85,13 +98,13 @@ export async function chooseOffset(wanted: number | undefined, use: PortsInUse):
   for (let offset = portStep; own.port + offset <= PORT_MAX; offset += portStep) {
     if ((await whyNot(offset)) === undefined) return offset;
   }
-  throw new Refusal(409, 'no port above that of the nodes is free: name one');
+  throw new Refusal(409, 'no port above the client port is free: specify one');
 }
 
 function whyTaken(host: string, port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = createServer((socket) => socket.destroy());
-    probe.on('error', ({ message }) => resolve(`port ${port} can't be had: ${message}`));
+    probe.on('error', ({ message }) => resolve(`port ${port} is not available: ${message}`));
     probe.listen({ host, port }, () => probe.close(() => resolve(undefined)));
   });
 }

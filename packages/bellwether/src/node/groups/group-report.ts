@@ -6,17 +6,17 @@ import type { GroupFigures } from '../reports/node-report.ts';
 import { endpointsOf } from './group-ports.ts';
 import type { GroupReplica } from './group-replica.ts';
 
-/** A group as one node sees it. What only a replica knows is null on a node that has none. */
+/** A group as one node sees it. `leader` and `sessions` are null on a node without a replica. */
 export type GroupReport = {
   readonly name: string;
-  /** Where it lives, or is moving to. */
+  /** The nodes that hold it, or that it is moving to. */
   readonly nodes: readonly number[];
-  /** For its clients: host:port,host:port. */
+  /** The connection string: host:port,host:port. */
   readonly servers: string;
   readonly state: 'serving' | 'moving' | 'noLeader' | 'noPort' | 'opening' | 'elsewhere';
   readonly leader: number | null;
   readonly sessions: number | null;
-  /** What a repair of its data on this node is doing, or waits for; absent without one. */
+  /** The state of a repair of its replica on this node; absent without one. */
   readonly repair?: string;
 };
 

@@ -1,7 +1,7 @@
 /*
- * The Host and Origin rule of every HTTP port. A browser lends its place in the network to any page
- * that its user opens: the page can send requests here, and can read the responses if its own DNS
- * name resolves to this node (DNS rebinding).
+ * The Host and Origin rule of every HTTP port. Any page that a user opens has the browser's network
+ * access: it can send requests here, and can read the responses if its own DNS name resolves to
+ * this node (DNS rebinding).
  */
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
@@ -11,7 +11,7 @@ import { CHANGE_HEADER } from '../../common/admin-headers.ts';
 import { Refusal } from '../../common/refusal.ts';
 import type { NodeConfig } from '../node-config.ts';
 
-/** Names below these cannot be registered. */
+/** Names under these suffixes cannot be registered publicly. */
 const PRIVATE_NAME = /\.(localhost|localdomain|local|internal|test|lan|svc|home\.arpa)$/;
 
 /** The source of the host names that a node knows as its own. */
@@ -28,7 +28,7 @@ export interface NamedNode {
 export type HostRule = 'known' | 'any';
 
 /**
- * Why a request must not be answered; undefined if it may.
+ * Returns the refusal for a request that must not be answered.
  *
  * @param node undefined while the node is starting
  */
@@ -53,8 +53,10 @@ export function refusalOfOrigin(
 }
 
 /**
- * For a request that a link or an image must not trigger. It has to come from a program, from the
- * address bar, or from a page of this node.
+ * Guards a request that a link or an image must not trigger. It has to come from a program, from
+ * the address bar, or from a page of this node.
+ *
+ * @throws Refusal
  */
 export function checkIntended(request: IncomingMessage): void {
   const { host, origin, referer = '', 'sec-fetch-site': site } = request.headers;

@@ -2,7 +2,7 @@ import type { OnEvent } from '@bellwether/cluster/internal';
 import type { Logger } from '../../common/log/logger.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 
-/** Writes what the consensus tells, where alerts search for it in the words of ZooKeeper. */
+/** Logs the events of the consensus. Those that alerts search for use ZooKeeper's wording. */
 export function consensusLines(log: Logger, serverId: number): OnEvent {
   return (text, { event, peer: peerId, address = '', reason, ms, bytes }) => {
     const peer = peerId && serverIdOf(peerId);

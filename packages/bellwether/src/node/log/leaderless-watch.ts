@@ -3,14 +3,11 @@ import { NO_NODE } from '@bellwether/raft';
 import type { Logger } from '../../common/log/logger.ts';
 import { serverIdOf } from '../../common/server-id.ts';
 
-/** A failover is over long before, and so is the start of nodes that are started together. */
+/** Much longer than a failover, and than the start of nodes that are started together. */
 const FIRST_MS = 5_000;
 const PAUSE_MS_MAX = 600_000;
 
-/**
- * Says that nobody leads, and which nodes are missing: after a while, and ever more rarely while it
- * lasts.
- */
+/** Logs that there is no leader, and which nodes are unreachable, at growing intervals. */
 export class LeaderlessWatch {
   readonly #log: Logger;
   readonly #nowMs: () => number;
@@ -43,12 +40,12 @@ export class LeaderlessWatch {
     const status = lastedMs < this.#nextMs ? undefined : this.#status();
     if (status === undefined) return;
     this.#nextMs = Math.min(lastedMs * 4, lastedMs + PAUSE_MS_MAX);
-    this.#say(status, Math.round(lastedMs / 1000));
+    this.#emit(status, Math.round(lastedMs / 1000));
   }
 
-  #say({ isMember, raft, peers }: NodeStatus, seconds: number): void {
+  #emit({ isMember, raft, peers }: NodeStatus, seconds: number): void {
     const { voters } = raft.membership;
-    // One that has yet to join has nobody to miss.
+    // A node that has yet to join has no peers to report.
     if (!isMember || voters.length === 0) return;
     const isThere = (id: number): boolean =>
       id === raft.id || peers.some(({ nodeId, connected }) => nodeId === id && connected);
@@ -57,9 +54,11 @@ export class LeaderlessWatch {
     const reach = `this node reaches ${present.length} of ${voters.length} voters`;
     const isMajority = present.length * 2 > voters.length;
     const text = isMajority
-      ? `nobody leads, though ${reach}`
+      ? `no leader, although ${reach}`
       : `no majority: ${reach}, and nothing can be written`;
-    const advice = isMajority ? 'see in the logs of the others why none is elected' : undefined;
+    const advice = isMajority
+      ? 'check the logs of the other nodes for why no leader is elected'
+      : undefined;
     this.#log.event('noLeader', text, { away: away.join(', ') || undefined, seconds, advice });
   }
 }

@@ -26,6 +26,6 @@ export class LeadershipLog {
 }
 
 function whoLeads(role: Role, leaderId: number, isServing: boolean): string {
-  if (role === 'leader') return 'this node leads';
-  return isServing ? `node ${leaderId} leads` : 'waiting for a leader';
+  if (role === 'leader') return 'this node is the leader';
+  return isServing ? `node ${leaderId} is the leader` : 'waiting for a leader';
 }

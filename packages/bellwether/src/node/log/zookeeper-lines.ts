@@ -5,7 +5,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import { leaderIdAmong, serverIdOf } from '../../common/server-id.ts';
 import type { NodeConfig } from '../node-config.ts';
 
-/** Says how long there was nobody who led, in the words of ZooKeeper. */
+/** Logs the duration of a failover, in ZooKeeper's wording. */
 export function logElection(
   log: Logger,
   { newLeaderId, oldLeaderId, totalMs, cause }: Failover,
@@ -18,19 +18,19 @@ export function logElection(
   log.event('electionTook', text, { leader, before: leaderIdAmong(nodeIds, oldLeaderId), cause });
 }
 
-/** Says why the node can't go on, in the words in which alerts know it from ZooKeeper. */
+/** Logs why the node cannot continue, in the ZooKeeper wording that alerts search for. */
 export function logFatalError(log: Logger, error: Error, config: NodeConfig): void {
   const { nodeId, dataDir, dataLogDir } = config;
   const system = [error, error.cause].find(isSystemError);
   const thread = system === undefined ? 'main' : `SyncThread:${serverIdOf(nodeId)}`;
   const line = `Severe unrecoverable error, from thread : ${thread}`;
-  const text = `${line}. The node stops, because going on would not be safe`;
+  const text = `${line}. The node stops, because continuing would not be safe`;
   if (system === undefined) return log.event('unrecoverable', text, { error });
   const reason = describeFileError(system);
   const advice =
     system.code === 'ENOSPC'
-      ? 'make room there, then start the node again'
-      : 'look at that disk, then start the node again';
+      ? 'free disk space, then restart the node'
+      : 'check that disk, then restart the node';
   log.event('unrecoverable', text, { reason, error, dataDir, dataLogDir, advice });
 }
 

@@ -1,7 +1,7 @@
 import type { Consensus, TransferOutcome } from '@bellwether/cluster/internal';
 import type { NodeId, RequestId } from '@bellwether/raft';
 
-/** What came of a leader's wish to leave. */
+/** The outcome of a leadership transfer. The admin command `transfer` returns these strings. */
 export type HandOver =
   | 'not leading'
   | 'nobody to lead'
@@ -23,10 +23,9 @@ const WORDS: Readonly<Record<TransferOutcome, HandOver>> = {
 };
 
 /**
- * Has another node lead, for instance before this one stops, so that nobody has to notice its
- * absence first (Raft dissertation, section 3.10). It is over when the other one serves: until then
- * this one still counts among those that make its first entry durable, and has nothing better to
- * do.
+ * Transfers leadership, for instance before this node stops, so that no failure has to be detected
+ * (Raft dissertation, section 3.10). A transfer ends only when the new leader serves: until then,
+ * this node may be needed to commit the new leader's first entry.
  */
 export class HandOvers {
   readonly #consensus: Consensus;
@@ -36,7 +35,7 @@ export class HandOvers {
     this.#consensus = consensus;
   }
 
-  /** @param wanted the node that is to lead; the best of the others when undefined */
+  /** @param wanted the new leader; the best follower when undefined */
   begin(wanted: NodeId | undefined): Promise<HandOver> {
     return new Promise((resolve) => {
       this.#underway.set(this.#consensus.transferLeadership(wanted), resolve);

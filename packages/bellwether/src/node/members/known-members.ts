@@ -3,22 +3,22 @@ import { participants } from '@bellwether/cluster/internal';
 import type { MemberConfig } from '../node-config.ts';
 import { memberConfigOf } from './member-note.ts';
 
-/** Who the members are, as this node knows from whatever told it last. */
+/** The latest membership that this node knows, from whichever source is newer. */
 export class KnownMembers {
   readonly #reported: () => Members | undefined;
   readonly #founders: readonly MemberConfig[];
   #decided: Members | undefined;
 
   /**
-   * @param reported what the consensus thread says, now and then
-   * @param founders the members in the settings, for as long as nothing better is known
+   * @param reported the membership in the periodic status of the consensus
+   * @param founders the configured members, used until a membership is known
    */
   constructor(reported: () => Members | undefined, founders: readonly MemberConfig[]) {
     this.#reported = reported;
     this.#founders = founders;
   }
 
-  /** An entry of the log, or the leader's answer, names these. */
+  /** A log entry, or the leader's answer to a change, has named these members. */
   onDecided(members: Members): void {
     if (members.version >= (this.#decided?.version ?? -1)) this.#decided = members;
   }
@@ -36,7 +36,7 @@ export class KnownMembers {
     return this.newest?.leaving.filter(({ id }) => taking.has(id)) ?? [];
   }
 
-  /** In order of their ids. */
+  /** Sorted by id. */
   get configs(): readonly MemberConfig[] {
     return this.newest?.members.map(memberConfigOf) ?? this.#founders;
   }

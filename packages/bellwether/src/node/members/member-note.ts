@@ -3,18 +3,16 @@ import { serverIdOf } from '../../common/server-id.ts';
 import type { MemberConfig } from '../node-config.ts';
 
 /*
- * What the servers of a cluster tell each other of a member beyond what its peers need, in the member's
- * note: `electionPort;clientAddress:clientPort`, either half empty when it isn't known. The election
- * port is ZooKeeper's: nothing listens there, but whoever named it finds it again.
+ * A member's note carries the addresses that the consensus does not need:
+ * `electionPort;clientAddress:clientPort`, with either half empty when unknown. The election port
+ * is ZooKeeper's: nothing listens on it, but it is reported back as configured.
  */
 
-/** A member of the settings as the consensus takes it. */
 export function consensusMemberOf(config: MemberConfig): ConsensusMember {
   const { id, host, port, role, priority, zone } = config;
   return { id, host, port, role, priority: priority ?? 1, note: noteOf(config), zone };
 }
 
-/** A member as it is known to all, in the form of the settings. */
 export function memberConfigOf({ id, host, port, role, priority, note }: Member): MemberConfig {
   const [election = '', client = ''] = note.split(';');
   const colon = client.lastIndexOf(':');
@@ -38,14 +36,14 @@ function noteOf({ electionPort, clientAddress, clientPort }: MemberConfig): stri
   return `${electionPort ?? ''};${client}`;
 }
 
-/** How ZooKeeper shows a client port without an address. */
+/** ZooKeeper's notation for a client port without an address. */
 const ANYWHERE = '0.0.0.0';
 
 function portIn(digits: string): number | undefined {
   return /^\d{1,5}$/.test(digits) ? Number(digits) : undefined;
 }
 
-/** A member as a line of a zoo.cfg, and of /zookeeper/config, under the number `id`. */
+/** Formats a member as a line of zoo.cfg and /zookeeper/config, with the id `id`. */
 export function serverLine(config: MemberConfig, id: number = config.id): string {
   const { host, port, electionPort, role, clientAddress, clientPort } = config;
   const roleName = role === 'learner' ? 'observer' : 'participant';

@@ -3,22 +3,24 @@ import type { Metric, Sample } from './metric.ts';
 
 type LabelsOf = (certificate: CertificateReport) => Readonly<Record<string, string>> | undefined;
 
-/** Three metrics, because lists and clients' certificates need other thresholds in alerts. */
+/**
+ * Three metrics, because revocation lists and client certificates need different alert thresholds.
+ */
 export const CERTIFICATE_METRICS: readonly Metric[] = [
   expiryMetric(
     'bellwether_certificate_expires_in_seconds',
-    "until a certificate expires: the node's own, or a trusted one",
+    "time until a certificate expires: the node's own, or a trusted one",
     ({ use, subject, file }) =>
       use === 'own' || use === 'trusted' ? { use, subject, file } : undefined,
   ),
   expiryMetric(
     'bellwether_revocation_list_expires_in_seconds',
-    'until a revocation list expires',
+    'time until a revocation list expires',
     ({ use, subject, file }) => (use === 'revocationList' ? { issuer: subject, file } : undefined),
   ),
   expiryMetric(
     'bellwether_client_certificate_expires_in_seconds',
-    'until the certificate of a client expires; only where its renewal is overdue',
+    'time until a client certificate expires; only if its renewal is overdue',
     ({ use, subject }) => (use === 'client' ? { subject } : undefined),
   ),
 ];

@@ -6,7 +6,7 @@ const KINDS: ReadonlyMap<number, 'minor' | 'major'> = new Map([
   [MAJOR, 'major'],
 ]);
 
-/** What Node.js gives of a collection; its types don't say so. */
+/** Node.js provides `detail`, which its type declarations omit. */
 interface Collection extends PerformanceEntry {
   readonly detail: { readonly kind: number };
 }
@@ -16,7 +16,10 @@ export interface CollectionCounts {
   ms: number;
 }
 
-/** Counts the garbage collections of this process, while somebody wants to know: each costs an object. */
+/**
+ * Counts this process's garbage collections. It runs only on demand, because each observation
+ * allocates.
+ */
 export class Collections {
   readonly counts: Readonly<Record<'minor' | 'major' | 'other', CollectionCounts>> = {
     minor: { count: 0, ms: 0 },

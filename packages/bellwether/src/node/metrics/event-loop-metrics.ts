@@ -31,12 +31,15 @@ function residentMemory(): readonly Sample[] {
   }
 }
 
-/** A node has two event loops with a heap each: its service has the state and the clients, its consensus the log. */
+/**
+ * A node has two event loops, each with its own heap: the service's (state and clients) and that of
+ * the consensus (log and peers).
+ */
 export const EVENT_LOOP_METRICS: readonly Metric[] = [
   {
     name: 'bellwether_event_loop_delay_seconds',
     type: 'summary',
-    help: 'how late a process gets to what is due',
+    help: 'delay of the event loop',
     samples: ({ loopDelayMs, status }) => [
       ...secondsOf(loopDelayMs.measured, SERVICE),
       ...(status?.loop ? secondsOf(status.loop.delayMs, CONSENSUS) : []),
@@ -44,13 +47,13 @@ export const EVENT_LOOP_METRICS: readonly Metric[] = [
   },
   heap(
     'bellwether_heap_bytes',
-    'memory of V8 in use',
+    'V8 heap in use',
     () => getHeapStatistics().used_heap_size,
     (loop) => loop.heapBytes,
   ),
   heap(
     'bellwether_heap_max_bytes',
-    'memory that V8 may use; beyond it the process ends',
+    'V8 heap limit; the process exits beyond it',
     () => getHeapStatistics().heap_size_limit,
     (loop) => loop.heapBytesMax,
   ),

@@ -7,7 +7,10 @@ import {
 import type { NodeReport } from '../reports/node-report.ts';
 import type { Labels, Metric, Sample } from './metric.ts';
 
-/** Every cause and phase is there from the beginning: what appears with its first failover shows no increase. */
+/**
+ * Every cause and phase is exported from the start, because Prometheus sees no increase in a series
+ * that appears with its first failover.
+ */
 export const FAILOVER_METRICS: readonly Metric[] = [
   ofFailovers(
     'bellwether_failover_seconds',
@@ -21,7 +24,7 @@ export const FAILOVER_METRICS: readonly Metric[] = [
   ),
 ];
 
-/** The samples stay the same ones until there is a new failover. */
+/** Caches the samples until the next failover. */
 function ofFailovers(
   name: string,
   help: string,
@@ -37,7 +40,7 @@ function ofFailovers(
   return { name, type: 'histogram', help, samples };
 }
 
-/** Buckets that count everything up to their bound. */
+/** Cumulative buckets. */
 function histogram({ buckets, count, sumMs }: DurationCounts, labels: Labels): readonly Sample[] {
   let below = 0;
   const samples = buckets.map((inBucket, at): Sample => {

@@ -28,22 +28,22 @@ const ofPeers = (
     }),
 });
 
-/** What only Bellwether has. Times are in seconds, as Prometheus wants them. */
+/** The metrics of every node. Times are in seconds, by Prometheus' convention. */
 export const NODE_METRICS: readonly Metric[] = [
   {
     name: 'bellwether_info',
     type: 'gauge',
-    help: 'always 1; the labels say what runs',
+    help: 'always 1; the labels carry the versions',
     samples: () => [{ labels: { version: REPORTED_VERSION, node: process.version }, value: 1 }],
   },
   ...FAILOVER_METRICS,
   ...GROUP_METRICS,
-  gauge('bellwether_is_leader', '1 on the node that leads', ({ status }) => {
+  gauge('bellwether_is_leader', '1 on the leader', ({ status }) => {
     return status && Number(status.leadership.role === 'leader');
   }),
   gauge(
     'bellwether_is_serving',
-    '1 while the node has a leader, and all that it wrote before',
+    '1 while the node has a leader and has applied all writes of earlier terms',
     (r) => {
       return Number(r.mode !== undefined && r.mode !== 'read-only');
     },
@@ -60,21 +60,20 @@ export const NODE_METRICS: readonly Metric[] = [
   ofPeers('bellwether_peer_connected', '1 while there is a connection to the peer', (peer) => {
     return Number(peer.connected);
   }),
-  ofPeers('bellwether_peer_silence_seconds', 'time since a peer last said how it is', (peer) => {
+  ofPeers('bellwether_peer_silence_seconds', 'time since the last heartbeat of a peer', (peer) => {
     return peer.silentMs && peer.silentMs / 1000;
   }),
   {
     name: 'bellwether_stalled',
     type: 'gauge',
-    help: '1 for what keeps the node from being of use though it runs: disk, service, overload',
+    help: '1 for the reason why the node runs but makes no progress: disk, service, overload',
     samples: ({ status }) => {
       const stall = status && stallOf(status.vitals);
       return STALLS.map((what) => ({ labels: { what }, value: Number(what === stall) }));
     },
   },
-  gauge('bellwether_peers_in_clear', 'peers with whom there is no TLS', ({ status }) => {
-    return status?.peersInClear?.length;
-  }),
+  gauge('bellwether_plaintext_peers', 'peers connected without TLS', plaintextPeers),
+  gauge('bellwether_peers_in_clear', 'deprecated: use bellwether_plaintext_peers', plaintextPeers),
   ...CERTIFICATE_METRICS,
   ...BACKUP_METRICS,
   ...REPAIR_METRICS,
@@ -83,17 +82,21 @@ export const NODE_METRICS: readonly Metric[] = [
   {
     name: 'bellwether_log_flush_seconds',
     type: 'summary',
-    help: 'time of a flush of the log',
+    help: 'duration of a log flush',
     samples: ({ status }) => (status?.work ? secondsOf(status.work.flushMs, {}) : []),
   },
   {
     name: 'bellwether_batch_entries',
     type: 'summary',
-    help: 'entries that are flushed, and applied, together',
+    help: 'entries per flushed batch and per applied batch',
     samples: batches,
   },
   ...EVENT_LOOP_METRICS,
 ];
+
+function plaintextPeers({ status }: NodeReport): number | undefined {
+  return status?.peersInClear?.length;
+}
 
 function batches({ status, load }: NodeReport): readonly Sample[] {
   const applied = load.batchEntries?.measured;

@@ -9,7 +9,7 @@ interface ProcessFigures {
   readonly heapMax: number;
   readonly external: number;
   readonly spaces: readonly HeapSpaceInfo[];
-  /** What Linux says; undefined elsewhere. */
+  /** Only on Linux. */
   readonly system: SystemFigures | undefined;
 }
 
@@ -21,7 +21,7 @@ interface SystemFigures {
 
 const known = new WeakMap<NodeReport, ProcessFigures>();
 
-/** What is known of this process; read once for each report. */
+/** Reads the process's figures once per report. */
 export function processFigures(report: NodeReport): ProcessFigures {
   const figures = known.get(report) ?? read();
   known.set(report, figures);
@@ -40,7 +40,7 @@ function read(): ProcessFigures {
   };
 }
 
-/** One small file has all; `process.memoryUsage` takes longer than everything else that is told. */
+/** One small file has all figures; `process.memoryUsage` takes longer than the rest of a scrape. */
 function readSystem(): SystemFigures | undefined {
   try {
     const text = readFileSync('/proc/self/status', 'latin1');

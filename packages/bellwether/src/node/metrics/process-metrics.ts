@@ -51,31 +51,31 @@ const NO_LIMIT = -1;
 const startedSeconds = Date.now() / 1000 - process.uptime();
 
 /**
- * This process, by the names that alerts and boards for ZooKeeper ask for: `jvm_` though there is no JVM, so that
- * they work as they are.
+ * Process metrics under the `jvm_` names that ZooKeeper's alerts and dashboards use, so that those
+ * work unchanged.
  */
 export const processMetrics = (collections: Collections): readonly Metric[] => [
   memory(
     'jvm_memory_bytes_used',
-    'memory in use, of V8 and outside of it',
+    'memory in use, in the V8 heap and outside it',
     (figures) => figures.heapUsed,
     (figures) => figures.external,
   ),
   memory(
     'jvm_memory_bytes_committed',
-    'memory taken from the system',
+    'committed memory',
     (figures) => figures.heapCommitted,
     (figures) => figures.external,
   ),
   memory(
     'jvm_memory_bytes_max',
-    'memory that may be used; -1: no limit',
+    'memory limit; -1: none',
     (figures) => figures.heapMax,
     () => NO_LIMIT,
   ),
-  pool('jvm_memory_pool_bytes_used', 'of a part of the heap, in use', (s) => s.space_used_size),
-  pool('jvm_memory_pool_bytes_committed', 'taken from the system', (s) => s.space_size),
-  pool('jvm_memory_pool_bytes_max', 'there is a limit for all parts together', () => NO_LIMIT),
+  pool('jvm_memory_pool_bytes_used', 'memory in use in a heap space', (s) => s.space_used_size),
+  pool('jvm_memory_pool_bytes_committed', 'memory committed to a heap space', (s) => s.space_size),
+  pool('jvm_memory_pool_bytes_max', 'always -1: only the whole heap has a limit', () => NO_LIMIT),
   {
     name: 'jvm_gc_collection_seconds',
     type: 'summary',
@@ -88,15 +88,23 @@ export const processMetrics = (collections: Collections): readonly Metric[] => [
   },
   ofSystem('jvm_threads_current', 'threads', ({ threads }) => threads),
   ofSystem('jvm_threads_peak', 'threads', ({ threads }) => threads),
-  ofSystem('jvm_threads_daemon', 'threads but for the main one', ({ threads }) => threads - 1),
-  gauge('jvm_threads_deadlocked', 'there is no such thing here', () => 0),
-  counter('process_cpu_seconds_total', 'processor time of the service process', () => {
+  ofSystem(
+    'jvm_threads_daemon',
+    'threads other than the main thread',
+    ({ threads }) => threads - 1,
+  ),
+  gauge('jvm_threads_deadlocked', 'always 0: not applicable', () => 0),
+  counter('process_cpu_seconds_total', 'CPU time of the service process', () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;
   }),
-  gauge('process_start_time_seconds', 'start of the process, since 1970', () => startedSeconds),
+  gauge(
+    'process_start_time_seconds',
+    'start time of the process, in seconds since 1970',
+    () => startedSeconds,
+  ),
   ofSystem('process_resident_memory_bytes', 'resident memory', ({ resident }) => resident),
   ofSystem('process_virtual_memory_bytes', 'address space', (system) => system.virtual),
-  gauge('process_open_fds', 'files that are open', openFileCount),
-  gauge('process_max_fds', 'files that may be open', openFileLimit),
+  gauge('process_open_fds', 'open file descriptors', openFileCount),
+  gauge('process_max_fds', 'limit on open file descriptors', openFileLimit),
 ];

@@ -3,10 +3,10 @@ import type { Metric, Sample } from './metric.ts';
 export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 /**
- * Prometheus' text format. The values live where they are counted, and some are there at times only, so a
- * registry that keeps them a second time would cost more than these lines.
+ * Formats metrics for Prometheus. Values are read where they are counted, and some exist only at
+ * times, so a registry library that copies them would cost more than this function.
  *
- * @param prefix in front of every name
+ * @param prefix added to every name
  */
 export function prometheusText<Report>(
   metrics: readonly Metric<Report>[],
@@ -29,7 +29,10 @@ interface Written {
 
 const written = new WeakMap<Metric<never>, Written>();
 
-/** What is the same array as in the last answer is not written anew: histograms are long, and change seldom. */
+/**
+ * Reuses the text if the samples are the same array as last time: histograms are long and rarely
+ * change.
+ */
 function textOf(metric: Metric<never>, name: string, samples: readonly Sample[]): string {
   const last = written.get(metric);
   if (last?.samples === samples && last.name === name) return last.text;

@@ -4,25 +4,22 @@ import { HEALTH_LIMITS } from '../limits.ts';
 import { NodeCondition } from './node-condition.ts';
 
 /*
- * systemd listens at a Unix socket of datagrams, which Node.js can't open without native code. So
- * its own `systemd-notify` speaks for the node. A small shell starts it, line by line: to start a
- * process takes long where the heap is large. The shell ends with the node, and outlives the
- * signals that stop it to say the last word.
+ * systemd listens on a Unix datagram socket, which Node.js cannot open without native code, so the
+ * node runs `systemd-notify`. A small shell runs it once per line, because forking a process with a
+ * large heap is slow. The shell exits with the node, and ignores the stop signals so that it can
+ * send the last notification.
  */
-const SPEAKER = `trap '' TERM INT HUP; while IFS= read -r line; do systemd-notify "$line"; done`;
+const NOTIFIER = `trap '' TERM INT HUP; while IFS= read -r line; do systemd-notify "$line"; done`;
 
-/** The pause between two signs of life, as a share of systemd's watchdog time. */
+/** The interval between watchdog notifications, as a fraction of systemd's watchdog timeout. */
 const WATCHDOG_SHARE = 1 / 3;
 
-/** How often READY=1 is repeated for a unit without a watchdog. */
+/** The interval at which READY=1 is repeated for a unit without a watchdog. */
 const READY_REPEAT_MS = 20_000;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/**
- * How often a unit's watchdog has to be fed, in ms; undefined when it has none, or one for another
- * process.
- */
+/** The watchdog notification interval; undefined if the unit has no watchdog for this process. */
 function watchdogMs(
   { WATCHDOG_USEC: time, WATCHDOG_PID: pid }: Environment,
   ownPid: number,
@@ -33,22 +30,22 @@ function watchdogMs(
 }
 
 /**
- * Tells systemd when this node serves, how it is, and that it is alive: the watchdog restarts one
- * whose event loop stands still, or whose consensus does not answer.
+ * Reports readiness, status and liveness to systemd. The watchdog restarts a node whose event loop
+ * is blocked, or whose consensus does not respond.
  */
 export class Systemd {
   readonly #condition: NodeCondition;
   readonly #log: Logger;
-  #speaker: ChildProcess | undefined;
+  #notifier: ChildProcess | undefined;
   readonly #watchdogMs: number | undefined;
   readonly #timer: NodeJS.Timeout;
-  /** Since when the node has waited for other nodes. */
+  /** The time since which the node has been waiting for other nodes. */
   #aloneSinceMs: number | undefined;
   #isReady = false;
   #status = '';
   #repeatedMs = -Infinity;
 
-  /** undefined unless systemd started this process and wants to hear of it. */
+  /** Returns undefined unless systemd started this process and expects notifications. */
   static connect(
     condition: NodeCondition,
     log: Logger,
@@ -62,19 +59,18 @@ export class Systemd {
     this.#condition = condition;
     this.#log = log;
     this.#watchdogMs = feedMs;
-    this.#timer = setInterval(() => this.#tell(), HEALTH_LIMITS.notifyMs);
+    this.#timer = setInterval(() => this.#notify(), HEALTH_LIMITS.notifyMs);
     this.#timer.unref();
   }
 
-  /** The node is about to end. */
   stop(): void {
     clearInterval(this.#timer);
-    this.#say('STOPPING=1');
+    this.#emit('STOPPING=1');
   }
 
-  #tell(): void {
+  #notify(): void {
     const { text, isAlive } = this.#condition;
-    if (text !== this.#status) this.#say(`STATUS=${text}`);
+    if (text !== this.#status) this.#emit(`STATUS=${text}`);
     this.#status = text;
     const nowMs = performance.now();
     const becomesReady = !this.#isReady && this.#isStarted(nowMs);
@@ -83,8 +79,8 @@ export class Systemd {
     this.#isReady ||= becomesReady;
     this.#repeatedMs = nowMs;
     // Before version 246, systemd drops a message whose sender has already exited.
-    if (this.#isReady) this.#say('READY=1');
-    if (this.#watchdogMs !== undefined && isAlive) this.#say('WATCHDOG=1');
+    if (this.#isReady) this.#emit('READY=1');
+    if (this.#watchdogMs !== undefined && isAlive) this.#emit('WATCHDOG=1');
   }
 
   /** When nodes are started one by one, the first must not wait forever for the others. */
@@ -97,22 +93,22 @@ export class Systemd {
     return nowMs - this.#aloneSinceMs >= HEALTH_LIMITS.startAloneMs;
   }
 
-  #say(variable: string): void {
-    this.#speaker ??= this.#startSpeaker();
-    this.#speaker.stdin?.write(`${variable}\n`);
+  #emit(variable: string): void {
+    this.#notifier ??= this.#startNotifier();
+    this.#notifier.stdin?.write(`${variable}\n`);
   }
 
-  /** Anew when it has ended: without it the watchdog would take the node for dead. */
-  #startSpeaker(): ChildProcess {
-    const speaker = spawn('/bin/sh', ['-c', SPEAKER], { stdio: ['pipe', 'ignore', 'inherit'] });
+  /** Called again if the shell exits: without it, the watchdog would consider the node dead. */
+  #startNotifier(): ChildProcess {
+    const notifier = spawn('/bin/sh', ['-c', NOTIFIER], { stdio: ['pipe', 'ignore', 'inherit'] });
     const onError = (error: Error): void => {
-      this.#log.event('systemdNotTold', 'systemd was not told', { error });
-      this.#speaker = undefined;
+      this.#log.event('systemdNotTold', 'systemd could not be notified', { error });
+      this.#notifier = undefined;
     };
-    speaker.on('error', onError);
-    speaker.stdin.on('error', onError);
-    speaker.on('exit', () => (this.#speaker = undefined));
-    speaker.unref();
-    return speaker;
+    notifier.on('error', onError);
+    notifier.stdin.on('error', onError);
+    notifier.on('exit', () => (this.#notifier = undefined));
+    notifier.unref();
+    return notifier;
   }
 }

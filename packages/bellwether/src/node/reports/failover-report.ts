@@ -2,16 +2,16 @@ import type { Failover } from '@bellwether/cluster';
 import { leaderIdAmong, noLeaderAmong, serverIdOf } from '../../common/server-id.ts';
 import { nodeIdsOf, type NodeReport } from './node-report.ts';
 
-/** What the word `fovr` and the admin command `failovers` tell, in JSON. */
+/** The JSON of the four-letter word `fovr` and the admin command `failovers`. */
 export interface FailoversJson {
   readonly node: number;
-  /** What stands for "no leader" among their leaders; 0 when it is absent. */
+  /** The leader id that means "no leader"; 0 when absent. */
   readonly noLeader?: -1;
   /** Oldest first. */
   readonly failovers: readonly Failover[];
 }
 
-/** The newest changes of leadership that this node has seen. */
+/** The latest leader changes that this node has seen. */
 export function failoversJson(report: NodeReport): FailoversJson {
   const nodeIds = nodeIdsOf(report);
   const failovers = (report.failovers?.recent ?? []).map((failover) => ({

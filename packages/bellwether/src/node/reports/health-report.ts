@@ -3,24 +3,26 @@ import type { Vitals } from '@bellwether/cluster/internal';
 import { leaderIdAmong, serverIdOf } from '../../common/server-id.ts';
 import { textTable } from '../../common/text/text-table.ts';
 
-/** A node as it said of itself. Times in ms. */
+/** The vitals that a node reported. */
 interface NodeHealth extends Vitals {
   readonly node: number;
-  /** How long ago it said so; 0 for the node that is asked. */
+  /** The age of the report; 0 for the queried node. */
   readonly vitalsAgeMs: number;
 }
 
-/** What the word `hlth` and the admin command `health` tell. */
+/** The content of the four-letter word `hlth` and the admin command `health`. */
 export interface HealthJson {
   readonly node: number;
-  /** When there is none: 0, or -1 where a server has that number. */
+  /** Without a leader: 0, or -1 if a server has the id 0. */
   readonly leader: number;
-  /** How long the leader of a follower has been silent, and how long it may be. */
+  /**
+   * On a follower: the time since the leader was heard, and the time after which it is suspected.
+   */
   readonly leaderSilenceMs: number | null;
   readonly leaderSilenceBoundMs: number | null;
-  /** The nodes with which this one speaks without TLS; null when it has no TLS itself. */
+  /** The peers connected in plaintext; null when this node has no TLS. */
   readonly peersInClear: readonly number[] | null;
-  /** Every node that has said something, in order of their numbers. */
+  /** Every node that has reported, sorted by id. */
   readonly nodes: readonly NodeHealth[];
 }
 
@@ -46,17 +48,20 @@ export function healthJson(status: NodeStatus): HealthJson {
 
 const HEADINGS = ['node', 'role', 'term', 'commit', 'load B', 'loop ms', 'flush ms', 'service ms'];
 
-/** The same as a table; in `flush` and `service`, what is still owed stands behind a plus. */
+/**
+ * Formats the report as a table. In `flush` and `service`, the age of pending work follows a plus
+ * sign.
+ */
 export function healthLines(status: NodeStatus, certificateDaysLeft?: number): readonly string[] {
   const { leaderSilenceMs, leaderSilenceBoundMs, peersInClear, nodes } = healthJson(status);
   const silence = `leader silent for ${leaderSilenceMs} ms, suspected after ${leaderSilenceBoundMs} ms`;
   return [
     ...(leaderSilenceMs === null ? [] : [silence]),
-    ...(peersInClear === null ? [] : [`peers in clear: ${peersInClear.join(', ') || 'none'}`]),
+    ...(peersInClear === null ? [] : [`plaintext peers: ${peersInClear.join(', ') || 'none'}`]),
     ...(certificateDaysLeft === undefined
       ? []
-      : [`the first certificate ends in ${certificateDaysLeft} days`]),
-    ...textTable([[...HEADINGS, 'said ms ago'], ...nodes.map(cellsOf)]),
+      : [`the first certificate expires in ${certificateDaysLeft} days`]),
+    ...textTable([[...HEADINGS, 'age ms'], ...nodes.map(cellsOf)]),
   ];
 }
 

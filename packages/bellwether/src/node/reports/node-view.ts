@@ -94,7 +94,6 @@ function expiringIn(certificates: readonly DatedCertificate[]): CertificateExpir
   return [...soon.filter(({ use }) => use !== 'client').slice(0, EXPIRIES_MAX), ...ofClients];
 }
 
-/** Where the members are, and who of them votes now. */
 function layoutOf({ status, settings }: NodeReport): ZoneLayout {
   const { members = [], leaving = [] } = status?.members ?? {};
   const { voters = [] } = status?.raft.membership ?? {};

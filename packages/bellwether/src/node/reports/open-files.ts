@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 
-/** Open file descriptors of this process; -1 where the system does not tell. */
+/** The number of open file descriptors; -1 if the system does not report it. */
 export function openFileCount(): number {
   try {
-    // Linux 6.2 and later knows without a list, which is long where there are many clients.
+    // Linux 6.2 and later report the count as the size, which avoids listing one entry per client.
     return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
   } catch {
     return -1;
@@ -12,7 +12,7 @@ export function openFileCount(): number {
 
 let limit: number | undefined;
 
-/** How many this process may open; -1 where the system does not tell, or does not mind. */
+/** The limit on open file descriptors; -1 if it is unknown or unlimited. */
 export const openFileLimit = (): number => (limit ??= readLimit());
 
 function readLimit(): number {

@@ -9,9 +9,7 @@ export interface ChildReport extends Leadership {
   readonly sessions: number;
 }
 
-/**
- * Whether a message of a child is one; its fields come from our own program and are not checked.
- */
+/** The fields come from our own program and are not validated. */
 export function isChildReport(message: unknown): message is ChildReport {
   return typeof message === 'object' && message !== null && 'type' in message
     ? message.type === 'report'

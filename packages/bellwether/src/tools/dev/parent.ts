@@ -4,12 +4,12 @@ import type { RunningNode } from '../../node/start-node.ts';
 import { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { ChildReport } from './node-report.ts';
 
-/** How often figures that change with every write are looked at. */
+/** The polling interval for figures that change with every write. */
 const FIGURES_INTERVAL_MS = 250;
 
 /**
- * Reports to the parent process: at once when the returned function is called, which a change of
- * leadership is to do, and the figures when they have changed, a few times a second.
+ * Sends the node's report to the parent process whenever it has changed, a few times a second. Call
+ * the returned function after a leader change to send it at once.
  */
 export function reportToParent({
   defaultGroup,
@@ -39,6 +39,6 @@ export function reportToParent({
 
 function send(message: ChildReport): void {
   if (!process.connected) return;
-  // A parent that is just going away is noticed by its `disconnect`; there is nothing to do here.
+  // The `disconnect` event handles a parent that is exiting, so errors are ignored.
   process.send?.(message, undefined, undefined, () => undefined);
 }

@@ -13,7 +13,7 @@ import type { BackupContent } from '../backup-format/backup-content.ts';
 import { backupPath, saveBackup } from '../backup-format/backup-file.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
 import type { ClusterBackups, TreeBackups } from '../backups/cluster-backups.ts';
-import type { RestoreWishes } from '../backups/running-restore.ts';
+import type { RestoreOptions } from '../backups/running-restore.ts';
 import { ZookeeperServer } from '../zookeeper-server.ts';
 
 type Call = AdminCall<ZookeeperServer>;
@@ -135,7 +135,7 @@ export async function stream(
   await pipeline(chunks, response);
 }
 
-/** Only the newest stays: they would fill the disk of the log. */
+/** Keeps only the newest file, because more would fill the log's disk. */
 async function keep(content: BackupContent, { dataDir, groupName }: NodeConfig): Promise<string> {
   const directory = join(
     dataDir,
@@ -153,7 +153,7 @@ async function restore(
   { request, query, caller }: Call,
   backups: TreeBackups,
 ): Promise<JsonFields> {
-  const wishes = { ...wishesIn(query), caller: caller.identities };
+  const wishes = { ...optionsIn(query), caller: caller.identities };
   if (query.has('check')) {
     await backups.checkRestore(wishes);
     return {};
@@ -162,7 +162,7 @@ async function restore(
   return { last_zxid: backupZxid, restored_at_zxid: zxid, sessions_ended: sessionsEnded };
 }
 
-/** Who stops reading it leaves the connection open, so that the sender hears why. */
+/** A reader that stops early leaves the connection open, so that the sender receives the error. */
 async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   const { socket } = request;
   socket.setTimeout(BACKUP_LIMITS.idleMsMax);
@@ -170,7 +170,7 @@ async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   socket.setTimeout(0);
 }
 
-function wishesIn(query: URLSearchParams): Omit<RestoreWishes, 'caller'> {
+function optionsIn(query: URLSearchParams): Omit<RestoreOptions, 'caller'> {
   const aboveZxid = zxidOfText(query.get('above') ?? '0');
   if (aboveZxid === undefined) throw new Refusal(400, 'above must be a zxid, like 0x500000a1f');
   const ids = query.getAll('absent').flatMap((text) => text.split(','));

@@ -15,7 +15,9 @@ import type { ServerConfig } from '../server-config.ts';
 
 /** A caller with the identities that a client with its address and credentials would have. */
 export interface ZookeeperCaller extends Caller {
-  /** No scheme accepts a password that it sent. In scheme digest, any password is some user's. */
+  /**
+   * It sent a password that no scheme accepts. Scheme digest accepts any password, as some user's.
+   */
   readonly hasWrongPassword: boolean;
 }
 
@@ -43,7 +45,7 @@ export function callerOf(request: IncomingMessage, settings: ServerConfig): Zook
   return { address, identities: credentials.identities, hasWrongPassword };
 }
 
-/** Why the client ports would reject this caller; undefined if they would accept it. */
+/** The reason why the client ports would reject this caller; undefined if they would accept it. */
 function whyNoAccess(caller: ZookeeperCaller, settings: ServerConfig): string | undefined {
   const { requiredSchemes = [], client, security } = settings;
   const hasAnyOf = (schemes: readonly string[]): boolean =>

@@ -2,11 +2,11 @@ import type { JsonFields } from '../../remote/admin/ask-admin.ts';
 import type { Connection } from '../connections/connection.ts';
 import { operationName } from '../requests/operation-names.ts';
 
-/** Text where a number of JSON would not be exact. */
+/** A string where a JSON number would lose precision. */
 export const idJson = (id: number | bigint): number | string =>
   typeof id === 'bigint' ? String(id) : id;
 
-/** A connection as `stats` and, in full, `connections` tell it. */
+/** A connection in the format of `connections` (full) or `stats` (brief). */
 export function connectionJson(connection: Connection, form: 'full' | 'brief'): JsonFields {
   const { traffic } = connection;
   const counts = {

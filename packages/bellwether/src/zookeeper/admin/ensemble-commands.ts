@@ -8,7 +8,7 @@ import type { JsonFields } from '../../remote/admin/ask-admin.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import type { ServerConfig } from '../server-config.ts';
 import type { ReportCommand } from './server-commands.ts';
-/* Commands about the node's place among the others. */
+/* ZooKeeper's commands about the node's role in the ensemble. */
 
 export const ENSEMBLE_COMMANDS: readonly ReportCommand[] = [
   { names: ['initial_configuration', 'icfg'], when: 'serving', run: initialConfiguration },
@@ -33,7 +33,7 @@ function leader(inspection: Inspection): JsonFields {
   return { is_leader: role === 'leader', leader_id: leader, leader_ip: member?.host ?? '' };
 }
 
-/** Learners that keep up, as their leader sees them; other nodes know of none. */
+/** The learners that are in sync. Only the leader knows them. */
 function observers({ status, members }: Inspection): JsonFields {
   const isLeader = status?.leadership.role === 'leader';
   const learners = isLeader ? status.raft.progress.filter(({ isLearner }) => isLearner) : [];
@@ -70,7 +70,7 @@ function votingView({ status, members: all, settings }: Inspection): JsonFields 
   };
 }
 
-/** Raft's term and index stand where ZooKeeper has the epoch and the counter of its zxid. */
+/** Raft's term and index take the place of the epoch and the counter of ZooKeeper's zxid. */
 function zabState(inspection: Inspection): JsonFields {
   const { status, settings, coordinator } = inspection;
   if (status === undefined || isAlone(inspection)) return { voting: false, zabstate: '' };
@@ -101,7 +101,7 @@ function isAlone({ members }: Inspection): boolean {
   return members.length < 2;
 }
 
-/** ZooKeeper's member may have several addresses; this is what it tells of one that has one. */
+/** ZooKeeper allows several addresses per member; this is its output for a member with one. */
 function addressesJson(host: string, port: number): JsonFields {
   const address = hostAndPort(host, port);
   return {

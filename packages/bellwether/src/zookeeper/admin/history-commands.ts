@@ -6,7 +6,7 @@ import { memoryLimits } from '../../common/memory-limits.ts';
 import { Refusal } from '../../common/refusal.ts';
 import type { AdminCall, AdminCommand, JsonFields } from '../../node/admin/command.ts';
 import { backupOf } from '../backup-format/backup-content.ts';
-import { lackOf, type TreeSize } from '../backups/room.ts';
+import { missingMemory, type TreeSize } from '../backups/room.ts';
 import { checkMayReadAll } from '../backups/tree-rights.ts';
 import { type ChangeQuery, searchHistory } from '../history/changes.ts';
 import { POINT_IN_TIME_LIMITS } from '../history/limits.ts';
@@ -67,7 +67,7 @@ function historyOf({ replica, request, response }: Call): TreeHistory {
     present: { index, timeMs: Math.max(Date.now(), status?.timeMs ?? 0) },
     onSlice: (tree) => {
       if (request.socket.destroyed) throw new Refusal(499, 'the caller has disconnected');
-      const lack = tree && lackOf(room, sizeOf(coordinator), sizeOf(tree));
+      const lack = tree && missingMemory(room, sizeOf(coordinator), sizeOf(tree));
       if (lack !== undefined) {
         const advice = 'read its data directory with --from, on a machine with enough memory';
         throw new Refusal(507, `a second tree does not fit into this node's ${lack}: ${advice}`);

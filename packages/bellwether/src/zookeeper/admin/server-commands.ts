@@ -1,4 +1,4 @@
-/* Commands about this node: its settings, its state, what it has counted. */
+/* ZooKeeper's commands about this node: its settings, state and counters. */
 import { REPORTED_VERSION } from '../../common/release.ts';
 import type { JsonFields } from '../../remote/admin/ask-admin.ts';
 import type { SizeStats } from '../connections/size-stats.ts';
@@ -13,7 +13,7 @@ import { type Reader, visiblePaths } from '../reports/visible-paths.ts';
 import { clientSessionId } from '../sessions/client-session-id.ts';
 import { connectionJson, idJson } from './connection-json.ts';
 
-/** As signed 64-bit numbers of Java; what JSON readers take for exact. */
+/** The mask is a signed 64-bit integer. Above this value, a JSON number would lose precision. */
 const TRACE_MASK_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** A command that reports or resets. */
@@ -76,10 +76,10 @@ function resetConnections(inspection: Inspection): JsonFields {
 }
 
 function connections(inspection: Inspection): JsonFields {
-  return connectionsBySpeech(inspection, 'full');
+  return connectionsByTransport(inspection, 'full');
 }
 
-function connectionsBySpeech(inspection: Inspection, form: 'full' | 'brief'): JsonFields {
+function connectionsByTransport(inspection: Inspection, form: 'full' | 'brief'): JsonFields {
   const all = inspection.connections();
   const [secure, plain] = [true, false].map((isSecure) =>
     all
@@ -189,7 +189,7 @@ function resetStats(inspection: Inspection): JsonFields {
 }
 
 function stats(inspection: Inspection): JsonFields {
-  return { ...serverStats(inspection), ...connectionsBySpeech(inspection, 'brief') };
+  return { ...serverStats(inspection), ...connectionsByTransport(inspection, 'brief') };
 }
 
 function watchSummary({ coordinator: { watches: table } }: Inspection): JsonFields {
@@ -218,7 +218,7 @@ function watchesByPath(
   };
 }
 
-/** What the Java server tells of its virtual machine: here, of Node.js. Nothing of the environment's variables. */
+/** Node.js's counterpart of Java's system properties. It includes no environment variables. */
 function runtimeProperties(): JsonFields {
   const versions = Object.entries(process.versions).map(([name, version]): [string, string] => {
     return [`${name}.version`, version ?? ''];

@@ -11,49 +11,49 @@ import {
 
 export interface AuditFileOptions {
   readonly file: string;
-  /** A file that has become this long is put aside. */
+  /** A file of this size is rotated. */
   readonly fileBytesMax: number;
-  /** Files that are kept besides the one that is written, at least 1: `file.1` is the newest. */
+  /** The number of rotated files to keep, at least 1. `file.1` is the newest. */
   readonly filesKept: number;
 }
 
-/** Lines that the disk has not taken; more are lost, and said to be. */
+/** The limit of buffered output. Further lines are dropped, and the loss is logged. */
 const UNWRITTEN_BYTES_MAX = 64 * 1024 * 1024;
-/** A file that can't be written is tried again after this. */
+/** The retry interval for a file that cannot be written. */
 const RETRY_MS = 10_000;
 
-/** A file that grows line by line, and is put aside when it is long. Nobody waits for the disk. */
+/** An append-only text file with rotation. Writers never wait for the disk. */
 export class AuditFile {
   readonly #options: AuditFileOptions;
-  readonly #onTrouble: (message: string, error?: unknown) => void;
+  readonly #onError: (message: string, error?: unknown) => void;
   #stream: Writable | undefined;
   /** The regular file behind any links; undefined for a pipe or a device, which is not rotated. */
   #file: string | undefined;
   #bytes = 0;
-  /** Of the previous file, so that a mode which an operator has set survives a rotation. */
+  /** The mode of the previous file, so that an operator's chmod survives a rotation. */
   #mode: number = PRIVATE_FILE.mode;
   #lost = 0;
   #triedMs = 0;
 
   /**
-   * @param onTrouble told once of each reason for which lines are lost
-   * @throws the system's error when the file can't be opened
+   * @param onError called once for each reason why lines are lost
+   * @throws the system's error when the file cannot be opened
    */
-  constructor(options: AuditFileOptions, onTrouble: (message: string, error?: unknown) => void) {
+  constructor(options: AuditFileOptions, onError: (message: string, error?: unknown) => void) {
     this.#options = options;
-    this.#onTrouble = onTrouble;
+    this.#onError = onError;
     this.#open();
   }
 
   write(line: string): void {
     const stream = this.#stream ?? this.#reopen();
     if (stream === undefined || stream.writableLength > UNWRITTEN_BYTES_MAX) return this.#lose();
-    if (this.#lost > 0) this.#onTrouble(`${this.#lost} lines of the audit log were lost`);
+    if (this.#lost > 0) this.#onError(`${this.#lost} lines of the audit log were lost`);
     this.#lost = 0;
     stream.write(line);
     this.#bytes += Buffer.byteLength(line);
     if (this.#file !== undefined && this.#bytes >= this.#options.fileBytesMax)
-      this.#putAside(this.#file);
+      this.#rotate(this.#file);
   }
 
   /** Resolves when all is written. */
@@ -68,7 +68,7 @@ export class AuditFile {
   }
 
   #lose(): void {
-    if (this.#lost === 0) this.#onTrouble('the audit log takes no lines');
+    if (this.#lost === 0) this.#onError('the audit log is dropping lines');
     this.#lost++;
   }
 
@@ -80,7 +80,7 @@ export class AuditFile {
     stream.on('error', (error) => {
       if (this.#stream === stream) this.#stream = undefined;
       this.#triedMs = performance.now();
-      this.#onTrouble('the audit log can’t be written', error);
+      this.#onError('the audit log cannot be written', error);
     });
     this.#stream = stream;
     return stream;
@@ -107,8 +107,8 @@ export class AuditFile {
     }
   }
 
-  /** What is still under way to the old file gets there: it is open, whatever its name. */
-  #putAside(file: string): void {
+  /** Pending writes still reach the old file: it stays open under its new name. */
+  #rotate(file: string): void {
     const { filesKept } = this.#options;
     try {
       for (let number = filesKept - 1; number >= 1; number--) {
@@ -119,8 +119,8 @@ export class AuditFile {
       this.#open();
       copyOwner(`${file}.1`, file);
     } catch (error) {
-      this.#onTrouble('the audit log can’t be put aside', error);
-      // Not for each line again.
+      this.#onError('the audit log cannot be rotated', error);
+      // Avoids a retry on every line.
       this.#bytes = 0;
     }
   }

@@ -9,7 +9,7 @@ import { AuditFile } from './audit-file.ts';
 import { type AuditRecord, jsonLine, textLine } from './audit-record.ts';
 import { recordsOfRequest } from './request-records.ts';
 
-/** Whose request it was. */
+/** The sender of a request. */
 export interface AuditedClient {
   readonly clientSessionId: number | bigint;
   readonly remoteAddress: string;
@@ -28,16 +28,17 @@ interface Within {
 }
 
 /**
- * Who changed what, and who was refused: ZooKeeper's audit log. What ZooKeeper's has not (logins, sessions,
- * commands of the admin server) is written only where it is asked for, since parsers count on the known operations.
+ * ZooKeeper's audit log of changes and denied requests. Events that ZooKeeper lacks (logins,
+ * sessions, admin commands) are written only if configured, because parsers rely on the known
+ * operations.
  */
 export class AuditLog {
   readonly #file: AuditFile;
   readonly #events: ReadonlySet<AuditEvents>;
   readonly #lineOf: (record: AuditRecord, time: Date) => string;
-  /** ZooKeeper names the system's user where no client is behind an event. */
+  /** ZooKeeper logs the operating system's user for events that no client caused. */
   readonly #ownUser = ownUser();
-  /** Entries that are applied earlier were told of when they were new. */
+  /** Entries replayed before the start were audited when they were first applied. */
   #isStarted = false;
 
   readonly #nodeId: NodeId;
@@ -45,7 +46,7 @@ export class AuditLog {
   /** The same log for a named group, whose lines end with its name. */
   readonly ofGroup: (group: string) => AuditLog;
 
-  /** @throws the system's error when the file can't be opened */
+  /** @throws the system's error when the file cannot be opened */
   constructor(config: AuditConfig, nodeId: NodeId, log: Logger, within?: Within) {
     this.#nodeId = nodeId;
     this.#group = within?.group;
@@ -57,18 +58,18 @@ export class AuditLog {
     this.#lineOf = config.format === 'json' ? jsonLine : textLine;
   }
 
-  /** The server takes clients, or can't start. */
+  /** The server accepts clients, or has failed to start. */
   onStarted(result: 'success' | 'failure'): void {
     this.#isStarted = true;
     this.#write({ user: this.#ownUser, operation: 'serverStart', result });
   }
 
-  /** A named group serves. */
+  /** A named group has begun to serve. */
   onServing(): void {
     this.#isStarted = true;
   }
 
-  /** The last line; resolves when all is written. */
+  /** Writes the last line, and resolves when everything is written. */
   close(): Promise<void> {
     this.#write({ user: this.#ownUser, operation: 'serverStop', result: 'invoked' });
     return this.#file.close();
@@ -88,8 +89,8 @@ export class AuditLog {
   }
 
   /**
-   * A command that may end a session is about to be applied. As in ZooKeeper, each server tells of the
-   * ephemerals; of the session, the one that had it.
+   * Called before a command that may close a session. As in ZooKeeper, every server logs the
+   * deleted ephemerals, and only the session's owner logs the session.
    */
   beforeApply(command: Uint8Array, state: Pick<Coordinator, 'sessions' | 'ephemeralsOf'>): void {
     const close = this.#isStarted ? closeIn(command) : undefined;
@@ -106,13 +107,12 @@ export class AuditLog {
     }
   }
 
-  /** Somebody could not prove who it is. */
   onLoginFailed(client: AuditedClient): void {
     if (!this.#events.has('logins')) return;
     this.#write({ ...aboutClient(client), operation: 'authFailed', result: 'failure' });
   }
 
-  /** A session began or came back here. */
+  /** A session was created on this node, or reconnected to it. */
   onSessionOpened(client: AuditedClient): void {
     if (!this.#events.has('sessions')) return;
     this.#write({ ...aboutClient(client), operation: 'sessionOpened', result: 'success' });
@@ -154,7 +154,7 @@ function ownUser(): string {
   try {
     return userInfo().username;
   } catch {
-    // In a container without a name for its number.
+    // A container's user id may have no name.
     return String(process.getuid?.() ?? '');
   }
 }

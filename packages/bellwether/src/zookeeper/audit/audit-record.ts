@@ -1,7 +1,7 @@
 /** One event. A field without a value is left out. */
 export interface AuditRecord {
   readonly session?: number | bigint | undefined;
-  /** All that the client has proved to be, joined by commas. */
+  /** The client's authenticated identities, joined by commas. */
   readonly user?: string | undefined;
   readonly ip?: string | undefined;
   readonly operation: string;
@@ -31,8 +31,8 @@ function fieldsOf(record: AuditRecord): readonly (readonly [key: string, value: 
 }
 
 /**
- * ZooKeeper's line: `key=value` with tabs between, behind a prefix as its logger writes it. Control characters
- * are escaped, so that no path and no user name can forge a field or a line.
+ * ZooKeeper's line format: its logger's prefix, then tab-separated `key=value` pairs. Control
+ * characters are escaped, so that a path or a user name cannot forge a field or a line.
  */
 export function textLine(record: AuditRecord, time: Date): string {
   const level = record.result === 'failure' ? 'ERROR' : 'INFO';
@@ -51,7 +51,7 @@ function escaped(text: string): string {
   });
 }
 
-/** `2026-12-17 22:04:38,123`, by the clock on the wall, as Java's loggers write it. */
+/** `2026-12-17 22:04:38,123` in local time, as Java's loggers write it. */
 function localTime(time: Date): string {
   const two = (value: number): string => String(value).padStart(2, '0');
   const date = [time.getFullYear(), two(time.getMonth() + 1), two(time.getDate())].join('-');

@@ -17,7 +17,7 @@ import {
 } from '@bellwether/protocol';
 import type { AuditRecord } from './audit-record.ts';
 
-/** What a request says of itself: the rest of a record is about its client. */
+/** The fields of a record that describe the request; the others describe its client. */
 export type RequestRecord = Pick<
   AuditRecord,
   'operation' | 'znode' | 'znodeType' | 'acl' | 'result'
@@ -34,15 +34,15 @@ const ZNODE_TYPES: Readonly<Record<number, string>> = {
 };
 
 /**
- * What ZooKeeper's audit log has of a write, as its log entry holds it: one record; for a transaction that was
- * done one for each change in it, and one without a path for a transaction that failed.
+ * The audit records of a write, from its log entry. A single write has one. A successful
+ * transaction has one per change, and a failed transaction has one without a path.
  */
 export function recordsOfRequest(
   command: Uint8Array,
   opCode: number,
   outcome: Outcome,
 ): readonly RequestRecord[] {
-  // Sessions have operations of their own.
+  // Sessions are audited separately.
   if (opCode === OpCode.closeSession) return [];
   try {
     if (opCode === OpCode.multi) return recordsOfMulti(command, outcome);
@@ -52,7 +52,7 @@ export function recordsOfRequest(
     const result = outcome.code === ErrorCode.ok ? 'success' : 'failure';
     return [{ ...change, znode: path ?? change.znode, result }];
   } catch (error) {
-    // It was answered as malformed, and nobody knows what it was about.
+    // The request was rejected as malformed, so its path is unknown.
     if (error instanceof ProtocolError) return [{ operation: 'malformed', result: 'failure' }];
     throw error;
   }
@@ -132,7 +132,7 @@ const LETTERS = [
   [Permission.admin, 'a'],
 ] as const;
 
-/** `scheme:id:cdrwa`, several with nothing between, as ZooKeeper writes them. */
+/** `scheme:id:cdrwa` for each ACL, without separators, as ZooKeeper writes them. */
 function aclText(acls: readonly Acl[]): string {
   const lettersOf = (perms: number): string =>
     LETTERS.map(([bit, letter]) => ((perms & bit) === 0 ? '' : letter)).join('');

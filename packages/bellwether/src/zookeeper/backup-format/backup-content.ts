@@ -4,18 +4,18 @@ import type { Acl } from '@bellwether/protocol';
 import { SnapshotWriter, ZNODE_BYTES, ZnodeRecord } from '@bellwether/zookeeper-files';
 import { BACKUP_LIMITS } from './limits.ts';
 
-/** A backup on its way: a snapshot in the format of ZooKeeper 3.9. */
+/** A backup as a stream: a snapshot in the format of ZooKeeper 3.9. */
 export interface BackupContent {
   readonly zxid: number;
   /** The size of all chunks. */
   readonly bytes: number;
-  /** To be gone through once. */
+  /** Can be iterated only once. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Works in slices, between which clients are served. `state` must not be released before the last chunk. */
+/** Yields to the event loop between slices. `state` must not be released before the last chunk. */
 export async function backupOf(state: FrozenState): Promise<BackupContent> {
   return { zxid: state.zxid, bytes: await sizeOf(state), chunks: chunksOf(state) };
 }
@@ -52,7 +52,10 @@ const aclTableOf = ({ aclLists }: FrozenState): readonly (readonly [number, read
 const writerFor = (state: FrozenState): SnapshotWriter =>
   new SnapshotWriter({ sessions: state.sessions, acls: new Map(aclTableOf(state)) });
 
-/** A ZooKeeper on its own would show the list as it finds it, and clients that follow it would leave. */
+/**
+ * A standalone ZooKeeper would serve the stored member list, and clients that follow it would
+ * leave.
+ */
 function withoutMembers(znode: ZnodeRecord): ZnodeRecord {
   if (znode.path === CONFIG_PATH) znode.data = NO_BYTES;
   return znode;

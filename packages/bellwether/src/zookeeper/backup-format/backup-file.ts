@@ -13,14 +13,15 @@ import { kindOfFile } from './file-content.ts';
 
 export interface SavedBackup extends BackupSummary {
   readonly file: string;
-  /** The size of the file, packed if it is. */
+  /** The size of the file, after any compression. */
   readonly bytes: number;
 }
 
 /**
- * Where a backup goes. In a directory, or a path that ends with a slash, it gets the name that ZooKeeper looks for.
+ * Resolves the output path. For a directory, or a path that ends with a slash, it adds the file
+ * name that ZooKeeper looks for.
  *
- * @throws DataError when something is there that is no backup
+ * @throws DataError when the path exists and is not a backup
  */
 export function backupPath(wanted: string, zxid: number): string {
   const stream = streamPath(wanted);
@@ -32,8 +33,8 @@ export function backupPath(wanted: string, zxid: number): string {
   const replaced = ['empty', isPacked(wanted) ? 'gzip' : 'snapshot'];
   if (there !== undefined && !(there.isFile() && replaced.includes(kindOfFile(wanted)))) {
     const isOfCluster = there.isFile() && kindOfFile(wanted) === 'cluster';
-    const what = isOfCluster ? 'a whole-cluster backup: add --all, or' : 'no backup:';
-    throw new DataError(`${wanted} is there and is ${what} name another file`);
+    const what = isOfCluster ? 'a whole-cluster backup: add --all, or' : 'not a backup:';
+    throw new DataError(`${wanted} exists and is ${what} name another file`);
   }
   return resolve(wanted);
 }
@@ -48,7 +49,8 @@ export function streamPath(wanted: string): string | undefined {
 }
 
 /**
- * Writes a backup, and checks it on the way. A file is complete and on disk, or as it was before.
+ * Writes a backup and verifies it meanwhile. Afterwards the file is complete and durable, or
+ * unchanged.
  *
  * @throws DataError; ZookeeperFileError
  */
@@ -84,6 +86,6 @@ export async function saveBackup(
   } catch (error) {
     if (isClusterError(error)) throw new DataError(error.message);
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
-    throw new DataError(`${name} can't be written: ${describeFileError(error)}`);
+    throw new DataError(`${name} cannot be written: ${describeFileError(error)}`);
   }
 }

@@ -15,20 +15,19 @@ import {
 import { DataError } from '../../common/data-error.ts';
 import { BACKUP_LIMITS } from './limits.ts';
 
-/** What a backup holds. */
 export interface BackupSummary {
   readonly zxid: number;
-  /** All of them, ephemerals too. */
+  /** Including ephemerals. */
   readonly znodes: number;
   readonly ephemerals: number;
   readonly sessions: number;
-  /** When a znode was last created or given data, ms since 1970; 0: never. */
+  /** The last time that a znode was created or set, in ms since 1970; 0: never. */
   readonly newestMs: number;
-  /** differs: a ZooKeeper wrote it while its tree changed. */
+  /** differs: ZooKeeper wrote it while its tree was changing. */
   readonly digest: Proof['digest'];
 }
 
-/** Checks a backup as it comes, and passes on the znodes that a restore brings back. */
+/** Verifies a backup stream, and passes on the znodes that a restore brings back. */
 export class BackupReader implements SnapshotSink {
   readonly #name: string;
   readonly #reader: SnapshotReader;
@@ -38,7 +37,10 @@ export class BackupReader implements SnapshotSink {
   readonly #counts = { znodes: 0, ephemerals: 0, newestMs: 0 };
   #withoutAcl: string | undefined;
 
-  /** @param onLasting takes all but ephemerals and the list of members; nothing counts before `end` has returned */
+  /**
+   * @param onLasting receives every znode except ephemerals and /zookeeper/config. They are
+   *   unverified until `end` returns
+   */
   constructor(name: string, onLasting: (znode: ZnodeRecord) => void = () => undefined) {
     this.#name = name;
     this.#reader = new SnapshotReader(name, undefined, this);
@@ -86,16 +88,16 @@ export class BackupReader implements SnapshotSink {
 }
 
 /**
- * Where a restored cluster goes on: above what clients have seen, of this cluster or of the one that the backup is
- * from. So none of them is turned away, and fencing tokens keep rising.
+ * The first zxid of a restored cluster. It exceeds what clients have seen of this cluster and of
+ * the backup's, so no client is rejected and fencing tokens keep rising.
  *
- * @param seenZxid the highest that is known besides the backup's own
- * @throws DataError when it is too high to count on from
+ * @param seenZxid the highest known zxid other than the backup's
+ * @throws DataError when it would be too high
  */
 export function zxidAfterRestore(backupZxid: number, seenZxid: number): number {
   const aboveBackup = epochOf(backupZxid) + BACKUP_LIMITS.epochsAboveBackup;
   const epoch = Math.max(aboveBackup, epochOf(seenZxid) + 1);
   if (firstZxidOf(epoch) <= REPLACEMENT_ZXID_MAX) return firstZxidOf(epoch);
   const epochMax = epochOf(REPLACEMENT_ZXID_MAX);
-  throw new DataError(`zxids would go on in epoch ${epoch}, and the highest is ${epochMax}`);
+  throw new DataError(`zxids would continue in epoch ${epoch}, and the highest is ${epochMax}`);
 }

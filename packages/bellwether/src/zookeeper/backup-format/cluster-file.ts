@@ -24,9 +24,9 @@ import { type InputFile, kindOfInput, unpacked } from './file-content.ts';
 export interface GroupSummary extends BackupSummary {
   /** Null for the default group. */
   readonly name: string | null;
-  /** The servers on which it lives; null for all. */
+  /** The servers that hold it; null for all. */
   readonly nodes: readonly number[] | null;
-  /** The distance of its port from each node's client port. */
+  /** The offset of its port from each node's client port. */
   readonly portOffset: number;
 }
 
@@ -45,7 +45,10 @@ export interface SavedCluster extends ClusterSummary {
 /** `20261226T193000Z` */
 export const timeStamp = (): string => new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
 
-/** Where the backup goes. In a directory, or a path that ends with a slash, it is named by the time. */
+/**
+ * Resolves the output path. For a directory, or a path that ends with a slash, it adds a
+ * timestamped name.
+ */
 export function clusterBackupPath(wanted: string): string {
   const stream = streamPath(wanted);
   if (stream !== undefined) return stream;
@@ -55,9 +58,9 @@ export function clusterBackupPath(wanted: string): string {
 }
 
 /**
- * Checks each tree on the way, and the file before it gets its name.
+ * Verifies each tree while writing, and the whole file before renaming it into place.
  *
- * @throws DataError; ClusterError; ZookeeperFileError; what the image throws
+ * @throws DataError; ClusterError; ZookeeperFileError; the image's errors
  */
 export async function saveClusterBackup(
   image: Image,
@@ -72,11 +75,11 @@ export async function saveClusterBackup(
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     const name = file === STANDARD_STREAM ? 'standard output' : file;
-    throw new DataError(`${name} can't be written: ${describeFileError(error)}`);
+    throw new DataError(`${name} cannot be written: ${describeFileError(error)}`);
   }
 }
 
-/** Reads all of it. @throws DataError; ClusterError; ZookeeperFileError */
+/** Reads the whole backup. @throws DataError; ClusterError; ZookeeperFileError */
 export async function verifyClusterBackup(image: Image): Promise<ClusterSummary> {
   const groups: GroupSummary[] = [];
   for await (const { chunks } of checked(image, groups).parts) {
@@ -95,7 +98,9 @@ export async function isClusterBackup(file: InputFile): Promise<boolean> {
   return false;
 }
 
-/** That of a server or of a program. @throws ClusterError; ZookeeperFileError */
+/**
+ * Opens the backup of a server or of an embedded cluster. @throws ClusterError; ZookeeperFileError
+ */
 export function openAnyBackup(file: InputFile, progress: Progress): Promise<Image> {
   progress.begin(`reading ${file.path}`, file.bytes);
   return decodeArchive(
@@ -104,7 +109,7 @@ export function openAnyBackup(file: InputFile, progress: Progress): Promise<Imag
   );
 }
 
-/** @throws ClusterError, also for the backup of a program; ZookeeperFileError */
+/** @throws ClusterError, also for the backup of an embedded cluster; ZookeeperFileError */
 export async function openClusterBackup(file: InputFile, progress: Progress): Promise<Image> {
   const image = await openAnyBackup(file, progress);
   checkKind(file.path, image.manifest.kind, 'server');
@@ -120,7 +125,7 @@ function groupSummaryOf(
   return { name, nodes: nodes?.map(serverIdOf) ?? null, portOffset, ...tree };
 }
 
-/** The same image; each tree is added to `summaries` once its checksums have held. */
+/** The same image. Each tree is added to `summaries` once its checksums are verified. */
 function checked(
   { manifest, parts }: Image,
   summaries: GroupSummary[],

@@ -8,7 +8,7 @@ const CHUNK_BYTES = 1024 * 1024;
 /** This many bytes decide the kind of a file. */
 export const SAMPLE_BYTES = 16;
 
-/** A file to read, or what a pipe has delivered. */
+/** A file to read, or the buffered content of a pipe. */
 export interface InputFile {
   /** With `content` it is only a name for messages. */
   readonly path: string;
@@ -16,7 +16,7 @@ export interface InputFile {
   readonly content?: Buffer;
 }
 
-/** What a file begins with, whatever it is called. */
+/** The kind of a file, by its first bytes and regardless of its name. */
 export type FileKind =
   'snapshot' | 'log' | 'gzip' | 'snappy' | 'bellwether' | 'cluster' | 'empty' | 'other';
 
@@ -43,7 +43,7 @@ export function kindOfFile(path: string): FileKind {
 
 export function kindOfBytes(start: Buffer): FileKind {
   const text = start.toString('latin1', 0, SAMPLE_BYTES);
-  // Made in advance, and never written to.
+  // Preallocated, and never written to.
   if (/^\0*$/.test(text)) return 'empty';
   return BEGINNINGS.find(([, magic]) => text.startsWith(magic))?.[0] ?? 'other';
 }
@@ -51,25 +51,25 @@ export function kindOfBytes(start: Buffer): FileKind {
 export const kindOfInput = ({ path, content }: InputFile): FileKind =>
   content === undefined ? kindOfFile(path) : kindOfBytes(content);
 
-/** Takes the bytes of a file as they come; they are overwritten afterwards. */
+/** Receives a chunk that is valid only during the call. */
 type Feed = (chunk: Uint8Array) => void;
 type OnRead = (bytes: number) => void;
 
 /**
- * Feeds a file to its end, unpacked.
+ * Feeds the whole file, decompressed.
  *
- * @param onRead is told how many bytes of the file itself have been read since the last call
- * @throws ZookeeperFileError when it is damaged where it is packed; the system's error
+ * @param onRead receives the number of raw bytes read since the last call
+ * @throws ZookeeperFileError for damaged compressed data; the system's error
  */
 export async function feedFile(file: InputFile, feed: Feed, onRead: OnRead): Promise<void> {
   for await (const chunk of unpacked(file, onRead)) {
     feed(chunk);
-    // So that a signal is heard.
+    // Lets signal handlers run.
     await nextTurn();
   }
 }
 
-/** The same at the pace of who takes it; a chunk is overwritten when the next is asked for. */
+/** The decompressed chunks. Each is valid only until the next one is requested. */
 export async function* unpacked(file: InputFile, onRead: OnRead): AsyncGenerator<Uint8Array> {
   const kind = kindOfInput(file);
   if (kind === 'gzip') return yield* gzipChunks(file, onRead);
@@ -131,7 +131,7 @@ async function* gzipChunks(
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!code.startsWith('Z_')) throw error;
     const what =
-      code === 'Z_BUF_ERROR' ? 'it ends within what gzip has packed' : 'gzip finds damage';
+      code === 'Z_BUF_ERROR' ? 'the gzip stream is truncated' : 'the gzip stream is damaged';
     const damage = code === 'Z_BUF_ERROR' ? 'cutOff' : 'damaged';
     throw new ZookeeperFileError(damage, { file: path, offset }, what);
   } finally {

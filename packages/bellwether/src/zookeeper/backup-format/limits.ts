@@ -1,30 +1,39 @@
 import { assert } from '../../common/assert.ts';
 
-/** Every bound of backups and restores. Bytes and milliseconds are named as such. */
 export const BACKUP_LIMITS = {
   /** Bytes of a backup, written or read in one turn of the event loop. */
   sliceBytes: 64 * 1024,
-  /** Measured in one turn of the event loop. */
+  /** Znodes measured in one turn of the event loop. */
   sliceZnodes: 2_000,
-  /** Entries of a restore that are proposed and not yet applied: a client's write waits behind no more. */
+  /**
+   * Entries of a restore that are proposed and not yet applied. This bounds the delay of a client's
+   * write.
+   */
   piecesInFlightMax: 16,
-  /** For all members to say that they understand a restore. */
+  /** The time for all members to confirm that they support restores. */
   featureCheckMsMax: 3_000,
-  /** For a leader to commit an entry, or to confirm that a node is up to date. */
+  /** The time for a leader to commit an entry, or to confirm that a node is up to date. */
   leaderMsMax: 20_000,
-  /** For whoever sends or takes a backup to go on. */
+  /** The idle timeout of a backup's upload or download. */
   idleMsMax: 30_000,
-  /** Without a new piece, before the leader has a restore dropped: its node is gone. */
+  /**
+   * The leader abandons a restore that makes no progress for this long, because its node is gone.
+   */
   abandonedAfterMs: 60_000,
-  /** A restored cluster begins so many epochs above the file, whose own cluster may have had elections since. */
+  /**
+   * A restored cluster starts this many epochs above the backup, whose cluster may have had
+   * elections since.
+   */
   epochsAboveBackup: 100,
-  /** A recovered cluster leaps this many more: the lost nodes may have had restores since. */
+  /**
+   * A recovered cluster skips this many more, because the lost nodes may have had restores since.
+   */
   epochsOfLostNodes: 900,
-  /** For a group that a restore has created to elect a leader on all of its nodes. */
+  /** The time for a group that a restore has created to get a leader on all of its nodes. */
   newGroupMsMax: 30_000,
 } as const;
 
 assert(
   BACKUP_LIMITS.idleMsMax + BACKUP_LIMITS.leaderMsMax < BACKUP_LIMITS.abandonedAfterMs,
-  'a node that lives gives up its restore itself',
+  'a running node abandons its own restore first',
 );

@@ -17,21 +17,24 @@ import {
   checkRestoreSupport,
   RESTORE_FEATURE,
   type Restored,
-  type RestoreWishes,
+  type RestoreOptions,
   RunningRestore,
 } from './running-restore.ts';
 import { checkMayDestroyAll, checkMayReadAll } from './tree-rights.ts';
 
 const ID_BYTES = 6;
 
-/** A node's part in backups and restores, one at a time. */
+/** Runs the backups and restores of one tree on this node, one at a time. */
 export class Backups {
   readonly #replica: Replica;
   readonly #coordinator: Coordinator;
   readonly #support: FeatureCheck;
   #isBusy = false;
   #restore: RunningRestore | undefined;
-  /** Since when this node has led without seeing a step of the restore that is under way. */
+  /**
+   * The time since which this node has been the leader without seeing a step of the current
+   * restore.
+   */
   #quietSinceMs: number | undefined;
 
   constructor(replica: Replica, coordinator: Coordinator) {
@@ -42,9 +45,9 @@ export class Backups {
   }
 
   /**
-   * Gives `use` a backup with every write that was acknowledged before this call, by whichever node.
+   * Calls `use` with a backup that has every write acknowledged by any node before this call.
    *
-   * @throws Refusal; what `use` throws
+   * @throws Refusal, or the error of `use`
    */
   backUp<T>(caller: readonly Identity[], use: (content: BackupContent) => Promise<T>): Promise<T> {
     return this.read(caller, async () => {
@@ -65,18 +68,18 @@ export class Backups {
     });
   }
 
-  /** Whether a restore could begin. @throws Refusal */
-  async checkRestore(wishes: RestoreWishes): Promise<void> {
+  /** Checks that a restore could begin. @throws Refusal */
+  async checkRestore(wishes: RestoreOptions): Promise<void> {
     await this.#alone(() => this.#prepareRestore(wishes));
   }
 
-  /** Whether the current ACLs allow a caller to destroy the whole tree. @throws Refusal */
+  /** Checks that the current ACLs allow a caller to destroy the whole tree. @throws Refusal */
   checkMayDestroy(caller: readonly Identity[]): Promise<void> {
     return this.#alone(() => Promise.resolve(checkMayDestroyAll(this.#coordinator, caller)));
   }
 
   /** Replaces the tree of the whole cluster. @throws as `RunningRestore.run` */
-  restore(backup: AsyncIterable<Uint8Array>, wishes: RestoreWishes): Promise<Restored> {
+  restore(backup: AsyncIterable<Uint8Array>, wishes: RestoreOptions): Promise<Restored> {
     return this.#alone(async () => {
       this.#restore = new RunningRestore(await this.#prepareRestore(wishes), {
         replica: this.#replica,
@@ -99,7 +102,7 @@ export class Backups {
     this.#quietSinceMs = undefined;
   }
 
-  /** Begins `work` on a state that is up to date. */
+  /** Runs `work` exclusively, once the state is up to date. */
   async #alone<T>(work: () => Promise<T>): Promise<T> {
     if (this.#isBusy) throw new Refusal(429, 'this node is busy with another backup or restore');
     this.#isBusy = true;
@@ -115,8 +118,8 @@ export class Backups {
     }
   }
 
-  /** @returns the id of the restore that all have agreed to */
-  async #prepareRestore({ caller, absent }: RestoreWishes): Promise<number> {
+  /** @returns the restore's id, once all members have confirmed their support */
+  async #prepareRestore({ caller, absent }: RestoreOptions): Promise<number> {
     checkMayDestroyAll(this.#coordinator, caller);
     const id = Buffer.from(this.#replica.options.randomBytes(ID_BYTES)).readUIntBE(0, ID_BYTES);
     this.#support.begin(id);

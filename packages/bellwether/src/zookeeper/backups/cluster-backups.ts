@@ -26,23 +26,23 @@ import type { BackupContent } from '../backup-format/backup-content.ts';
 import { saveClusterBackup, type SavedCluster } from '../backup-format/cluster-file.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { Backups } from './backups.ts';
-import { INDETERMINATE, type Restored, type RestoreWishes } from './running-restore.ts';
+import { INDETERMINATE, type Restored, type RestoreOptions } from './running-restore.ts';
 
 /** The backups of one tree, on this node or through a peer. */
 export type TreeBackups = Pick<Backups, 'backUp' | 'checkRestore' | 'restore'>;
 
-/** To a peer that has the group. It checks the caller's rights. */
+/** A request to a peer that has the group. The peer checks the caller's permissions. */
 type Request = { readonly group: string } & (
   | { readonly type: 'backup'; readonly caller: readonly Identity[] }
-  /** Without the token of a file, it is only checked. */
-  | { readonly type: 'restore'; readonly wishes: RestoreWishes; readonly token?: string }
+  /** Without a file's token, the restore is only checked. */
+  | { readonly type: 'restore'; readonly wishes: RestoreOptions; readonly token?: string }
 );
 
 const SUPER_USER = [{ scheme: 'super', id: '' }];
 const NOT_HERE = 404;
 const BUSY = 429;
 
-/** Backups of all groups of a server, also of those that live on other nodes. */
+/** Backups of all groups, including those that have no replica on this node. */
 export class ClusterBackups {
   readonly #groups: NodeGroups<ZookeeperServer>;
   readonly #defaultGroup: Replica<ZookeeperServer>;

@@ -7,7 +7,10 @@ export interface TreeSize {
 }
 
 const MIB = 2 ** 20;
-/** The most that a znode takes: one with large data and a path that stays a string, or any on an older build. */
+/**
+ * An upper bound for a znode: one with large data and an uncompressed path, or any znode on an
+ * older release.
+ */
 const ZNODE_HEAP_BYTES = 450;
 /** The size of a znode in the steps that are kept for snapshots, besides its path and data. */
 const ZNODE_STEP_BYTES = 80;
@@ -15,10 +18,11 @@ const ZNODE_STEP_BYTES = 80;
 const IDLE: MemoryLimits = { heapBytes: 64 * MIB, memoryBytes: 160 * MIB };
 
 /**
- * What a node lacks to hold both trees, by an estimate; undefined: nothing. A node that runs out of memory over
- * entries of the log does so again at each start, so such entries must not be proposed.
+ * Estimates whether a node can hold both trees, and returns a description of the limit that is too
+ * low, if any. A node that runs out of memory on a log entry does so again at each start, so such
+ * entries must not be proposed.
  */
-export function lackOf(
+export function missingMemory(
   room: MemoryLimits,
   present: TreeSize,
   coming: TreeSize,

@@ -17,22 +17,22 @@ import { MessageKind } from '../../node/peer-messages.ts';
 import { Replica } from '../../node/replica.ts';
 import { BackupReader, zxidAfterRestore } from '../backup-format/backup-reader.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
-import { lackOf } from './room.ts';
+import { missingMemory } from './room.ts';
 import { checkMayDestroyAll } from './tree-rights.ts';
 
-/** Who asks for a restore, and with which options. */
-export interface RestoreWishes {
+/** The caller and the options of a restore. */
+export interface RestoreOptions {
   readonly caller: readonly Identity[];
-  /** Zxids go on above this one, too. */
+  /** Zxids after the restore also exceed this one. */
   readonly aboveZxid: number;
-  /** Members that are down, and have a release that understands a restore. */
+  /** Members that are down, and that the operator confirms to support restores. */
   readonly absent: readonly NodeId[];
 }
 
-/** A restore that has happened. */
+/** The result of a completed restore. */
 export interface Restored {
   readonly backupZxid: number;
-  /** The zxid of the entry that did it. */
+  /** The zxid of the entry that committed it. */
   readonly zxid: number;
   readonly sessionsEnded: number;
 }
@@ -73,12 +73,12 @@ export async function checkRestoreSupport(
   if (reasons.length > 0) throw new Refusal(409, reasons.join('; '));
 }
 
-/** The one refusal after which it is not known whether the restore has happened. */
+/** The status of the only refusal after which the restore may or may not have happened. */
 export const INDETERMINATE = 504;
 
 /**
- * Brings a backup into the log as it arrives, and commits it once its checksums have held. Its entries are proposed
- * like any write, so they outlast a change of leader.
+ * Streams a backup into the log, and commits it once its checksums are verified. Its entries are
+ * proposed like any write, so they survive a leader change.
  */
 export class RunningRestore {
   readonly id: number;
@@ -99,12 +99,13 @@ export class RunningRestore {
   /** @throws Refusal; ZookeeperFileError; DataError; what `backup` throws */
   async run(
     backup: AsyncIterable<Uint8Array>,
-    { caller, aboveZxid, absent }: RestoreWishes,
+    { caller, aboveZxid, absent }: RestoreOptions,
   ): Promise<Restored> {
     const { replica, coordinator, support } = this.#parts;
     try {
       const backupZxid = await this.#stage(backup);
-      // Somebody may have joined between the first call and the first entry. Later changes end the restore.
+      // A node may have joined between the first check and the first entry. Later changes abort the
+      // restore.
       await checkRestoreSupport(support, absent);
       // Clients may have protected znodes while the file arrived.
       checkMayDestroyAll(coordinator, caller);
@@ -149,7 +150,7 @@ export class RunningRestore {
       if (!this.#hasBegun) this.#propose(this.#steps.begin());
       this.#propose(piece);
       if (await this.#isDownTo(inFlightMax)) continue;
-      throw new Refusal(503, 'this node has lost touch with a majority: see "bellwether health"');
+      throw new Refusal(503, 'this node cannot reach a majority: see "bellwether health"');
     }
   }
 
@@ -171,16 +172,17 @@ export class RunningRestore {
     this.#parts.replica.options.consensus.propose(step);
   }
 
-  /** Waits until no more entries are in flight; false when that takes too long. */
+  /** Waits until at most `count` entries are in flight. Returns false on timeout. */
   async #isDownTo(count: number): Promise<boolean> {
     const isOver = (): boolean => this.#inFlight <= count || this.#end !== undefined;
     const isInTime = await this.#parts.replica.waits.until(isOver, BACKUP_LIMITS.leaderMsMax);
     const end = this.#end;
-    if (end?.kind === 'malformed') throw new Refusal(400, `the backup is no tree: ${end.why}`);
+    if (end?.kind === 'malformed')
+      throw new Refusal(400, `the backup is not a valid tree: ${end.why}`);
     if (end?.kind !== 'void') return isInTime;
     throw new Refusal(
       409,
-      'another restore began, the members changed, or it stood still too long',
+      'another restore began, the members changed, or the restore stalled for too long',
     );
   }
 
@@ -188,7 +190,7 @@ export class RunningRestore {
     const { coordinator, support } = this.#parts;
     const present = { znodes: coordinator.znodeCount, bytes: coordinator.approximateDataSize };
     for (const [id, [heapBytes = 0, memoryBytes = 0]] of support.answers) {
-      const lack = lackOf({ heapBytes, memoryBytes }, present, this.#size);
+      const lack = missingMemory({ heapBytes, memoryBytes }, present, this.#size);
       if (lack === undefined) continue;
       throw new Refusal(
         507,

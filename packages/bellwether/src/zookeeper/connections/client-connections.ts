@@ -2,12 +2,12 @@ import { SERVER_LIMITS } from '../limits.ts';
 import type { Connection } from './connection.ts';
 import { Hold } from './hold.ts';
 
-/** All connections of this node, and what concerns them together. */
+/** All client connections of this node, and the limits that apply to them together. */
 export class ClientConnections {
   readonly #all = new Set<Connection>();
-  /** Those that have no session yet, or are on their way out: neither may take for ever. */
+  /** Connections without a session, or closing. Both states have a timeout. */
   readonly #transient = new Set<Connection>();
-  /** Those whose frames are left lying, and some that read on by now. */
+  /** Connections whose reading is paused, and some that have resumed since. */
   readonly #held = new Set<Connection>();
   #isHolding = false;
 
@@ -25,7 +25,7 @@ export class ClientConnections {
     if (this.#isHolding) connection.hold(Hold.proposals);
   }
 
-  /** Every one of them: a copy, they may close while it is gone through. */
+  /** A copy, because connections may close during the iteration. */
   all(): readonly Connection[] {
     return [...this.#all];
   }
@@ -35,8 +35,8 @@ export class ClientConnections {
   }
 
   /**
-   * A client whose frames are left lying sends its pings in vain. Calls `touch` with the sessions
-   * of those who count as alive all the same.
+   * The pings of a paused connection are not read. Calls `touch` for the sessions that count as
+   * active anyway.
    */
   touchHeld(touch: (sessionId: number) => void): void {
     for (const connection of this.#held) {
@@ -57,8 +57,8 @@ export class ClientConnections {
   }
 
   /**
-   * Too much is proposed and not applied: nothing is read from anybody who has a session until that
-   * has changed. Newcomers are heard, since they may be asking what is wrong.
+   * Pauses all connections with a session while too much is proposed and not applied. New
+   * connections are still read, since they may be diagnostic queries.
    */
   checkProposals(pendingBytes: number): void {
     if (!this.#isHolding && pendingBytes > SERVER_LIMITS.pendingProposalBytesMax) {
@@ -70,21 +70,21 @@ export class ClientConnections {
       this.#isHolding = false;
       for (const connection of this.#all) {
         connection.release(Hold.proposals);
-        // What it had waiting may already be too much again.
+        // Its buffered requests may have exceeded the limit again.
         if (this.#isHolding) return;
       }
     }
   }
 
   /**
-   * Cuts those that have been without a session, or ending, for too long.
+   * Closes the connections that have been without a session, or closing, for too long.
    *
-   * @returns how many of them had never opened one
+   * @returns the number of those that never opened a session
    */
   sweep(nowMs: number): number {
     let sessionless = 0;
     for (const connection of this.#transient) {
-      // While there is no leader, a handshake waits for one, and the client gives up when it likes.
+      // Without a leader, a handshake waits until the client gives up.
       if (connection.state === 'handshake') continue;
       const ageMs = nowMs - connection.transientSinceMs;
       if (ageMs <= SERVER_LIMITS.transientMsMax) continue;
@@ -95,8 +95,8 @@ export class ClientConnections {
   }
 
   /**
-   * Those who have the most to take, when all together have more than `bytesMax`: without them it
-   * is less. What each may have is bounded too, but not how many there are.
+   * The connections with the most unsent output, as many as needed to bring the total under
+   * `bytesMax`. Each connection has its own limit too, but that does not bound their number.
    */
   slowest(bytesMax: number): readonly Connection[] {
     let bytes = 0;
@@ -112,12 +112,12 @@ export class ClientConnections {
     return slowest;
   }
 
-  /** Nothing more is read from anybody. */
+  /** Stops reading from all clients. */
   holdAll(): void {
     for (const connection of this.#all) connection.hold(Hold.ending);
   }
 
-  /** Each is closed behind the replies that it has been sent. */
+  /** Closes each connection after its pending replies. */
   endAll(): void {
     for (const connection of this.#all) connection.end();
   }

@@ -1,17 +1,17 @@
 import { OpCode } from '@bellwether/protocol';
 
-/** What a client has shown on this connection of how it would bear going to another server. */
-export class ClientHabits {
-  /** It goes by itself when it is asked to. */
+/** Observations that show how well a client would tolerate a move to another server. */
+export class ClientTraits {
+  /** It moves on request. */
   offersToMove = false;
-  /** It has brought watches from an earlier connection, and so would again. */
+  /** It has restored watches from an earlier connection, and so would do that again. */
   restoresWatches = false;
   /** It has set persistent watches; it may have removed them since. */
-  hasLastingWatches = false;
+  hasPersistentWatches = false;
 
   /** addWatch, setWatches, or setWatches2, which clients use only for persistent watches. */
   onWatchRequest(opCode: number): void {
     if (opCode === OpCode.setWatches) this.restoresWatches = true;
-    else this.hasLastingWatches = true;
+    else this.hasPersistentWatches = true;
   }
 }

@@ -10,13 +10,13 @@ import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import type { ClientSocket } from './client-socket.ts';
 import type { ServerStats } from './server-stats.ts';
 
-const NOBODY: readonly Identity[] = [];
+const NONE: readonly Identity[] = [];
 
 export interface ClientListenerParts {
-  /** `door` judges those who come by TLS; it is there where the settings have TLS for clients. */
+  /** `tls` is present if the settings have TLS for clients. */
   readonly options: Pick<ZookeeperServerOptions, 'settings' | 'log' | 'tls'>;
   readonly stats: ServerStats;
-  /** @param proved what its certificate says of it */
+  /** @param proved the identities from the client's certificate */
   readonly onConnection: (
     socket: ClientSocket,
     proved: readonly Identity[],
@@ -24,7 +24,7 @@ export interface ClientListenerParts {
   ) => void;
 }
 
-/** Accepts clients on the ports that they have, in clear and by TLS, and counts them per address. */
+/** Accepts clients on the plaintext and TLS ports, and limits their number per address. */
 export class ClientListener {
   readonly #options: ClientListenerParts['options'];
   readonly #stats: ServerStats;
@@ -33,7 +33,7 @@ export class ClientListener {
   readonly #countByAddress = new Map<string, number>();
   readonly #servers: Server[] = [];
   #count = 0;
-  /** Where clients are accepted by TLS alone; undefined: nowhere. */
+  /** The TLS-only port, if there is one. */
   secureAddress: AddressInfo | undefined;
 
   constructor({ options, stats, onConnection }: ClientListenerParts) {
@@ -44,14 +44,14 @@ export class ClientListener {
   }
 
   /**
-   * @returns where clients are accepted; in clear, if they are anywhere
-   * @throws the system's error, e.g. EADDRINUSE
+   * @returns the main client address: the plaintext one, if there is one
+   * @throws the system's error, such as EADDRINUSE
    */
   async listen(): Promise<AddressInfo> {
     try {
       return await this.#openAll();
     } catch (error) {
-      // All or none: the next try must not find a port taken by this one.
+      // All or none, so that a retry does not find a port held by this attempt.
       for (const server of this.#servers.splice(0)) server.close();
       throw error;
     }
@@ -72,7 +72,7 @@ export class ClientListener {
     return main;
   }
 
-  /** It lets in nobody whom the main port would not. */
+  /** It has the same TLS requirements as the main port. */
   async #openLinearizable(): Promise<void> {
     const { client, security, linearizablePort: port } = this.#options.settings;
     if (port === undefined) return;
@@ -90,8 +90,8 @@ export class ClientListener {
   ): Promise<AddressInfo> {
     const onSocket =
       takes === 'plain'
-        ? (socket: Socket): void => this.accept(socket, NOBODY, reads)
-        : (socket: Socket): void => this.#judge(socket, takes, reads);
+        ? (socket: Socket): void => this.accept(socket, NONE, reads)
+        : (socket: Socket): void => this.#handshake(socket, takes, reads);
     const server = createServer({ noDelay: true }, onSocket);
     this.#servers.push(server);
     server.listen({ port, host: address, backlog: SERVER_LIMITS.listenBacklog });
@@ -102,20 +102,20 @@ export class ClientListener {
     return server.address() as AddressInfo;
   }
 
-  /** Accepts nobody any more. Resolves when the last connection is gone. */
+  /** Stops accepting. Resolves when the last connection has closed. */
   async close(): Promise<void> {
     await Promise.all(
       this.#servers.map((server) => new Promise((resolve) => server.close(resolve))),
     );
   }
 
-  /** Somebody connected, in clear; or from within this node, which knows who it is. */
-  accept(socket: ClientSocket, proved: readonly Identity[] = NOBODY, reads = this.#reads): void {
+  /** Accepts a plaintext connection, or an in-process one with known identities. */
+  accept(socket: ClientSocket, proved: readonly Identity[] = NONE, reads = this.#reads): void {
     if (this.#admit(socket)) this.#onConnection(socket, proved, reads);
   }
 
-  /** Its place is counted before it has said a word. */
-  #judge(socket: Socket, takes: 'tls' | 'both', reads: ReadGuarantee): void {
+  /** The connection counts against the limits from before its handshake. */
+  #handshake(socket: Socket, takes: 'tls' | 'both', reads: ReadGuarantee): void {
     const { tls } = this.#options;
     if (tls === undefined || !this.#admit(socket)) return;
     const decided = this.#countHandshake(socket);
@@ -123,7 +123,7 @@ export class ClientListener {
     tls.open(socket, takes, {
       onPlain: () => {
         decided();
-        this.#onConnection(socket, NOBODY, reads);
+        this.#onConnection(socket, NONE, reads);
         socket.resume();
       },
       onSecure: (secure, certificate) => {
@@ -138,7 +138,7 @@ export class ClientListener {
     });
   }
 
-  /** Call what is returned when it is known who it is; a client that goes before that is counted no more either. */
+  /** Call the returned function when the handshake ends. A disconnect also ends the count. */
   #countHandshake(socket: Socket): () => void {
     const stats = this.#stats;
     let isPending = true;
@@ -151,15 +151,15 @@ export class ClientListener {
     return onDecided;
   }
 
-  /** Whoever shows a certificate is known by its subject from the beginning. */
+  /** A client's certificate authenticates it by its subject. */
   #provedBy(certificate: Buffer | undefined): readonly Identity[] {
-    if (certificate === undefined) return NOBODY;
+    if (certificate === undefined) return NONE;
     return certifiedIdentities(certificate, this.#options.settings.security?.superSubject);
   }
 
   #admit(socket: ClientSocket): boolean {
     const address = socket.remoteAddress;
-    // The client may be gone again already.
+    // The client may already have disconnected.
     if (address === undefined) {
       socket.destroy();
       return false;
@@ -175,7 +175,7 @@ export class ClientListener {
     return false;
   }
 
-  /** Where there is none, that is told in ZooKeeper's words: alerts search for them. */
+  /** A rejection is logged in ZooKeeper's wording, which alerts search for. */
   #hasRoomFor(address: string): boolean {
     const { settings, log } = this.#options;
     const { connectionsPerAddressMax, connectionsMax } = settings.limits;

@@ -1,15 +1,14 @@
 /**
- * What a connection needs of its socket: of `node:net` in production, of the simulator's network in
- * the simulator.
+ * The part of a socket that a connection uses; `node:net` in production, a fake in the simulator.
  */
 export interface ClientSocket {
-  /** undefined: the client is gone again already. */
+  /** Undefined if the client has already disconnected. */
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
-  /** There, and true, where it is TLS. */
+  /** True on a TLS socket. */
   readonly encrypted?: boolean;
   readonly writable: boolean;
-  /** Bytes that the client has not taken yet. */
+  /** Unsent bytes. */
   readonly writableLength: number;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
   on(event: 'drain' | 'close', listener: () => void): unknown;
@@ -17,7 +16,7 @@ export interface ClientSocket {
   removeAllListeners(event: 'data'): unknown;
   pause(): unknown;
   resume(): unknown;
-  /** `onTaken` is called once, when `bytes` may be used again: they were sent, or never will be. */
+  /** `onTaken` is called once, when `bytes` may be reused: they were sent, or never will be. */
   write(bytes: Uint8Array, onTaken?: () => void): unknown;
   end(): unknown;
   end(text: string): unknown;

@@ -1,28 +1,27 @@
 import type { Connection } from './connection.ts';
 
-/** What a connection tells its server. */
+/** The events that a connection reports to its server. */
 export interface ConnectionEvents {
-  /** A chunk begins; what is measured or collected per turn starts here. */
+  /** A chunk begins. Per-turn measurements and output collection start here. */
   onTurnBegin(connection: Connection): void;
   onFrame(connection: Connection, bytes: Buffer, start: number, end: number): void;
   /**
-   * A request is longer than it may be: its header is bytes[start..], and the rest of it is thrown
-   * away.
+   * A request exceeds the size limit. Its header starts at bytes[start], and the rest is discarded.
    */
   onRequestTooLong(connection: Connection, bytes: Buffer, start: number, length: number): void;
-  /** `rest` is what came behind the length in the same chunk. */
+  /** `rest` is the part of the chunk after the length. */
   onBadLength(connection: Connection, length: number, rest: Buffer): void;
-  /** All frames of the chunk that could be taken have been: the time to flush. */
+  /** All available frames of the chunk are handled, so the output can be flushed. */
   onTurnEnd(connection: Connection): void;
-  /** Frames are left in the reader from now on. */
+  /** Reading is paused. */
   onHeld(connection: Connection): void;
   /** A reply became too long, and is replaced by an error. */
   onReplyTooLong(connection: Connection, bytes: number): void;
-  /** The client takes its replies again. */
+  /** The client reads its replies again. */
   onDrained(connection: Connection): void;
-  /** Its unsent replies are beyond the limit; the connection is being cut. */
+  /** The unsent replies exceed the limit, and the connection is being closed. */
   onOverflow(connection: Connection): void;
-  /** Nothing more is read or answered; comes once, and before `onClosed`. */
+  /** Nothing more is read or answered. Called once, before `onClosed`. */
   onEnding(connection: Connection): void;
   onClosed(connection: Connection): void;
 }

@@ -1,9 +1,9 @@
-/** What `cons` tells of one connection. Times in ms, monotonic. */
+/** The statistics of one connection for `cons`. Times are monotonic, in ms. */
 export class ConnectionStats {
-  /** Frames that came, and that went. */
+  /** Frames received and sent. */
   received = 0;
   sent = 0;
-  /** -1 before the first request; pings and the like have no xid of their own and leave it. */
+  /** -1 before the first request. Pings and other requests with a special xid do not change it. */
   lastXid = -1;
   /** undefined before the first request. */
   lastOpCode: number | undefined = undefined;
@@ -37,7 +37,6 @@ export class ConnectionStats {
     return this.#latencies === 0 ? 0 : this.#latencyMsSum / this.#latencies;
   }
 
-  /** As after the connection was made. */
   reset(): void {
     this.received = 0;
     this.sent = 0;

@@ -12,7 +12,7 @@ import {
   writeWatcherEvent,
 } from '@bellwether/protocol';
 import { SERVER_LIMITS } from '../limits.ts';
-import { ClientHabits } from './client-habits.ts';
+import { ClientTraits } from './client-traits.ts';
 import type { ClientSocket } from './client-socket.ts';
 import type { ConnectionEvents } from './connection-events.ts';
 import { ConnectionStats } from './connection-stats.ts';
@@ -26,8 +26,11 @@ import type { ServerStats } from './server-stats.ts';
 import { WaitingQueue } from './waiting-request.ts';
 
 /**
- * greeting: nothing has come yet. handshake: its session is being made. open: requests are served.
- * ending: nothing more is read, what was answered still goes out. closed: gone.
+ * - greeting: nothing has been received yet.
+ * - handshake: the session is being created or attached.
+ * - open: requests are served.
+ * - ending: nothing more is read, and pending replies are still sent.
+ * - closed: the socket is closed.
  */
 export type ConnectionState = 'greeting' | 'handshake' | 'open' | 'ending' | 'closed';
 
@@ -39,36 +42,36 @@ export class Connection implements FrameSink, Watcher {
   /** `address:port` of the client. */
   readonly remote: string;
   readonly remoteAddress: string;
-  /** Since when it has had no session, or is ending; monotonic. */
+  /** The time since which it has had no session, or has been closing. Monotonic. */
   transientSinceMs: number;
   readonly credentials: Credentials;
   readonly waiting = new WaitingQueue();
   state: ConnectionState = 'greeting';
-  /** 0 until the session is made. */
+  /** 0 until the session is open. */
   sessionId = 0;
-  /** What its client knows as the id of its session. */
+  /** The session id as the client knows it. */
   clientSessionId: number | bigint = 0;
   /** Its client has asked to close the session, and waits for the answer. */
   isLeaving = false;
-  /** What was negotiated. */
+  /** The negotiated timeout. */
   sessionTimeoutMs = 0;
-  /** When its session was made, or came back here; monotonic. */
+  /** The time at which its session was created or attached here. Monotonic. */
   openedMs = 0;
-  /** When something came last; monotonic. */
+  /** The time of the last received data. Monotonic. */
   heardMs: number;
   /** When it was accepted, ms since 1970. */
   readonly establishedMs: number;
-  /** Its session is known to this node only, or attached here without the others: nothing is written. */
+  /** Its session is local to this node, or was attached without a quorum, so it cannot write. */
   isReadOnly = false;
   /** Its reads wait for a read index. */
   isLinearizable = false;
   /** The newest round in which it has such a read (see ReadRounds). */
   readRound = 0;
-  /** Watches that its session may have here; 0: no limit. */
+  /** The watch limit of its session on this node; 0: unlimited. */
   readonly watchesMax: number;
   readonly traffic = new ConnectionStats();
-  readonly habits = new ClientHabits();
-  /** What the client asked for when it connected; undefined once that is answered. */
+  readonly traits = new ClientTraits();
+  /** The client's connect request; undefined once it is answered. */
   greeting: ConnectRequest | undefined;
   readonly #events: ConnectionEvents;
   readonly #outbox: Outbox;
@@ -116,7 +119,6 @@ export class Connection implements FrameSink, Watcher {
     return this.#holds !== 0;
   }
 
-  /** Its client has a session here from now on. */
   onOpened(sessionId: number, timeoutMs: number, clientSessionId: number | bigint): void {
     this.sessionId = sessionId;
     this.clientSessionId = clientSessionId;
@@ -134,41 +136,41 @@ export class Connection implements FrameSink, Watcher {
     return this.credentials.identities;
   }
 
-  /** Replies go here; they are sent at the end of the turn. Not for a connection that is closed. */
+  /** Replies are written here, and sent at the end of the turn. Invalid on a closed connection. */
   get output(): JuteWriter {
     return this.#outbox.output;
   }
 
-  /** What is kept in memory for the client until it takes it. */
+  /** The bytes held in memory until the client reads them. */
   get unsentBytes(): number {
     return this.#outbox.unsentBytes;
   }
 
-  /** The client does not take its replies; nothing more is made for it. */
+  /** The client is not reading its replies, so no more are built. */
   get isCongested(): boolean {
     return (this.#holds & Hold.output) !== 0;
   }
 
-  /** It waits for the verdict on other members. */
+  /** It waits for the outcome of a reconfig. */
   get isReconfiguring(): boolean {
     return (this.#holds & Hold.reconfig) !== 0;
   }
 
-  /** java.nio's interest: 1 reads, 4 writes. */
+  /** java.nio's interest set: 1 for reading, 4 for writing. */
   get interestOps(): number {
     return (this.#holds === 0 ? 1 : 0) | (this.socket.writableLength > 0 ? 4 : 0);
   }
 
   /**
-   * Whether a client whose frames are left lying counts as alive: what it sends, pings too, is not
-   * read because of this server, or it has taken replies since this was last asked.
+   * Whether a paused client counts as active: either the server has caused the pause, so its pings
+   * are unread, or it has read replies since the last call.
    */
   showsLifeWhileHeld(): boolean {
     const hasMoved = this.#outbox.hasMoved();
     return (this.#holds & HELD_BY_SERVER) !== 0 || hasMoved;
   }
 
-  /** Stops taking frames for this reason. */
+  /** Pauses reading for this reason. */
   hold(reason: number): void {
     if (this.#holds === 0) {
       this.socket.pause();
@@ -177,14 +179,14 @@ export class Connection implements FrameSink, Watcher {
     this.#holds |= reason;
   }
 
-  /** The reason is gone; frames are taken again when it was the last one. */
+  /** Clears the reason, and resumes reading if it was the last one. */
   release(reason: number): void {
     if ((this.#holds & reason) === 0) return;
     this.#holds &= ~reason;
     if (this.#holds === 0) this.#resume();
   }
 
-  /** A reply in `output` is complete, unless there is nothing: then it is sent part by part. */
+  /** Completes the reply in `output`. An empty one means that the reply is sent in parts. */
   onReplyWritten(): void {
     const bytes = this.#outbox.frameBytes;
     if (bytes === 0) return;
@@ -192,7 +194,7 @@ export class Connection implements FrameSink, Watcher {
     this.#onFrameWritten();
   }
 
-  /** What was written of a reply is taken back: it can't be finished. */
+  /** Discards a partly written reply that cannot be finished. */
   onReplyGivenUp(): void {
     const bytes = this.#outbox.frameBytes;
     if (bytes === 0) return;
@@ -200,7 +202,7 @@ export class Connection implements FrameSink, Watcher {
     this.#outbox.takeFrameBack();
   }
 
-  /** Sends a reply part by part. Nothing more is read from the client until it is sent. */
+  /** Sends a reply in parts. Reading from the client pauses until it is sent. */
   sendLong(reply: LongReply): void {
     this.traffic.sent++;
     this.#outbox.sendLong(reply);
@@ -211,7 +213,7 @@ export class Connection implements FrameSink, Watcher {
     this.#outbox.onFrameWritten();
   }
 
-  /** Before any later reply that shows the change, since both go through `output`. */
+  /** The event precedes any reply that shows the change, since both go through `output`. */
   onWatchEvent(type: WatchEventType, path: string, zxid: number): void {
     if (this.state !== 'open') return;
     const output = this.output;
@@ -227,27 +229,28 @@ export class Connection implements FrameSink, Watcher {
     this.#outbox.flush();
   }
 
-  /** Sends what is there, and a text where given, then closes. Nothing more is read. */
+  /** Sends the pending output and `text`, then closes. Nothing more is read. */
   end(text = ''): void {
     this.flush();
     if (!this.#beginEnding()) return;
-    // The rest of what the client sends is thrown away: left unread, it would turn the close into
-    // a reset, and the client might never see the last reply.
+    // Further input is discarded: unread input would turn the close into a reset, and the client
+    // might miss the last reply.
     this.socket.removeAllListeners('data');
     this.socket.resume();
     this.#outbox.end(text);
   }
 
-  /** Closes at once; what was not sent is lost. */
+  /** Closes at once, and discards unsent output. */
   destroy(): void {
     this.#beginEnding();
     this.socket.destroy();
   }
 
   onFrame(bytes: Buffer, start: number, end: number): void {
-    // A frame that was announced takes memory at once: strangers can't announce long ones.
+    // Memory for a frame is allocated when its length arrives, so only the first frame has the low
+    // limit.
     if (this.state === 'greeting') {
-      this.#reader.allow(this.#frameBytesMax, SERVER_LIMITS.passedOverBytesMax);
+      this.#reader.allow(this.#frameBytesMax, SERVER_LIMITS.skippedBytesMax);
     }
     this.traffic.received++;
     this.#stats.packetsReceived++;
@@ -264,7 +267,9 @@ export class Connection implements FrameSink, Watcher {
     this.#events.onBadLength(this, length, rest);
   }
 
-  /** Calls `onBytes` with the next `count` raw bytes, of which `begun` are here. Nothing else is read. */
+  /**
+   * Calls `onBytes` with the next `count` raw bytes, starting with `begun`. Nothing else is read.
+   */
   takeRaw(count: number, begun: Buffer, onBytes: (bytes: Buffer) => void): void {
     let bytes = begun;
     const take = (): void => {

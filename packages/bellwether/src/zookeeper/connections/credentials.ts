@@ -3,10 +3,10 @@ import type { Identity } from '@bellwether/protocol';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { DigestScheme } from './digest-scheme.ts';
 
-/** What a node's clients may prove more than their address with; the rest of 255 is its address. */
+/** The limit of a connection's identities. A log entry can carry 255. */
 const IDENTITIES_MAX = 64;
 
-/** Who a connection speaks for: its address, and what it has proved. */
+/** The identities of a connection: its address, and those that it has authenticated. */
 export class Credentials {
   #identities: readonly Identity[] = [];
   #encoded: EncodedIdentities = NO_IDENTITIES;
@@ -20,26 +20,25 @@ export class Credentials {
     return this.#identities;
   }
 
-  /** As requests carry them in the log. */
+  /** In the encoding that requests carry in the log. */
   get encoded(): EncodedIdentities {
     return this.#encoded;
   }
 
-  /** Takes what the client offers; false when the scheme is unknown or it offers too much. */
+  /** Handles an auth request. Returns false for an unknown scheme, or too many identities. */
   authenticate(scheme: string, auth: Uint8Array | null, digest: DigestScheme): boolean {
-    // The address is known without being offered; ZooKeeper takes the offer all the same.
+    // The address is already known; ZooKeeper accepts this scheme anyway.
     if (scheme === 'ip') return true;
     if (scheme !== 'digest' || auth === null || !digest.isEnabled) return false;
     return digest.identitiesOf(auth).every((identity) => this.add(identity));
   }
 
-  /** Whether it has proved something by one of these schemes. */
   hasAnyOf(schemes: readonly string[]): boolean {
     for (const { scheme } of this.#identities) if (schemes.includes(scheme)) return true;
     return false;
   }
 
-  /** Something that it has proved; false when that is too much. */
+  /** Adds an authenticated identity. Returns false if that exceeds a limit. */
   add(identity: Identity): boolean {
     const { scheme, id } = identity;
     if (this.#identities.some((one) => one.scheme === scheme && one.id === id)) return true;

@@ -1,23 +1,23 @@
 /*
- * The server's side of the SASL mechanism DIGEST-MD5 (RFC 2831), as ZooKeeper's clients speak it:
- * quality of protection `auth`, algorithm md5-sess, one round. MD5 is what the mechanism is made
- * of; it keeps the password off the wire, no more than that.
+ * The server side of SASL DIGEST-MD5 (RFC 2831), as ZooKeeper's clients use it: quality of
+ * protection `auth`, algorithm md5-sess, one round. The mechanism prescribes MD5. It keeps the
+ * password off the wire, and gives no other protection.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 
-/** What ZooKeeper's servers call themselves. */
+/** The realm and service name of ZooKeeper's servers. */
 const REALM = 'zk-sasl-md5';
 const SERVICE = 'zookeeper';
 const FIRST_USE = '00000001';
 const RESPONSE_BYTES_MAX = 4_096;
 
-/** done: the client is `user`; its library wants to see `token` as a proof of the server's. */
+/** done: the client is `user`, and expects `token` as the server's proof. */
 export type DigestMd5Verdict =
   | { readonly outcome: 'done'; readonly user: string; readonly token: Buffer }
-  /** `user`: who it says that it is. */
+  /** `user` is the claimed name. */
   | { readonly outcome: 'failed'; readonly reason: string; readonly user?: string };
 
-/** One attempt of a client to prove who it is. */
+/** One authentication attempt. */
 export class DigestMd5Exchange {
   readonly #nonce = randomBytes(24).toString('base64');
   readonly #users: ReadonlyMap<string, string>;
@@ -28,25 +28,23 @@ export class DigestMd5Exchange {
     this.#users = users;
   }
 
-  /**
-   * What the client is asked first; without a word of quality, as ZooKeeper, which means `auth`.
-   */
+  /** The first message to the client. It has no qop, as in ZooKeeper, which means `auth`. */
   challenge(): Buffer {
     const nonce = this.#nonce;
     return Buffer.from(`realm="${REALM}",nonce="${nonce}",charset=utf-8,algorithm=md5-sess`);
   }
 
-  /** Judges the client's answer; a second one is never right. */
+  /** Verifies the client's response. A second response always fails. */
   verify(response: Uint8Array): DigestMd5Verdict {
-    if (this.#isUsed) return failed('the challenge was answered before');
+    if (this.#isUsed) return failed('the challenge was already answered');
     this.#isUsed = true;
     if (response.length > RESPONSE_BYTES_MAX) return failed('the answer is too long');
     const fields = parseFields(response);
-    const mistake = this.#mistakeIn(fields);
+    const mistake = this.#errorIn(fields);
     if (mistake !== undefined) return failed(mistake);
     const user = fields.get('username') ?? '';
     const password = this.#users.get(user);
-    // The same work for a name that is not known, which nobody is to find out by the time it takes.
+    // An unknown name takes the same work, so that timing does not reveal which names exist.
     const secret = secretOf(user, password ?? randomBytes(16).toString('base64'), fields);
     const expected = Buffer.from(digest(secret, 'AUTHENTICATE', fields));
     const given = Buffer.from(fields.get('response') ?? '');
@@ -55,14 +53,14 @@ export class DigestMd5Exchange {
     return { outcome: 'done', user, token: Buffer.from(`rspauth=${digest(secret, '', fields)}`) };
   }
 
-  #mistakeIn(fields: ReadonlyMap<string, string>): string | undefined {
-    if (fields.get('nonce') !== this.#nonce) return 'it answers another challenge';
-    if (fields.get('nc') !== FIRST_USE) return 'the challenge was answered before';
-    if ((fields.get('realm') ?? '') !== REALM) return 'it is for another realm';
-    if ((fields.get('qop') ?? 'auth') !== 'auth') return 'it asks for a layer of its own';
+  #errorIn(fields: ReadonlyMap<string, string>): string | undefined {
+    if (fields.get('nonce') !== this.#nonce) return 'the response is for another challenge';
+    if (fields.get('nc') !== FIRST_USE) return 'the challenge was already answered';
+    if ((fields.get('realm') ?? '') !== REALM) return 'the response is for another realm';
+    if ((fields.get('qop') ?? 'auth') !== 'auth') return 'SASL security layers are not supported';
     const isOurs = fields.get('digest-uri')?.startsWith(`${SERVICE}/`) === true;
-    if (!isOurs) return 'it is for another service';
-    return (fields.get('cnonce') ?? '') === '' ? 'it has no cnonce' : undefined;
+    if (!isOurs) return 'the response is for another service';
+    return (fields.get('cnonce') ?? '') === '' ? 'the response has no cnonce' : undefined;
   }
 }
 
@@ -95,13 +93,13 @@ function digest(secret: string, method: string, fields: ReadonlyMap<string, stri
   );
 }
 
-/** Names are hashed in ISO 8859-1 where that can hold them (section 2.1.2.1). */
+/** Names are hashed in ISO 8859-1 if it can represent them (section 2.1.2.1). */
 function hashed(text: string): Buffer {
   const latin1 = Buffer.from(text, 'latin1');
   return latin1.toString('latin1') === text ? latin1 : Buffer.from(text, 'utf8');
 }
 
-/** `name=value` and `name="value"`, with commas between; the first of two with one name counts. */
+/** Parses comma-separated `name=value` and `name="value"`. The first of duplicate names counts. */
 function parseFields(bytes: Uint8Array): ReadonlyMap<string, string> {
   const buffer = Buffer.from(bytes);
   const text = buffer.toString(buffer.includes('charset=utf-8') ? 'utf8' : 'latin1');

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Identity } from '@bellwether/protocol';
 
-/** Names as Java and ZooKeeper's digestAlg have them, and those of Node.js. */
+/** Maps the names of ZooKeeper's digestAlg to those of Node.js. */
 const HASHES = {
   SHA1: 'sha1',
   'SHA-256': 'sha256',
@@ -14,20 +14,20 @@ const HASHES = {
 export type DigestAlgorithm = keyof typeof HASHES;
 export const DIGEST_ALGORITHMS = Object.keys(HASHES) as [DigestAlgorithm, ...DigestAlgorithm[]];
 
-/** How passwords of scheme digest become what stands in ACLs. The same on all nodes. */
+/** The hashing of passwords for scheme digest. It must be the same on all nodes. */
 export interface DigestConfig {
-  /** false: nobody proves anything by it. true when absent. */
+  /** false: the scheme is disabled. Default: true. */
   readonly enabled?: boolean | undefined;
   readonly algorithm: DigestAlgorithm;
-  /** `user:hash` of who may do everything (ZooKeeper's superDigest); undefined: nobody. */
+  /** `user:hash` of the super user (ZooKeeper's superDigest), if there is one. */
   readonly superUser: string | undefined;
 }
 
 export const DIGEST_DEFAULT: DigestConfig = { algorithm: 'SHA1', superUser: undefined };
 
 /**
- * `user:base64(hash(user:password))`, which is what stands in an ACL of scheme digest. The bytes
- * are text first, as in ZooKeeper: what is no UTF-8 in them is replaced before they are hashed.
+ * `user:base64(hash(user:password))`, the id in an ACL of scheme digest. As in ZooKeeper, the bytes
+ * are decoded first, so invalid UTF-8 is replaced before hashing.
  */
 export function digestId(auth: Uint8Array | string, algorithm: DigestAlgorithm): string {
   const text = Buffer.from(auth).toString('utf8');
@@ -35,7 +35,7 @@ export function digestId(auth: Uint8Array | string, algorithm: DigestAlgorithm):
   return `${text.split(':', 1)[0]!}:${hash}`;
 }
 
-/** Proofs of scheme digest: a user's name and password. */
+/** Authentication by user name and password. */
 export class DigestScheme {
   readonly #config: DigestConfig;
 
@@ -43,12 +43,11 @@ export class DigestScheme {
     this.#config = config;
   }
 
-  /** Whether passwords are taken at all. */
   get isEnabled(): boolean {
     return this.#config.enabled !== false;
   }
 
-  /** The identity for these credentials. There always is one: any password makes a hash. */
+  /** The identities for these credentials. There is always one, because any password has a hash. */
   identitiesOf(auth: Uint8Array): readonly Identity[] {
     const { algorithm, superUser } = this.#config;
     const id = digestId(auth, algorithm);

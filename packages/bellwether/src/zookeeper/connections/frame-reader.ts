@@ -1,60 +1,57 @@
 import { assert } from '../../common/assert.ts';
 
 const LENGTH_BYTES = 4;
-/** A request begins with its number and its operation; both are needed to answer it. */
+/** A request starts with its xid and op code, which are needed to answer it. */
 const HEADER_BYTES = 8;
 
-/** Takes the frames that a `FrameReader` finds. */
+/** Receives the frames that a `FrameReader` finds. */
 export interface FrameSink {
-  /** The content of a frame is bytes[start..end); the bytes stay as they are after the call. */
+  /** The frame's content is bytes[start..end). The bytes stay valid after the call. */
   onFrame(bytes: Buffer, start: number, end: number): void;
   /**
-   * A frame of `length` bytes is longer than it may be. Its first 8 bytes are bytes[start..]; the
-   * others are passed over, whatever they are.
+   * A frame of `length` bytes exceeds the limit. Its first 8 bytes start at bytes[start], and the
+   * rest is skipped.
    */
   onTooLong(bytes: Buffer, start: number, length: number): void;
   /**
-   * The four bytes that should be a length are none; nothing of the stream is read after that.
-   * `rest` is what came behind them in the same chunk.
+   * The length prefix is invalid, and nothing more is read. `rest` is the part of the chunk after
+   * it.
    */
   onBadLength(length: number, rest: Buffer): void;
-  /** Frames that are already here stay in the reader while it is true. */
+  /** While true, received frames stay in the reader. */
   readonly isHolding: boolean;
 }
 
 /**
- * Finds the frames (a 32-bit length, then that many bytes) in a stream of chunks. A frame that lies
- * within its chunk is passed on in place; only one that is spread over several is copied together.
+ * Splits a stream of chunks into frames (a 32-bit length, then that many bytes). A frame within one
+ * chunk is passed on in place; only a frame that spans chunks is copied.
  */
 export class FrameReader {
   #bytesMax: number;
-  /** What is longer than `#bytesMax`, but not than this, is passed over. At least `#bytesMax`. */
-  #passedOverBytesMax: number;
-  /** Bytes that come next and belong to a frame that is passed over. */
+  /** A frame longer than `#bytesMax`, up to this size, is skipped. At least `#bytesMax`. */
+  #skippedBytesMax: number;
+  /** The remaining bytes of a frame that is being skipped. */
   #unwantedBytes = 0;
   readonly #sink: FrameSink;
-  /** The beginning of a frame whose end is still to come, and how much of it is here. */
+  /** An incomplete frame, and the number of its bytes received. */
   #partial: Buffer | undefined;
   #partialLength = 0;
-  /** What came after the sink began to hold; empty otherwise. */
+  /** The input received while the sink is holding. */
   #held: Buffer | undefined;
   #isBroken = false;
 
-  /** @param bytesMax of the content of a frame */
+  /** @param bytesMax the size limit of a frame's content */
   constructor(bytesMax: number, sink: FrameSink) {
     this.#bytesMax = bytesMax;
-    this.#passedOverBytesMax = bytesMax;
+    this.#skippedBytesMax = bytesMax;
     this.#sink = sink;
   }
 
-  /**
-   * Limits the frames whose length was not read yet; up to `passedOverBytesMax` a longer one breaks
-   * nothing.
-   */
-  allow(bytesMax: number, passedOverBytesMax: number): void {
-    assert(passedOverBytesMax >= bytesMax, 'what is too long is longer');
+  /** Sets the limits for frames whose length has not been read yet. */
+  allow(bytesMax: number, skippedBytesMax: number): void {
+    assert(skippedBytesMax >= bytesMax, 'the skip limit is at least the frame limit');
     this.#bytesMax = bytesMax;
-    this.#passedOverBytesMax = passedOverBytesMax;
+    this.#skippedBytesMax = skippedBytesMax;
   }
 
   /** The chunk must not change afterwards. */
@@ -63,12 +60,11 @@ export class FrameReader {
       this.#held = this.#held === undefined ? chunk : Buffer.concat([this.#held, chunk]);
       return;
     }
-    const at =
-      this.#partial === undefined ? this.#passOver(chunk, 0) : this.#completePartial(chunk);
+    const at = this.#partial === undefined ? this.#skip(chunk, 0) : this.#completePartial(chunk);
     this.#readFrames(chunk, at);
   }
 
-  /** Goes on with what was held, until the sink holds again. */
+  /** Processes the held input, until the sink holds again. */
   resume(): void {
     const held = this.#held;
     if (held === undefined) return;
@@ -86,7 +82,7 @@ export class FrameReader {
       const end = start + this.#wantedOf(length);
       if (end > chunk.length) return this.#startPartial(chunk, at, end - at);
       this.#take(chunk, start, end, length);
-      at = this.#passOver(chunk, end);
+      at = this.#skip(chunk, end);
     }
     if (!this.#isBroken && at < chunk.length) this.#held = chunk.subarray(at);
   }
@@ -97,7 +93,7 @@ export class FrameReader {
     this.#partialLength = chunk.copy(this.#partial, 0, at);
   }
 
-  /** Returns how much of the chunk belonged to the frame whose beginning was here before. */
+  /** Returns the number of the chunk's bytes that belonged to the incomplete frame. */
   #completePartial(chunk: Buffer): number {
     let at = this.#fillPartial(chunk, 0);
     if (this.#partialLength === LENGTH_BYTES && this.#partial?.length === LENGTH_BYTES) {
@@ -111,23 +107,23 @@ export class FrameReader {
     if (this.#partialLength < partial.length || partial.length < LENGTH_BYTES) return at;
     this.#partial = undefined;
     this.#take(partial, LENGTH_BYTES, partial.length, lengthAt(partial, 0));
-    return this.#passOver(chunk, at);
+    return this.#skip(chunk, at);
   }
 
-  /** How much of a frame is kept. */
+  /** The number of a frame's bytes that are kept. */
   #wantedOf(length: number): number {
     return length > this.#bytesMax ? HEADER_BYTES : length;
   }
 
-  /** What is wanted of a frame of `length` bytes is there. */
+  /** Passes on the kept part of a frame of `length` bytes. */
   #take(bytes: Buffer, start: number, end: number, length: number): void {
     this.#unwantedBytes = length - (end - start);
     if (this.#unwantedBytes === 0) this.#sink.onFrame(bytes, start, end);
     else this.#sink.onTooLong(bytes, start, length);
   }
 
-  /** Returns where in the chunk the next frame begins. */
-  #passOver(chunk: Buffer, at: number): number {
+  /** Returns the offset of the next frame in the chunk. */
+  #skip(chunk: Buffer, at: number): number {
     const count = Math.min(this.#unwantedBytes, chunk.length - at);
     this.#unwantedBytes -= count;
     return at + count;
@@ -148,7 +144,7 @@ export class FrameReader {
   }
 
   #checkLength(length: number, chunk: Buffer, restAt: number): boolean {
-    if (length >= 0 && length <= this.#passedOverBytesMax) return true;
+    if (length >= 0 && length <= this.#skippedBytesMax) return true;
     this.#isBroken = true;
     this.#sink.onBadLength(length, chunk.subarray(restAt));
     return false;

@@ -1,21 +1,21 @@
-/** Why frames are left in the reader, as bits: it goes on when there is none left. */
+/** The reasons to pause reading from a connection, as bits. Reading resumes when none is left. */
 export const Hold = {
   /** The handshake has to be answered first. */
   handshake: 1,
-  /** The client does not take its replies. */
+  /** The client is not reading its replies. */
   output: 2,
-  /** Too many of its requests wait. */
+  /** It has too many outstanding requests. */
   outstanding: 4,
   /** Too much is proposed and not applied, by all clients together. */
   proposals: 8,
-  /** Nothing will ever be read again. */
+  /** The connection is closing. */
   ending: 16,
-  /** Too many requests wait, those of all clients together, and some of its own are among them. */
+  /** All clients together have too many outstanding requests, and this one has some. */
   crowd: 32,
-  /** It has asked for other members: what it asks next is decided by those. */
+  /** It has a pending reconfig, whose outcome affects its next requests. */
   reconfig: 64,
 } as const;
 
-/** Those of its reasons that the client can do nothing about. */
+/** The reasons that the client cannot influence. */
 export const HELD_BY_SERVER =
   Hold.handshake | Hold.outstanding | Hold.proposals | Hold.crowd | Hold.reconfig;

@@ -1,34 +1,33 @@
 import type { JuteWriter } from '@bellwether/protocol';
 
-/** A reply that is made while it is sent, since to make it at once would hold up everybody else. */
+/**
+ * A reply that is built while it is sent, because building it at once would delay other clients.
+ */
 export interface LongReply {
-  /** What is kept in memory for it. */
+  /** The memory that it holds. */
   readonly heldBytes: number;
-  /** Appends the next part to `output`, or nothing yet. All parts together are one frame. */
+  /** Appends the next part to `output`, or nothing yet. All parts together form one frame. */
   writePart(output: JuteWriter): 'more' | 'done';
-  /** Nobody wants it any more, or it is done. */
+  /** Called when it is complete or abandoned. */
   release(): void;
 }
 
-/** One who has a part to send now. */
 export interface PartSender {
   sendPart(): void;
 }
 
-/**
- * Has long replies go on by turns, one part in each turn of the event loop, however many there are.
- */
+/** Advances long replies round-robin, one part per turn of the event loop in total. */
 export class LongReplies {
   readonly #soon: (action: () => void) => void;
   readonly #senders: PartSender[] = [];
   #isScheduled = false;
 
-  /** @param soon runs an action when everything that waits now has had its turn */
+  /** @param soon runs an action after the events that are already pending */
   constructor(soon: (action: () => void) => void) {
     this.#soon = soon;
   }
 
-  /** Calls `sendPart` once, when its turn has come. */
+  /** Calls `sendPart` once, in its turn. */
   queue(sender: PartSender): void {
     this.#senders.push(sender);
     this.#schedule();

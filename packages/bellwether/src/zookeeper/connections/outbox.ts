@@ -8,22 +8,20 @@ import type { ServerStats } from './server-stats.ts';
 
 /** A frame begins with its length. */
 const LENGTH_BYTES = 4;
-/** How many times its own length a reply may keep in memory while it is sent. */
+/** A pending write may keep a buffer of up to this many times its own length. */
 const SLACK_FACTOR = 4;
 
-/** What an outbox tells its connection. */
 export interface OutboxEvents {
-  /** The client does not take what there is; `onTaken` comes when it has. */
+  /** The client is not reading. `onTaken` follows when it has caught up. */
   onFull(): void;
   onTaken(): void;
-  /** It has not taken more than anybody may leave here. */
+  /** The unsent output exceeds its limit. */
   onOverflow(): void;
 }
 
 /**
- * What is on its way to a client, in order. Replies and events are collected during a turn and go
- * out with one write. Behind a long reply, which is made while the client takes it, they wait for
- * its end.
+ * A client's pending output, in order. Replies and events are collected during a turn and sent with
+ * one write. Those that follow a long reply wait until it has been sent.
  */
 export class Outbox implements PartSender {
   readonly #socket: ClientSocket;
@@ -33,19 +31,16 @@ export class Outbox implements PartSender {
   readonly #events: OutboxEvents;
   readonly #stats: ServerStats;
   #output: JuteWriter | undefined;
-  /** Where in `#output` the frame begins that is written next. */
+  /** The offset in `#output` of the frame being written. */
   #frameStart = 0;
-  /** The one that is being sent, and what waits behind it, but for `#output`, which comes last. */
+  /** The long reply being sent, and the output queued after it. `#output` comes last. */
   #long: LongReply | undefined;
   #longBytes = 0;
-  #behind: (JuteWriter | LongReply)[] = [];
-  /** Told by `end`: the last words, then the end. */
-  #lastWords: string | undefined;
+  #queued: (JuteWriter | LongReply)[] = [];
+  /** Set by `end`: the text to send before closing. */
+  #finalText: string | undefined;
   #isWaitingForDrain = false;
-  /**
-   * Bytes that the socket was given, and what the client had taken of them when that was last
-   * asked.
-   */
+  /** The bytes given to the socket, and those that it had sent at the last `hasMoved`. */
   #givenBytes = 0;
   #takenBytesSeen = 0;
 
@@ -64,36 +59,36 @@ export class Outbox implements PartSender {
     this.#stats = options.stats;
   }
 
-  /** Replies go here; they are sent at the end of the turn. */
+  /** Replies are written here, and sent at the end of the turn. */
   get output(): JuteWriter {
     return (this.#output ??= this.#buffers.take(this));
   }
 
-  /** Kept in memory until the client takes more. */
+  /** The bytes held in memory until the client reads more. */
   get unsentBytes(): number {
-    return this.#socket.writableLength + this.#behindBytes() + (this.#long?.heldBytes ?? 0);
+    return this.#socket.writableLength + this.#queuedBytes() + (this.#long?.heldBytes ?? 0);
   }
 
-  /** Whether the client has taken something since this was last asked. */
+  /** Whether the client has read anything since the last call. */
   hasMoved(): boolean {
     const before = this.#takenBytesSeen;
     this.#takenBytesSeen = this.#givenBytes - this.#socket.writableLength;
     return this.#takenBytesSeen > before;
   }
 
-  /** Bytes in `output` that belong to no complete frame. */
+  /** The bytes of the incomplete frame in `output`. */
   get frameBytes(): number {
     return (this.#output?.length ?? 0) - this.#frameStart;
   }
 
-  /** What was written of a frame is taken back: it can't be finished. */
+  /** Discards a partly written frame. */
   takeFrameBack(): void {
     this.#output?.truncate(this.#frameStart);
   }
 
   /**
-   * A frame in `output` is complete. What has come together is sent early when it is much, so that
-   * a client that does not take it is noticed within the turn.
+   * Completes the frame in `output`. Large output is sent early, so that a client that does not
+   * read is noticed within the turn.
    */
   onFrameWritten(): void {
     const length = this.#output?.length ?? 0;
@@ -107,7 +102,7 @@ export class Outbox implements PartSender {
   flush(): void {
     const output = this.#output;
     if (output === undefined) return;
-    if (this.#long !== undefined && this.#socket.writable) return this.#checkBehind();
+    if (this.#long !== undefined && this.#socket.writable) return this.#checkQueued();
     this.#forgetOutput();
     if (!this.#socket.writable || output.length === 0) return this.#buffers.release(output);
     const unsentBytes = this.#socket.writableLength;
@@ -116,17 +111,17 @@ export class Outbox implements PartSender {
     else if (this.#socket.writableLength > SERVER_LIMITS.outputPauseBytes) this.#events.onFull();
   }
 
-  /** Sends a reply part by part, behind all that was collected before. */
+  /** Sends a reply in parts, after the output collected so far. */
   sendLong(reply: LongReply): void {
     if (this.#long === undefined) {
       this.flush();
       this.#begin(reply);
       return this.#events.onFull();
     }
-    if (this.#output !== undefined) this.#behind.push(this.#output);
+    if (this.#output !== undefined) this.#queued.push(this.#output);
     this.#forgetOutput();
-    this.#behind.push(reply);
-    this.#checkBehind();
+    this.#queued.push(reply);
+    this.#checkQueued();
   }
 
   sendPart(): void {
@@ -143,7 +138,7 @@ export class Outbox implements PartSender {
     if (!this.#isWaitingForDrain) this.#longReplies.queue(this);
   }
 
-  /** The socket has nothing more to send. */
+  /** The socket has sent everything. */
   onDrain(): void {
     if (this.#long === undefined) return this.#events.onTaken();
     if (!this.#isWaitingForDrain) return;
@@ -151,18 +146,18 @@ export class Outbox implements PartSender {
     this.#longReplies.queue(this);
   }
 
-  /** Ends the connection behind all that waits, and a text. */
+  /** Closes the connection after the pending output and `text`. */
   end(text: string): void {
-    this.#lastWords = text;
+    this.#finalText = text;
     if (this.#long === undefined) this.#endNow(text);
   }
 
-  /** Nothing can be sent any more. */
+  /** Discards the pending output, because the socket is closed. */
   drop(): void {
     this.#long?.release();
-    for (const each of this.#behind) if (isLong(each)) each.release();
+    for (const each of this.#queued) if (isLong(each)) each.release();
     this.#long = undefined;
-    this.#behind = [];
+    this.#queued = [];
     this.flush();
   }
 
@@ -183,13 +178,13 @@ export class Outbox implements PartSender {
     this.#stats.packetsSent++;
     this.#stats.bytesSent += this.#longBytes;
     this.#stats.replyBytes.add(this.#longBytes - LENGTH_BYTES);
-    for (let next = this.#behind.shift(); next !== undefined; next = this.#behind.shift()) {
+    for (let next = this.#queued.shift(); next !== undefined; next = this.#queued.shift()) {
       if (isLong(next)) return this.#begin(next);
       this.#send(next);
     }
     this.flush();
-    if (this.#lastWords !== undefined) return this.#endNow(this.#lastWords);
-    // Else it is told when the socket is empty.
+    if (this.#finalText !== undefined) return this.#endNow(this.#finalText);
+    // Otherwise `onDrain` reports it.
     if (this.#socket.writableLength <= SERVER_LIMITS.outputPauseBytes) this.#events.onTaken();
   }
 
@@ -199,7 +194,8 @@ export class Outbox implements PartSender {
   }
 
   /**
-   * What fills its buffer is sent from there; of what does not, a client that waits keeps a copy.
+   * An unsent rest that fills most of its buffer is sent from there; a small one is copied, to free
+   * the buffer.
    */
   #send(output: JuteWriter): void {
     this.#givenBytes += output.length;
@@ -214,14 +210,14 @@ export class Outbox implements PartSender {
     this.#socket.write(rest, () => this.#buffers.release(output));
   }
 
-  #checkBehind(): void {
-    if (this.#behindBytes() > SERVER_LIMITS.outputBytesMax) this.#events.onOverflow();
+  #checkQueued(): void {
+    if (this.#queuedBytes() > SERVER_LIMITS.outputBytesMax) this.#events.onOverflow();
   }
 
-  #behindBytes(): number {
+  #queuedBytes(): number {
     if (this.#long === undefined) return 0;
     let bytes = this.#output?.length ?? 0;
-    for (const each of this.#behind) bytes += isLong(each) ? each.heldBytes : each.length;
+    for (const each of this.#queued) bytes += isLong(each) ? each.heldBytes : each.length;
     return bytes;
   }
 }

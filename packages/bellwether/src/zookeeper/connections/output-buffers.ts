@@ -1,16 +1,15 @@
 import { JuteWriter } from '@bellwether/protocol';
 import { SERVER_LIMITS } from '../limits.ts';
 
-/** Whoever has taken a writer, and is told when the turn is over. */
+/** The holder of a writer, flushed at the end of the turn. */
 interface Flushable {
   flush(): void;
 }
 
 /**
- * The writers that connections put their replies into during one turn (a chunk of requests, or a
- * batch of committed entries), and which connections those are. At the end of the turn each gets
- * one write to its socket. A writer is a connection's for one turn only, so idle connections hold
- * none.
+ * A pool of the writers that collect replies during one turn (a chunk of requests, or a batch of
+ * committed entries). At the end of the turn, each connection with output gets one socket write. A
+ * connection holds a writer for one turn only, so idle connections hold none.
  */
 export class OutputBuffers {
   readonly #free: JuteWriter[] = [];
@@ -34,11 +33,11 @@ export class OutputBuffers {
     this.#free.push(writer);
   }
 
-  /** One write per connection that has something to say. */
+  /** Makes one write per connection that has output. */
   flushAll(): void {
     const dirty = this.#dirty;
     if (dirty.length === 0) return;
-    // A flush may add to the list (a connection that reads on), so its length is read anew.
+    // A flush may resume a connection, which adds to the list, so its length is read each time.
     for (let i = 0; i < dirty.length; i++) dirty[i]?.flush();
     dirty.length = 0;
   }

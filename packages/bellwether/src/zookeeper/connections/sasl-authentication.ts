@@ -9,15 +9,15 @@ export type SaslStep =
   | { readonly outcome: 'continues'; readonly token: Uint8Array }
   | { readonly outcome: 'failed'; readonly reason: string; readonly user?: string };
 
-/** Clients prove who they are by SASL: DIGEST-MD5 for the users of the configuration. */
+/** SASL authentication: DIGEST-MD5 for the configured users. */
 export class SaslAuthentication {
   readonly #users: ReadonlyMap<string, string>;
   readonly #superUsers: readonly string[];
   readonly #exchanges = new WeakMap<Connection, DigestMd5Exchange>();
 
   /**
-   * @param users passwords by name; when there are none, nobody can prove anything
-   * @param superUsers those whom no ACL restricts
+   * @param users passwords by name; without any, every attempt fails
+   * @param superUsers the users that bypass ACLs
    */
   constructor(users: ReadonlyMap<string, string>, superUsers: readonly string[] = []) {
     this.#users = users;
@@ -26,22 +26,22 @@ export class SaslAuthentication {
 
   /** An empty token asks for a challenge, any other one answers it. */
   step(connection: Connection, token: Uint8Array | null): SaslStep {
-    if (token?.[0] === GSS_API_TAG) return failed('Kerberos is not spoken here');
-    if (this.#users.size === 0) return failed('there are no users for SASL');
+    if (token?.[0] === GSS_API_TAG) return failed('Kerberos is not supported');
+    if (this.#users.size === 0) return failed('no SASL users are configured');
     const exchange = this.#exchanges.get(connection);
     if (token === null || token.length === 0) {
       const begun = new DigestMd5Exchange(this.#users);
       this.#exchanges.set(connection, begun);
       return { outcome: 'continues', token: begun.challenge() };
     }
-    if (exchange === undefined) return failed('no challenge was asked for');
+    if (exchange === undefined) return failed('no challenge was requested');
     const verdict = exchange.verify(token);
     if (verdict.outcome === 'failed') return verdict;
     const { user } = verdict;
     const isSuper = this.#superUsers.includes(user);
     if (isSuper) connection.credentials.add({ scheme: 'super', id: user });
     const isTaken = connection.credentials.add({ scheme: 'sasl', id: user });
-    if (!isTaken) return failed('it has too many identities');
+    if (!isTaken) return failed('the connection has too many identities');
     return { outcome: 'continues', token: verdict.token };
   }
 }

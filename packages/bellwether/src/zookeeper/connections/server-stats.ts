@@ -3,13 +3,13 @@ import { Namespaces } from '../metrics/namespaces.ts';
 import { Rounds } from '../metrics/rounds.ts';
 import { SizeStats } from './size-stats.ts';
 
-/** A reply that has no more found nothing. */
+/** The size of a reply without a body, such as that for a missing znode. */
 const HEADER_BYTES = 16;
 
 /**
- * Counters behind `srvr`, `stat` and `mntr`; latencies in ms from the arrival of a request to its
- * reply. Time is read twice in a turn (a chunk of requests, or a batch of committed entries), not
- * twice per request.
+ * The counters of `srvr`, `stat` and `mntr`. Latencies are in ms, from a request's arrival to its
+ * reply. The clock is read twice per turn (a chunk of requests, or a batch of committed entries),
+ * not per request.
  */
 export class ServerStats {
   packetsReceived = 0;
@@ -19,32 +19,33 @@ export class ServerStats {
   connectionRequests = 0;
   connectionsRejected = 0;
   connectionsDropped = 0;
-  /** Clients that were sent to other servers: for being too many here, and by an operator. */
+  /** Clients moved to other servers by rebalancing, and by an operator. */
   clientsSpread = 0;
   connectionsShed = 0;
-  /** Clients that were turned away before they could ask for anything: by TLS, or for want of it. */
+  /** Clients rejected for a failed or missing TLS handshake. */
   handshakesFailed = 0;
   /** Clients whose TLS handshake is under way. */
   handshakesPending = 0;
-  /** Sessions that came back to a new connection here, and those that did so anywhere. */
+  /** Sessions that reconnected to this node, and to any node. */
   sessionsRevalidated = 0;
   sessionsReturned = 0;
-  /** Sessions that ended, of the whole cluster; those that expired are among them. */
+  /** The cluster's closed sessions, and the expired ones among them. */
   sessionsClosed = 0;
   sessionsExpired = 0;
-  /** Connections that were cut because they never opened a session. */
+  /** Connections closed because they never opened a session. */
   sessionlessExpired = 0;
-  /** Requests whose client was gone before they were answered; dropped: those that had no effect either. */
+  /**
+   * Requests whose client disconnected before the reply, and the reads among them, which were never
+   * run.
+   */
   requestsStale = 0;
   requestsDropped = 0;
   authFailures = 0;
-  /** Requests that were longer than they may be. */
   requestsTooLong = 0;
-  /** Replies that were longer than a frame may be. */
   repliesTooLong = 0;
-  /** How often a client was left waiting because too much was in flight. */
+  /** The number of times that a client was paused because too many requests were outstanding. */
   throttled = 0;
-  /** How often this node's state was found to differ from another's. */
+  /** The number of times that this node's state differed from another's. */
   digestMismatches = 0;
   /** Entries of the log applied here. */
   commits = 0;
@@ -53,10 +54,10 @@ export class ServerStats {
   /** Latency of requests that waited for a log entry, and of the others. */
   readonly updateLatencyMs = new Summary();
   readonly readLatencyMs = new Summary();
-  /** The part of a read in the time of its turn. */
+  /** A read's share of its turn's duration. */
   readonly readMs = new Summary();
   readonly rounds = new Rounds();
-  /** Bytes of replies to reads; the newest of a turn stands for all of it. */
+  /** The sizes of replies to reads. The last read of a turn stands for all of them. */
   readonly bytesRead = new Namespaces();
   readonly replyBytes = new SizeStats();
   readonly proposalBytes = new SizeStats();
@@ -65,7 +66,7 @@ export class ServerStats {
   /** When the last turn ended. */
   turnEndMs = 0;
   #answeredAtOnce = 0;
-  /** The newest read of this turn: the request behind its header begins at `#readStart`. */
+  /** The last read of this turn. Its body starts at `#readStart`. */
   #read: Uint8Array | undefined;
   #readStart = 0;
 
@@ -73,12 +74,12 @@ export class ServerStats {
     this.turnMs = nowMs;
   }
 
-  /** A request of this turn was answered in it. */
+  /** A request was answered in the turn in which it arrived. */
   onAnsweredAtOnce(): void {
     this.#answeredAtOnce++;
   }
 
-  /** The same of a read, and what was asked. */
+  /** Remembers the body of such a read. */
   onReadAtOnce(bytes: Uint8Array, start: number): void {
     this.#read = bytes;
     this.#readStart = start;
@@ -111,13 +112,16 @@ export class ServerStats {
     this.#answeredAtOnce = 0;
   }
 
-  /** `count` reads were answered like the last reply; what one of them asked begins at bytes[start]. */
+  /**
+   * Counts `count` reads with the size of the last reply. The body of one of them starts at
+   * bytes[start].
+   */
   onReadAnswered(bytes: Uint8Array, start: number, count: number): void {
     const { last } = this.replyBytes;
     if (last > HEADER_BYTES) this.bytesRead.add(bytes, start, last, count);
   }
 
-  /** What `srst` resets; the counts of connections go on. */
+  /** Implements `srst`. The connection counters are not reset. */
   reset(): void {
     this.packetsReceived = 0;
     this.packetsSent = 0;

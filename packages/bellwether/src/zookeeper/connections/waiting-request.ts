@@ -5,42 +5,44 @@ import { assert } from '../../common/assert.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { Connection } from './connection.ts';
 
-/** What a waiting request waits for. */
+/** The event that an outstanding request waits for. */
 export const WaitKind = {
   /** Its log entry. */
   write: 0,
-  /** The requests before it; a linearizable one for the end of its round too. */
+  /** The requests before it; a linearizable read also waits for its round. */
   read: 1,
-  /** A read index, and that it is applied. */
+  /** A read index, and its application. */
   sync: 2,
   /** The entry that creates its connection's session. */
   createSession: 3,
   /** The entry that attaches its connection to a session. */
   attachSession: 4,
-  /** As a sync; then, the verdict on it, and that what was decided is applied. */
+  /** The same as a sync, then the verdict, and the application of the new membership. */
   reconfig: 5,
 } as const;
 export type WaitKind = (typeof WaitKind)[keyof typeof WaitKind];
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 
-/** A request whose turn has not come. Records are reused: whoever answers one releases it. */
+/** An outstanding request. Records are pooled: the code that answers one releases it. */
 export class WaitingRequest {
   kind: WaitKind = WaitKind.read;
   xid = 0;
   opCode = 0;
-  /** What `propose` returned; own entries are recognised by it. */
+  /** The result of `propose`, which identifies its entry. */
   sequence = 0;
-  /** What `readIndex` returned, and its answer; 0 while there is none. */
+  /** The id of its `readIndex` request, and the answer; 0 until then. */
   readRequestId: RequestId = 0;
   readIndex: LogIndex = 0;
   /** The round of a linearizable read (see ReadRounds); 0 for any other. */
   readRound = 0;
-  /** What came of a reconfig, once it was begun. */
+  /** The outcome of a reconfig, once it has begun. */
   verdict: ErrorCode | 'underway' | undefined = undefined;
-  /** What came of a reconfig that removed this node, since the node will not see it in the log. */
+  /**
+   * The new membership after a reconfig that removed this node, which will not see it in the log.
+   */
   lastMembers: Members | undefined = undefined;
-  /** The request behind its header is frame[start..end); empty for a write, which is in the log. */
+  /** The request's body is frame[start..end). Empty for a write, whose body is in the log. */
   frame: Uint8Array = NO_BYTES;
   start = 0;
   end = 0;
@@ -50,7 +52,7 @@ export class WaitingRequest {
   /** The next one of the same connection. */
   next: WaitingRequest | undefined;
 
-  /** The request behind its header, which must not change while it waits. */
+  /** Keeps the request's body, which must not change while it waits. */
   keepFrame(bytes: Uint8Array, start: number, end: number): void {
     this.frame = bytes;
     this.start = start;
@@ -58,13 +60,13 @@ export class WaitingRequest {
   }
 }
 
-/** Keeps records for reuse, so that a request in flight costs no garbage. */
+/** Reuses records, so that a request in flight allocates nothing. */
 export class WaitingRequestPool {
   readonly #free: WaitingRequest[] = [];
 
   take(connection: Connection, kind: WaitKind, xid: number, opCode: number): WaitingRequest {
     const request = this.#free.pop() ?? new WaitingRequest();
-    assert(request.connection === undefined, 'a reused record is nobody else’s');
+    assert(request.connection === undefined, 'a reused record has no connection');
     request.connection = connection;
     request.kind = kind;
     request.xid = xid;
@@ -84,7 +86,7 @@ export class WaitingRequestPool {
   }
 }
 
-/** The requests of one connection that wait, in the order in which they must be answered. */
+/** The outstanding requests of one connection, in the order in which they must be answered. */
 export class WaitingQueue {
   #first: WaitingRequest | undefined;
   #last: WaitingRequest | undefined;

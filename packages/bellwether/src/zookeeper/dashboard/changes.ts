@@ -1,4 +1,4 @@
-/* What the pages can have changed: the same functions as those of the command line. */
+/* The changes that the dashboard can make. They call the same functions as the command line. */
 import { isClientError } from '@bellwether/client';
 import { mayDelete } from '@bellwether/coordination';
 import { z } from 'zod';
@@ -37,7 +37,7 @@ const MEMBERS = z.discriminatedUnion('change', [
 export const CHANGES: Readonly<Record<string, Change>> = {
   edit: async (server, visit, body) => {
     if (visit.settings.admin?.edits !== 'allowed') {
-      throw new Refusal(403, 'znodes can be read only: set admin.edits to change them here');
+      throw new Refusal(403, 'znodes are read-only: set admin.edits to change them here');
     }
     const wanted = readEdit(body);
     const path = await asClientOf(server, visit.person, (client) => edit(client, wanted));
@@ -83,18 +83,18 @@ function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
   throw new Refusal(400, `${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`.trim());
 }
 
-/** A Refusal for what the cluster has refused; any other error stays as it is. */
+/** Converts the cluster's rejection of a change to a Refusal; returns any other error unchanged. */
 export function refusalOfChange(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const why = whyMembersStay(error);
   if (why !== undefined) return new Refusal(409, why);
   if (isClientError(error, 'noAuth')) {
-    return new Refusal(403, 'you may not do that: log in as somebody whom the ACL names');
+    return new Refusal(403, 'permission denied: log in as a user in the ACL');
   }
   if (isClientError(error, 'badVersion')) {
-    return new Refusal(409, 'somebody else has changed it meanwhile: look at it again');
+    return new Refusal(409, 'the znode has changed since you read it: reload it');
   }
-  if (isClientError(error, 'nodeExists')) return new Refusal(409, `${error.path} is there already`);
+  if (isClientError(error, 'nodeExists')) return new Refusal(409, `${error.path} already exists`);
   if (isClientError(error, 'notEmpty')) {
     return new Refusal(409, `${error.path} has children: delete them first`);
   }

@@ -5,47 +5,50 @@ import type { ServerAnswer } from '../../remote/server-answer.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
-/** A node as it said itself, when this one asked. */
+/** A node's own answer to this node's query. */
 export interface NodeSeen {
   readonly node: number;
   readonly version: string | null;
-  /** How long it took to answer, connecting included. */
+  /** The response time, including the connection. */
   readonly answerMs: number | null;
   readonly view: NodeView;
-  /** Where its pages are, as a browser elsewhere would have to name it; null where it has none. */
-  readonly pages: PagesPlace | null;
+  /** The address of its dashboard for a remote browser; null if it has none. */
+  readonly pages: PagesAddress | null;
 }
 
-export interface PagesPlace {
+export interface PagesAddress {
   readonly host: string;
   readonly port: number;
 }
 
-/** All nodes, as this one finds them: the same as `bellwether health`, with what each says itself. */
+/** The result of `bellwether health` from this node, with each node's own view. */
 export interface ClusterSeen {
   readonly health: ClusterHealth;
   readonly nodes: readonly NodeSeen[];
 }
 
-/** Asks the whole cluster how it is, once for all who want to know. */
+/** Queries the whole cluster. Concurrent callers share one query. */
 export class ClusterWatch {
   readonly #inspection: Inspection;
   #asking: Promise<ClusterSeen | undefined> | undefined;
-  /** By node. A node that is gone keeps its place: its page may be open still, and ask here. */
-  readonly #pages = new Map<number, PagesPlace>();
+  /**
+   * By node. The entry of a node that is down stays, because its page may still be open and call
+   * here.
+   */
+  readonly #pages = new Map<number, PagesAddress>();
 
   constructor(inspection: Inspection) {
     this.#inspection = inspection;
   }
 
-  /** Undefined while this node is starting, or can't ask. */
+  /** Undefined while this node is starting, or cannot query. */
   look(): Promise<ClusterSeen | undefined> {
     this.#asking ??= this.#ask().finally(() => (this.#asking = undefined));
     return this.#asking;
   }
 
-  /** Where nodes have their pages, as far as they have ever said so. */
-  get pages(): readonly PagesPlace[] {
+  /** Every dashboard address that a node has ever reported. */
+  get pages(): readonly PagesAddress[] {
     return [...this.#pages.values()];
   }
 
@@ -53,14 +56,14 @@ export class ClusterWatch {
     const { clientAddress } = this.#inspection.replica;
     if (clientAddress === undefined) return undefined;
     try {
-      // A copy: its keys for TLS, if it has any, are read once.
+      // The copy reads the TLS keys once.
       const observation = await observe([{ ...clientAddress }], DASHBOARD_LIMITS.clusterMsMax);
       const health = await healthIn(observation);
       const nodes = observation.answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);
       return { health, nodes };
     } catch {
-      // Its keys can't be used just now: somebody is replacing them.
+      // The key files are being replaced.
       return undefined;
     }
   }

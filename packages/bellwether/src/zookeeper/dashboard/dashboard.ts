@@ -18,13 +18,12 @@ import { QUESTIONS } from './questions.ts';
 import { Visit } from './visit.ts';
 import { dataOf } from './znodes.ts';
 
-/** Below which the pages ask. */
 const API = '/api/';
 
-/** A node does without their schemas and the client until somebody opens its pages. */
+/** Loaded on first use, so that a node starts without the schemas and the client. */
 const loadChanges = () => import('./changes.ts');
 
-/** The pages that a node serves, and the answers to what they ask. docs/operating/dashboard.md says what they show. */
+/** The dashboard's pages and their API; see docs/operating/dashboard.md. */
 export class Dashboard implements AdminPages {
   readonly #server: ZookeeperServer;
   readonly #pages = new Pages();
@@ -121,7 +120,7 @@ export class Dashboard implements AdminPages {
   }
 }
 
-/** Saved, and never shown as what it says that it is. */
+/** Sends the data as a download, so that a browser never renders it. */
 function sendData(bytes: Buffer, response: ServerResponse): void {
   response.writeHead(200, {
     'Content-Type': 'application/octet-stream',

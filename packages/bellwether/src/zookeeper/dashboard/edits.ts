@@ -3,10 +3,10 @@ import { OPEN_ACL, Permission } from '@bellwether/protocol';
 import { z } from 'zod';
 import { Refusal } from '../../common/refusal.ts';
 
-const path = z.string().regex(/^\/(.*[^/])?$/, { error: 'path: a path that begins with a slash' });
-/** In base64; null: none. */
+const path = z.string().regex(/^\/(.*[^/])?$/, { error: 'path must begin with a slash' });
+/** Base64, or null for no data. */
 const data = z.union([z.base64(), z.null()], { error: 'data: base64, or null' });
-const version = z.int({ error: 'version: the one that was seen' });
+const version = z.int({ error: 'version must be the version that you last read' });
 
 const EDIT = z.discriminatedUnion('edit', [
   z.strictObject({
@@ -15,27 +15,27 @@ const EDIT = z.discriminatedUnion('edit', [
     data,
     kind: z.enum(['persistent', 'container']).optional(),
     sequential: z.boolean().optional(),
-    /** Who may do everything with it; everybody when it is left out. */
+    /** The users that get all permissions. Default: everybody. */
     access: z.enum(['everybody', 'creator']).optional(),
   }),
   z.strictObject({ edit: z.literal('setData'), path, data, version }),
   z.strictObject({ edit: z.literal('delete'), path, version }),
 ]);
 
-/** A change of a znode that somebody asks for. */
+/** A requested change of a znode. */
 export type Edit = z.infer<typeof EDIT>;
 
-/** @throws Refusal that names the mistake */
+/** @throws Refusal that names the error */
 export function readEdit(body: unknown): Edit {
   const parsed = EDIT.safeParse(body);
   if (parsed.success) return parsed.data;
-  throw new Refusal(400, parsed.error.issues[0]?.message ?? 'this is no edit');
+  throw new Refusal(400, parsed.error.issues[0]?.message ?? 'the edit is invalid');
 }
 
 /**
- * Makes the change, unless somebody else was quicker: an edit is of what was seen.
+ * Applies the edit, unless the znode has changed since the user saw it.
  *
- * @returns the path of the znode: a sequential one gets its number
+ * @returns the znode's path, with its number if it is sequential
  */
 export async function edit(client: Client, wanted: Edit): Promise<string> {
   switch (wanted.edit) {
@@ -58,5 +58,5 @@ export async function edit(client: Client, wanted: Edit): Promise<string> {
 const bytesOf = (text: string | null): Buffer | null =>
   text === null ? null : Buffer.from(text, 'base64');
 
-/** The server puts in who that is. */
+/** The server replaces `auth` with the creator's identities. */
 const CREATOR_ACL = [{ perms: Permission.all, scheme: 'auth', id: '' }];

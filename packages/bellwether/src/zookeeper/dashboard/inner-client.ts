@@ -6,22 +6,22 @@ import { ZookeeperServer } from '../zookeeper-server.ts';
 import { InnerSocket } from './inner-socket.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
-/** The user of an inner client of this node. */
-export interface Person {
+/** The user on whose behalf an in-process client acts. */
+export interface User {
   readonly address: string;
   readonly identities: readonly Identity[];
 }
 
 /**
- * Does some work with a client of this very node, in somebody's name, and closes it. So a change that is made in a
- * page has no way of its own: ACLs, quotas and the audit log see a client like any other.
+ * Runs `work` with an in-process client that has the user's identities, then closes it. Dashboard
+ * changes thus take the ordinary path: ACLs, quotas and the audit log see a normal client.
  */
 export async function asClientOf<T>(
   server: ZookeeperServer,
-  person: Person,
+  person: User,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  // Few people change anything, and a client takes a moment to load.
+  // Loaded on demand, because edits are rare and the client takes a moment to load.
   const { Client } = await import('@bellwether/client');
   const client = new Client('this.node:2181', {
     runtime: runtimeFor(server, person),
@@ -34,7 +34,7 @@ export async function asClientOf<T>(
   }
 }
 
-function runtimeFor(server: ZookeeperServer, { address, identities }: Person): Runtime {
+function runtimeFor(server: ZookeeperServer, { address, identities }: User): Runtime {
   return {
     nowMs: () => performance.now(),
     wallMs: () => Date.now(),

@@ -3,8 +3,8 @@ import type { TransportHandlers } from '@bellwether/client';
 import type { ClientSocket } from '../connections/client-socket.ts';
 
 /**
- * A connection between a client within this process and its own node: the node has the socket, the client the
- * transport. Whatever one side writes arrives in a later turn, as from a network.
+ * A connection between an in-process client and its node: a socket for the node, and a transport
+ * for the client. Writes arrive in a later turn of the event loop, as from a network.
  */
 export class InnerSocket extends EventEmitter implements ClientSocket {
   readonly remoteAddress: string;
@@ -12,18 +12,17 @@ export class InnerSocket extends EventEmitter implements ClientSocket {
   readonly writableLength = 0;
   writable = true;
   readonly #client: TransportHandlers;
-  /** What the node has not read yet. */
   #unread: Buffer[] = [];
   #isPaused = false;
 
-  /** @param address of the person for whom the client works */
+  /** @param address the address of the user for whom the client acts */
   constructor(address: string, client: TransportHandlers) {
     super();
     this.remoteAddress = address;
     this.#client = client;
   }
 
-  /** What the node sends. */
+  /** From the node to the client. */
   write(bytes: Uint8Array, onTaken?: () => void): void {
     const copy = Buffer.from(bytes);
     setImmediate(() => {
@@ -32,7 +31,7 @@ export class InnerSocket extends EventEmitter implements ClientSocket {
     });
   }
 
-  /** What the client sends. */
+  /** From the client to the node. */
   receive(bytes: Uint8Array, onWritten: () => void): void {
     this.#unread.push(Buffer.from(bytes));
     setImmediate(() => {

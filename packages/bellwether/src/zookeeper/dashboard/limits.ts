@@ -1,32 +1,34 @@
 import { assert } from '../../common/assert.ts';
 
-/** Every bound of what the dashboard asks for. */
 export const DASHBOARD_LIMITS = {
-  /** Pages that are told what happens; the admin server has places for others too. */
+  /** Open live streams. It leaves admin connections for other callers. */
   viewersMax: 32,
-  /** A page that does not take what it is told is let go. */
+  /** A viewer with more unsent output is disconnected. */
   unsentBytesMax: 1024 * 1024,
-  /** While somebody looks: this node's own state, and that of all nodes. */
+  /** The update intervals of the live stream, for this node and for the cluster. */
   nodeEveryMs: 1_000,
   clusterEveryMs: 2_000,
   clusterMsMax: 2_000,
-  /** After a change of leadership, when the consensus has told the rest. */
-  changeToldMs: [40, 300],
-  /** Load is measured so often, and kept for this long; for an hour in longer steps. */
+  /** Extra updates after a leader change, by when the status of the consensus has caught up. */
+  changeUpdateMs: [40, 300],
+  /**
+   * The load's sampling interval and the number of samples kept, and the coarser steps that cover
+   * an hour.
+   */
   loadStepMs: 1_000,
   loadSteps: 180,
   loadLongStep: 10,
   loadLongSteps: 360,
-  /** Rows of a list in one answer. */
+  /** Rows of a list in one response. */
   rowsMax: 200,
-  /** Znodes that are looked at before others have their turn, and in one search. */
+  /** Znodes visited before yielding to the event loop, and in one search. */
   znodesAtOnce: 5_000,
   znodesSearchedMax: 2_000_000,
-  /** Bytes shown of a znode's data, unless all of it is asked for. */
+  /** Bytes of a znode's data that are shown; the download has all. */
   dataBytesShown: 64 * 1024,
-  /** Around a znode's data, as JSON. */
+  /** The allowance for the JSON around a znode's data in a request. */
   bodyBytesMore: 16 * 1024,
-  /** For a change by somebody. */
+  /** The timeout of a change. */
   changeMsMax: 10_000,
 } as const;
 

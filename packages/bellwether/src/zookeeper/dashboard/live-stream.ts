@@ -8,8 +8,8 @@ import { DASHBOARD_LIMITS } from './limits.ts';
 import type { LoadHistory } from './load-history.ts';
 
 /**
- * What happens, as server-sent events: each is made once for all who look, and none while nobody does. `node` is
- * how this node sees itself and the others, `cluster` what all nodes say.
+ * Live updates as server-sent events. Each is built once for all viewers, and none while there are
+ * no viewers. `node` carries this node's view, and `cluster` the answers of all nodes.
  */
 export class LiveStream {
   readonly #inspection: Inspection;
@@ -17,7 +17,7 @@ export class LiveStream {
   readonly #cluster: ClusterWatch;
   readonly #viewers = new Set<ServerResponse>();
   #timers: readonly NodeJS.Timeout[] = [];
-  /** For who comes next, so that a page is complete at once. */
+  /** Sent to a new viewer, so that its page is complete at once. */
   #newestCluster: Buffer | undefined;
 
   constructor(inspection: Inspection, load: LoadHistory, cluster: ClusterWatch) {
@@ -27,20 +27,23 @@ export class LiveStream {
     inspection.replica.onLeadershipChange(() => this.#onChange());
   }
 
-  /** @throws Refusal when there are too many already */
+  /** @throws Refusal when there are too many viewers */
   add(response: ServerResponse): void {
     if (this.#viewers.size >= DASHBOARD_LIMITS.viewersMax) {
-      throw new Refusal(503, `${this.#viewers.size} pages look at this node already: close some`);
+      throw new Refusal(
+        503,
+        `${this.#viewers.size} dashboards are already open on this node: close some`,
+      );
     }
     response.writeHead(200, {
       'Content-Type': 'text/event-stream',
       'Cache-Control': 'no-store',
       'X-Content-Type-Options': 'nosniff',
-      // Some proxies would collect it otherwise.
+      // Some proxies would buffer the stream otherwise.
       'X-Accel-Buffering': 'no',
     });
     response.on('close', () => this.#remove(response));
-    // A page that has lost its node tries again soon.
+    // A page that loses its node reconnects quickly.
     response.write('retry: 500\n\n');
     response.write(this.#nodeEvent());
     if (this.#newestCluster !== undefined) response.write(this.#newestCluster);
@@ -56,11 +59,11 @@ export class LiveStream {
   #begin(): void {
     const { nodeEveryMs, clusterEveryMs } = DASHBOARD_LIMITS;
     this.#timers = [
-      setInterval(() => this.#tell(this.#nodeEvent()), nodeEveryMs),
-      setInterval(() => void this.#tellCluster(), clusterEveryMs),
+      setInterval(() => this.#notify(this.#nodeEvent()), nodeEveryMs),
+      setInterval(() => void this.#notifyCluster(), clusterEveryMs),
     ];
-    void this.#tellCluster();
-    // A page that has lost the leader comes just when the status is yet to tell of the next one.
+    void this.#notifyCluster();
+    // A page that has just lost the leader may connect before the status names the next one.
     this.#onChange();
   }
 
@@ -77,17 +80,17 @@ export class LiveStream {
 
   #onChange(): void {
     if (this.#viewers.size === 0) return;
-    for (const delayMs of DASHBOARD_LIMITS.changeToldMs) {
-      setTimeout(() => this.#tell(this.#nodeEvent()), delayMs).unref();
+    for (const delayMs of DASHBOARD_LIMITS.changeUpdateMs) {
+      setTimeout(() => this.#notify(this.#nodeEvent()), delayMs).unref();
     }
-    setTimeout(() => void this.#tellCluster(), DASHBOARD_LIMITS.changeToldMs[0]).unref();
+    setTimeout(() => void this.#notifyCluster(), DASHBOARD_LIMITS.changeUpdateMs[0]).unref();
   }
 
-  async #tellCluster(): Promise<void> {
+  async #notifyCluster(): Promise<void> {
     const seen = await this.#cluster.look();
     if (seen === undefined || this.#viewers.size === 0) return;
     this.#newestCluster = eventOf('cluster', seen);
-    this.#tell(this.#newestCluster);
+    this.#notify(this.#newestCluster);
   }
 
   #nodeEvent(): Buffer {
@@ -103,7 +106,7 @@ export class LiveStream {
     return eventOf('node', node);
   }
 
-  #tell(event: Buffer): void {
+  #notify(event: Buffer): void {
     for (const viewer of this.#viewers) {
       if (viewer.writableLength > DASHBOARD_LIMITS.unsentBytesMax) viewer.destroy();
       else viewer.write(event);
@@ -115,14 +118,14 @@ function eventOf(name: string, data: object): Buffer {
   return Buffer.from(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
 }
 
-/* What the pages are told. packages/dashboard/src/dashboard/link/messages.ts has the same, as they read it. */
+/* The dashboard's package declares the same messages in src/dashboard/link/messages.ts. */
 
 /** The event `node`. */
 export interface LiveNode {
-  /** By the clock of the node, ms since 1970. */
+  /** By the node's clock, in ms since 1970. */
   readonly atMs: number;
   readonly view: NodeView;
-  /** null while it is starting. */
+  /** null while the node is starting. */
   readonly health: HealthJson | null;
   /** The load of the last second: see LOAD_FIELDS. */
   readonly load: readonly number[];

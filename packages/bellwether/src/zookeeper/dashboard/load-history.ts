@@ -2,7 +2,7 @@ import type { Inspection } from '../reports/inspection.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import { LOAD_FIELDS, LoadMeter } from './load-meter.ts';
 
-/** Rows of LOAD_FIELDS, oldest first: a fixed piece of memory, in which the newest takes the place of the oldest. */
+/** A ring buffer of rows of LOAD_FIELDS. */
 class Ring {
   readonly #values: Float64Array;
   readonly #rows: number;
@@ -31,7 +31,7 @@ const rounded = (value: number): number => Math.round(value * 1_000) / 1_000;
 
 export interface LoadReport {
   readonly fields: readonly string[];
-  /** The last minutes, and the last hour. The newest row is of now. */
+  /** The last minutes, and the last hour. The last row is the current one. */
   readonly recent: LoadRows;
   readonly hour: LoadRows;
 }
@@ -41,7 +41,7 @@ interface LoadRows {
   readonly rows: readonly (readonly number[])[];
 }
 
-/** The load of a node in the last hour: 60 kB of memory, and some microseconds each second. */
+/** The node's load over the last hour. It costs 60 kB, and a few microseconds per second. */
 export class LoadHistory {
   readonly #recent = new Ring(DASHBOARD_LIMITS.loadSteps);
   readonly #hour = new Ring(DASHBOARD_LIMITS.loadLongSteps);

@@ -1,7 +1,10 @@
 import { quantileIn, type Summary } from '@bellwether/basics';
 import type { Inspection } from '../reports/inspection.ts';
 
-/** What a node did within a step of time, in the order in which the pages get it. Times in ms, 0 where nothing was. */
+/**
+ * The fields of one load sample, in the order in which the pages receive them. Times are in ms, and
+ * 0 without requests.
+ */
 export const LOAD_FIELDS = [
   'readsPerSecond',
   'writesPerSecond',
@@ -19,7 +22,7 @@ export const LOAD_FIELDS = [
   'outstanding',
 ] as const;
 
-/** Measures from one call to the next, out of what the node counts anyway. */
+/** Computes the load between two calls from the node's existing counters. */
 export class LoadMeter {
   readonly #inspection: Inspection;
   readonly #nowMs: () => number;
@@ -85,7 +88,7 @@ export class LoadMeter {
   }
 }
 
-/** By how much a count has grown; operators may have set it back to 0 meanwhile. */
+/** The increase of a counter, which an operator may have reset in between. */
 const grown = (before: number, now: number): number => (now < before ? now : now - before);
 
 class IntervalOf {

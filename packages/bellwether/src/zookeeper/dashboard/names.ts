@@ -2,24 +2,24 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ChildList } from '@bellwether/coordination';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
-/** Which of the children are wanted. */
+/** A page of a znode's children. */
 export interface NamesWanted {
-  /** Those behind this one, in the order of the alphabet; '': from the first on. */
+  /** Names that sort after this one; '' starts at the first. */
   readonly after: string;
-  /** Those that contain it, in whichever case. */
+  /** Names that contain this text, ignoring case. */
   readonly text: string;
   readonly count: number;
 }
 
 export interface NamesFound {
   readonly names: readonly string[];
-  /** How many more there are behind them. */
+  /** The number of further matches. */
   readonly more: number;
 }
 
 /**
- * The next names in order, out of any number. Nothing is sorted but what is shown, and clients have their turn
- * in between: to sort 100,000 names at once would hold them up.
+ * Returns the next page of names. It sorts only those, and yields to the event loop: sorting
+ * 100,000 names at once would delay clients.
  */
 export async function nextNames(
   children: ChildList,

@@ -3,20 +3,20 @@ import { failoversJson } from '../../node/reports/failover-report.ts';
 import { monitorJson } from '../admin/server-commands.ts';
 import type { Inspection } from '../reports/inspection.ts';
 
-/** What is to be expected of this cluster, beside what has been: `bellwether plan --measured`. */
+/** The predicted availability (as `bellwether plan --measured`) beside the measured one. */
 export interface OutlookReport {
-  /** How long a failover takes, by what fails; none for a cluster that has none. */
+  /** The failover time by kind of failure; empty for a cluster that cannot fail over. */
   readonly failovers: readonly object[];
-  /** Shares of time in which writes are answered. */
+  /** The fraction of time in which writes are answered. */
   readonly plannedAvailability: number;
   readonly measuredAvailability: number;
-  /** Since this node was started. */
+  /** The time since this node started. */
   readonly measuredMs: number;
   /** The part of that time in which no leader served. */
   readonly downMs: number;
 }
 
-/** It changes slowly, and takes some milliseconds. */
+/** The prediction changes slowly and takes a few milliseconds, so it is cached. */
 const KEPT_MS = 60_000;
 
 export class Outlook {

@@ -2,9 +2,11 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:
 import { CHANGE_HEADER } from '../../common/admin-headers.ts';
 import { nameIn } from '../../node/http/origin-rule.ts';
 import type { Inspection } from '../reports/inspection.ts';
-import type { ClusterWatch, PagesPlace } from './cluster-watch.ts';
+import type { ClusterWatch, PagesAddress } from './cluster-watch.ts';
 
-/** The dashboards of this cluster's nodes: the only pages that may call another origin here. */
+/**
+ * The dashboards of this cluster's nodes: the only pages that may make cross-origin requests here.
+ */
 export class OwnPages {
   readonly #inspection: Inspection;
   readonly #cluster: ClusterWatch;
@@ -14,10 +16,13 @@ export class OwnPages {
     this.#cluster = cluster;
   }
 
-  /** Where the pages may connect: to this node, and to the others if this one is gone. */
+  /**
+   * The Content-Security-Policy. Pages may connect to this node, and to the others in case it
+   * fails.
+   */
   policy({ host = '' }: IncomingHttpHeaders): string {
     const hosts = new Set([nameIn(host), ...this.#inspection.members.map((one) => one.host)]);
-    // The policy knows no IPv6 addresses.
+    // The policy's syntax has no IPv6 addresses.
     const others = [...hosts].filter((one) => /^[\w.-]+$/.test(one));
     const nodes = others.flatMap((one) => [`http://${one}:*`, `https://${one}:*`]);
     return [
@@ -32,14 +37,17 @@ export class OwnPages {
     ].join('; ');
   }
 
-  /** Pages that have been open for longer than this node runs are unknown until the others are asked. */
+  /**
+   * Whether a request comes from one of them. A page that is older than this node's run is unknown
+   * until the other nodes are queried.
+   */
   async hasSent({ headers }: IncomingMessage): Promise<boolean> {
     const { origin = '' } = headers;
     const ownName = nameIn(headers.host ?? '');
     if (!URL.canParse(origin)) return false;
     const { host, port, protocol } = new URL(origin);
     const fromPort = Number(port) || (protocol === 'https:' ? 443 : 80);
-    const isAmong = (pages: readonly PagesPlace[]): boolean =>
+    const isAmong = (pages: readonly PagesAddress[]): boolean =>
       pages.some((one) => one.port === fromPort && isSame(nameIn(host), one.host, ownName));
     if (isAmong(this.#cluster.pages)) return true;
     await this.#cluster.look();
@@ -47,7 +55,7 @@ export class OwnPages {
   }
 }
 
-/** What the browser may send from the page of another node. */
+/** Allows the requests that the page of another node sends. */
 export function answerPreflight(response: ServerResponse): void {
   response.writeHead(204, {
     'Access-Control-Allow-Methods': 'GET, POST',

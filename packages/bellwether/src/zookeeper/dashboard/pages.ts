@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { send, TEXT } from '../../node/http/bodies.ts';
 
-/** Where `npm run build` puts them; they are part of the package. */
+/** The output of `npm run build`, which is part of the package. */
 const DIRECTORY = fileURLToPath(new URL('../../../pages/', import.meta.url));
 const INDEX = 'index.html';
 const NOT_BUILT = 'the pages are not built: run "npm run build"\n';
@@ -19,21 +19,20 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** A file as it is sent. */
 interface Page {
   readonly type: string;
   readonly bytes: Buffer;
   readonly etag: string;
-  /** Compressed when somebody first wants it. */
+  /** Compressed on first use. */
   packed: Promise<Buffer> | undefined;
 }
 
-/** The files of the dashboard, all read when somebody first wants one, and again after they were built anew. */
+/** The dashboard's static files, read on first use and again after a rebuild. */
 export class Pages {
   #pages: ReadonlyMap<string, Page> = new Map();
   #builtMs = 0;
 
-  /** Whether there is such a file. A path is looked up, and never opened. */
+  /** A request path is only looked up in the map, and never opened. */
   has(path: string): boolean {
     return this.#current.has(nameOf(path));
   }
@@ -48,7 +47,7 @@ export class Pages {
     const page = this.#current.get(name);
     if (page === undefined) return send(response, 404, TEXT, NOT_BUILT);
     const { type, bytes, etag } = page;
-    // A name with a hash in it never means anything else.
+    // The content of a file with a hash in its name never changes.
     const isLasting = name.startsWith('assets/');
     const headers = {
       'Content-Type': type,

@@ -1,4 +1,4 @@
-/* What the pages ask for. Nothing here changes anything. */
+/* The dashboard's read-only API. */
 import { whyNoChanges } from '../../node/admin/access.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import type { Inspection } from '../reports/inspection.ts';
@@ -10,7 +10,6 @@ import { sessionRows, sessionsPage } from './sessions.ts';
 import type { Visit } from './visit.ts';
 import { childrenPage, showZnode } from './znodes.ts';
 
-/** What the answers are made of. */
 export interface Sources {
   readonly inspection: Inspection;
   readonly load: LoadHistory;

@@ -13,8 +13,8 @@ export interface SearchResult {
 }
 
 /**
- * Looks below a znode for names that contain a text, as far as somebody may read. Clients have their turn in
- * between, and a search that nobody waits for any more ends.
+ * Searches a subtree for names that contain a text, as far as the user may read it. It yields to
+ * the event loop, and stops when the caller disconnects.
  */
 export async function searchZnodes(
   coordinator: Coordinator,

@@ -10,7 +10,7 @@ export interface SessionRow {
   readonly node: number;
   readonly timeoutMs: number;
   readonly ephemerals: number;
-  /** What only that node knows; null at the others, and while its client is away. */
+  /** Known only to that node; null on the others, and while the client is disconnected. */
   readonly client: SessionClient | null;
 }
 
@@ -29,7 +29,7 @@ export interface SessionsPage {
   readonly more: number;
 }
 
-/** The sessions of the whole cluster behind `after`, in the order in which they began. */
+/** The cluster's sessions with ids above `after`, oldest first. */
 export function sessionsPage(inspection: Inspection, after: number): SessionsPage {
   const { sessions } = inspection.coordinator;
   const ids = [...sessions.keys()].filter((id) => id > after).sort((a, b) => a - b);
@@ -41,7 +41,7 @@ export function sessionsPage(inspection: Inspection, after: number): SessionsPag
   };
 }
 
-/** The same of some of them, for a page that has them from another node. */
+/** The rows of these sessions, for a page that has their ids from another node. */
 export function sessionRows(inspection: Inspection, ids: readonly number[]): readonly SessionRow[] {
   const { coordinator } = inspection;
   const wanted = new Set(ids.slice(0, DASHBOARD_LIMITS.rowsMax));

@@ -3,9 +3,9 @@ import { Refusal } from '../../common/refusal.ts';
 import { isConfidential } from '../../node/http/origin-rule.ts';
 import { callerOf, checkAccess, passwordsIn, type ZookeeperCaller } from '../admin/caller.ts';
 import type { ServerConfig } from '../server-config.ts';
-import type { Person } from './inner-client.ts';
+import type { User } from './inner-client.ts';
 
-/** One request of a page: who asks, and for what. */
+/** One API request, with its caller and parameters. */
 export class Visit {
   readonly request: IncomingMessage;
   readonly query: URLSearchParams;
@@ -34,7 +34,7 @@ export class Visit {
    *
    * @throws Refusal if the client ports would reject this user
    */
-  get person(): Person {
+  get person(): User {
     const { caller } = this;
     checkAccess(caller, this.settings);
     return caller;
@@ -47,15 +47,15 @@ export class Visit {
   /** @throws Refusal unless it begins with a slash */
   get path(): string {
     const path = this.text('path');
-    if (!path.startsWith('/')) throw new Refusal(400, 'path: a path that begins with a slash');
+    if (!path.startsWith('/')) throw new Refusal(400, 'path must begin with a slash');
     return path;
   }
 
-  /** @throws Refusal for what is no whole number */
+  /** @throws Refusal unless the parameter is a whole number */
   whole(name: string, otherwise: number): number {
     const text = this.text(name);
     if (text === '') return otherwise;
-    if (!/^\d{1,15}$/.test(text)) throw new Refusal(400, `${name}: a whole number`);
+    if (!/^\d{1,15}$/.test(text)) throw new Refusal(400, `${name} must be a whole number`);
     return Number(text);
   }
 }

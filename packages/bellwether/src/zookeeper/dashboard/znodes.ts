@@ -20,7 +20,7 @@ export interface ChildrenPage {
   readonly more: number;
 }
 
-/** The next children of a znode, for somebody who may read it. */
+/** The next page of a znode's children, if the user may read it. */
 export async function childrenPage(
   coordinator: Coordinator,
   who: readonly Identity[],
@@ -32,7 +32,7 @@ export async function childrenPage(
   const { names, more } = await nextNames(list, wanted).finally(() => list.release());
   const children = names.flatMap((name) => {
     const below = path === '/' ? `/${name}` : `${path}/${name}`;
-    // What its Stat says of a znode's size, `exists` tells those who may read it; others see its name.
+    // A child's size is shown only to users that may read it; others see just its name.
     const child = coordinator.exists(below, who, undefined);
     if (child === ErrorCode.noNode) return [];
     if (typeof child === 'number') return [{ ...NOT_SHOWN, name }];
@@ -46,12 +46,12 @@ const NOT_SHOWN = { children: 0, dataLength: 0, ephemeral: false };
 
 export interface ZnodeShown {
   readonly path: string;
-  /** In base64: the first part of it, unless it is short. null: there is none. */
+  /** Base64, truncated if it is long; null if the znode has no data. */
   readonly data: string | null;
   readonly stat: ZnodeStat;
-  /** null for a person who may not see them. */
+  /** null for a user that may not read them. */
   readonly acls: readonly Acl[] | null;
-  /** Whose an ephemeral is. */
+  /** The owner of an ephemeral znode. */
   readonly owner: { readonly session: number; readonly node: number | null } | null;
 }
 
@@ -68,7 +68,7 @@ interface ZnodeStat {
   readonly numChildren: number;
 }
 
-/** All that somebody may know of a znode. */
+/** The details of a znode that the user may see. */
 export function showZnode(
   coordinator: Coordinator,
   who: readonly Identity[],
@@ -104,18 +104,18 @@ function statOf(znode: ZnodeView): ZnodeStat {
   };
 }
 
-/** All of a znode's data, in memory of its own. */
+/** A copy of all of a znode's data. */
 export function dataOf(coordinator: Coordinator, who: readonly Identity[], path: string): Buffer {
   const znode = asClientsSee(path, found(coordinator.getData(path, who, undefined), path));
   return Buffer.from(znode.data ?? []);
 }
 
-/** @throws Refusal in words for what clients get as a number */
+/** @throws Refusal for an error code */
 export function found<T>(answer: T | number, path: string): T {
   if (typeof answer !== 'number') return answer;
   if (answer === ErrorCode.noNode) throw new Refusal(404, `there is no znode ${path}`);
   if (answer === ErrorCode.noAuth) {
-    throw new Refusal(403, `you may not read ${path}: log in as somebody whom its ACL names`);
+    throw new Refusal(403, `you may not read ${path}: log in as a user in its ACL`);
   }
-  throw new Refusal(400, `${path} is no path of a znode`);
+  throw new Refusal(400, `${path} is not a valid znode path`);
 }

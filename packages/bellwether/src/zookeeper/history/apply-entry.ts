@@ -5,13 +5,12 @@ import { isOfCatalogue } from '../../node/groups/catalogue-format.ts';
 import { configurationOf } from '../members/configuration-view.ts';
 import { withoutStaleExpiry } from '../sessions/expiry-command.ts';
 
-/** An entry of the log as it is applied. */
 export interface AppliedCommand {
   readonly timeMs: number;
   readonly payload: Uint8Array;
 }
 
-/** Looks at the commands of the log. */
+/** Observes the commands of a replay. */
 export interface CommandWatcher {
   before(command: AppliedCommand, state: Coordinator): void;
   after(command: AppliedCommand, outcome: Outcome, state: Coordinator): void;

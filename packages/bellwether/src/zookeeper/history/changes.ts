@@ -56,7 +56,7 @@ export interface HistoryReport {
   readonly changes: readonly Burst[];
   /** How many earlier ones exceed the limit. */
   readonly omitted: number;
-  /** Whether it is listed or not. */
+  /** Regardless of `limit`. */
   readonly largestDeletion: Burst | undefined;
 }
 
@@ -95,7 +95,7 @@ class BurstCollector implements ReplayObserver {
     this.#reader = reader;
   }
 
-  /** A watch sees what every kind of command does, and applies the ACLs. */
+  /** A watch sees the effect of every kind of command, and applies the ACLs. */
   onTree(tree: Coordinator): void {
     tree.addWatch(AddWatchMode.persistentRecursive, this.#query.path, {
       identities: this.#reader,

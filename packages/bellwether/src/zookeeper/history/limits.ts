@@ -6,12 +6,15 @@ export const POINT_IN_TIME_LIMITS = {
   burstsListedMax: 10_000,
   /** A node that is replaying signals this often that it is still working. */
   keepAliveMs: 1_000,
-  /** One transaction of a subtree restore. Other clients' writes wait behind no more. */
+  /**
+   * The limits of one transaction of a subtree restore. They bound the delay of other clients'
+   * writes.
+   */
   batchOperationsMax: 500,
   batchBytesMax: 128 * 1024,
   batchBytesMin: 512,
   /** Znodes that a subtree restore reads or overwrites at a time. */
   inFlightMax: 256,
-  /** Of one write whose connection is lost. */
+  /** The attempts at one write whose connection is lost. */
   attemptsMax: 12,
 } as const;

@@ -32,7 +32,7 @@ export function parsePoint(text: string): PointInTime | undefined {
 
 function parseTime(text: string): number {
   const [, day, time = '', zone = ''] = TIME.exec(text) ?? [];
-  // Date.parse takes 30 February for a day in March.
+  // Date.parse accepts 30 February as a day in March.
   if (day === undefined || new Date(day).toJSON()?.slice(0, 10) !== day) return NaN;
   const offset = zone.replace('UTC', 'Z').replace(/^([+-]\d\d)$/, '$1:00');
   return Date.parse(`${day}T${time.replace(',', '.')}${offset}`);

@@ -17,7 +17,7 @@ import {
 
 export interface TreeHistoryOptions {
   readonly log: LogHistory;
-  /** Of a running node: its state has not changed from `index` until `timeMs`. */
+  /** On a running node: its state is unchanged from `index` until `timeMs`. */
   readonly present?: { readonly index: LogIndex; readonly timeMs: number } | undefined;
   /** Called between slices of work, with the tree so far. It may throw to end the work. */
   readonly onSlice: (tree: Coordinator | undefined, bytes: number) => void;
@@ -54,7 +54,7 @@ export class TreeHistory {
       const replayed = await this.#replay(base, start, point);
       if (replayed === undefined) continue;
       const distance = compareTo(replayed.end, point);
-      // A restore makes zxids leap, and the zxids in between never existed.
+      // A restore skips zxids, and those never existed.
       if (distance > 0 && 'zxid' in point) {
         throw new DataError(`there never was a zxid ${pointText(point)}: a restore skipped it`);
       }
@@ -101,14 +101,14 @@ export class TreeHistory {
     }
   }
 
-  /** The earliest moment that a base serves; undefined if it is unusable. */
+  /** The earliest moment that can be rebuilt from a base; undefined if it is unusable. */
   #startOf(base: HistoryBase): Promise<Position | undefined> {
     return this.#unlessLost(async () => {
       const reader = this.#log.openSnapshot(base);
       if (reader === undefined) return await this.#firstCommand(base);
       try {
         const { timeMs } = decodePreamble(reader.readChunk());
-        // The tree's first chunk says by how much zxids lead indexes.
+        // The tree's first chunk has the offset between zxids and indexes.
         let chunk = reader.readChunk();
         while (chunk !== undefined && isOfCatalogue(chunk)) chunk = reader.readChunk();
         const tree = new Coordinator();

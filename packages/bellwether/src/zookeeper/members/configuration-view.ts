@@ -8,16 +8,14 @@ const SERVER_0_IN_TREE = `server.${nodeIdOf(0)}=`;
 const encoder = new TextEncoder();
 
 /**
- * A znode as clients read it. That is the znode itself, unless it is /zookeeper/config of a cluster
- * with a server 0: the tree has it under its node id, on all builds alike.
+ * A znode as clients read it. Only /zookeeper/config of a cluster with a server 0 differs: the tree
+ * stores that server under its node id, in all releases.
  */
 export function asClientsSee(path: string, znode: ZnodeView): ZnodeView {
   return path === CONFIG_PATH ? withServer0(znode) : znode;
 }
 
-/**
- * /zookeeper/config as the other nodes have it with these members, which this node did not apply.
- */
+/** /zookeeper/config for a membership that the other nodes have applied and this node has not. */
 export function configurationAfter(before: ZnodeView, members: Members): ZnodeView {
   const { version: mzxid, timeMs: mtime } = members;
   const data = configurationOf(members) ?? null;
@@ -34,16 +32,16 @@ function withServer0(znode: ZnodeView): ZnodeView {
   return changed(znode, { data, dataLength: data.length });
 }
 
-/** All the rest is the znode's own. */
+/** A view of the znode with these fields replaced. */
 function changed(znode: ZnodeView, values: Partial<ZnodeView>): ZnodeView {
   const entries = Object.entries(values).map(([name, value]) => [name, { value }] as const);
   return Object.create(znode, Object.fromEntries(entries)) as ZnodeView;
 }
 
 /**
- * What /zookeeper/config says of these members in the tree, under their node ids, which every build
- * writes alike: `asClientsSee` has their numbers. Undefined for a server on its own, which has no
- * peers and, as in ZooKeeper, no configuration.
+ * The stored content of /zookeeper/config. It uses node ids, identically in all releases;
+ * `asClientsSee` converts them. Undefined for a standalone server, which has no configuration, as
+ * in ZooKeeper.
  */
 export function configurationOf({ version, members }: Members): Uint8Array | undefined {
   const configs = members.map(memberConfigOf);

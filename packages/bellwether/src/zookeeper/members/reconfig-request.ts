@@ -11,9 +11,8 @@ export type ReconfigReading =
   | { readonly mistake: string };
 
 /**
- * The members that a reconfig asks for: all that it names, or those there are (`current`) with some
- * joining and some leaving. A node that joins under the id of a member takes its place, with its
- * priority.
+ * The membership that a reconfig requests: a full list, or `current` with some members joining and
+ * some leaving. A node that joins with a member's id replaces it and keeps its priority.
  */
 export function membersAskedFor(
   request: ReconfigRequest,
@@ -30,12 +29,12 @@ export function membersAskedFor(
       !leaving.includes(id) && !joining.some((member) => member.id === id);
     return { members: [...current.filter(isStaying), ...joining] };
   } catch (error) {
-    if (error instanceof Mistake) return { mistake: error.message };
+    if (error instanceof InvalidRequest) return { mistake: error.message };
     throw error;
   }
 }
 
-class Mistake extends Error {}
+class InvalidRequest extends Error {}
 
 function partsOf(text: string): string[] {
   return text
@@ -44,17 +43,17 @@ function partsOf(text: string): string[] {
     .filter((part) => part !== '');
 }
 
-/** ZooKeeper takes a server that joins as `4=...` too. */
+/** ZooKeeper also accepts a joining server as `4=...`. */
 function withPrefix(line: string): string {
   return /^\d+=/.test(line) ? `server.${line}` : line;
 }
 
 function idIn(text: string): NodeId {
-  if (!/^\d{1,10}$/.test(text)) throw new Mistake(`"${text}" is not the id of a server`);
+  if (!/^\d{1,10}$/.test(text)) throw new InvalidRequest(`"${text}" is not the id of a server`);
   return nodeIdOf(Number(text));
 }
 
-/** As a file of the dynamic configuration: the version that it may name is no wish. */
+/** Parses the format of a dynamic configuration file, and ignores its version line. */
 function listOf(text: string, current: readonly Member[]): readonly Member[] {
   const lines = partsOf(text).filter((line) => !line.startsWith('version='));
   return lines.map((line) => memberIn(line, current));
@@ -63,12 +62,14 @@ function listOf(text: string, current: readonly Member[]): readonly Member[] {
 function memberIn(line: string, current: readonly Member[]): Member {
   const [key = '', value, ...more] = line.split('=');
   if (value === undefined || more.length > 0 || !key.startsWith('server.')) {
-    throw new Mistake(`"${line}" is not server.N=host:port:port[:role];[address:]clientPort`);
+    throw new InvalidRequest(
+      `"${line}" is not server.N=host:port:port[:role];[address:]clientPort`,
+    );
   }
   const id = idIn(key.slice('server.'.length));
   const server = readZooServer(value);
-  if ('mistake' in server) throw new Mistake(server.mistake);
-  if (server.clientPort === undefined) throw new Mistake(`"${line}" names no client port`);
+  if ('mistake' in server) throw new InvalidRequest(server.mistake);
+  if (server.clientPort === undefined) throw new InvalidRequest(`"${line}" names no client port`);
   const { host, port, electionPort, role, clientAddress, clientPort } = server;
   const { priority = 1 } = current.find((member) => member.id === id) ?? {};
   const config = { id, host, port, electionPort, role, clientAddress, clientPort, priority };

@@ -31,7 +31,7 @@ interface Reconfiguration {
   readonly asked: ReconfigRequest;
 }
 
-/** Clients' requests for other members: ZooKeeper's reconfig. */
+/** Handles ZooKeeper's reconfig requests. */
 export class Reconfigurations {
   readonly #rule: 'refused' | 'allowed';
   readonly #coordinator: Coordinator;
@@ -44,8 +44,8 @@ export class Reconfigurations {
   readonly #consensus: Consensus;
 
   /**
-   * @param onDecided the request has its verdict, and waits no more but for `readIndex` to be
-   * applied
+   * @param onDecided called when a request has its verdict, and waits only for `readIndex` to be
+   *   applied
    */
   constructor(parts: {
     readonly options: Pick<ZookeeperServerOptions, 'consensus' | 'settings' | 'log' | 'audit'>;
@@ -66,8 +66,8 @@ export class Reconfigurations {
   }
 
   /**
-   * The request's turn has come, and this node's state is as new as the request: decides at once
-   * what needs no leader, in ZooKeeper's order of checks.
+   * Called when the request is next in its connection and the local state is current. Runs the
+   * checks that need no leader, in ZooKeeper's order.
    */
   begin(request: WaitingRequest): void {
     request.verdict = 'underway';
@@ -87,7 +87,8 @@ export class Reconfigurations {
       return this.#decide(waiting, ErrorCode.ok);
     }
     const { reason, message } = outcome;
-    // Others were faster. A request without a version means whichever there is.
+    // A concurrent change won. A request without a version applies to any version, so it is
+    // retried.
     if (reason === 'versionMismatch' && asked.curConfigId === ANY_VERSION) return this.#ask(it);
     this.#onRefused(message);
     this.#decide(waiting, CODES[reason]);
@@ -100,7 +101,7 @@ export class Reconfigurations {
   #asked(request: WaitingRequest): ReconfigRequest | ErrorCode {
     if (this.#rule === 'refused') return ErrorCode.reconfigDisabled;
     const { frame, start, end, connection } = request;
-    assert(connection !== undefined, 'somebody asks');
+    assert(connection !== undefined, 'the request has a connection');
     try {
       return readReconfigRequest(this.#reader.reset(frame, start, end));
     } catch (error) {
@@ -129,7 +130,7 @@ export class Reconfigurations {
       this.#onRefused(reading.mistake);
       return this.#decide(waiting, ErrorCode.badArguments);
     }
-    // As ZooKeeper, before it looks at who asks.
+    // ZooKeeper checks this before the permissions.
     if (!reading.members.some(({ role }) => role === 'voter')) {
       return this.#decide(waiting, ErrorCode.badArguments);
     }
@@ -138,7 +139,7 @@ export class Reconfigurations {
     this.#underway.set(this.#consensus.changeMembers(wish), it);
   }
 
-  /** Who may read /zookeeper/config. */
+  /** Whether the client may read /zookeeper/config. */
   #mayKnowMembers(identities: readonly Identity[]): boolean {
     const { path } = this.#coordinator.configuration();
     return this.#coordinator.getData(path, identities, undefined) !== ErrorCode.noAuth;

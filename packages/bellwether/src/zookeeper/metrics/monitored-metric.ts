@@ -38,7 +38,7 @@ function monitoredValue(metric: Metric<ServerReport>, of: ValueOf, form: Form): 
 }
 
 const NOTHING = new Summary().measured;
-/** What is in a line of `mntr`. Agents give up where they find anything else. */
+/** The characters allowed in a name of `mntr`. Monitoring agents fail on any other. */
 const PLAIN = /^[\w.-]+$/;
 
 /** Times in ms, unless the name says otherwise. */
@@ -58,7 +58,7 @@ export function summary(
   };
 }
 
-/** One for each key. */
+/** A summary with one series per key. */
 export function summaries(
   name: string,
   help: string,
@@ -78,7 +78,7 @@ export function summaries(
   };
 }
 
-/** A summary of which only the mean can be told. */
+/** A summary with only a count and a sum. */
 export function totals(
   name: string,
   help: string,
@@ -101,7 +101,7 @@ export function totals(
 
 const plain = (one: Measured | Summary): Measured => (one instanceof Summary ? one.measured : one);
 
-/** In ZooKeeper's form, and once more by the names that Prometheus has, for agents that ask for those. */
+/** The values under ZooKeeper's names, and again under Prometheus' names, which some agents use. */
 function valuesOf(name: string, measured: Measured, detail: Detail): readonly MonitorValue[] {
   const { count, sum, min, max, p50, p95, p99, p999 } = measured;
   const whole = (value: number): number => (Number.isNaN(value) ? 0 : Math.round(value));

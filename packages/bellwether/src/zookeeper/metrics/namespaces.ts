@@ -7,20 +7,22 @@ const THE_REST = '(others)';
 const SLASH = 0x2f;
 const LENGTH_BYTES = 4;
 
-/** Measures requests by their namespace: the first part of the path that they are about. */
+/** Measures request sizes by namespace, which is the first segment of the path. */
 export class Namespaces {
   readonly #sizes = new Map<string, Summary>();
-  /** The newest one: as a rule it is the next one too, and no text has to be made. */
+  /**
+   * The last namespace. The next request usually has the same one, which avoids decoding a string.
+   */
   readonly #name = Buffer.alloc(NAME_BYTES_MAX);
   #nameBytes = 0;
   #size: Summary | undefined;
 
-  /** In the order in which they came up. */
+  /** In order of first use. */
   get sizes(): ReadonlyMap<string, Summary> {
     return this.#sizes;
   }
 
-  /** `count` requests of `size` bytes; the path, behind its length, begins at bytes[start]. */
+  /** Adds `count` requests of `size` bytes. The length-prefixed path starts at bytes[start]. */
   add(bytes: Uint8Array, start: number, size: number, count: number): void {
     const from = start + LENGTH_BYTES + 1;
     if (bytes[from - 1] !== SLASH) return;

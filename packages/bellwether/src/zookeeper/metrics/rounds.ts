@@ -6,11 +6,11 @@ import { Namespaces } from './namespaces.ts';
 
 /** Before the first change of a transaction: type, done, error. */
 const MULTI_HEADER_BYTES = 9;
-/** Where a request's command has its op code: behind type, session and owner. */
+/** The offset of the op code in a request's command, after type, session and owner. */
 const OP_CODE_AT = 16;
 
-/** The counters of the server that a round moves. */
-interface Surroundings {
+/** The server's counters that change during a round. */
+interface Inputs {
   readonly stats: {
     readonly commits: number;
     readonly sessionsClosed: number;
@@ -23,29 +23,32 @@ interface Surroundings {
 }
 
 /**
- * A round applies the entries that have come together, and answers who waited for them. It is measured as a whole,
- * mostly by how far the counters have moved that are kept anyway: an entry costs nothing more.
+ * A round applies one batch of entries and answers the requests that waited for them. It is
+ * measured as a whole, mostly from existing counters, so there is no cost per entry.
  */
 export class Rounds {
   readonly ms = new Summary();
   readonly entries = new Summary();
-  /** The part of an entry in the time of its round. */
+  /** An entry's share of its round's duration. */
   readonly entryMs = new Summary();
-  /** How long the round took for writes of this node's clients, and for others'. */
+  /** The round's duration, weighted by this node's writes and by other nodes' writes. */
   readonly ownMs = new Summary();
   readonly othersMs = new Summary();
-  /** Since the leader has stamped what was applied last. */
+  /** The time since the leader stamped the last applied entry. */
   readonly ageMs = new Summary();
-  /** What waited when the round began: requests, the writes among them, and clients that have any. */
+  /**
+   * At the start of the round: outstanding requests, the writes among them, and the clients that
+   * have any.
+   */
   readonly requestsWaiting = new Summary();
   readonly writesWaiting = new Summary();
   readonly clientsWaiting = new Summary();
-  /** Reads that had waited, and clients that wait for nothing any more. */
+  /** Waiting reads that were answered, and clients left without outstanding requests. */
   readonly readsAnswered = new Summary();
   readonly clientsDone = new Summary();
-  /** The part of the end of a session in the time of its round. */
+  /** A session close's share of its round's duration. */
   readonly closingMs = new Summary();
-  /** Bytes of writes; the newest of a round stands for all of it. */
+  /** The sizes of writes. The last write of a round stands for all of them. */
   readonly bytesWritten = new Namespaces();
   #commits = 0;
   #reads = 0;
@@ -53,7 +56,7 @@ export class Rounds {
   #writes = 0;
   #clients = 0;
 
-  begin({ stats, order, own }: Surroundings): void {
+  begin({ stats, order, own }: Inputs): void {
     this.#commits = stats.commits;
     this.#reads = stats.readLatencyMs.count;
     this.#closed = stats.sessionsClosed;
@@ -64,8 +67,8 @@ export class Rounds {
     this.clientsWaiting.add(this.#clients);
   }
 
-  /** @param batch stands at its last entry */
-  end({ stats, order, own }: Surroundings, batch: CommittedBatch, wallMs: number): void {
+  /** @param batch positioned at its last entry */
+  end({ stats, order, own }: Inputs, batch: CommittedBatch, wallMs: number): void {
     const ms = stats.turnEndMs - stats.turnMs;
     const entries = stats.commits - this.#commits;
     this.ms.add(ms);
@@ -93,7 +96,7 @@ export class Rounds {
   }
 }
 
-/** undefined for what is no whole request: every node applies it, and none may end for the sake of a metric. */
+/** Undefined for a malformed request: every node applies it, and a metric must not crash them. */
 function bodyStart(command: Uint8Array): number | undefined {
   try {
     return bodyOfRequest(command).offset;

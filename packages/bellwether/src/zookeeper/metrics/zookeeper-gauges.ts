@@ -3,7 +3,7 @@ import { monitoredGauge, type MonitoredMetric } from './monitored-metric.ts';
 
 type OfLeader = NonNullable<ServerReport['learners']>;
 
-/** Boards tell the leader by what only a leader has, so it must be absent elsewhere. */
+/** Dashboards identify the leader by these metrics, so they must be absent on other nodes. */
 const ofLeader = (
   name: string,
   help: string,
@@ -43,10 +43,14 @@ export const ZOOKEEPER_GAUGES: readonly MonitoredMetric[] = [
     'bytes of the longest reply',
     (r) => r.stats.replyBytes.max,
   ),
-  monitoredGauge('max_file_descriptor_count', 'files that may be open', (r) => r.openFilesMax),
-  monitoredGauge('open_file_descriptor_count', 'files that are open', (r) => r.openFiles),
+  monitoredGauge(
+    'max_file_descriptor_count',
+    'limit on open file descriptors',
+    (r) => r.openFilesMax,
+  ),
+  monitoredGauge('open_file_descriptor_count', 'open file descriptors', (r) => r.openFiles),
   monitoredGauge('num_alive_connections', 'connections of clients', (r) => r.load.connections),
-  monitoredGauge('outstanding_requests', 'requests that wait', (r) => r.load.outstandingRequests),
+  monitoredGauge('outstanding_requests', 'outstanding requests', (r) => r.load.outstandingRequests),
   monitoredGauge(
     'outstanding_tls_handshake',
     'TLS handshakes under way',
@@ -58,16 +62,16 @@ export const ZOOKEEPER_GAUGES: readonly MonitoredMetric[] = [
   monitoredGauge('uptime', 'ms since the node began to serve', (r) => r.uptimeMs),
   monitoredGauge('watch_count', 'watches of this node', (r) => r.watches),
   monitoredGauge('znode_count', 'znodes', (r) => r.znodes),
-  ofLeader('leader_uptime', 'ms since this node leads', (l) => l.leaderUptimeMs),
+  ofLeader('leader_uptime', 'ms since this node became the leader', (l) => l.leaderUptimeMs),
   ofLeader('learners', 'nodes that follow this one', (l) => l.learners),
-  ofLeader('synced_followers', 'voters that keep up', (l) => l.syncedFollowers),
-  ofLeader('synced_observers', 'learners that keep up', (l) => l.syncedObservers),
+  ofLeader('synced_followers', 'voters that are in sync', (l) => l.syncedFollowers),
+  ofLeader('synced_observers', 'learners that are in sync', (l) => l.syncedObservers),
   ofLeader(
     'synced_non_voting_followers',
-    'there are none: whoever keeps up votes or learns',
+    'always 0: every follower is a voter or a learner',
     () => 0,
   ),
-  ofLeader('pending_syncs', 'syncs that wait', (l) => l.pendingSyncs),
+  ofLeader('pending_syncs', 'outstanding syncs', (l) => l.pendingSyncs),
   ofLeader('last_proposal_size', 'bytes of the last entry', (l) => l.proposalBytes.last),
   ofLeader('min_proposal_size', 'bytes of the shortest entry', (l) => l.proposalBytes.min),
   ofLeader('max_proposal_size', 'bytes of the longest entry', (l) => l.proposalBytes.max),

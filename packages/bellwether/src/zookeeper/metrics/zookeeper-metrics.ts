@@ -13,9 +13,9 @@ import { ZOOKEEPER_COUNTERS } from './zookeeper-counters.ts';
 import { ZOOKEEPER_GAUGES } from './zookeeper-gauges.ts';
 import { ZOOKEEPER_SUMMARIES } from './zookeeper-summaries.ts';
 
-export const NO_SUCH_PART = 'there is no such part here';
+export const NO_SUCH_PART = 'always 0: Bellwether has no such component';
 
-/** A cleaner of watches, caches of replies, a throttle of connections, and the like. */
+/** Counters of ZooKeeper's watch cleaner, response caches, connection throttle and the like. */
 const ABSENT_COUNTERS = [
   'add_dead_watcher_stall_time',
   'dead_watchers_cleared',
@@ -42,7 +42,10 @@ const ABSENT_SUMMARIES = [
   'time_waiting_empty_pool_in_commit_processor_read_ms',
 ];
 
-/** Parts of ZooKeeper's server that have no counterpart here. Boards ask for them, and get a 0. */
+/**
+ * Metrics of ZooKeeper's components that have no counterpart here. Dashboards query them, and get
+ * 0.
+ */
 const ABSENT_PARTS: readonly MonitoredMetric[] = [
   monitoredGauge('connection_drop_probability', NO_SUCH_PART, () => 0, 'fraction'),
   monitoredGauge('non_mtls_local_conn_count', NO_SUCH_PART, () => 0),
@@ -51,7 +54,9 @@ const ABSENT_PARTS: readonly MonitoredMetric[] = [
   ...ABSENT_SUMMARIES.map((name) => totals(name, NO_SUCH_PART, () => ({ count: 0, sum: 0 }))),
 ];
 
-/** By ZooKeeper's names and types, without a prefix, as its own provider writes them. */
+/**
+ * With ZooKeeper's names and types, and without a prefix, as its Prometheus provider writes them.
+ */
 export const ZOOKEEPER_METRICS: readonly MonitoredMetric[] = [
   ...ZOOKEEPER_GAUGES,
   ...ZOOKEEPER_COUNTERS,
@@ -63,17 +68,17 @@ export const ZOOKEEPER_METRICS: readonly MonitoredMetric[] = [
 export const SERVICE_METRICS: readonly Metric<ServerReport>[] = [
   counter(
     'bellwether_connections_rejected_total',
-    'clients that were turned away because too many are connected',
+    'connections rejected by a connection limit',
     ({ stats }) => stats.connectionsRejected,
   ),
   counter(
     'bellwether_clients_spread_total',
-    'clients that were told to go elsewhere because the node had far more than its share',
+    'clients moved because the node had far more than its share',
     ({ stats }) => stats.clientsSpread,
   ),
   counter(
     'bellwether_connections_shed_total',
-    'clients that were sent away by shed_connections',
+    'clients moved by shed_connections',
     ({ stats }) => stats.connectionsShed,
   ),
   counter(

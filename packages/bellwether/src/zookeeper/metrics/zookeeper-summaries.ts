@@ -12,7 +12,7 @@ import type { ServerStats } from '../connections/server-stats.ts';
 import { type MonitoredMetric, summaries, summary, totals } from './monitored-metric.ts';
 import type { Rounds } from './rounds.ts';
 
-/** How this node's consensus, its service, and each round of the service did. */
+/** Builders for summaries of the consensus, the service and its rounds. */
 const ofWork = (
   name: string,
   help: string,
@@ -51,7 +51,7 @@ const watches = (name: string, help: string, type: WatchEventType): MonitoredMet
     return { count: changes, sum: fired };
   });
 
-/** Measured for Prometheus alone. */
+/** Exported to Prometheus only. */
 const PAUSES: MonitoredMetric = {
   ...summary('jvm_pause_time_ms', 'delay of the event loop', (r) => r.loopDelayMs, 'quantiles'),
   monitored: () => [],
@@ -94,7 +94,11 @@ const ROUNDS: readonly MonitoredMetric[] = [
     (r) => r.requestsWaiting,
   ),
   ofRounds('pending_session_queue_size', 'clients that waited', (r) => r.clientsWaiting),
-  ofRounds('session_queues_drained', 'clients that wait no more', (r) => r.clientsDone),
+  ofRounds(
+    'session_queues_drained',
+    'clients left without outstanding requests',
+    (r) => r.clientsDone,
+  ),
   ofRounds('write_final_proc_time_ms', 'time to apply a write', (r) => r.entryMs, 'quantiles'),
   ofRounds('local_write_committed_time_ms', 'commit to reply', (r) => r.ownMs, 'quantiles'),
   ofRounds('server_write_committed_time_ms', 'commit to applied', (r) => r.othersMs, 'quantiles'),
@@ -103,8 +107,8 @@ const ROUNDS: readonly MonitoredMetric[] = [
 ];
 
 const CONSENSUS: readonly MonitoredMetric[] = [
-  ofWork('fsynctime', 'time of a flush of the log', (w) => w.flushMs),
-  ofWork('sync_process_time', 'time of a flush of the log', (w) => w.flushMs),
+  ofWork('fsynctime', 'duration of a log flush', (w) => w.flushMs),
+  ofWork('sync_process_time', 'duration of a log flush', (w) => w.flushMs),
   ofWork('sync_processor_batch_size', 'entries per flush', (w) => w.flushEntries),
   ofWork('sync_processor_queue_size', 'entries that waited for a flush', (w) => w.flushEntries),
   ofWork('sync_processor_queue_time_ms', 'wait for a flush', (w) => w.flushQueueMs, 'quantiles'),
@@ -121,18 +125,18 @@ const CONSENSUS: readonly MonitoredMetric[] = [
   byPeer('learner_handler_qp_size', 'entries that the node lacks', (w) => w.peerBacklog),
   ofWork('proposal_latency', 'proposal to arrival here', (w) => w.arrivalMs, 'quantiles'),
   ofWork('commit_propagation_latency', 'proposal to commit here', (w) => w.commitMs, 'quantiles'),
-  ofWork('prep_process_time', 'time to take commands in', (w) => w.admissionMs),
+  ofWork('prep_process_time', 'time to admit commands', (w) => w.admissionMs),
   ofWork(
     'prep_processor_queue_time_ms',
-    'time to take commands in',
+    'time to admit commands',
     (w) => w.admissionMs,
     'quantiles',
   ),
-  ofWork('prep_processor_queue_size', 'commands without room', (w) => w.admissionQueue),
+  ofWork('prep_processor_queue_size', 'commands waiting for admission', (w) => w.admissionQueue),
   ofWork('snapshottime', 'time to write a snapshot', (w) => w.snapshotMs),
   ofWork('dbinittime', 'time to restore the state', (w) => w.restoreMs),
   ofWork('startup_snap_load_time', 'time to restore the state', (w) => w.restoreMs),
-  ofWork('startup_txns_loaded', 'entries behind the snapshot at the start', atStart),
+  ofWork('startup_txns_loaded', 'entries after the snapshot at startup', atStart),
   summary('election_time', 'time without a leader', ({ failovers }) => {
     return failovers && measuredDurations(failovers.totalMs);
   }),
@@ -152,7 +156,7 @@ export const ZOOKEEPER_SUMMARIES: readonly MonitoredMetric[] = [
   ...CONSENSUS,
 ];
 
-/** The same with quantiles, which are right to a bucket. */
+/** Converts a histogram to a summary whose quantiles are accurate to one bucket. */
 export function measuredDurations(counts: DurationCounts): Measured {
   const { count, sumMs: sum, minMs: min, maxMs: max } = counts;
   const p = (share: number): number => quantileOf(counts, share);

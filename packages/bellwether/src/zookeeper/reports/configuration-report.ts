@@ -5,10 +5,7 @@ import type { Inspection } from './inspection.ts';
 /** One key of the configuration, as `conf` names it. */
 export type ConfigurationEntry = readonly [key: string, value: string | number];
 
-/**
- * What `conf` tells. Time-outs of elections stand where ZooKeeper has initLimit and syncLimit: that
- * many ticks of silence part a follower from its leader.
- */
+/** The output of `conf`. */
 export function configuration(inspection: Inspection): readonly ConfigurationEntry[] {
   const { settings } = inspection;
   const { nodeId, client, session, limits, timing, dataDir, dataLogDir } = settings;
@@ -29,7 +26,10 @@ export function configuration(inspection: Inspection): readonly ConfigurationEnt
   ];
 }
 
-/** What it tells of the ensemble besides; empty for a node on its own. */
+/**
+ * The ensemble's part of `conf`; empty for a standalone node. The election timeout in ticks takes
+ * the place of ZooKeeper's initLimit and syncLimit.
+ */
 export function quorumConfiguration(inspection: Inspection): readonly ConfigurationEntry[] {
   const { nodeId, timing } = inspection.settings;
   const { members } = inspection;

@@ -3,7 +3,7 @@ import { operationName } from '../requests/operation-names.ts';
 
 const hex = (value: number | bigint): string => value.toString(16);
 
-/** A connection as `cons` and, in brief, `stat` list it. */
+/** A connection in the format of `cons` (full) or `stat` (brief). */
 export function connectionLine(connection: Connection, form: 'full' | 'brief'): string {
   const { remote, waiting, traffic, sessionId } = connection;
   const counts = `queued=${waiting.size},recved=${traffic.received},sent=${traffic.sent}`;

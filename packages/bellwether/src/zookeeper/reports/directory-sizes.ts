@@ -1,17 +1,13 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Bytes that a node's data takes. */
 export interface DirectorySizes {
-  /** Snapshots, and all that is not the log. */
+  /** Snapshots and all other files except the log. */
   readonly dataBytes: number;
   readonly logBytes: number;
 }
 
-/**
- * Looks at every file of a node's directories; there are few. Those that vanish meanwhile count
- * nothing.
- */
+/** Sums the few files of a node's directories. A file that is deleted meanwhile counts as empty. */
 export function directorySizes(directories: ReadonlySet<string>): DirectorySizes {
   let dataBytes = 0;
   let logBytes = 0;
@@ -54,7 +50,7 @@ export function newestSnapshot(directory: string): SnapshotFile | undefined {
     const { mtimeMs } = statSync(join(directory, name));
     return { index: Number(SNAPSHOT_NAME.exec(name)?.[1]), modifiedMs: mtimeMs };
   } catch {
-    // No directory yet, or the snapshot went just now.
+    // The directory does not exist yet, or the snapshot was just deleted.
     return undefined;
   }
 }

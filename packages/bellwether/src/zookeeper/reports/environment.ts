@@ -12,13 +12,13 @@ import { getHeapStatistics } from 'node:v8';
 import { REPORTED_VERSION } from '../../common/release.ts';
 
 const MIB = 1024 * 1024;
-/** What Java prints for a property that is not there. */
+/** Java's output for a missing property. */
 const NOT_AVAILABLE = '<NA>';
 
-/** Java's names of processors. */
+/** Java's names of CPU architectures. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'aarch64' };
 
-/** What `envi` tells: ZooKeeper's keys in its order, then what there is to say of Node.js. */
+/** The output of `envi`: ZooKeeper's keys in its order, then those of Node.js. */
 export function environment(): readonly (readonly [key: string, value: string])[] {
   const heap = getHeapStatistics();
   const inMib = (bytes: number): string => `${Math.floor(bytes / MIB)}MB`;

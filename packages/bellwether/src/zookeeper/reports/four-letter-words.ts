@@ -1,6 +1,6 @@
 /*
- * Four-letter words: the first four bytes of a connection, where a frame would have its length. The
- * answer is text, and the connection ends with it. Names of fields and their order are ZooKeeper's.
+ * A four-letter word takes the place of the first frame's length. The answer is text, after which
+ * the connection closes. Field names and their order are ZooKeeper's.
  */
 import { type Logger, onReportFailed } from '../../common/log/logger.ts';
 import { REPORTED_VERSION } from '../../common/release.ts';
@@ -25,7 +25,7 @@ const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`)
 
 type Answer = (inspection: Inspection, reader: Reader) => string;
 
-/** Answers that do not depend on whether anything is served. */
+/** The words that are answered even while the node is not serving. */
 const ALWAYS: Readonly<Record<string, Answer>> = {
   ruok: () => 'imok',
   envi: () => lines(['Environment:', ...environment().map(([key, value]) => `${key}=${value}`)]),
@@ -59,16 +59,16 @@ const WHILE_SERVING: Readonly<Record<string, Answer>> = {
 };
 
 /**
- * Every word of ZooKeeper's, `dgst`, which tells whether two nodes hold the same tree, `fovr`: the
- * newest changes of leadership that this node has seen, `hlth`: how it and its peers are, and
- * `view`: how it sees the cluster.
+ * All of ZooKeeper's words, and four more: `dgst` (the tree's digest), `fovr` (the latest
+ * failovers), `hlth` (the vitals of the node and its peers) and `view` (the node's view of the
+ * cluster).
  */
 export const FOUR_LETTER_WORDS: readonly string[] = [
   ...Object.keys(ALWAYS),
   ...Object.keys(WHILE_SERVING),
 ].sort();
 
-/** Its argument, eight bytes, comes behind it. */
+/** It is followed by an eight-byte argument. */
 export const SET_TRACE_MASK = 'stmk';
 export const TRACE_MASK_BYTES = 8;
 
@@ -83,7 +83,7 @@ export function wordOf(length: number): string | undefined {
   return FOUR_LETTER_WORDS.includes(word) ? word : undefined;
 }
 
-/** What a word is answered with that is not in the whitelist. */
+/** The answer to a word that is not whitelisted. */
 export function refusalOf(word: string): string {
   return `${word} is not executed because it is not in the whitelist.\n`;
 }
@@ -134,7 +134,7 @@ function failoverLines(inspection: Inspection): string {
   return `${JSON.stringify(failoversJson(inspection.replica.report()))}\n`;
 }
 
-/** ZooKeeper keeps a digest for every 128th transaction; here it is taken now. */
+/** ZooKeeper keeps a digest for every 128th transaction; this is the current one. */
 function hashLine(inspection: Inspection): string {
   const { zxid, digest } = inspection.digest();
   return lines([`${zxid.toString(16)}: ${digest}`]);

@@ -10,7 +10,7 @@ import type { ServerStats } from '../connections/server-stats.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { ReplyOrder } from '../requests/reply-order.ts';
 import type { ServerConfig } from '../server-config.ts';
-import type { SessionUpkeep } from '../sessions/session-tracker.ts';
+import type { SessionManager } from '../sessions/session-tracker.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import { directorySizes, type DirectorySizes } from './directory-sizes.ts';
 import { type ServerReport, serverReportOf } from './server-report.ts';
@@ -38,7 +38,7 @@ export class Inspection {
   traceMask = TRACE_MASK_DEFAULT;
   readonly #connections: ClientConnections;
   readonly #order: ReplyOrder;
-  readonly #upkeep: SessionUpkeep;
+  readonly #sessionManager: SessionManager;
   readonly #nowMs: () => number;
   readonly #wallMs: () => number;
 
@@ -49,7 +49,7 @@ export class Inspection {
     readonly stats: ServerStats;
     readonly connections: ClientConnections;
     readonly order: ReplyOrder;
-    readonly upkeep: SessionUpkeep;
+    readonly sessionManager: SessionManager;
   }) {
     this.replica = parts.replica;
     this.coordinator = parts.coordinator;
@@ -57,7 +57,7 @@ export class Inspection {
     this.settings = parts.options.settings;
     this.#connections = parts.connections;
     this.#order = parts.order;
-    this.#upkeep = parts.upkeep;
+    this.#sessionManager = parts.sessionManager;
     this.#nowMs = parts.options.nowMs;
     this.#wallMs = parts.options.wallMs;
   }
@@ -87,7 +87,7 @@ export class Inspection {
     return this.#connections.all();
   }
 
-  /** When each connection is cut if nothing more is heard of it, ms since 1970. */
+  /** The time at which the connection is closed if it stays silent, in ms since 1970. */
   connectionExpiryMs({ state, sessionTimeoutMs, heardMs, transientSinceMs }: Connection): number {
     const deadlineMs =
       state === 'open'
@@ -96,10 +96,13 @@ export class Inspection {
     return this.#wallMs() + deadlineMs - this.#nowMs();
   }
 
-  /** When each session expires if nothing more is heard of it, ms since 1970; only the leader knows. */
+  /**
+   * The time at which each session expires if it stays silent, in ms since 1970. Only the leader
+   * knows.
+   */
   sessionExpiryMs(): ReadonlyMap<number, number> | undefined {
     const nowMs = this.#wallMs();
-    const remaining = this.#upkeep.remainingMs();
+    const remaining = this.#sessionManager.remainingMs();
     return remaining && new Map([...remaining].map(([id, ms]) => [id, nowMs + ms]));
   }
 
@@ -113,7 +116,7 @@ export class Inspection {
     return paths;
   }
 
-  /** What the clients of this node watch, by session. */
+  /** The paths that this node's clients watch, by session. */
   watches(): ReadonlyMap<SessionName, readonly string[]> {
     const { watches } = this.coordinator;
     const paths = new Map<SessionName, readonly string[]>();
@@ -135,10 +138,10 @@ export class Inspection {
     return { zxid: lastZxid(coordinator), digest: coordinator.digest() };
   }
 
-  /** Ends a session, wherever its client is; false when there is none. */
+  /** Closes a session, wherever its client is connected. Returns false if it does not exist. */
   closeSession(id: number): boolean {
     const isThere = this.coordinator.sessions.has(id);
-    if (isThere) this.#upkeep.close(id);
+    if (isThere) this.#sessionManager.close(id);
     return isThere;
   }
 
@@ -151,7 +154,7 @@ export class Inspection {
   }
 }
 
-/** The same, turned round: by path. */
+/** Inverts a map of paths by session. */
 export function byPath(
   pathsBySession: ReadonlyMap<SessionName, readonly string[]>,
 ): ReadonlyMap<string, readonly SessionName[]> {

@@ -12,7 +12,6 @@ export function decimal(value: number): string {
   return Number.isInteger(rounded) ? `${rounded}.0` : String(rounded);
 }
 
-/** For texts. */
 export function monitorText(value: MonitorValue[1]): string {
   return typeof value === 'object' ? decimal(value.fraction) : String(value);
 }

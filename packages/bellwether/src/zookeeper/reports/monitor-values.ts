@@ -18,8 +18,8 @@ const PEER_STATES: Readonly<Partial<Record<NonNullable<ServerReport['mode']>, st
 };
 
 /**
- * What `mntr` tells, and the admin server's `monitor`: all that Prometheus is told under
- * ZooKeeper's names, and what has only ever been told here.
+ * The output of `mntr` and of the admin command `monitor`: the Prometheus metrics with ZooKeeper's
+ * names, and some values that exist only here.
  */
 export function monitorValues(report: ServerReport): readonly MonitorValue[] {
   const { mode, stats, learners, failovers } = report;
@@ -37,10 +37,7 @@ export function monitorValues(report: ServerReport): readonly MonitorValue[] {
   ];
 }
 
-/**
- * For `mntr`: summaries in the form that ZooKeeper has for its times, and the total as a histogram,
- * whose buckets count everything up to their bound.
- */
+/** The failover times as summaries in ZooKeeper's form, and the total as a cumulative histogram. */
 function failoverValues({ totalMs, phasesMs }: FailoverReport): MonitorValue[] {
   return [
     ...summary('failover_time', totalMs),

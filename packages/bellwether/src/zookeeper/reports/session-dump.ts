@@ -3,12 +3,12 @@ import { clientSessionId } from '../sessions/client-session-id.ts';
 import type { Inspection } from './inspection.ts';
 import { type Reader, visiblePaths } from './visible-paths.ts';
 
-/** Things that expire are listed together for each of these. */
+/** Expiry times are grouped into buckets of this length. */
 const STEP_MS = 1_000;
 
 const hex = (value: number | bigint): string => `0x${value.toString(16)}`;
 
-/** What `dump` tells: sessions, their ephemerals, and connections. */
+/** The output of `dump`: sessions, their ephemerals, and connections. */
 export function dumpLines(inspection: Inspection, reader: Reader): readonly string[] {
   return [
     'SessionTracker dump:',
@@ -61,7 +61,7 @@ function setLines<T>(
   return [`${title} (${sets.length})/(${expiryMs.size}):`, ...each];
 }
 
-/** In the order in which they expire, those of the same second together. */
+/** Groups by the second of expiry, earliest first. */
 export function setsByExpiry<T>(
   expiryMs: ReadonlyMap<T, number>,
 ): readonly (readonly [atMs: number, members: readonly T[]])[] {

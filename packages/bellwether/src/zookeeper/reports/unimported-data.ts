@@ -2,12 +2,14 @@ import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ServerConfig } from '../server-config.ts';
 
-/** An import or a takeover continues in a later epoch, and no cluster counts this far by itself. */
+/**
+ * An import or a takeover continues in a later epoch. A new cluster's zxids stay far below this.
+ */
 const IMPORTED_ZXID_MIN = 2 ** 32;
 
 /**
- * A directory with files of ZooKeeper beside this node's own, when the state does not stem from an
- * import: the operator probably expects those znodes to be served.
+ * Finds a directory with ZooKeeper's files beside this node's own, if the state was not imported.
+ * The operator probably expects those znodes to be served.
  */
 export function unimportedData(
   { dataDir, dataLogDir = dataDir, groupName }: ServerConfig,

@@ -1,7 +1,7 @@
 import type { Coordinator } from '@bellwether/coordination';
 import { ErrorCode, type Identity } from '@bellwether/protocol';
 
-/** Who reads a report; undefined for a caller that may not use the tree at all. */
+/** The identities of a report's reader; undefined for a caller that may not use the tree at all. */
 export type Reader = readonly Identity[] | undefined;
 
 /** Keeps the paths that the reader could find by listing, and the sessions that have any. */

@@ -24,7 +24,7 @@ import { writeHeaderReply } from './header-reply.ts';
 import type { ReadOperation } from './read-operation.ts';
 import { readOperation, serveRead } from './reads.ts';
 
-/** Writes replies into the outputs of connections. What is malformed is answered, never thrown. */
+/** Writes replies to connections. A malformed request gets an error reply, and never throws. */
 export class Answers {
   readonly #coordinator: Coordinator;
   readonly #reader = new JuteReader();
@@ -48,7 +48,7 @@ export class Answers {
     connection.onReplyWritten();
   }
 
-  /** The reply to a read, or to what is neither read nor write: body is bytes[start..end). */
+  /** The reply to a read, or to an unknown op code. The request's body is bytes[start..end). */
   toRead(
     connection: Connection,
     xid: number,
@@ -74,7 +74,7 @@ export class Answers {
     connection.onReplyWritten();
   }
 
-  /** The path comes back as it was sent; ZooKeeper does not look at it either. */
+  /** Echoes the path without validating it, as ZooKeeper does. */
   toSync(connection: Connection, xid: number, bytes: Uint8Array, start: number, end: number): void {
     const zxid = lastZxid(this.#coordinator);
     const path = this.#syncPath(bytes, start, end);
@@ -90,9 +90,9 @@ export class Answers {
   }
 
   /**
-   * The configuration as it is now, as getData would answer.
+   * Replies with the current configuration, in the format of getData.
    *
-   * @param last the members that it leads to, where this node, which is none of them, does not hear of it in the log
+   * @param last the new membership if it excludes this node, which then does not see it in the log
    */
   toReconfig(
     connection: Connection,
@@ -114,8 +114,8 @@ export class Answers {
   }
 
   /**
-   * What the mechanism has to say; with zxid 0, as in ZooKeeper. null stands behind the error of a proof
-   * that failed: Apache's Java client looks for it, not for the error, and tries for ever without.
+   * Sends a SASL token with zxid 0, as ZooKeeper does. A failure must carry a null token: Apache's
+   * Java client checks the token rather than the error, and would retry forever without it.
    */
   toSasl(connection: Connection, xid: number, error: ErrorCode, token: Uint8Array | null): void {
     const { output } = connection;
@@ -126,17 +126,17 @@ export class Answers {
     connection.onReplyWritten();
   }
 
-  /** Under the number that pings have, whichever it came under, as in ZooKeeper. */
+  /** Always uses the ping xid, whichever xid the request had, as ZooKeeper does. */
   toPing(connection: Connection): void {
     this.header(connection, SpecialXid.ping, lastZxid(this.#coordinator), ErrorCode.ok);
   }
 
-  /** A header alone, with the zxid of what has been applied. */
+  /** A header-only reply with the last applied zxid. */
   refusal(connection: Connection, xid: number, error: number): void {
     this.header(connection, xid, lastZxid(this.#coordinator), error);
   }
 
-  /** A reply that is a header alone. */
+  /** A header-only reply. */
   header(connection: Connection, xid: number, zxid: number, error: number): void {
     const { output } = connection;
     writeHeaderReply(output, xid, zxid, error);
@@ -149,7 +149,10 @@ export class Answers {
     connection.end();
   }
 
-  /** Before the request is read: a single one more, or one setWatches, may go beyond the limit. */
+  /**
+   * Checked before the request is parsed, so one more watch, or one setWatches, may exceed the
+   * limit.
+   */
   #watchesTooMuch(connection: Connection): boolean {
     const { watches } = this.#coordinator;
     if (watches.watchCount >= SERVER_LIMITS.watchesMax) return true;

@@ -20,9 +20,9 @@ import { SERVER_LIMITS } from '../limits.ts';
 import { asClientsSee } from '../members/configuration-view.ts';
 import { ListReply } from './list-reply.ts';
 import { isLong, NameList } from './name-list.ts';
-import { operation, SENT_APART } from './read-operation.ts';
+import { operation, SENT_IN_PARTS } from './read-operation.ts';
 
-/** Before each name. */
+/** The length prefix of each name. */
 const LENGTH_BYTES = 4;
 
 export const getAllChildrenNumber = operation<{ readonly total: number }>({
@@ -33,7 +33,7 @@ export const getAllChildrenNumber = operation<{ readonly total: number }>({
   write: (output, { total }) => writeGetAllChildrenNumberResponse(output, total),
 });
 
-/** The ephemerals of the session that asks. */
+/** The ephemerals of the requesting session. */
 export const getEphemerals = operation<readonly string[]>({
   name: 'GETE',
   mayWatch: 'never',
@@ -43,14 +43,14 @@ export const getEphemerals = operation<readonly string[]>({
     if (!isLong(paths)) return paths;
     const names = new NameList(paths.length, (position) => paths[position]!);
     connection.sendLong(new ListReply({ xid, zxid: lastZxid(coordinator) }, names));
-    return SENT_APART;
+    return SENT_IN_PARTS;
   },
   write: writeGetEphemeralsResponse,
 });
 
 /**
- * Each part is answered by itself; one that fails does not stop the others. One request can ask for
- * the same large znode many thousand times, so an answer that becomes too long is given up.
+ * Each operation has its own result, and a failure does not stop the others. One request can name
+ * the same large znode thousands of times, so a reply that grows too long is abandoned.
  */
 export const multiRead = operation<Iterable<MultiReadResult>>({
   name: 'MLTR',
@@ -75,7 +75,8 @@ function* resultsOf(
   const { identities, output } = connection;
   const lengthMax = output.length + SERVER_LIMITS.collectiveBytesMax;
   const checkLength = (more: number): void => {
-    if (output.length + more > lengthMax) throw new ProtocolError('tooLong', 'too much at once');
+    if (output.length + more > lengthMax)
+      throw new ProtocolError('tooLong', 'the multiRead reply is too long');
   };
   for (const { opCode, path } of operations) {
     checkLength(0);
@@ -92,14 +93,14 @@ function* resultsOf(
         yield { opCode: OpCode.error, error: znode };
         continue;
       }
-      // Already their lengths are too much.
+      // Fails early if the length prefixes alone exceed the limit.
       checkLength(znode.numChildren * LENGTH_BYTES);
       yield { opCode, children: znode.childNames() };
     }
   }
 }
 
-/** Without the hash of a password. A super user has no name of its own, as in ZooKeeper. */
+/** Omits the password hash. A super user has an empty name, as in ZooKeeper. */
 function clientInfoOf({ scheme, id }: Identity): ClientInfo {
   const user = scheme === 'digest' ? id.split(':', 1)[0]! : scheme === 'super' ? '' : id;
   return { authScheme: scheme, user };

@@ -1,6 +1,6 @@
 import { type JuteWriter, writeReplyHeader } from '@bellwether/protocol';
 
-/** A reply that is a header alone. */
+/** Writes a header-only reply. */
 export function writeHeaderReply(
   output: JuteWriter,
   xid: number,

@@ -7,16 +7,16 @@ import type { NameList } from './name-list.ts';
 /** xid, zxid, error, and the count of the names. */
 const HEAD_BYTES = 20;
 
-/** The reply to who asks for very many names: header, names, and what stands behind them. */
+/** A reply with very many names: the header, the names, and a tail. */
 export class ListReply implements LongReply {
   readonly #xid: number;
   readonly #zxid: number;
   readonly #names: NameList;
   readonly #tail: Uint8Array;
-  /** How many names were written; undefined before the header is. */
+  /** The number of names written; undefined until the header is written. */
   #written: number | undefined;
 
-  /** @param writeTail appends what stands behind the names, as it is now */
+  /** @param writeTail writes the part after the names; it is called at once */
   constructor(
     header: { readonly xid: number; readonly zxid: number },
     names: NameList,

@@ -2,18 +2,18 @@ import type { ChildList, ZnodeView } from '@bellwether/coordination';
 import type { JuteWriter } from '@bellwether/protocol';
 import { SERVER_LIMITS } from '../limits.ts';
 
-/** So many names are measured at once. */
+/** The number of names measured in one step. */
 const MEASURED_AT_ONCE = 4_000;
 const POINTER_BYTES = 8;
 const LENGTH_BYTES = 4;
 
 /**
- * A long list as it was at one moment, for replies that are made part by part. Whoever asks for the children of the same
- * znode while they are the same gets the same list.
+ * A snapshot of a long list, for replies that are sent in parts. Requests for the children of the
+ * same unchanged znode share one list.
  */
 export class NameList {
   readonly length: number;
-  /** The size of the names as they are written. */
+  /** The encoded size of the names. */
   bytes = 0;
   readonly #nameAt: (position: number) => string;
   readonly #onUnused: () => void;
@@ -30,7 +30,7 @@ export class NameList {
     this.#onUnused = onUnused;
   }
 
-  /** What one of those that keep it in memory together has to answer for. */
+  /** One user's share of the list's memory. */
   get heldBytes(): number {
     return Math.ceil((this.length * POINTER_BYTES) / Math.max(1, this.#users));
   }
@@ -44,7 +44,7 @@ export class NameList {
     if (this.#users === 0) this.#onUnused();
   }
 
-  /** Goes on counting `bytes`; true when that is done. */
+  /** Continues to compute `bytes`. Returns true when it is complete. */
   measure(): boolean {
     const end = Math.min(this.length, this.#measured + MEASURED_AT_ONCE);
     for (let i = this.#measured; i < end; i++) {
@@ -59,7 +59,7 @@ export class NameList {
   }
 }
 
-/** Whether a list is to be sent part by part, however few names make it long. */
+/** Whether a list must be sent in parts, because of its count or its total length. */
 export function isLong(names: readonly string[]): boolean {
   if (names.length > SERVER_LIMITS.namesAtOnceMax) return true;
   let length = 0;
@@ -67,10 +67,10 @@ export function isLong(names: readonly string[]): boolean {
   return length > SERVER_LIMITS.namesAtOnceLengthMax;
 }
 
-/** Those in use. */
+/** The lists in use. */
 const namesByList = new WeakMap<ChildList, NameList>();
 
-/** The names of a znode's children, to be used at once. */
+/** The names of a znode's children. The caller must call `use` in the same turn. */
 export function namesOfChildren(parent: ZnodeView): NameList {
   const children = parent.listChildren();
   const known = namesByList.get(children);

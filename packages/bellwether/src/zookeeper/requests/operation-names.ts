@@ -1,7 +1,7 @@
 import { OpCode } from '@bellwether/protocol';
 import { readOperation } from './reads.ts';
 
-/** What ZooKeeper calls a request where it reports a connection's last one; a read says it of itself. */
+/** ZooKeeper's names for a connection's last operation. Reads define their own. */
 const NAMES: ReadonlyMap<number, string> = new Map<number, string>([
   [OpCode.ping, 'PING'],
   [OpCode.createSession, 'SESS'],
@@ -20,7 +20,7 @@ const NAMES: ReadonlyMap<number, string> = new Map<number, string>([
   [OpCode.check, 'CHEC'],
 ]);
 
-/** `NA` for what has no name, or before there was any. */
+/** `NA` for an operation without a name, and before the first one. */
 export function operationName(opCode: number | undefined): string {
   if (opCode === undefined) return 'NA';
   return readOperation(opCode)?.name ?? NAMES.get(opCode) ?? 'NA';

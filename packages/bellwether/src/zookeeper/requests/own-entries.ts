@@ -2,8 +2,8 @@ import type { WaitingRequest } from '../connections/waiting-request.ts';
 import { Ring } from './ring.ts';
 
 /**
- * What was proposed through this node for a connection and is not applied yet, in the order of its
- * sequences, which is the order in which it comes back.
+ * The requests proposed through this node and not yet applied, in sequence order, which is also
+ * their order in the log.
  */
 export class OwnEntries {
   readonly #ring = new Ring<WaitingRequest>();
@@ -17,9 +17,9 @@ export class OwnEntries {
   }
 
   /**
-   * The request that waits for the entry being applied; undefined if none does, as for an expiry.
-   * `onLost` is told of those before it: their entries came in a snapshot, so nobody knows how
-   * they ended.
+   * Returns the request that waits for the entry being applied; undefined if none does, as for an
+   * expiry. `onLost` receives the requests before it: a snapshot has skipped their entries, so
+   * their outcomes are unknown.
    */
   take(sequence: number, onLost: (request: WaitingRequest) => void): WaitingRequest | undefined {
     for (;;) {

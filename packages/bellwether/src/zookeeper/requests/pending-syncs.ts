@@ -1,12 +1,12 @@
 import type { LogIndex, RequestId } from '@bellwether/raft';
 import type { WaitingRequest } from '../connections/waiting-request.ts';
 
-/** Every `sync` on its way: first to its read index, then until that is applied here. */
+/** The outstanding syncs. Each waits for its read index, then until that index is applied here. */
 export class PendingSyncs {
   readonly #asked = new Map<RequestId, WaitingRequest>();
   #confirmed: WaitingRequest[] = [];
 
-  /** Those of connections that are gone are among them until their read index comes. */
+  /** Includes the syncs of closed connections until their read index arrives. */
   get size(): number {
     return this.#asked.size + this.#confirmed.length;
   }
@@ -15,7 +15,7 @@ export class PendingSyncs {
     this.#asked.set(request.readRequestId, request);
   }
 
-  /** The answer to `readIndex`; undefined for one that was not asked here. */
+  /** Records a read index. Returns undefined if no sync has requested it. */
   confirm(requestId: RequestId, index: LogIndex): WaitingRequest | undefined {
     const request = this.#asked.get(requestId);
     if (request === undefined) return undefined;
@@ -28,7 +28,7 @@ export class PendingSyncs {
     this.#confirmed.push(request);
   }
 
-  /** Takes out those whose read index is applied. */
+  /** Removes the syncs whose read index is applied, and passes them to `onReady`. */
   applied(index: LogIndex, onReady: (request: WaitingRequest) => void): void {
     if (this.#confirmed.length === 0) return;
     const confirmed = this.#confirmed;

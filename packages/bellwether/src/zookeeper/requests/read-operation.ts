@@ -2,20 +2,20 @@ import type { Coordinator } from '@bellwether/coordination';
 import type { ErrorCode, JuteReader, JuteWriter } from '@bellwether/protocol';
 import type { Connection } from '../connections/connection.ts';
 
-/** What `run` says when the reply goes out part by part, and nothing more is to be written. */
-export const SENT_APART = undefined;
+/** The result of `run` when the reply is sent in parts, and nothing more is to be written. */
+export const SENT_IN_PARTS = undefined;
 
-/** A request that is answered from this node's own state. Nothing in it waits. */
+/** A request that is answered synchronously from the local state. */
 export interface ReadOperation<Found = unknown> {
-  /** What ZooKeeper calls it where it reports a connection's last request. */
+  /** ZooKeeper's name for it as a connection's last operation. */
   readonly name: string;
-  /** Whether it leaves watches; 'ifAsked': where the last byte of the request is a flag that is set. */
+  /** Whether it sets watches. 'ifAsked': if the flag in the request's last byte is set. */
   readonly mayWatch: 'always' | 'ifAsked' | 'never';
   /**
-   * Reads the request behind its header, and finds what the reply is written from.
+   * Parses the request's body, and looks up the data for the reply.
    *
-   * @param xid of the request, for a reply that goes out part by part
-   * @returns that; or the reply's error code, and then the reply is a header alone
+   * @param xid the request's xid, for a reply that is sent in parts
+   * @returns the data, or the error code of a header-only reply
    * @throws ProtocolError for a malformed request
    */
   run(
@@ -23,12 +23,12 @@ export interface ReadOperation<Found = unknown> {
     connection: Connection,
     reader: JuteReader,
     xid: number,
-  ): Found | ErrorCode | typeof SENT_APART;
-  /** Writes what stands behind the reply's header. */
+  ): Found | ErrorCode | typeof SENT_IN_PARTS;
+  /** Writes the reply's body. */
   write(output: JuteWriter, found: Found): void;
 }
 
-/** What is found is of interest to the operation alone. */
+/** Erases `Found`, which only the operation itself uses. */
 export function operation<Found extends object>(read: ReadOperation<Found>): ReadOperation {
   return read;
 }

@@ -2,23 +2,24 @@ import type { LogIndex, RequestId } from '@bellwether/raft';
 import type { Connection } from '../connections/connection.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 
-const NOBODY: readonly Connection[] = [];
+const NONE: readonly Connection[] = [];
 
 /**
- * Linearizable reads share their read indexes (Ongaro's thesis, section 6.4). A round asks for one, and is
- * over when that index is applied here. One round is under way at a time. A read belongs to the next one:
- * the index of a round that began before the read arrived may lack a write that was acknowledged since.
+ * Batches linearizable reads so that they share a read index (Raft dissertation, section 6.4). A
+ * round requests one index, and ends when that index is applied here. Only one round runs at a
+ * time, and a new read joins the next one: the index of a round that began before the read arrived
+ * may miss a write that was acknowledged since.
  */
 export class ReadRounds {
   readonly #options: Pick<ZookeeperServerOptions, 'consensus' | 'soon'>;
   /** Rounds count from 1. ended <= begun <= ended + 1. */
   #begun = 0;
   #ended = 0;
-  /** The question of the round under way, and its answer. */
+  /** The read index request of the current round, and its answer. */
   #requestId: RequestId | undefined;
   #index: LogIndex | undefined;
-  /** The connections with reads in the round under way, and in the next one. */
-  #current: readonly Connection[] = NOBODY;
+  /** The connections with reads in the current round, and in the next one. */
+  #current: readonly Connection[] = NONE;
   #next: Connection[] = [];
 
   constructor(options: Pick<ZookeeperServerOptions, 'consensus' | 'soon'>) {
@@ -40,22 +41,22 @@ export class ReadRounds {
     return round;
   }
 
-  /** @returns whether a round had asked for it */
+  /** @returns whether a round has requested it */
   onReadIndex(requestId: RequestId, index: LogIndex): boolean {
     if (requestId !== this.#requestId) return false;
     this.#index = index;
     return true;
   }
 
-  /** Ends the round under way if its index is applied. @returns the connections that waited for it */
+  /** Ends the current round if its index is applied. @returns the connections that waited for it */
   endIfApplied(appliedIndex: LogIndex): readonly Connection[] {
-    if (this.#index === undefined || this.#index > appliedIndex) return NOBODY;
+    if (this.#index === undefined || this.#index > appliedIndex) return NONE;
     const waited = this.#current;
-    this.#current = NOBODY;
+    this.#current = NONE;
     this.#requestId = undefined;
     this.#index = undefined;
     this.#ended = this.#begun;
-    // Its question travels while these are answered.
+    // The next round's request travels while these reads are answered.
     if (this.#next.length > 0) this.#begin();
     return waited;
   }

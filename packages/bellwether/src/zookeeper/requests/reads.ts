@@ -3,7 +3,7 @@ import { ErrorCode, type JuteReader, OpCode, writeReplyHeader } from '@bellwethe
 import type { Connection } from '../connections/connection.ts';
 import { getAllChildrenNumber, getEphemerals, multiRead, whoAmI } from './collective-reads.ts';
 import { writeHeaderReply } from './header-reply.ts';
-import { type ReadOperation, SENT_APART } from './read-operation.ts';
+import { type ReadOperation, SENT_IN_PARTS } from './read-operation.ts';
 import {
   addWatch,
   checkWatches,
@@ -31,13 +31,13 @@ const OPERATIONS: readonly (readonly [OpCode, ReadOperation])[] = [
   [OpCode.setWatches2, setWatches2],
 ];
 
-/** By op code, without a gap: it is looked up a million times a second. */
+/** A dense array by op code, because it is read a million times a second. */
 const BY_CODE: readonly (ReadOperation | undefined)[] = Array.from(
   { length: Math.max(...OPERATIONS.map(([opCode]) => opCode)) + 1 },
   (_, opCode) => OPERATIONS.find(([known]) => known === opCode)?.[1],
 );
 
-/** Undefined for what is no read. */
+/** Undefined unless the op code is a read. */
 export function readOperation(opCode: number): ReadOperation | undefined {
   return opCode >= 0 && opCode < BY_CODE.length ? BY_CODE[opCode] : undefined;
 }
@@ -45,7 +45,7 @@ export function readOperation(opCode: number): ReadOperation | undefined {
 /**
  * Appends the whole reply to the connection's output, as one frame.
  *
- * @param reader stands behind the request's header
+ * @param reader positioned after the request's header
  * @throws ProtocolError for a malformed request
  */
 export function serveRead(
@@ -56,8 +56,8 @@ export function serveRead(
   reader: JuteReader,
 ): void {
   const found = operation.run(coordinator, connection, reader, xid);
-  if (found === SENT_APART) return;
-  // Watch events may have sent the output on its way and begun a new one.
+  if (found === SENT_IN_PARTS) return;
+  // Read after `run`, because watch events may have flushed the output and begun a new one.
   const { output } = connection;
   const zxid = lastZxid(coordinator);
   if (typeof found === 'number') return writeHeaderReply(output, xid, zxid, found);

@@ -15,18 +15,18 @@ import type { Answers } from './answers.ts';
 import { PendingSyncs } from './pending-syncs.ts';
 import { ReadRounds } from './read-rounds.ts';
 
-/** Why a connection is not read that has been answered. */
+/** The pauses that an answer ends. */
 const READ_ON = Hold.handshake | Hold.outstanding | Hold.reconfig;
 
-/** It waits for a read index, and may still get one when nobody wants it any more. */
+/** It waits for a read index, which may still arrive after the connection has closed. */
 function isSync({ kind }: WaitingRequest): boolean {
   return kind === WaitKind.sync || kind === WaitKind.reconfig;
 }
 
 /**
- * Keeps the replies of a connection in the order of its requests. A read that comes while a write
- * of the same connection is in flight waits behind it, and is answered from the state in which that
- * write has left this node: after it is applied, before the next one of the connection is.
+ * Keeps a connection's replies in the order of its requests. A read that arrives while a write of
+ * the same connection is in flight waits for that write. It is answered after the write is applied,
+ * and before the connection's next write is.
  */
 export class ReplyOrder {
   readonly requests = new WaitingRequestPool();
@@ -35,18 +35,19 @@ export class ReplyOrder {
   readonly #stats: ServerStats;
   readonly #syncs = new PendingSyncs();
   readonly #rounds: ReadRounds;
-  /** Requests of all connections that may wait before those who have any stop. */
+  /** Above this many outstanding requests in total, connections that have any are paused. */
   readonly #outstandingMax: number;
-  /** Requests that wait, of all connections. */
   #outstanding = 0;
-  /** Connections that have any. */
   #waitingConnections = 0;
   #unmeasuredReads = 0;
-  /** Connections that were left waiting because too many do. */
-  #crowd: Connection[] = [];
-  /** Called for a reconfig whose turn has come; it is decided by `onReconfigDecided`, then or later. */
+  /** The connections that are paused by `#outstandingMax`. */
+  #heldByGlobalLimit: Connection[] = [];
+  /**
+   * Called when a reconfig is next in its connection. `onReconfigDecided` follows, at once or
+   * later.
+   */
   beginReconfig: (request: WaitingRequest) => void = () => undefined;
-  /** Connections that may read on when the turn is over. */
+  /** The connections that resume reading at the end of the turn. */
   #relieved: Connection[] = [];
   #relievedBefore: Connection[] = [];
 
@@ -63,7 +64,7 @@ export class ReplyOrder {
     this.#outstandingMax = options.settings.limits.outstandingMax;
   }
 
-  /** The zxid of what is answered now. */
+  /** The zxid for replies. */
   get zxid(): number {
     return lastZxid(this.#coordinator);
   }
@@ -73,24 +74,23 @@ export class ReplyOrder {
     return !this.#coordinator.sessions.has(sessionId);
   }
 
-  /** Requests that wait, of all connections. */
+  /** The outstanding requests of all connections. */
   get outstanding(): number {
     return this.#outstanding;
   }
 
-  /** Connections that have any. */
+  /** The number of connections that have any. */
   get waitingConnections(): number {
     return this.#waitingConnections;
   }
 
-  /** Syncs among them. */
   get pendingSyncs(): number {
     return this.#syncs.size;
   }
 
-  /** The request's turn comes after all that its connection has asked before. */
+  /** Queues the request after the connection's earlier requests. */
   push(connection: Connection, request: WaitingRequest): void {
-    assert(request.connection === connection, 'a connection asks for itself');
+    assert(request.connection === connection, 'the request belongs to the connection');
     request.arrivedMs = this.#stats.turnMs;
     if (connection.waiting.size === 0) this.#waitingConnections++;
     connection.waiting.push(request);
@@ -103,12 +103,12 @@ export class ReplyOrder {
       this.#stats.throttled++;
       connection.hold(Hold.outstanding);
     }
-    if (this.#outstanding > this.#outstandingMax) this.#holdForCrowd(connection);
+    if (this.#outstanding > this.#outstandingMax) this.#holdForGlobalLimit(connection);
   }
 
   /**
-   * The write is going to be applied: answers what its connection has asked before. That takes no
-   * heed of the client's pace, so the connection may be cut here.
+   * Answers the connection's earlier requests before a write is applied. This ignores backpressure,
+   * so the connection may be closed here.
    */
   beforeApply(write: WaitingRequest): void {
     for (;;) {
@@ -117,7 +117,8 @@ export class ReplyOrder {
       const first = connection.waiting.first();
       assert(first !== undefined, 'the write waits in its connection’s queue');
       if (first === write) return;
-      // A sync or read before it needs no read index any more: the leader has ordered this write after it.
+      // An earlier sync or read needs no read index, because the leader has ordered this write
+      // after it.
       this.#answer(connection, first);
     }
   }
@@ -125,7 +126,7 @@ export class ReplyOrder {
   /** The write was applied: answers it, and the reads that waited for it. */
   onApplied(write: WaitingRequest, zxid: number, outcome: Outcome): void {
     const { connection, xid, opCode, arrivedMs } = write;
-    assert(connection !== undefined, 'an answer is wanted');
+    assert(connection !== undefined, 'the request has a connection');
     this.finish(write);
     this.#stats.onWriteAnswered(arrivedMs);
     connection.traffic.onAnswered(xid, opCode, zxid, arrivedMs, this.#stats.turnMs);
@@ -133,10 +134,10 @@ export class ReplyOrder {
     this.drain(connection);
   }
 
-  /** Takes the first request out of its connection's queue. */
+  /** Removes the request, which must be the first, from its connection's queue. */
   finish(request: WaitingRequest): void {
     const { connection } = request;
-    assert(connection !== undefined, 'an answer is wanted');
+    assert(connection !== undefined, 'the request has a connection');
     assert(connection.waiting.first() === request, 'answers keep the order');
     connection.waiting.shift();
     this.#outstanding--;
@@ -147,13 +148,13 @@ export class ReplyOrder {
     this.#release(request);
   }
 
-  /** Answers what need not wait any longer, as long as the client takes it. */
+  /** Answers the requests that are ready, as long as the client keeps reading. */
   drain(connection: Connection): void {
     while (connection.isOpen && !connection.isCongested) {
       const first = connection.waiting.first();
       if (first === undefined) return;
       if (this.#isReconfigDue(first)) this.beginReconfig(first);
-      // What is decided at once is answered there.
+      // A reconfig that was decided at once has been answered already.
       if (connection.waiting.first() !== first) continue;
       if (!this.#isReady(first)) return;
       this.#answer(connection, first);
@@ -186,18 +187,18 @@ export class ReplyOrder {
     for (const connection of this.#rounds.endIfApplied(index)) this.drain(connection);
   }
 
-  /** Its handshake is done, or its queue is short again. */
+  /** Resumes reading after the turn: the handshake is done, or the queue is short again. */
   readOnAfterTurn(connection: Connection): void {
     this.#relieved.push(connection);
   }
 
-  /** The turn is over and everything sent. */
+  /** Called after the output of the turn has been sent. */
   endTurn(): void {
-    if (this.#crowd.length > 0 && this.#outstanding <= this.#outstandingMax / 2) {
-      this.#releaseCrowd();
+    if (this.#heldByGlobalLimit.length > 0 && this.#outstanding <= this.#outstandingMax / 2) {
+      this.#releaseGlobalLimit();
     }
     if (this.#relieved.length === 0) return;
-    // Reading on is a turn of its own, with an end that comes here again: it must find another list.
+    // Resuming starts a nested turn that also ends here, so the lists are swapped first.
     const relieved = this.#relieved;
     this.#relieved = this.#relievedBefore;
     this.#relievedBefore = [];
@@ -207,7 +208,10 @@ export class ReplyOrder {
     this.#relievedBefore = relieved;
   }
 
-  /** Nobody hears the answers to what waits any more. The writes among it are in flight and will apply. */
+  /**
+   * Discards the outstanding requests of a closing connection. Its writes are in flight and still
+   * apply.
+   */
   abandon(connection: Connection): void {
     const { size } = connection.waiting;
     if (size > 0) this.#waitingConnections--;
@@ -217,24 +221,24 @@ export class ReplyOrder {
       if (request === undefined) return;
       this.#outstanding--;
       request.connection = undefined;
-      // Its entry comes back for every other kind.
+      // Other kinds are released when their entry or read index arrives.
       if (request.kind !== WaitKind.read) continue;
       this.#stats.requestsDropped++;
       this.#release(request);
     }
   }
 
-  /** As in ZooKeeper, only who has requests that wait has to wait with more. */
-  #holdForCrowd(connection: Connection): void {
+  /** As in ZooKeeper, only a connection with outstanding requests is paused. */
+  #holdForGlobalLimit(connection: Connection): void {
     this.#stats.throttled++;
-    this.#crowd.push(connection);
+    this.#heldByGlobalLimit.push(connection);
     connection.hold(Hold.crowd);
   }
 
-  #releaseCrowd(): void {
-    // Reading on may make it a crowd again: that is another list.
-    const crowd = this.#crowd;
-    this.#crowd = [];
+  #releaseGlobalLimit(): void {
+    // Resuming may exceed the limit again, which fills a new list.
+    const crowd = this.#heldByGlobalLimit;
+    this.#heldByGlobalLimit = [];
     for (const connection of crowd) connection.release(Hold.crowd);
   }
 
@@ -265,7 +269,7 @@ export class ReplyOrder {
     const { zxid } = this;
     connection.traffic.onAnswered(xid, opCode, zxid, arrivedMs, this.#stats.turnMs);
     if (kind === WaitKind.reconfig) {
-      assert(typeof request.verdict === 'number', 'it is decided');
+      assert(typeof request.verdict === 'number', 'the reconfig has a verdict');
       this.#answers.toReconfig(connection, xid, request.verdict, request.lastMembers);
       this.readOnAfterTurn(connection);
     } else if (kind === WaitKind.sync) this.#answers.toSync(connection, xid, frame, start, end);
@@ -275,7 +279,7 @@ export class ReplyOrder {
     }
   }
 
-  /** Of reads that came together the last stands for all, as where they are answered at once. */
+  /** The last read of a chunk stands for all of them, as for reads that are answered at once. */
   #measureRead({ waiting }: Connection, frame: Uint8Array, start: number): void {
     this.#unmeasuredReads++;
     const next = waiting.first();
@@ -284,7 +288,7 @@ export class ReplyOrder {
     this.#unmeasuredReads = 0;
   }
 
-  /** A sync is left to the garbage collector: its read index may still be on its way to it. */
+  /** A sync is not pooled, because its read index may still arrive. */
   #release(request: WaitingRequest): void {
     if (isSync(request)) request.connection = undefined;
     else this.requests.release(request);

@@ -29,8 +29,9 @@ const REQUEST_HEADER_BYTES = 8;
 const NO_BODY = new Uint8Array(0);
 
 /**
- * Takes the requests of open connections: a write is proposed at once, however many are in flight;
- * a sequential read is answered at once when nothing of its connection waits; everything else queues.
+ * Handles the requests of open connections. A write is proposed at once, however many are in
+ * flight. A sequential read is answered at once if its connection has no outstanding request.
+ * Everything else is queued.
  */
 export class RequestIntake {
   readonly #answers: Answers;
@@ -70,15 +71,16 @@ export class RequestIntake {
     this.#audit = audit;
   }
 
-  /** A frame of an open connection: bytes[start..end), which stay as they are. */
+  /** Handles the frame bytes[start..end), which stays valid after the call. */
   onRequest(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
-    // ZooKeeper, too, closes what is too short to be answered.
+    // ZooKeeper also closes the connection if a frame is too short to be answered.
     if (end - start < REQUEST_HEADER_BYTES) return connection.destroy();
     const reader = this.#reader.reset(bytes, start, end);
     const xid = reader.readInt();
     const opCode = reader.readInt();
     const bodyStart = reader.offset;
-    if (this.#requiredSchemes.length > 0 && this.#isTurnedAway(connection, xid, opCode)) return;
+    if (this.#requiredSchemes.length > 0 && this.#rejectUnauthenticated(connection, xid, opCode))
+      return;
     if (connection.isReadOnly && this.#isAnsweredReadOnly(connection, xid, opCode)) return;
     switch (opCode) {
       case OpCode.create:
@@ -106,7 +108,7 @@ export class RequestIntake {
       case OpCode.addWatch:
       case OpCode.setWatches:
       case OpCode.setWatches2:
-        connection.habits.onWatchRequest(opCode);
+        connection.traits.onWatchRequest(opCode);
         return this.#onRead(connection, xid, opCode, bytes, bodyStart, end);
       default:
         return this.#onRead(connection, xid, opCode, bytes, bodyStart, end);
@@ -114,8 +116,8 @@ export class RequestIntake {
   }
 
   /**
-   * A request that is longer than it may be, of which only the header is here. In its turn it is answered as what
-   * can't be understood. What has no number of its own gets no such answer, but the end of the connection.
+   * Handles an oversized request, of which only the header is available. It is answered in order,
+   * as a malformed request. If it has a special xid, the connection is closed instead.
    */
   onTooLong(connection: Connection, bytes: Uint8Array, start: number): void {
     const xid = this.#reader.reset(bytes, start, start + REQUEST_HEADER_BYTES).readInt();
@@ -123,23 +125,23 @@ export class RequestIntake {
     this.#onRead(connection, xid, OpCode.getData, NO_BODY, 0, 0);
   }
 
-  /** Proposes the command in `command`; `request` waits for its entry. */
+  /** Proposes `command`, and queues `request` until its entry is applied. */
   propose(connection: Connection, request: WaitingRequest, command: JuteWriter): void {
     request.sequence = this.#consensus.propose(command.view());
     this.#own.push(request);
     this.#order.push(connection, request);
   }
 
-  /** An empty writer for one command, which is to be proposed before the next one is asked for. */
+  /** Returns the shared writer, emptied. Propose its command before the next call. */
   command(): JuteWriter {
-    // After a very long one its buffer is not kept.
+    // Releases a buffer that a large command has grown.
     if (this.#command.capacity > SERVER_LIMITS.commandKeptBytesMax)
       this.#command = new JuteWriter();
     this.#command.reset();
     return this.#command;
   }
 
-  /** Ends a session that no client waits for. */
+  /** Closes a session that no client waits for. */
   closeSession(sessionId: number): void {
     const command = this.command();
     encodeCloseSession(command, sessionId, 'client');
@@ -165,20 +167,20 @@ export class RequestIntake {
     this.propose(connection, request, command);
   }
 
-  /** Whoever asks for something has to prove who it is first, where that is required. */
-  #isTurnedAway(connection: Connection, xid: number, opCode: number): boolean {
+  /** Rejects a client that sends a request before it has authenticated with a required scheme. */
+  #rejectUnauthenticated(connection: Connection, xid: number, opCode: number): boolean {
     if (opCode === OpCode.auth || opCode === OpCode.sasl) return false;
     if (connection.credentials.hasAnyOf(this.#requiredSchemes)) return false;
     this.#onAnsweredAtOnce(connection, xid, opCode);
     this.#onAuthFailed(connection);
     const fields = { client: connection.remote, schemes: this.#requiredSchemes.join(', ') };
-    this.#log.event('loginMissing', 'a client does not say who it is', fields);
+    this.#log.event('loginMissing', 'a client has not authenticated', fields);
     this.#answers.header(connection, xid, 0, ErrorCode.sessionClosedRequireSaslAuth);
     connection.end();
     return true;
   }
 
-  /** Without a quorum nothing is written, and a session that the cluster knows is not ended. */
+  /** Without a quorum, writes are refused, and a session that the cluster knows is not closed. */
   #isAnsweredReadOnly(connection: Connection, xid: number, opCode: number): boolean {
     const isClose = opCode === OpCode.closeSession;
     if (!isClose && !isRefusedWhenReadOnly(opCode)) return false;
@@ -208,7 +210,7 @@ export class RequestIntake {
     this.#order.push(connection, request);
   }
 
-  /** Nothing more is read of the connection until it is answered: it may take a while. */
+  /** Pauses the connection until the reconfig is answered, which may take a while. */
   #onReconfig(
     connection: Connection,
     xid: number,
@@ -224,14 +226,16 @@ export class RequestIntake {
     this.#order.push(connection, request);
   }
 
-  /** Before its turn: a client without a leader must not think that its server is dead. */
+  /**
+   * Answered out of order, so that a client does not consider its server dead during a failover.
+   */
   #onPing(connection: Connection, xid: number): void {
     this.#onAnsweredAtOnce(connection, xid, OpCode.ping);
-    if (xid === MOVE_XID) connection.habits.offersToMove = true;
+    if (xid === MOVE_XID) connection.traits.offersToMove = true;
     this.#answers.toPing(connection);
   }
 
-  /** Before its turn and with zxid 0, as in ZooKeeper. Who can't prove what it says is sent away. */
+  /** Answered out of order and with zxid 0, as in ZooKeeper. A failure closes the connection. */
   #onAuth(connection: Connection, xid: number, reader: JuteReader): void {
     this.#onAnsweredAtOnce(connection, xid, OpCode.auth);
     const { scheme, result } = authenticate(connection, reader, this.#digest);
@@ -249,7 +253,7 @@ export class RequestIntake {
     this.#audit?.onLoginFailed(connection);
   }
 
-  /** Before its turn and with zxid 0, as `auth`; clients send nothing else until it is done. */
+  /** Answered like `auth`. Clients send nothing else until the exchange is complete. */
   #onSasl(connection: Connection, xid: number, reader: JuteReader): void {
     this.#onAnsweredAtOnce(connection, xid, OpCode.sasl);
     const step = this.#saslStep(connection, reader);
@@ -266,7 +270,8 @@ export class RequestIntake {
     try {
       return this.#sasl.step(connection, readSaslToken(reader).token);
     } catch (error) {
-      if (error instanceof ProtocolError) return { outcome: 'failed', reason: 'it is malformed' };
+      if (error instanceof ProtocolError)
+        return { outcome: 'failed', reason: 'the SASL token is malformed' };
       throw error;
     }
   }
@@ -290,7 +295,7 @@ export class RequestIntake {
   }
 }
 
-/** marshallingError: no answer but the end of the connection, as in ZooKeeper. */
+/** marshallingError closes the connection without a reply, as in ZooKeeper. */
 function authenticate(
   connection: Connection,
   reader: JuteReader,

@@ -2,7 +2,7 @@ import { assert } from '../../common/assert.ts';
 
 const CAPACITY_MIN = 16;
 
-/** A first-in first-out queue over one array that is reused for ever: no allocation per element. */
+/** A FIFO queue over a reused array, with no allocation per element. */
 export class Ring<T> {
   #items: (T | undefined)[] = new Array<T | undefined>(CAPACITY_MIN).fill(undefined);
   #head = 0;
@@ -13,7 +13,7 @@ export class Ring<T> {
     return this.#size;
   }
 
-  /** The oldest element, which stays. */
+  /** The oldest element, without removing it. */
   first(): T | undefined {
     return this.#size === 0 ? undefined : this.#items[this.#head];
   }
@@ -24,7 +24,7 @@ export class Ring<T> {
     this.#size++;
   }
 
-  /** Takes the oldest element out. */
+  /** Removes and returns the oldest element. */
   shift(): T | undefined {
     if (this.#size === 0) return undefined;
     const item = this.#items[this.#head];

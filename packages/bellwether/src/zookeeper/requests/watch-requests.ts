@@ -1,6 +1,6 @@
 /*
- * Requests about the watches of a connection. None of them looks at the tree, so they need no
- * permission; whoever may not read a znode is not told of its events.
+ * Requests that manage a connection's watches. They do not read the tree, so they need no
+ * permission. A client receives no events for a znode that it may not read.
  */
 import type { Watcher } from '@bellwether/coordination';
 import {
@@ -47,7 +47,7 @@ export const removeWatches = operation({
   write: writeNothing,
 });
 
-/** What was missed comes first: those events go through the same output, each as its own frame. */
+/** Missed events are sent before the reply, each as its own frame in the same output. */
 export const setWatches = operation({
   name: 'SETW',
   mayWatch: 'always',
@@ -58,7 +58,7 @@ export const setWatches = operation({
   write: writeNothing,
 });
 
-/** As `setWatches`, with watches that stay. */
+/** Like `setWatches`, with persistent watches too. */
 export const setWatches2 = operation({
   name: 'STW2',
   mayWatch: 'always',
@@ -69,7 +69,7 @@ export const setWatches2 = operation({
   write: writeNothing,
 });
 
-/** The replies are a header alone. */
+/** These replies have no body. */
 function writeNothing(): void {}
 
 function errorOf(wasThere: boolean | undefined, type: number): ErrorCode {

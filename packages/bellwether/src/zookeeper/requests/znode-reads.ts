@@ -15,7 +15,7 @@ import { SERVER_LIMITS } from '../limits.ts';
 import { asClientsSee } from '../members/configuration-view.ts';
 import { ListReply } from './list-reply.ts';
 import { isLong, namesOfChildren } from './name-list.ts';
-import { operation, SENT_APART } from './read-operation.ts';
+import { operation, SENT_IN_PARTS } from './read-operation.ts';
 
 export const getData = operation<ZnodeView>({
   name: 'GETD',
@@ -50,7 +50,7 @@ export const getAcl = operation<AclView>({
 });
 
 interface Children {
-  /** Bytes: the whole vector as it is sent. */
+  /** The names, or the whole vector already encoded. */
   readonly names: readonly string[] | Uint8Array;
   readonly znode: ZnodeView;
 }
@@ -79,14 +79,14 @@ function writeNames(output: JuteWriter, { names }: Children): void {
   else writeGetChildrenResponse(output, names, names.length);
 }
 
-/** @param writeTail appends what stands behind the names in a reply that goes out part by part */
+/** @param writeTail writes the part after the names, if the reply is sent in parts */
 function findChildren(
   coordinator: Coordinator,
   connection: Connection,
   reader: JuteReader,
   xid: number,
   writeTail: (tail: JuteWriter, znode: ZnodeView) => void,
-): Children | ErrorCode | typeof SENT_APART {
+): Children | ErrorCode | typeof SENT_IN_PARTS {
   const path = reader.readPresentString();
   const watcher = reader.readBool() ? connection : undefined;
   const znode = coordinator.getChildren(path, connection.identities, watcher);
@@ -98,5 +98,5 @@ function findChildren(
   const header = { xid, zxid: lastZxid(coordinator) };
   const all = namesOfChildren(znode);
   connection.sendLong(new ListReply(header, all, (tail) => writeTail(tail, znode)));
-  return SENT_APART;
+  return SENT_IN_PARTS;
 }

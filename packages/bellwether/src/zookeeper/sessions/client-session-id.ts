@@ -1,9 +1,6 @@
 import type { Coordinator } from '@bellwether/coordination';
 
-/**
- * The session's id as its client knows it, and as people are told it: one that ZooKeeper made has
- * 64 bits.
- */
+/** The session id as its client and operators know it. One that ZooKeeper created has 64 bits. */
 export function clientSessionId(
   { sessions }: Pick<Coordinator, 'sessions'>,
   id: number,

@@ -5,9 +5,9 @@ import { JuteWriter } from '@bellwether/protocol';
 import { SERVER_LIMITS } from '../limits.ts';
 
 /**
- * Removes containers that have lost their last child, and TTL nodes whose time is over
- * (ContainerManager). The leader looks for them from time to time, a slice in each tick, and
- * proposes; what it proposes is judged again where it is applied.
+ * Deletes empty containers and expired TTL znodes, like ZooKeeper's ContainerManager. The leader
+ * scans periodically, one slice per tick, and proposes the deletions. Each is checked again when it
+ * is applied.
  */
 export class ExpiringZnodes {
   readonly #coordinator: Coordinator;
@@ -27,10 +27,10 @@ export class ExpiringZnodes {
     options: {
       /** Monotonic. */
       readonly nowMs: () => number;
-      /** What time it is in the cluster, ms since 1970. */
+      /** The cluster's time, in ms since 1970. */
       readonly timeMs: () => number;
       readonly intervalMs: number;
-      /** A container that never had children goes after this long; 0: never. */
+      /** A container that never had children is deleted after this long; 0: never. */
       readonly neverUsedMsMax: number;
     },
   ) {
@@ -48,12 +48,11 @@ export class ExpiringZnodes {
     this.#scan = undefined;
   }
 
-  /** The state is another one. */
   onRestore(): void {
     this.#scan = undefined;
   }
 
-  /** One slice, if it is time for one. */
+  /** Scans one slice, if a scan is due. */
   tick(): void {
     if (!this.#isLeading) return;
     const nowMs = this.#nowMs();
@@ -62,8 +61,8 @@ export class ExpiringZnodes {
       this.#startedMs = nowMs;
       this.#scan = this.#coordinator.scanMortals();
     }
-    const { mortalsPerTick } = SERVER_LIMITS;
-    for (const path of this.#scan.next(mortalsPerTick, this.#timeMs(), this.#neverUsedMsMax)) {
+    const { expiryChecksPerTick } = SERVER_LIMITS;
+    for (const path of this.#scan.next(expiryChecksPerTick, this.#timeMs(), this.#neverUsedMsMax)) {
       this.#command.reset();
       encodeDeleteMortal(this.#command, path, this.#neverUsedMsMax);
       this.#consensus.propose(this.#command.view());

@@ -1,9 +1,9 @@
 /*
- * The leader times sessions out, but its proposal may reach the log only under the next leader, who
- * has heard from those sessions since. So such a command carries the term in which it was decided,
- * and where it is applied it counts only in that term:
+ * The leader expires sessions, but its proposal may reach the log only under the next leader, which
+ * may have heard from the session since. The command therefore carries the term in which it was
+ * decided, and takes effect only if its entry has that term:
  *
- *   closeSession command of @bellwether/coordination (10 bytes) | term i64
+ * closeSession command of @bellwether/coordination (10 bytes) | term i64
  */
 import { encodeCloseSession } from '@bellwether/coordination';
 import { JuteReader, JuteWriter } from '@bellwether/protocol';
@@ -21,14 +21,13 @@ export function encodeExpiry(writer: JuteWriter, sessionId: number, term: Term):
   writer.writeLong(term);
 }
 
-/** What an expiry says. */
 export interface Expiry {
   readonly sessionId: number;
-  /** In which it was decided. */
+  /** The term in which it was decided. */
   readonly term: Term;
 }
 
-/** The expiry that a command is; undefined for any other. */
+/** Returns undefined for any other command. */
 export function readExpiry(payload: Uint8Array): Expiry | undefined {
   if (payload[0] !== CLOSE_SESSION_TYPE || payload.length !== EXPIRY_BYTES) return undefined;
   const sessionId = new JuteReader(payload, 1).readLong();
@@ -36,8 +35,8 @@ export function readExpiry(payload: Uint8Array): Expiry | undefined {
 }
 
 /**
- * The command that is to be applied, or undefined for an expiry that was decided in another term
- * than it was ordered in. The same on all nodes, since both terms are in the log.
+ * Returns the command to apply, or undefined for an expiry that was decided in another term than
+ * its entry's. The result is the same on all nodes, since both terms are in the log.
  */
 export function withoutStaleExpiry(payload: Uint8Array, term: Term): Uint8Array | undefined {
   const expiry = readExpiry(payload);

@@ -33,15 +33,15 @@ import type { LocalSessions } from './local-sessions.ts';
 import type { ReadOnlyMode } from './read-only-mode.ts';
 
 const NO_PASSWORD = new Uint8Array(PASSWORD_BYTES);
-/** Sessions that only this node knows are numbered from here: no log gets this long. */
+/** Local sessions are numbered from here, above any log index. */
 const LOCAL_SESSION_FIRST = 2 ** 52;
 
 type Opened = Pick<ConnectResponse, 'sessionId' | 'wideSessionId' | 'timeoutMs' | 'passwd'>;
 
 /**
- * The first frame of a connection: a new session, or one that comes back, perhaps from another node.
- * Either is a log entry, and the client is answered when that is applied here. What this node then
- * shows is therefore no older than anything the client has seen before, on whichever node.
+ * Handles a connection's first frame: a new session, or one that reconnects, perhaps from another
+ * node. Both are log entries, and the client is answered when its entry is applied here. This
+ * node's state is then at least as new as anything that the client has seen on any node.
  */
 export class SessionHandshake {
   readonly #intake: RequestIntake;
@@ -50,7 +50,7 @@ export class SessionHandshake {
   readonly #timeouts: SessionConfig;
   readonly #coordinator: Coordinator;
   readonly #readOnly: ReadOnlyMode;
-  /** Passwords of sessions come from it. */
+  /** The source of session passwords. */
   readonly #randomBytes: (count: number) => Uint8Array;
   readonly #log: Logger;
   #localSessionNext = LOCAL_SESSION_FIRST;
@@ -82,13 +82,13 @@ export class SessionHandshake {
     start: number,
     end: number,
   ): void {
-    assert(connection.state === 'greeting', 'a client introduces itself once');
+    assert(connection.state === 'greeting', 'a client sends one connect request');
     const greeting = this.#read(bytes, start, end);
     if (greeting === undefined) return connection.destroy();
     connection.greeting = greeting;
     connection.state = 'handshake';
     connection.hold(Hold.handshake);
-    if (this.#readOnly.isIsolated) this.serveAlone(connection, greeting);
+    if (this.#readOnly.isIsolated) this.serveIsolated(connection, greeting);
     else if (greeting.sessionId === 0) this.#create(connection, nodeId, greeting);
     else this.#attach(connection, nodeId, greeting);
   }
@@ -106,10 +106,10 @@ export class SessionHandshake {
   }
 
   /**
-   * There has been no leader for longer than a failover takes. Another node may have one, so the client is
-   * sent away at once, unless it is served without.
+   * There has been no leader for longer than a failover takes. Another node may have one, so the
+   * client is disconnected at once, unless it can be served read-only.
    */
-  serveAlone(connection: Connection, greeting: ConnectRequest): void {
+  serveIsolated(connection: Connection, greeting: ConnectRequest): void {
     // No read is linearizable without a quorum.
     const isServed = this.#readOnly.isActive && !connection.isLinearizable;
     if (isServed) this.#serveReadOnly(connection, greeting);
@@ -117,9 +117,9 @@ export class SessionHandshake {
   }
 
   /**
-   * There is no quorum: the client is shown what is here, if it allows that, and else is sent to
-   * another node, as is one that has seen more than is here. A session that is not known here may
-   * well be known to the others.
+   * Serves the local state to a client that allows read-only mode. Any other client is disconnected
+   * so that it tries another node, as is one that has seen a newer zxid, or whose session is
+   * unknown here.
    */
   #serveReadOnly(connection: Connection, greeting: ConnectRequest): void {
     const isAhead = greeting.lastZxidSeen > lastZxid(this.#coordinator);
@@ -151,7 +151,7 @@ export class SessionHandshake {
   #read(bytes: Uint8Array, start: number, end: number): ConnectRequest | undefined {
     try {
       const request = readConnectRequest(this.#reader.reset(bytes, start, end));
-      // The password is a view of a chunk that may be gone when it is looked at.
+      // The password is copied, because its chunk may be reused before it is checked.
       const passwd = Uint8Array.from(request.passwd ?? []);
       return { ...request, passwd, sessionId: this.#ownIdOf(request) };
     } catch (error) {
@@ -160,7 +160,9 @@ export class SessionHandshake {
     }
   }
 
-  /** Sessions that ZooKeeper made go by other ids here than their clients know. */
+  /**
+   * A session that ZooKeeper created has a different id here than the one that its client knows.
+   */
   #ownIdOf({ sessionId, wideSessionId }: ConnectRequest): number {
     if (sessionId === 0) return 0;
     return adoptedSession(this.#coordinator, wideSessionId ?? BigInt(sessionId)) ?? sessionId;
@@ -177,8 +179,9 @@ export class SessionHandshake {
   }
 
   /**
-   * Whatever the client had sent over an earlier connection to this node and comes only now, must not happen
-   * behind the entry that brings it back: it may read without that. So the earlier one is not read any more.
+   * A late request from the client's earlier connection to this node must not be ordered after the
+   * attach entry, because the client may then read without seeing it. So that connection is closed
+   * first.
    */
   #attach(connection: Connection, nodeId: NodeId, greeting: ConnectRequest): void {
     const session = this.#coordinator.sessions.get(greeting.sessionId);
@@ -195,15 +198,16 @@ export class SessionHandshake {
   }
 
   /**
-   * The client has seen more than this log holds: it belongs to another cluster, or this one has
-   * lost its data. ZooKeeper closes without a word; a session made for it would only be left behind.
+   * The client has seen a higher zxid than this log has: it belongs to another cluster, or this one
+   * has lost data. Like ZooKeeper, this closes without a reply, and it closes any session just
+   * created.
    */
   #reject(connection: Connection, sessionId: number): void {
     if (connection.greeting?.sessionId === 0) this.#intake.closeSession(sessionId);
     connection.destroy();
   }
 
-  /** The session is gone, or the password is wrong: the client hears the same of both. */
+  /** The session is gone, or the password is wrong. The client gets the same reply for both. */
   #refuse(connection: Connection, greeting: ConnectRequest): void {
     const id = greeting.sessionId.toString(16);
     const client = plainAddress(connection.remote);
@@ -223,7 +227,7 @@ function knowsPassword({ passwd }: ConnectRequest, session: Session): boolean {
   return Buffer.from(passwd ?? NO_PASSWORD).equals(session.passwd);
 }
 
-/** In the form of the request: clients before 3.4 know no flag. */
+/** Mirrors the request's format: clients before 3.4 have no read-only flag. */
 function respond(connection: Connection, greeting: ConnectRequest, response: Opened): void {
   const { output } = connection;
   const readOnly = greeting.readOnly === undefined ? undefined : connection.isReadOnly;

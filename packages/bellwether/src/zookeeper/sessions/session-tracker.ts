@@ -15,11 +15,11 @@ import type { Logger } from '../../common/log/logger.ts';
 import { encodeExpiry } from './expiry-command.ts';
 
 /**
- * Keeps sessions alive, or ends them. Every node tells the leader which sessions it has heard of;
- * the leader alone judges who is dead, and its judgement is a log entry like any other. A new
- * leader gives every session its full timeout again.
+ * Keeps sessions alive, and expires them. Every node reports its active sessions to the leader.
+ * Only the leader expires a session, through an ordinary log entry. A new leader gives every
+ * session its full timeout again.
  */
-export class SessionUpkeep {
+export class SessionManager {
   readonly #coordinator: Coordinator;
   readonly #nowMs: () => number;
   readonly #log: Logger;
@@ -28,7 +28,7 @@ export class SessionUpkeep {
   readonly #command = new JuteWriter();
   #hasLeader = false;
   readonly #consensus: Consensus;
-  /** The term in which this node leads and has applied all that came before; 0 otherwise. */
+  /** The term in which this node is the serving leader; 0 otherwise. */
   #leadingTerm: Term = 0;
   #tickedMs: number;
 
@@ -41,13 +41,13 @@ export class SessionUpkeep {
     this.#tickedMs = nowMs();
   }
 
-  /** Something came from the session's client. */
+  /** Records activity of the session's client. */
   touch(sessionId: number): void {
     if (sessionId !== 0) this.#touched.touch(sessionId);
   }
 
-  /** Whether this node leads, and so judges who is dead. */
-  get judges(): boolean {
+  /** Whether this node is the leader, and so expires sessions. */
+  get isLeader(): boolean {
     return this.#leadingTerm !== 0;
   }
 
@@ -63,7 +63,7 @@ export class SessionUpkeep {
     }
   }
 
-  /** Another node, or this one, tells which sessions it has heard of. */
+  /** Handles a node's report of its active sessions. */
   onMessage(bytes: Uint8Array): void {
     if (this.#leadingTerm === 0) return;
     const sinceTickMs = this.#sinceTickMs();
@@ -73,9 +73,8 @@ export class SessionUpkeep {
   }
 
   /**
-   * A command was applied. A session's request is a sign of life that reaches the leader by itself,
-   * and no later than what the node of its client tells: whoever has an answer knows from when the
-   * session lives.
+   * An applied request also counts as activity. It reaches the leader no later than its node's
+   * report, so a client that has a reply knows that its session was alive when it sent the request.
    */
   onApplied(command: Uint8Array): void {
     if (this.#leadingTerm === 0) return;
@@ -83,7 +82,7 @@ export class SessionUpkeep {
     if (sessionId !== 0) this.#tracker.touch(sessionId, this.#sinceTickMs());
   }
 
-  /** Created, or attached to another connection: it begins its timeout anew. */
+  /** A session that is created or attached starts a new timeout. */
   onSessionOpened(session: Session): void {
     if (this.#leadingTerm !== 0) this.#tracker.add(session, this.#sinceTickMs());
   }
@@ -92,12 +91,12 @@ export class SessionUpkeep {
     this.#tracker.remove(session.id);
   }
 
-  /** How long each session has until it expires; undefined unless this node leads and judges. */
+  /** The time until each session expires; undefined unless this node is the leader. */
   remainingMs(): ReadonlyMap<number, number> | undefined {
     return this.#leadingTerm === 0 ? undefined : this.#tracker.remainingMs();
   }
 
-  /** One round: report, and, on the leader, judge. */
+  /** Reports the active sessions and, on the leader, expires the inactive ones. */
   tick(): void {
     if (this.#hasLeader) this.#report();
     const elapsedMs = this.#sinceTickMs();
@@ -116,7 +115,7 @@ export class SessionUpkeep {
     }
   }
 
-  /** An operator ends a session; its client hears that it has expired. */
+  /** Closes a session at an operator's request. Its client sees an expiry. */
   close(sessionId: number): void {
     this.#command.reset();
     encodeCloseSession(this.#command, sessionId, 'client');

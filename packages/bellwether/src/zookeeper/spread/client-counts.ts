@@ -30,10 +30,11 @@ export class ClientCounts {
   }
 
   /**
-   * Ends one round and begins the next. Voters compare with voters and learners with learners: those are often
-   * far away, or meant for other clients.
+   * Ends one round and begins the next. Voters are compared with voters and learners with learners,
+   * because learners are often remote or meant for other clients.
    *
-   * @returns the clients of each of the others; undefined during trouble and for a while after it
+   * @returns the other servers' client counts; undefined while the cluster is unstable, and for a
+   *   while after
    */
   round(own: number, status: NodeStatus): readonly number[] | undefined {
     const answers = this.#answers;
@@ -52,7 +53,7 @@ export class ClientCounts {
   }
 }
 
-/** It serves without strain, and no change of the voters is under way. */
+/** The node serves without a stall, and no change of voters is in progress. */
 function isHealthy({ isMember, leadership, vitals, members, raft }: NodeStatus): boolean {
   const { voters, votersOutgoing } = raft.membership;
   const isJoining = members?.members.some(

@@ -12,7 +12,7 @@ import { Departures } from './departures.ts';
 import { SPREAD_LIMITS } from './limits.ts';
 import { askToMove, isAnswered, Stake, stakeOf } from './mobility.ts';
 
-/** What it takes to send clients away. */
+/** The dependencies of client rebalancing. */
 export interface SpreadParts {
   readonly options: ZookeeperServerOptions;
   readonly replica: Replica;
@@ -21,12 +21,18 @@ export interface SpreadParts {
   readonly stats: ServerStats;
 }
 
-/** A server with far more than its share of the clients sends some to the others: docs/operating/spreading.md. */
+/**
+ * Moves clients away from a server that has far more than its share; see
+ * docs/operating/spreading.md.
+ */
 export class ClientSpread {
   readonly #parts: SpreadParts;
   readonly #counts: ClientCounts;
   readonly #departures = new Departures();
-  /** Since when each has been seen with the same last request: nothing is noted while requests are served. */
+  /**
+   * Since when each connection's last request has been the same. Sampling keeps this off the
+   * request path.
+   */
   readonly #quiet = new WeakMap<Connection, { readonly xid: number; readonly sinceMs: number }>();
   #connected: readonly NodeId[] = [];
   #roundMs: number;
@@ -45,13 +51,13 @@ export class ClientSpread {
     this.#roundMs = nowMs;
     const status = this.#parts.replica.status;
     if (status === undefined) return;
-    this.#lookAtPeers(status);
+    this.#checkPeers(status);
     this.#departures.look(options.consensus.nodeId, coordinator, sessions);
     const others = this.#counts.round(sessions.size, status);
     if (others !== undefined) this.#spread(sessions.size, others);
   }
 
-  #lookAtPeers({ peers }: NodeStatus): void {
+  #checkPeers({ peers }: NodeStatus): void {
     const connected = peers.filter((peer) => peer.connected).map(({ nodeId }) => nodeId);
     if (connected.some((id) => !this.#connected.includes(id))) this.#departures.onNewServer();
     this.#connected = connected;
@@ -64,7 +70,7 @@ export class ClientSpread {
     if (chosen.length === 0) return;
     for (const connection of chosen) {
       this.#departures.onSent(connection);
-      if (connection.habits.offersToMove) askToMove(connection, MoveWish.ifUnnoticed);
+      if (connection.traits.offersToMove) askToMove(connection, MoveWish.ifUnnoticed);
       else connection.end();
     }
     const { stats, options } = this.#parts;
@@ -89,13 +95,13 @@ export class ClientSpread {
         ({ sessionId, openedMs }) =>
           this.#roundMs - openedMs >= SPREAD_LIMITS.quietMs && this.#departures.maySend(sessionId),
       );
-    const willing = settled.filter(({ habits }) => habits.offersToMove);
+    const willing = settled.filter(({ traits }) => traits.offersToMove);
     const takesIdle = options.settings.spread === 'idle' && willing.length < count;
     const idle = takesIdle ? settled.filter((connection) => this.#isIdle(connection)) : [];
     return [...willing, ...idle].slice(0, count);
   }
 
-  /** Whether a closed connection costs its client nothing but a new one. */
+  /** Whether closing the connection costs its client only a reconnect. */
   #isIdle(connection: Connection): boolean {
     const { traffic, heardMs, sessionTimeoutMs } = connection;
     const nowMs = this.#roundMs;
@@ -113,12 +119,15 @@ export class ClientSpread {
   }
 }
 
-/** What each server would have if all had the same. */
+/** The mean number of clients per server. */
 export function shareOf(own: number, others: readonly number[]): number {
   return others.reduce((sum, count) => sum + count, own) / (others.length + 1);
 }
 
-/** Whether a server has far more clients than its share. Among many, one that is empty adds little to each. */
+/**
+ * Whether a server has far more clients than its share. An empty server is checked separately,
+ * because in a large cluster it raises the others' counts only a little.
+ */
 export function isCrowded(own: number, others: readonly number[]): boolean {
   const { surplusMin, beginsAbove, starvedBelow } = SPREAD_LIMITS;
   const share = shareOf(own, others);
@@ -126,7 +135,7 @@ export function isCrowded(own: number, others: readonly number[]): boolean {
   return own > share * beginsAbove || Math.min(...others) < share * starvedBelow;
 }
 
-/** How many a server that was crowded sends away in this round; 0: it is done. */
+/** The number of clients that a crowded server moves in this round; 0 when it is done. */
 export function batchOf(own: number, others: readonly number[]): number {
   const { endsAt, batchShare, batchMin, batchMax } = SPREAD_LIMITS;
   const surplus = own - Math.ceil(shareOf(own, others) * endsAt);

@@ -3,12 +3,15 @@ import type { NodeId } from '@bellwether/raft';
 import type { Connection } from '../connections/connection.ts';
 import type { LocalSessions } from '../sessions/local-sessions.ts';
 
-/** Who was sent away and what came of it, so that nobody is pestered. One entry for a session that lives. */
+/**
+ * Remembers which sessions were asked to move, so that none is asked repeatedly. Entries end with
+ * their sessions.
+ */
 export class Departures {
   /** Their connection was closed, and they have not been seen since. */
   readonly #underway = new Set<number>();
   readonly #sent = new Set<number>();
-  /** Their connection was closed, and they came straight back: they know no other address. */
+  /** They reconnected here at once, so they know no other address. */
   readonly #bound = new Set<number>();
 
   maySend(sessionId: number): boolean {
@@ -17,15 +20,15 @@ export class Departures {
 
   onSent(connection: Connection): void {
     this.#sent.add(connection.sessionId);
-    if (!connection.habits.offersToMove) this.#underway.add(connection.sessionId);
+    if (!connection.traits.offersToMove) this.#underway.add(connection.sessionId);
   }
 
-  /** A server has come, or come back: that is a new reason to go, for those who can. */
+  /** A server has joined or returned, so clients that can move may be asked again. */
   onNewServer(): void {
     this.#sent.clear();
   }
 
-  /** Looks where they are now. */
+  /** Updates where these sessions are connected. */
   look(nodeId: NodeId, { sessions }: Coordinator, local: LocalSessions): void {
     for (const sessionId of this.#underway) {
       const isBack = local.get(sessionId) !== undefined;

@@ -1,40 +1,42 @@
 import { assert } from '../../common/assert.ts';
 
-/** When a server sends clients to the others, and how many. */
+/** The thresholds and rates of client rebalancing. */
 export const SPREAD_LIMITS = {
-  /** Between two comparisons with the other servers. */
+  /** The interval between comparisons with the other servers. */
   roundMs: 1_000,
-  /** Rounds without trouble before anybody is sent away. */
+  /** The number of stable rounds before any client is moved. */
   calmRounds: 10,
-  /** Clients above its share that a server must have before it begins. */
+  /** The least number of clients above its share at which a server starts to rebalance. */
   surplusMin: 5,
-  /** It begins above so many times its share. */
+  /** Rebalancing starts above this multiple of the share. */
   beginsAbove: 1.2,
-  /** It also begins when another server has less than this part of the share. */
+  /** It also starts when another server has less than this fraction of the share. */
   starvedBelow: 0.5,
-  /** It ends at so many times its share. */
+  /** It stops at this multiple of the share. */
   endsAt: 1.05,
-  /** Part of its clients that it sends in one round. */
+  /** The fraction of a server's clients that it moves in one round. */
   batchShare: 0.02,
-  /** Clients that it may send in one round, however few it has. */
+  /** The lower and upper bounds of that number. */
   batchMin: 3,
-  /** Clients that it sends in one round at most. */
   batchMax: 100,
-  /** How long a client has been connected, and an idle one has asked nothing. */
+  /**
+   * A client is moved only after it has been connected this long, and an idle one after this long
+   * without a request.
+   */
   quietMs: 5_000,
-  /** What must be left of an idle client's session timeout: Java pauses for up to 2 s. */
+  /** The session time that an idle client must have left: the Java client pauses for up to 2 s. */
   sessionLeftMsMin: 4_000,
-  /** Between two clients that are asked to move when an operator sheds them. */
+  /** The interval between requests to move, when an operator sheds clients. */
   shedGapMs: 100,
-  /** Until all of them are asked, however many they are. */
+  /** All shed clients are asked within this time, however many there are. */
   shedMsMax: 10_000,
-  /** Until a connection that an operator sheds is closed, whatever it waits for. */
+  /** A shed connection is closed after this long, even with outstanding requests. */
   leaveMsMax: 3_000,
 } as const;
 
 assert(
   SPREAD_LIMITS.endsAt < SPREAD_LIMITS.beginsAbove,
-  'a server that has ended does not begin again',
+  'rebalancing stops below the threshold at which it starts',
 );
 assert(
   SPREAD_LIMITS.roundMs < SPREAD_LIMITS.quietMs,

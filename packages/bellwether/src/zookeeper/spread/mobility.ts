@@ -3,13 +3,13 @@ import { MOVE_XID, type MoveWish } from '@bellwether/protocol';
 import type { Connection } from '../connections/connection.ts';
 import { writeHeaderReply } from '../requests/header-reply.ts';
 
-/** What a client stands to lose when it is sent away, the least first. */
+/** The cost of a move to a client, lowest first. */
 export const Stake = {
-  /** It goes by itself, between two requests. */
+  /** It moves on request, between two of its own requests. */
   nothing: 0,
-  /** Its program is told of a lost connection. */
+  /** Its application sees a lost connection. */
   connection: 1,
-  /** kazoo drops its watches, and persistent ones miss what happens meanwhile. */
+  /** kazoo drops its watches, and persistent watches miss the events in between. */
   watches: 2,
   /** The znodes stay, but Curator's leaders step down. */
   ephemerals: 3,
@@ -17,21 +17,21 @@ export const Stake = {
 export type Stake = (typeof Stake)[keyof typeof Stake];
 
 export function stakeOf(connection: Connection, coordinator: Coordinator): Stake {
-  const { offersToMove, restoresWatches, hasLastingWatches } = connection.habits;
-  if (offersToMove) return hasLastingWatches ? Stake.watches : Stake.nothing;
+  const { offersToMove, restoresWatches, hasPersistentWatches } = connection.traits;
+  if (offersToMove) return hasPersistentWatches ? Stake.watches : Stake.nothing;
   if (coordinator.ephemeralsOf(connection.sessionId).length > 0) return Stake.ephemerals;
-  const keepsWatches = restoresWatches && !hasLastingWatches;
+  const keepsWatches = restoresWatches && !hasPersistentWatches;
   return keepsWatches || coordinator.watches.countOf(connection) === 0
     ? Stake.connection
     : Stake.watches;
 }
 
-/** Whether all that it has asked is answered. */
+/** Whether the connection has no outstanding requests. */
 export function isAnswered({ waiting, isHolding }: Connection): boolean {
   return waiting.size === 0 && !isHolding;
 }
 
-/** To a client that has offered it, and to no other: they would take it for a reply out of order. */
+/** Only for a client that has opted in: any other would treat this as an out-of-order reply. */
 export function askToMove(connection: Connection, wish: MoveWish): void {
   writeHeaderReply(connection.output, MOVE_XID, 0, wish);
   connection.onReplyWritten();

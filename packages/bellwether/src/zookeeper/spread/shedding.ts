@@ -4,10 +4,10 @@ import type { SpreadParts } from './client-spread.ts';
 import { SPREAD_LIMITS } from './limits.ts';
 import { askToMove, isAnswered, stakeOf } from './mobility.ts';
 
-/** Sends clients away because an operator says so: ZooKeeper's `shed_connections`. */
+/** Moves clients away at an operator's request: ZooKeeper's `shed_connections`. */
 export class Shedding {
   readonly #parts: SpreadParts;
-  /** With the time at which each has its turn. */
+  /** The connections being shed, with the time at which each is asked. */
   readonly #leaving = new Map<Connection, { readonly turnMs: number; isAsked: boolean }>();
 
   constructor(parts: SpreadParts) {
@@ -15,9 +15,9 @@ export class Shedding {
   }
 
   /**
-   * Sends away those who lose the least by it.
+   * Sheds the clients for which a move costs least.
    *
-   * @returns how many; some take a moment
+   * @returns their number; some leave only after a moment
    */
   shed(percentage: number): number {
     const { sessions, coordinator, stats, options } = this.#parts;
@@ -26,10 +26,10 @@ export class Shedding {
       .map((connection) => ({ connection, stake: stakeOf(connection, coordinator) }))
       .sort((a, b) => a.stake - b.stake)
       .slice(0, Math.round((staying.length * percentage) / 100));
-    // All at once, their handshakes would wait for each other, and their programs would notice.
+    // If all moved at once, their handshakes would queue, and their applications would notice.
     const gapMs = Math.min(SPREAD_LIMITS.shedGapMs, SPREAD_LIMITS.shedMsMax / chosen.length);
     for (const [at, { connection }] of chosen.entries()) {
-      const turnMs = options.nowMs() + (connection.habits.offersToMove ? at * gapMs : 0);
+      const turnMs = options.nowMs() + (connection.traits.offersToMove ? at * gapMs : 0);
       this.#leaving.set(connection, { turnMs, isAsked: false });
     }
     stats.connectionsShed += chosen.length;
@@ -42,7 +42,7 @@ export class Shedding {
     for (const [connection, leave] of this.#leaving) {
       if (!connection.isOpen) this.#leaving.delete(connection);
       else if (nowMs >= leave.turnMs + SPREAD_LIMITS.leaveMsMax) connection.end();
-      else if (!connection.habits.offersToMove) {
+      else if (!connection.traits.offersToMove) {
         if (isAnswered(connection)) connection.end();
       } else if (nowMs >= leave.turnMs && !leave.isAsked) {
         leave.isAsked = true;
