@@ -11,7 +11,7 @@ export const spaceIn = ({ bsize, bavail, blocks }: StatsFs): DiskSpace => ({
 });
 
 /** Space on the directory's file system; undefined if it cannot be determined. */
-export function diskSpaceOf(directory: string): DiskSpace | undefined {
+function diskSpaceOf(directory: string): DiskSpace | undefined {
   try {
     return spaceIn(statfsSync(directory));
   } catch {

@@ -145,7 +145,7 @@ function writtenKeyId({ raw }: X509Certificate): Buffer | undefined {
 }
 
 /** The 4 or 16 bytes of an IP address. */
-export function addressBytes(address: string): Buffer {
+function addressBytes(address: string): Buffer {
   if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
   const [head = '', tail] = address.replace(/%.*/, '').split('::');
   const front = groupsOf(head);

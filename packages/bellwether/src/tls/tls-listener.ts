@@ -153,7 +153,7 @@ const SUBJECTS_MAX = 100;
  * is forgotten when it connects with a renewed certificate, or when that certificate has expired:
  * the client may be gone, and the log reports a refused handshake.
  */
-export class OverdueClients {
+class OverdueClients {
   readonly #bySubject = new Map<string, DatedCertificate>();
 
   get certificates(): readonly DatedCertificate[] {

@@ -25,9 +25,9 @@ describe('the log of leadership', () => {
       note('follower', 4, 2);
     });
     expect(lines).toEqual([
-      'node 2 leads role=follower term=4 leader=2 serving=true',
+      'node 2 is the leader role=follower term=4 leader=2 serving=true',
       'waiting for a leader role=preCandidate term=4 leader=0 serving=false',
-      'node 2 leads role=follower term=4 leader=2 serving=true',
+      'node 2 is the leader role=follower term=4 leader=2 serving=true',
     ]);
   });
 

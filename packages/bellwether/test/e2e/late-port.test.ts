@@ -11,5 +11,5 @@ test('a node that becomes leader before it opens its port reports that it is ser
   await node.waitForOutput(/event=electionTook/);
   holder.close();
   await node.waitForOutput(/serving=true/);
-  expect(node.output).toMatch(/event=listening[^]*leadership: this node leads/);
+  expect(node.output).toMatch(/event=listening[^]*leadership: this node is the leader/);
 });

@@ -97,7 +97,7 @@ describe.skipIf(SERVER === 'zookeeper')('a named group', { timeout: 120_000 }, (
     const { nodes, directory, at, port, untilServing } = await startNodes([1]);
     const groups = (...args: string[]) => outcomeOf('groups', ...args, '--server', at('client'));
     const taken = await groups('add', 'solr', '--port', String(port('kafka')));
-    expect(taken.err).toContain('is that of group kafka');
+    expect(taken.err).toContain('is used by group kafka');
     expect((await groups('add', 'a/b')).err).toContain('the name of a group must be');
     expect((await groups('move', 'kafka', '--nodes', '0')).err).toContain('node 0 is no member');
     const added = await groups('add', 'solr', '--port', String(port('solr')));

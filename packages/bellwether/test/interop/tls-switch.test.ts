@@ -11,9 +11,9 @@ import type { TestNode } from './test-node.ts';
 
 /** The steps of docs/operating/security.md, with each node's `hlth` output after each. */
 const STEPS = [
-  { lines: ['portUnification=true', 'sslQuorum=false'], plaintext: /peers in clear: \d, \d/ },
-  { lines: ['portUnification=true', 'sslQuorum=true'], plaintext: /peers in clear: none/ },
-  { lines: ['sslQuorum=true'], plaintext: /peers in clear: none/ },
+  { lines: ['portUnification=true', 'sslQuorum=false'], plaintext: /plaintext peers: \d, \d/ },
+  { lines: ['portUnification=true', 'sslQuorum=true'], plaintext: /plaintext peers: none/ },
+  { lines: ['sslQuorum=true'], plaintext: /plaintext peers: none/ },
 ];
 
 function storesIn(directory: string): string[] {

@@ -138,9 +138,7 @@ describe('a port for TLS', () => {
     const { ca } = certificates.tlsFor();
     const secure = connect({ host: HOST, port: server.port, ca });
     await new Promise((resolve) => secure.on('error', () => undefined).once('close', resolve));
-    expect(server.lines.join('\n')).toContain(
-      'it speaks TLS, and this port takes clients in clear',
-    );
+    expect(server.lines.join('\n')).toContain('the client uses TLS, but this port is plaintext');
   });
 
   it('uses renewed certificates for new connections', async () => {

@@ -92,7 +92,7 @@ export const idsArgument = (text: string, before: readonly number[] = []): reado
   ...text.split(',').map((id) => memberIdArgument(id.trim())),
 ];
 
-export function zxidArgument(text: string): number {
+function zxidArgument(text: string): number {
   const zxid = zxidOfText(text);
   if (zxid === undefined) throw new InvalidArgumentError('It must be a zxid, like 0x500000a1f.');
   return zxid;

@@ -28,7 +28,7 @@ const LINES: Output = {
  *
  * @returns 1 if a command from a file or pipe failed; always 0 on a terminal
  */
-export async function shell(options: ClientOptions): Promise<number> {
+async function shell(options: ClientOptions): Promise<number> {
   let failures = 0;
   await withClient(options, async (client) => {
     await client.exists('/');

@@ -135,7 +135,7 @@ export class YamlDocument {
  *
  * @returns whether any were found
  */
-export function reportSyntaxCause(text: string, file: string, findings: Findings): boolean {
+function reportSyntaxCause(text: string, file: string, findings: Findings): boolean {
   let isFound = false;
   for (const [at, line] of text.split('\n').entries()) {
     const place = { file, line: at + 1, column: line.search(/\S|$/) + 1 };

@@ -288,14 +288,14 @@ function resolveMembers(
 const AUDIT_FILE = 'zookeeper_audit.log';
 
 /** The audit log goes to ZOO_LOG_DIR if that is set, and otherwise to the data directory. */
-export function readZooAudit(settings: ZooSettings, dataDir: string): AuditConfig | undefined {
+function readZooAudit(settings: ZooSettings, dataDir: string): AuditConfig | undefined {
   if (settings.switch('audit.enable') !== true) return undefined;
   const directory = process.env['ZOO_LOG_DIR'] || dataDir;
   return { ...AUDIT_DEFAULT, file: join(directory, AUDIT_FILE) };
 }
 
 /** ZooKeeper has no such port, so its keys are our own. */
-export function readZooHealth(settings: ZooSettings, findings: Findings): ListenConfig | undefined {
+function readZooHealth(settings: ZooSettings, findings: Findings): ListenConfig | undefined {
   const port = settings.whole('bellwether.healthPort', 0, PORT_MAX);
   const address = settings.text('bellwether.healthAddress');
   if (address !== undefined && !isHost(address.value)) {
@@ -311,7 +311,7 @@ export function readZooHealth(settings: ZooSettings, findings: Findings): Listen
 }
 
 /** ZooKeeper has no linearizable reads, so the keys are our own. */
-export function readZooReads(
+function readZooReads(
   settings: ZooSettings,
   findings: Findings,
 ): Pick<ServerConfig, 'reads' | 'linearizablePort'> {

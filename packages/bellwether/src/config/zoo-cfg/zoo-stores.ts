@@ -82,7 +82,7 @@ const TLS_1_3 = /^TLS_(AES|CHACHA20)_/;
  * Converts Java's (IANA) name of a cipher suite, such as `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`,
  * to OpenSSL's. Returns undefined if OpenSSL lacks it.
  */
-export function opensslCipher(name: string): string | undefined {
+function opensslCipher(name: string): string | undefined {
   if (TLS_1_3.test(name)) return known(name);
   const [, exchange = '', cipher = ''] = /^TLS_(.+)_WITH_(.+)$/.exec(name) ?? [];
   if (cipher === '') return known(name);

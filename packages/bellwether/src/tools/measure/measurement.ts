@@ -163,7 +163,7 @@ async function recovery(prober: NodeProber, atMs: number): Promise<number> {
  *
  * @returns a function that stops it
  */
-export function pace(perSecond: number, onBeat: () => void): () => void {
+function pace(perSecond: number, onBeat: () => void): () => void {
   const periodMs = 1_000 / perSecond;
   let dueMs = performance.now() + periodMs;
   let timer: NodeJS.Timeout;

@@ -76,7 +76,7 @@ const PIECE_BYTES = 4 * 2 ** 20;
  * Reads a file of a node that may be running. One second after deleting a file, the node starts
  * truncating it, so a deleted file is copied into memory, last piece first.
  */
-export class KeptFile {
+class KeptFile {
   readonly #path: string;
   readonly #file: File;
   #copy: Uint8Array | undefined;

@@ -7,7 +7,7 @@ export interface Knob {
   /** "mtbf" is --mtbf. */
   readonly name: string;
   readonly kind: KnobKind;
-  /** Field paths as in `mistakesIn`; an option may set several. */
+  /** Field paths as in `validateScenario`; an option may set several. */
   readonly fields: readonly [string, ...string[]];
   /** The description in the help and in the list of assumptions. */
   readonly what: string;

@@ -1,6 +1,6 @@
 import {
   type Mistake,
-  mistakesIn,
+  validateScenario,
   type Scenario,
   SCENARIO_DEFAULT,
 } from '@bellwether/availability';
@@ -120,28 +120,28 @@ function withBounds(plan: PlanScenario, texts: ReadonlyMap<string, string>): Pla
  * @throws UserError with all invalid values
  */
 export function checkedPlan(plan: PlanScenario): PlanScenario {
-  const mistakes = mistakesIn(plan.scenario);
+  const problems = validateScenario(plan.scenario);
   const isReal = ({ code, field }: Mistake): boolean =>
     code === 'even' && (plan.origins.get(field) !== 'given' || plan.layout !== undefined);
-  const refused = mistakes.filter((mistake) => !isReal(mistake));
+  const refused = problems.filter((problem) => !isReal(problem));
   if (refused.length > 0) {
-    const lines = refused.map((mistake) => describe(mistake, plan));
+    const lines = refused.map((problem) => describe(problem, plan));
     throw new UserError(['invalid plan:', ...new Set(lines)].join('\n  '), 2);
   }
-  const notes = mistakes.map(({ what, advice }) => `the number of voters ${what}: ${advice}`);
+  const notes = problems.map(({ what, advice }) => `the number of voters ${what}: ${advice}`);
   return { ...plan, notes: [...plan.notes, ...notes] };
 }
 
-function describe(mistake: Mistake, { origins, scenario }: PlanScenario): string {
-  const { field, advice } = mistake;
+function describe(problem: Mistake, { origins, scenario }: PlanScenario): string {
+  const { field, advice } = problem;
   const knobs = KNOBS.filter(({ fields }) => fields.includes(field));
   // Several options may set the same field; prefer the one that the user gave.
   const knob: Knob | undefined = knobs.find(({ fields }) =>
     fields.every((each) => origins.get(each) === 'given'),
   );
   const named = knob ?? knobs[0];
-  if (named === undefined) return `${field} ${mistake.what}: ${advice}`;
-  const isBare = mistake.code === 'not-positive' || mistake.code === 'negative';
-  const what = isBare ? `is ${formatKnob(named, fieldOf(scenario, field))}` : mistake.what;
+  if (named === undefined) return `${field} ${problem.what}: ${advice}`;
+  const isBare = problem.code === 'not-positive' || problem.code === 'negative';
+  const what = isBare ? `is ${formatKnob(named, fieldOf(scenario, field))}` : problem.what;
   return `--${named.name} ${what}: ${advice}`;
 }

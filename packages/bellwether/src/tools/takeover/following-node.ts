@@ -217,7 +217,7 @@ export class FollowingNode implements Commands {
  *
  * @throws DataError
  */
-export async function checkPortsAreFree(config: ServerConfig): Promise<void> {
+async function checkPortsAreFree(config: ServerConfig): Promise<void> {
   const { client, security, peerListen, admin, health, metrics } = config;
   const peers = peerListen?.need === 'ifFree' ? undefined : peerListen;
   const untilMs = performance.now() + TAKEOVER_LIMITS.settleMs;
