@@ -126,7 +126,7 @@ async function viewOf(
       return { view: undefined, starting: /^Starting: (.*)/.exec(text)?.[1] };
     }
     const view = JSON.parse(text) as NodeView;
-    return { view, starting: view.waitsFor && `it is waiting: ${view.waitsFor}` };
+    return { view, starting: view.waitsFor && `the node is waiting: ${view.waitsFor}` };
   } catch {
     return { view: undefined };
   }

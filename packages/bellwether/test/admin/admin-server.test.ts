@@ -112,6 +112,7 @@ describe('the admin server', () => {
       'get_trace_mask',
       'hash',
       'health',
+      'history',
       'initial_configuration',
       'is_read_only',
       'last_snapshot',
@@ -125,9 +126,11 @@ describe('the admin server', () => {
       'set_trace_mask',
       'shed_connections',
       'snapshot',
+      'snapshot_at',
       'stat_reset',
       'stats',
       'system_properties',
+      'transfer',
       'view',
       'voting_view',
       'watch_summary',
@@ -369,7 +372,7 @@ describe('the admin server', () => {
 
     it('does so, to the node that is named or to the best', async () => {
       await start();
-      const done = { status: 200, body: { command: 'transfer', error: null, leader: 2 } };
+      const done = { status: 200, body: { command: 'transfer', error: null, leader: 1 } };
       expect(await ask('transfer?to=3', asked)).toMatchObject(done);
       expect(await ask('transfer', asked)).toMatchObject(done);
       expect(handedTo).toEqual([3, undefined]);
@@ -378,9 +381,9 @@ describe('the admin server', () => {
     it('to the node that leads already, has nothing to do, and says so', async () => {
       await start();
       outcome = 'leads already';
-      expect(await ask('transfer?to=2', asked)).toMatchObject({
+      expect(await ask('transfer?to=1', asked)).toMatchObject({
         status: 200,
-        body: { error: null, leader: 2, already: true },
+        body: { error: null, leader: 1, already: true },
       });
     });
 
@@ -389,7 +392,7 @@ describe('the admin server', () => {
       outcome = 'not leading';
       expect(await ask('transfer', asked)).toMatchObject({
         status: 409,
-        body: { error: 'not leading', leader: 2 },
+        body: { error: 'not leading', leader: 1 },
       });
       outcome = 'no such node';
       expect((await ask('transfer?to=9', asked)).body['error']).toBe('there is no node 9');

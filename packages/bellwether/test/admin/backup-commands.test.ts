@@ -138,7 +138,7 @@ describe('the admin command restore', () => {
 
   it.each([
     ['nothing', Buffer.alloc(0), /ends before its first record/],
-    ['text', Buffer.alloc(300_000, 'text'), /no snapshot/],
+    ['text', Buffer.alloc(300_000, 'text'), /not a snapshot/],
     ['half a backup', HALF, /ends within its znodes \(offset \d+/],
     ['a wrong byte', Buffer.from(BACKUP.with(BACKUP.lastIndexOf('xxxx'), 0)), /checksum/],
   ])('refuses %s and keeps nothing of it', async (_what, body, why) => {

@@ -48,15 +48,15 @@ function leaderAt(commit: number): PeerStatus {
 }
 
 it('is alive and not ready while it starts, and ready once it leads', async () => {
-  expect(await checks()).toBe('200 503 503 503 no: it is starting');
+  expect(await checks()).toBe('200 503 503 503 no: the node is starting');
   expect(await heartbeat()).toMatchObject({ phase: 'starting', live: true, role: null, peers: [] });
   condition.onStarted();
-  expect(await checks()).toBe('200 503 503 503 no: it has no leader');
+  expect(await checks()).toBe('200 503 503 503 no: the node has no leader');
   node.consensus.lead();
-  expect(await checks()).toBe('200 200 200 503 yes: it leads');
+  expect(await checks()).toBe('200 200 200 503 yes: the node is the leader');
   expect(await heartbeat()).toMatchObject({ role: 'leader', leader: 1, term: 1, ready: true });
   condition.onStopping();
-  expect(await checks()).toBe('200 503 503 503 no: it is stopping');
+  expect(await checks()).toBe('200 503 503 503 no: the node is stopping');
 });
 
 it('is ready as a follower once it has what the leader had committed', async () => {
@@ -66,10 +66,10 @@ it('is ready as a follower once it has what the leader had committed', async () 
   node.consensus.peers = [leaderAt(5)];
   expect(await checks()).toBe('200 503 503 503 no: the node is catching up with the leader');
   node.consensus.peers = [leaderAt(0)];
-  expect(await checks()).toBe('200 200 503 200 yes: it follows');
+  expect(await checks()).toBe('200 200 503 200 yes: the node is a follower');
   // What is under way is no reason to send anybody away.
   node.consensus.peers = [leaderAt(5)];
-  expect(await checks()).toBe('200 200 503 200 yes: it follows');
+  expect(await checks()).toBe('200 200 503 200 yes: the node is a follower');
   const peers = [{ node: 2, connected: true, silentMs: 7 }];
   expect(await heartbeat()).toMatchObject({ role: 'follower', leader: 2, peers });
 });
@@ -77,12 +77,12 @@ it('is ready as a follower once it has what the leader had committed', async () 
 it('stays ready for as long as a failover may take, and no longer', async () => {
   condition.onStarted();
   node.consensus.lead();
-  expect(await checks()).toBe('200 200 200 503 yes: it leads');
+  expect(await checks()).toBe('200 200 200 503 yes: the node is the leader');
   node.consensus.follow(0);
   node.nowMs += NODE_LIMITS.isolatedAfterMs - 1;
   expect(await checks()).toBe('200 200 503 503 yes: a failover is in progress');
   node.nowMs += 1;
-  expect(await checks()).toBe('200 503 503 503 no: it has no leader');
+  expect(await checks()).toBe('200 503 503 503 no: the node has no leader');
   expect(await heartbeat()).toMatchObject({ phase: 'leaderless', leader: null, live: true });
 });
 
@@ -94,7 +94,7 @@ it('is alive and not ready while a snapshot is restored', async () => {
   expect(await checks()).toBe('200 503 503 503 no: the node is restoring a snapshot');
   for (const chunk of chunks) node.replica.onRestoreChunk(chunk);
   node.replica.onRestoreEnd(node.consensus.appliedIndex);
-  expect(await checks()).toBe('200 200 200 503 yes: it leads');
+  expect(await checks()).toBe('200 200 200 503 yes: the node is the leader');
 });
 
 it('is not alive once nothing was heard of its consensus for long', async () => {
@@ -119,5 +119,5 @@ it('takes the methods of balancers, and says which paths there are', async () =>
   expect((await fetch(`${url}/ready`, { method: 'POST', body: 'x' })).status).toBe(405);
   const unknown = await fetch(`${url}/health`);
   expect(unknown.status).toBe(404);
-  expect(await unknown.text()).toBe('there are /heartbeat /live /ready /leader /follower\n');
+  expect(await unknown.text()).toBe('not found: the paths are /heartbeat /live /ready /leader /follower\n');
 });

@@ -33,7 +33,7 @@ it.runIf(process.platform === 'linux')(
 
     const said = (): string => readFileSync(join(home, 'systemd-notify.log'), 'utf8');
     await expect.poll(said, { timeout: 15_000 }).toContain('STOPPING=1');
-    const [before, after] = said().split('STATUS=it is waiting: node 2\n');
+    const [before, after] = said().split('STATUS=the node is waiting: node 2\n');
     expect(before).not.toContain('READY=1');
     expect(after).toMatch(/^(WATCHDOG=1\n)+(READY=1\nWATCHDOG=1\n){2,}STOPPING=1\n$/);
   },

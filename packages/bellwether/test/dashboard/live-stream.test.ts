@@ -35,7 +35,7 @@ describe('a change of leader, of which the status tells a moment later,', () => 
     live = new LiveStream(inspection, load, new ClusterWatch(inspection));
     const status = inspection.status!;
     const former = { ...status, leadership: { ...status.leadership, leaderId: 3 } };
-    const told = vi.spyOn(inspection, 'status', 'get').mockReturnValue(former);
+    const told = vi.spyOn(server.replica, 'status', 'get').mockReturnValue(former);
     catchUp = () => void told.mockReturnValue(status);
   });
   afterEach(async () => {

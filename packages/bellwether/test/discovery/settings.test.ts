@@ -21,7 +21,7 @@ function load(more: string, password = '') {
 describe('one file for all nodes', () => {
   it('takes the id from the name of the machine', () => {
     machine.name = 'laptop';
-    expect(() => load('')).toThrow('laptop, does not end in a number');
+    expect(() => load('')).toThrow('laptop does not end in a number');
     machine.name = 'zk-0';
     expect(load('').nodeId).toBe(nodeIdOf(0));
   });
@@ -49,9 +49,9 @@ describe('one file for all nodes', () => {
 
   it.each([
     ['discovery: { name: "zk:2181" }', 'without a port'],
-    ['discovery: { name: zk }\njoin: true', 'both join and discovery'],
-    ['discovery: { name: zk }\nfourLetterWords: srvr', 'by the word view'],
-    ['digest: { superPasswordFile: missing }', 'gives no password'],
+    ['discovery: { name: zk }\njoin: true', 'join and discovery are both set'],
+    ['discovery: { name: zk }\nfourLetterWords: srvr', 'needs the four-letter word view'],
+    ['digest: { superPasswordFile: missing }', 'cannot read a password'],
     ['digest: { superPasswordFile: password }', 'its first line is empty'],
   ])('refuses %j', (text, mistake) => {
     expect(() => load(text)).toThrow(mistake);

@@ -70,10 +70,10 @@ describe.skipIf(skipped !== undefined)(title, { timeout: 120_000 }, () => {
     expect(await probe('/heartbeat')).toContain('"phase":"starting","live":true,"ready":false');
 
     publishAll();
-    await expect.poll(() => probe('/ready'), SOON).toMatch(/node 2 .* must answer.*closes/);
+    await expect.poll(() => probe('/ready'), SOON).toMatch(/node 2 .* must answer.*connection closed/);
     expect(await first.fourLetterWord('srvr')).toContain('not currently serving');
     const health = await outcomeOf('health', `--server=${first.address}`);
-    expect(health.out).toContain('node 1 does not serve yet: it is waiting: node 2');
+    expect(health.out).toContain('node 1 is not serving yet: the node is waiting: node 2');
     expect(health.code).toBe(2);
 
     for (const node of others) node.start();

@@ -1,6 +1,6 @@
 /*
  * Records what real clients and servers say to each other, into testdata/. Run from the root of the
- * repository: `npm run record-golden`, or with names of directories behind `--`. Needs a ZooKeeper of 3.9
+ * repository: `npm run generate -- golden`, or with names of directories behind `--`. Needs a ZooKeeper of 3.9
  * (as interop/crosscheck does: $ZOOKEEPER_CLASSPATH, or what its pom.xml names), a JDK, gcc, Debian's
  * libzookeeper-mt-dev, and the Python of interop/kazoo.
  */

@@ -45,7 +45,7 @@ describe('a node without a leader', () => {
     expect(said.map((line) => line.split(':')[0])).toEqual(['5', '20', '80', '320', '920']);
     expect(said[0]).toContain(
       'ERROR server: no majority: this node reaches 1 of 3 voters, and nothing can be written ' +
-        'away="2, 3" seconds=5 event=noLeader advice="start the nodes that are away, ',
+        'away="2, 3" seconds=5 event=noLeader advice="start the nodes that are down, ',
     );
   });
 

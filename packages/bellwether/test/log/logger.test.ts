@@ -33,7 +33,7 @@ describe('the log', () => {
     const use = (log: Logger): void => log.event('stalled', 'stalled (disk)', { node: 2 });
     expect(linesOf(TEXT, use)).toEqual([
       '1970-01-01T00:00:00.000Z WARN  server: stalled (disk) node=2 event=stalled ' +
-        'advice="look at the disk, memory and processor of this machine"\n',
+        'advice="check the disk, memory and CPU of this machine"\n',
     ]);
     expect(objectsOf(linesOf(JSON_LINES, use))[0]).toMatchObject({
       event: 'stalled',

@@ -72,8 +72,8 @@ describe('nodes that compare their states', () => {
     for (const node of nodes) node.pass(ms);
     for (const [from, { consensus }] of nodes.entries()) {
       for (const bytes of consensus.toPeers.splice(0)) {
-        for (const [to, { server }] of nodes.entries()) {
-          if (to !== from) server.onMessage(from + 1, bytes);
+        for (const [to, { replica }] of nodes.entries()) {
+          if (to !== from) replica.onMessage(from + 1, bytes);
         }
       }
     }

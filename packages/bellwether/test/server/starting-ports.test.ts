@@ -29,7 +29,7 @@ it('a slow start answers at the client port, and does not claim to have no clust
   await expect.poll(() => ask('ruok'), { timeout: 15_000 }).toBe('imok');
   expect(await ask('mntr')).toContain('not in the whitelist');
   const answer = await askServer({ host: '127.0.0.1', port }, performance.now() + 10_000);
-  expect(answer).toMatchObject({ state: 'waiting', view: undefined, starting: 'it is starting' });
+  expect(answer).toMatchObject({ state: 'waiting', view: undefined, starting: 'the node is starting' });
   await ports.close();
   expect(await ask('ruok')).toBeUndefined();
 });
