@@ -77,7 +77,9 @@ export class ClientPool {
       const who = `client ${id} (${adapter.kind})`;
       return [
         ...adapter.problems.map((problem) => `${who}: ${problem}`),
-        ...unfounded.map((value) => `${who} says that ${value} was written, but no server confirmed it`),
+        ...unfounded.map(
+          (value) => `${who} says that ${value} was written, but no server confirmed it`,
+        ),
       ];
     });
   }

@@ -31,7 +31,9 @@ export function validateScenario(scenario: Scenario): readonly ScenarioProblem[]
 }
 
 /** @deprecated Use {@link validateScenario}. */
-export const mistakesIn = validateScenario;
+export function mistakesIn(scenario: Scenario): readonly Mistake[] {
+  return validateScenario(scenario);
+}
 
 function positiveTimes(scenario: Scenario): ScenarioProblem[] {
   const { failures, zones, maintenance, disks, stalls, timing, machine, members } = scenario;

@@ -342,18 +342,18 @@ function toAuthInfo({ scheme, auth }: Credential): AuthInfo {
 }
 
 /** The error for a call that waits for a session on a closed client. */
-export function closedBecause(reason: Error | undefined): ClientError {
+function closedBecause(reason: Error | undefined): ClientError {
   return new ClientError('closed', { cause: reason, why: reason?.message });
 }
 
 /** @param last the error of the last attempt */
-export function connectTimedOut(last: Error | undefined): ClientError {
+function connectTimedOut(last: Error | undefined): ClientError {
   const message = `timed out connecting${last === undefined ? '' : `: ${last.message}`}`;
   return new ClientError('cannotConnect', { message, cause: last });
 }
 
 /** The error for a permanent failure, where retrying cannot help. */
-export function cannotConnect(cause: ClientError): ClientError {
+function cannotConnect(cause: ClientError): ClientError {
   const { message, tlsFailure } = cause;
   return new ClientError('cannotConnect', { message, tlsFailure, cause });
 }

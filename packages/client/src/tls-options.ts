@@ -120,7 +120,7 @@ const NAMES: readonly string[] = `
   .split(/\s+/);
 
 /** `node:tls` ignores unknown options: a typo such as `CA` would make it trust the public CAs. */
-export function checkTlsNames(given: object): void {
+function checkTlsNames(given: object): void {
   const name = Object.keys(given).find((each) => !NAMES.includes(each));
   if (name === undefined) return;
   const meant = closest(name, NAMES);

@@ -200,7 +200,7 @@ export interface FiredWatches {
 const TYPES = Math.max(...Object.values(WatchEventType)) + 1;
 
 /** Counts fired watches by event type. */
-export class FiredWatchCounts {
+class FiredWatchCounts {
   private readonly changes = new Float64Array(TYPES);
   private readonly watches = new Float64Array(TYPES);
 

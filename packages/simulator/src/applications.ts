@@ -18,6 +18,6 @@ export const APPLICATIONS = {
 export type ApplicationName = keyof typeof APPLICATIONS;
 
 /** The register, on disks that are damaged and wiped on any number of nodes. */
-export function disastersApplication(): Application {
+function disastersApplication(): Application {
   return { ...registerApplication(), name: 'disasters', hasDisasters: true };
 }

@@ -94,7 +94,9 @@ export class Deployment {
     return new Deployment(options, server);
   }
 
-  /** Node.js and the command line program of this checkout, installed if the environment says so. */
+  /**
+   * Node.js and the command line program of this checkout, installed if the environment says so.
+   */
   get bellwether(): Command {
     const installed = this.#installed;
     return installed ? [installed.node, installed.program] : [process.execPath, BUILT_COMMAND];

@@ -342,11 +342,7 @@ export class Session {
 }
 
 /** Describes a closed connection, for logs. */
-export function connectionLost(
-  { target }: Connection,
-  cause: Error,
-  isRefusal: boolean,
-): ClientError {
+function connectionLost({ target }: Connection, cause: Error, isRefusal: boolean): ClientError {
   const why = isRefusal
     ? ' without an answer: it has no quorum, too many clients, or outdated data'
     : '';
@@ -357,7 +353,7 @@ export function connectionLost(
 }
 
 /** The error for a session that the servers do not know. */
-export function sessionExpired(key: SessionKey, timeoutMs: number): ClientError {
+function sessionExpired(key: SessionKey, timeoutMs: number): ClientError {
   const message =
     `session ${formatSessionId(key)} expired after ${timeoutMs} ms, or the ` +
     "servers' data was deleted; starting a new session";
@@ -365,7 +361,7 @@ export function sessionExpired(key: SessionKey, timeoutMs: number): ClientError 
 }
 
 /** The error for a diverged history. See `HistoryCheck`. */
-export function otherHistory(): ClientError {
+function otherHistory(): ClientError {
   const message =
     "the servers' data is older than this client has seen (deleted or restored); starting a new session";
   return new ClientError('sessionExpired', { message });

@@ -5,7 +5,10 @@ import { NO_SLOT } from './slab.ts';
 
 const CELLS_MIN = 16;
 
-/** Finds znodes by path: a hash table with linear probing, between an eighth and three quarters full. */
+/**
+ * Finds znodes by path: a hash table with linear probing, between an eighth and three quarters
+ * full.
+ */
 export class PathIndex {
   size = 0;
   /** Receives the prefetch reads, which would otherwise be optimized away. */

@@ -2,7 +2,9 @@ import { PATH_LENGTH_MASK, ROW_BYTES, RowWord, type ZnodeId } from './layout.ts'
 import type { PathKey } from './path-key.ts';
 import { copyBytes, offsetOf, type Page, type Slab } from './slab.ts';
 
-/** One array for each length, since `fromCharCode` is fastest when it is applied to a plain array. */
+/**
+ * One array for each length, since `fromCharCode` is fastest when it is applied to a plain array.
+ */
 const codesByLength: (number[] | undefined)[] = [];
 
 const lengthIn = (page: Page, id: ZnodeId): number =>

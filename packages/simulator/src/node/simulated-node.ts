@@ -353,11 +353,7 @@ export class SimulatedNode {
 /**
  * A repeating timer. Like `setInterval`, it fires only once for the ticks missed during a pause.
  */
-export function repeat(
-  thread: SimulatedThread,
-  intervalMs: () => number,
-  action: () => void,
-): () => void {
+function repeat(thread: SimulatedThread, intervalMs: () => number, action: () => void): () => void {
   let isStopped = false;
   const plan = (): void =>
     thread.post(intervalMs(), () => {

@@ -32,8 +32,8 @@ export function TransferLeadership(props: Parts & { readonly cluster: ClusterSee
     <Panel title="Transfer leadership">
       <form class="stack" onSubmit={submit}>
         <p class="muted">
-          {leader === null ? 'There is no leader.' : `Node ${leader} is the leader.`} Clients notice a pause of a
-          few milliseconds.
+          {leader === null ? 'There is no leader.' : `Node ${leader} is the leader.`} Clients notice
+          a pause of a few milliseconds.
         </p>
         <div class="row">
           <select
@@ -52,7 +52,10 @@ export function TransferLeadership(props: Parts & { readonly cluster: ClusterSee
             kind="main"
             type="submit"
             disabled={leader === null || change.phase === 'running'}
-          > Transfer </Button>
+          >
+            {' '}
+            Transfer{' '}
+          </Button>
         </div>
         <Outcome change={change} />
         <CommandLine command={`bellwether transfer${to} --server ${serversOf(cluster)}`} />

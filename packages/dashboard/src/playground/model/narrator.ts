@@ -92,7 +92,7 @@ export class Narrator {
     const hasLost = was.role === 'follower' && leaderId !== NO_NODE && now.leaderId === NO_NODE;
     if (!hasLost || now.term !== was.term) return;
     const isConnected = driver.transport.isConnected(leaderId);
-    const why = isConnected ? 'has not heard from' : 'has lost its connection to';
+    const why = isConnected ? 'has stopped hearing' : 'has lost its connection to';
     this.#report('alarm', `Node ${node} ${why} the leader, node ${leaderId}.`, node);
   }
 

@@ -10,7 +10,11 @@ const ANNOUNCE_INTERVAL_MS = 1_500;
 export function EventList({ run }: { readonly run: Run }) {
   const events = run.cluster.chronicle.events.slice(-SHOWN_MAX).reverse();
   if (events.length === 0) {
-    return <p class="muted">The cluster is healthy: the leader accepts writes, and the followers store them.</p>;
+    return (
+      <p class="muted">
+        The cluster is healthy: the leader accepts writes, and the followers store them.
+      </p>
+    );
   }
   return (
     <ol class="events">
