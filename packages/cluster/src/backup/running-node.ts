@@ -103,7 +103,11 @@ export class HostBackups {
   readonly #streams: PeerStreams<Pick<GroupRecord, 'id' | 'name'>>;
 
   /** @param find returns the `Cluster` of a group that is open on this node */
-  constructor(defaultGroup: object, catalogue: Catalogue, find: (name: string) => object | undefined) {
+  constructor(
+    defaultGroup: object,
+    catalogue: Catalogue,
+    find: (name: string) => object | undefined,
+  ) {
     this.#defaultGroup = registry.get(defaultGroup) as ReplicaBackups;
     this.#catalogue = catalogue;
     this.#find = find;

@@ -87,7 +87,8 @@ export class Survivors {
       throw new ClusterError('RECOVERY_REFUSED', message);
     }
     this.#defaultGroup = this.#replay(null, defaultGroup.chain);
-    const { groups = new Map<string, SavedGroup>(), newest = 0 } = this.#defaultGroup.catalogue ?? {};
+    const { groups = new Map<string, SavedGroup>(), newest = 0 } =
+      this.#defaultGroup.catalogue ?? {};
     this.#groups = [...groups.values()].map(savedGroupOf);
     this.#newestGroup = Math.max(newest, ...ids);
     for (const { id, name } of this.#groups) this.#find(name, nodes, (it) => it.groups.get(id));

@@ -6,7 +6,7 @@ import { findFreePorts } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { Signal, temporaryDirectory } from '../support.ts';
 
-interface LoggedOnce {
+interface Report {
   readonly kind: 'started' | 'leads' | 'answer';
   readonly term?: number;
   readonly number?: number;
@@ -14,7 +14,7 @@ interface LoggedOnce {
   readonly code?: string;
 }
 
-type Answer = Pick<LoggedOnce, 'value' | 'code'>;
+type Answer = Pick<Report, 'value' | 'code'>;
 
 /** A node in its own process, which can be frozen. */
 class NodeProcess {
@@ -28,7 +28,7 @@ class NodeProcess {
     const program = fileURLToPath(new URL('./frozen-node.mjs', import.meta.url));
     this.child = fork(program, [JSON.stringify(options)]);
     onTestFinished(() => void this.child.kill('SIGKILL'));
-    this.child.on('message', (told: LoggedOnce) => {
+    this.child.on('message', (told: Report) => {
       if (told.kind === 'started') this.isStarted = true;
       if (told.kind === 'leads') this.ledTerm = told.term ?? 0;
       if (told.kind === 'answer') this.#answers.get(told.number ?? 0)?.(told);

@@ -79,7 +79,7 @@ export function renderReady(id: number, ready: Ready): readonly string[] {
   const lines: string[] = [];
   const { softState, hardState, snapshot } = ready;
   if (softState !== undefined) {
-    const leader = softState.leaderId === 0 ? 'nobody' : String(softState.leaderId);
+    const leader = softState.leaderId === 0 ? 'none' : String(softState.leaderId);
     lines.push(`${id} is ${softState.role}, leader is ${leader}`);
   }
   if (hardState !== undefined) {

@@ -166,7 +166,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/step.ts',
-        `      // With pre-vote and check-quorum, nothing else would inform a deposed leader of its successor.
+        `      // successor.
       sendTerm(state, message, 'HeartbeatResponse');
       return false;`,
         `      sendTerm(state, message, 'HeartbeatResponse');
