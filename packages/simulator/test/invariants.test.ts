@@ -323,7 +323,7 @@ describe('exactly once', () => {
     expect(() => commands.onCommitted(command(3), 11)).toThrow('command 2 of node 1/7 is lost');
     const other = { ...command(2), payload: Uint8Array.of(9) };
     expect(() => commands.onCommitted(other, 11)).toThrow('not what was proposed');
-    expect(() => commands.onCommitted({ ...command(2), incarnation: 8 }, 11)).toThrow('never was');
+    expect(() => commands.onCommitted({ ...command(2), incarnation: 8 }, 11)).toThrow('never started');
   });
 
   it('detects notifications to the service that are spurious, duplicated or late', () => {
@@ -332,7 +332,7 @@ describe('exactly once', () => {
     for (const sequence of [1, 2, 3]) commands.onCommitted(command(sequence), 9 + sequence);
     commands.onAcknowledged(1, 7, 1);
     expect(() => commands.onAcknowledged(1, 7, 1)).toThrow('got an ack for 1 after 1');
-    expect(() => commands.onAcknowledged(1, 7, 3)).toThrow('never told of 2');
+    expect(() => commands.onAcknowledged(1, 7, 3)).toThrow('but none for 2');
   });
 });
 

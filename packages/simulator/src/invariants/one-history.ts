@@ -30,7 +30,8 @@ export class OneHistory implements Partial<Observer> {
     if (before !== id) fail(`node ${nodeId} went from history ${before} to ${id}`);
     if (id !== undefined) this.#identities.set(nodeId, id);
     if (this.#held.get(nodeId) === id) return;
-    // A leftover first entry may be committed again once no disk holds its history: nothing can mix.
+    // A leftover first entry may be committed again once no disk holds its history, since the
+    // histories cannot mix.
     const isOnNoDisk = id !== undefined && ![...this.#held.values()].includes(id);
     if (isOnNoDisk) this.#digests.set(id, new Map());
     this.#held.set(nodeId, id);
