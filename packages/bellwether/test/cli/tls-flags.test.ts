@@ -60,7 +60,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('the files for TLS', () => {
     expect(wrong({ ca: '/none.pem' })).toThrow('--ca /none.pem: no such file');
     expect(wrong({ ca: file('key.pem') })).toThrow('contains no certificate');
     expect(wrong({ key: file('key.pem') })).toThrow('--key needs --cert');
-    expect(wrong({ cert })).toThrow('it contains no private key');
+    expect(wrong({ cert })).toThrow('contains no private key');
     expect(wrong({ cert, key: file('other.pem') })).toThrow(
       'the key does not match the certificate',
     );

@@ -118,7 +118,7 @@ describe('bellwether plan', () => {
     ['--common 120%', /--common is 120 %: it must be from 0 % to 100 %/],
     ['--rebuild never', /--rebuild is never: it must be finite and above 0/],
     ['--rtt -1ms', /--rtt is -1 ms: it must be 0 or more/],
-    ['--mttr never', /--mttr is never: it must be above 0/],
+    ['--mttr never', /--mttr is never: it must be finite and above 0/],
     ['--nodes three', /--nodes is "three": use a whole number/],
     ['--model textbook --period 2s', /--period is 2 s, but one failure takes 4 s/],
   ])('explains why %s is invalid', async (args, message) => {

@@ -154,7 +154,7 @@ describe('a takeover', { timeout: DEADLINE_MS }, () => {
     const follow = (hosts: string, ...more: string[]): Promise<unknown> =>
       outcomeOf('follow', hosts, ...site.flags(1), ...more);
     const saying = (text: string): object => ({ code: 2, err: expect.stringContaining(text) });
-    expect(await follow(site.clients)).toMatchObject(saying('not its port for clients'));
+    expect(await follow(site.clients)).toMatchObject(saying('not its client port'));
     expect(await follow(`${site.hosts},${site.hosts}`)).toMatchObject(saying('listed twice'));
     expect(await follow(site.hosts, '--secret-file', site.path(1, 'data', 'myid'))).toMatchObject(
       saying('at least 16'),

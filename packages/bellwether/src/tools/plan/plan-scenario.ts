@@ -1,5 +1,5 @@
 import {
-  type Mistake,
+  type ScenarioProblem,
   validateScenario,
   type Scenario,
   SCENARIO_DEFAULT,
@@ -121,7 +121,7 @@ function withBounds(plan: PlanScenario, texts: ReadonlyMap<string, string>): Pla
  */
 export function checkedPlan(plan: PlanScenario): PlanScenario {
   const problems = validateScenario(plan.scenario);
-  const isReal = ({ code, field }: Mistake): boolean =>
+  const isReal = ({ code, field }: ScenarioProblem): boolean =>
     code === 'even' && (plan.origins.get(field) !== 'given' || plan.layout !== undefined);
   const refused = problems.filter((problem) => !isReal(problem));
   if (refused.length > 0) {
@@ -132,7 +132,7 @@ export function checkedPlan(plan: PlanScenario): PlanScenario {
   return { ...plan, notes: [...plan.notes, ...notes] };
 }
 
-function describe(problem: Mistake, { origins, scenario }: PlanScenario): string {
+function describe(problem: ScenarioProblem, { origins, scenario }: PlanScenario): string {
   const { field, advice } = problem;
   const knobs = KNOBS.filter(({ fields }) => fields.includes(field));
   // Several options may set the same field; prefer the one that the user gave.

@@ -31,7 +31,7 @@ export function readOldServers(text: string): readonly OldServer[] {
     const one = part.trim();
     const server = readZooServer(/^(\[.*\]|[^:]*)$/.test(one) ? one + USUAL_PORTS : one);
     if ('mistake' in server) {
-      const form = `use HOST, or HOST${USUAL_PORTS} as in its server.N line, not its port for clients`;
+      const form = `use HOST, or HOST${USUAL_PORTS} as in its server.N line, not its client port`;
       throw new DataError(`"${one}" is not a valid ZooKeeper server: ${form}`);
     }
     return { host: server.host, port: server.port, electionPort: server.electionPort };
