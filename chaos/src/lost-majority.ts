@@ -77,8 +77,8 @@ async function read(servers: string, then?: 'andWrite') {
 }
 
 /**
- * All nodes are killed during writes, and a minority keeps its disks. One more comes back later with
- * its old data, and must be refused.
+ * All nodes are killed during writes, and a minority keeps its disks. One more comes back later
+ * with its old data, and must be refused.
  */
 export async function loseMajority(
   cluster: ChaosCluster,
