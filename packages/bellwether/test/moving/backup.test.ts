@@ -54,7 +54,7 @@ describe('bellwether backup', () => {
     await done('backup', file, '--admin', url);
     expect(statSync(file).mode & 0o077).toBe(0);
     const refused = await outcomeOf('backup', join(root, 'notes.txt'), '--admin', url);
-    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('is no backup') });
+    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('is not a backup') });
   });
 
   test('leaves the last backup unchanged when the next one is incomplete', async () => {
