@@ -66,7 +66,7 @@ class Fixture {
   }
 }
 
-describe('a leader that is leadership transfer requested', () => {
+describe('a leader with a transfer request', () => {
   it('does so to the voter that may lead and has the most of the log', () => {
     const fixture = new Fixture();
     fixture.want();
