@@ -1,4 +1,4 @@
-/** Throws when a programmer's assumption does not hold. On in every run. */
+/** Throws if an invariant does not hold. Always enabled. */
 export function assert(condition: unknown, what: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${what}`);
 }

@@ -5,7 +5,7 @@ import { UsageError } from './options.ts';
 
 /** A built copy of the project, at some commit. */
 export interface Checkout {
-  /** What the tables call it. */
+  /** The name in result tables. */
   readonly name: string;
   readonly directory: string;
 }
@@ -19,12 +19,12 @@ export function checkoutIn(directory: string): Checkout {
   return { name: basename(resolve(directory)), directory };
 }
 
-/** This checkout, and that of `--against` if there is one. */
+/** This checkout, followed by the one named by `--against`, if any. */
 export function checkoutsWith(against: string | undefined): Checkout[] {
   return [THIS_CHECKOUT, ...(against === undefined ? [] : [checkoutIn(against)])];
 }
 
-/** Throws with advice when it is missing. */
+/** Throws with build instructions if the file is missing. */
 export function builtFile({ directory }: Checkout, path: string): string {
   const file = resolve(directory, path);
   if (existsSync(file)) return file;
@@ -32,13 +32,13 @@ export function builtFile({ directory }: Checkout, path: string): string {
   throw new UsageError(`${file} is not there: ${advice}`);
 }
 
-/** A program of the benchmarks, which uses the libraries of the checkout that it lies in. */
+/** A benchmark program, which uses the libraries of its own checkout. */
 export interface Build {
   readonly name: string;
   readonly script: string;
 }
 
-/** That of this checkout, and that of `--against` if there is one. */
+/** The program in this checkout, followed by the one in the `--against` checkout, if any. */
 export function buildsOf(program: string, against: string | undefined): Build[] {
   return checkoutsWith(against).map((checkout) => ({
     name: checkout.name,

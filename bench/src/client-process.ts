@@ -1,4 +1,4 @@
-/** A client process: runs the sessions it is told to, on messages from the benchmark. */
+/** A load generator process, controlled by messages from the benchmark. */
 import { performance } from 'node:perf_hooks';
 import { assert } from './assert.ts';
 import { LatencyHistogram } from './histogram.ts';
@@ -73,7 +73,7 @@ function start(current: Run): void {
   send({ type: 'started' });
 }
 
-/** The last client that leaves takes the root with it; before that it is not empty. */
+/** Deleting the root fails until the last client has deleted its znode. */
 async function leave({ session, path }: RunningSession): Promise<void> {
   await session.request(encodeDelete(path));
   await session.request(encodeDelete(ROOT));
@@ -102,7 +102,6 @@ async function handle(message: ToClient): Promise<void> {
 process.on('message', (message: ToClient) => {
   handle(message).catch((error: Error) => send({ type: 'failed', reason: error.message }));
 });
-// Without the benchmark there is nobody to measure for.
 process.on('disconnect', () => process.exit(0));
-// Ctrl-C goes to the whole group; the benchmark itself decides when its clients end.
+// Ctrl-C reaches the whole process group, but the benchmark stops its clients itself.
 process.on('SIGINT', () => {});

@@ -7,10 +7,10 @@ import type { Load } from './loads.ts';
 import type { ClientResult, FromClient, SessionPlan, ToClient } from './messages.ts';
 import { readCpuUs } from './cpu.ts';
 
-// Named as it is after the build: this file runs from dist.
+// The compiled name: this file runs from dist.
 const PROGRAM = fileURLToPath(new URL('./client-process.js', import.meta.url));
 
-/** What a load has shown, over all client processes. */
+/** The result of a load, over all client processes. */
 export interface LoadResult {
   readonly operationsPerSecond: number;
   readonly p50Ms: number;
@@ -32,21 +32,21 @@ export interface Target {
   readonly hosts: readonly string[];
   /** Process ids of the servers; empty when they are not known. */
   readonly pids: readonly number[];
-  /** Clients come by TLS. */
+  /** Clients connect over TLS. */
   readonly tls?: boolean;
 }
 
-/** Several processes that make load, so that one thread of clients is not the limit. */
+/** Generates load from several processes, so that a single client thread is not the bottleneck. */
 export class ClientProcesses {
   readonly #children: readonly ChildProcess[];
 
   constructor(count: number) {
     this.#children = Array.from({ length: count }, () => fork(PROGRAM, { stdio: 'inherit' }));
-    // Ends them with this process even where nobody calls stop().
+    // Kills the children even if stop() is never called.
     process.on('exit', () => this.#children.forEach((child) => child.kill('SIGKILL')));
   }
 
-  /** Runs one load for `seconds` and adds up what the processes have counted. */
+  /** Runs one load for `seconds` and combines the results of all processes. */
   async run(load: Load, target: Target, seconds: number): Promise<LoadResult> {
     const plans = this.#plan(load, target);
     const busy = this.#children.filter((_child, i) => plans[i]!.length > 0);
@@ -70,7 +70,7 @@ export class ClientProcesses {
     await Promise.all(ended);
   }
 
-  /** Client i talks to server i modulo their number, and lives in process i modulo theirs. */
+  /** Assigns clients to servers and to processes round-robin. */
   #plan(load: Load, { hosts, tls = false }: Target): readonly SessionPlan[][] {
     const plans: SessionPlan[][] = this.#children.map(() => []);
     for (let id = 0; id < load.clients; id += 1) {

@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs';
 import { nodeProcesses } from '@bellwether/testbed';
 
 /**
- * Fields of /proc/PID/stat behind the name in brackets: utime is the 12th, stime the 13th
- * (proc(5)).
+ * Positions of utime and stime among the fields after the process name in /proc/PID/stat (proc(5)).
  */
 const USER_TICKS_FIELD = 11;
 const SYSTEM_TICKS_FIELD = 12;
@@ -18,14 +17,14 @@ function readTicksPerSecond(): number {
 
 /** The user and system ticks of all threads of a process, from the text of /proc/PID/stat. */
 export function parseCpuTicks(stat: string): number {
-  // The name may hold spaces and brackets itself, so the last bracket counts.
+  // The name may itself contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return Number(fields[USER_TICKS_FIELD]) + Number(fields[SYSTEM_TICKS_FIELD]);
 }
 
 /**
- * CPU time of the processes and their descendants since they started, added up, in microseconds; undefined where there
- * is no /proc (outside Linux), where one of them is gone, or when `pids` is empty.
+ * Total CPU time of the processes and their descendants, in microseconds. Undefined outside Linux,
+ * if a process has exited, or if `pids` is empty.
  */
 export function readCpuUs(pids: readonly number[]): number | undefined {
   if (process.platform !== 'linux' || pids.length === 0) return undefined;

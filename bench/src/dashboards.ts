@@ -1,9 +1,9 @@
 /**
- * Keeps dashboards open at servers, as browsers do, until it is told to stop.
+ * Keeps dashboards open, as browsers do, until the returned function is called.
  *
- * @param hosts host:port of their admin servers
- * @param count of dashboards at each of them
- * @param onFailed told once, of the first one that ends by itself
+ * @param hosts host:port of each admin server
+ * @param count dashboards per server
+ * @param onFailed called once, for the first stream that ends unexpectedly
  */
 export function openDashboards(
   hosts: readonly string[],

@@ -5,8 +5,8 @@ import { NODES } from './limits.ts';
 import type { PeerPlan } from './zoo-config.ts';
 
 /**
- * The same system with servers that are `delayMs` apart, each way: they reach each other through
- * relays in this process. For one ensemble; the relays end with the process.
+ * Adds `delayMs` in each direction between the servers, using relays in this process. The result
+ * serves one ensemble, and the relays run until the process exits.
  */
 export async function atDistance(system: System, delayMs: number): Promise<System> {
   let peers: readonly PeerPlan[] = [];
@@ -34,7 +34,7 @@ async function openRelay(target: () => PeerPlan, delayMs: number): Promise<numbe
   return (server.address() as AddressInfo).port;
 }
 
-/** Timers of one length fire in the order in which they were set. */
+/** Order is preserved, because timers with the same delay fire in the order they were set. */
 function passOn(from: Socket, to: Socket, delayMs: number): void {
   from.on('data', (chunk) => setTimeout(() => to.write(chunk), delayMs));
   from.on('close', () => setTimeout(() => to.end(), delayMs));

@@ -16,7 +16,7 @@ import { CertificateAuthority, findFreePorts, signalNode } from '@bellwether/tes
 import { NODES, POLL_INTERVAL_MS, READY_TIMEOUT_MS, STOP_TIMEOUT_MS } from './limits.ts';
 import type { ServerPlan, Stores } from './zoo-config.ts';
 
-/** A server that can be started three times from a configuration file each. */
+/** A server implementation under test. Each server is started from its own configuration file. */
 export interface System {
   readonly name: string;
   readonly version: string;
@@ -24,23 +24,22 @@ export interface System {
   readonly command: (configFile: string) => readonly [string, ...string[]];
   /** The text of that file. */
   readonly config: (plan: ServerPlan) => string;
-  /** What the server at host:port says it is; undefined while it doesn't serve. */
+  /** The role that the server at host:port reports; undefined while it is not serving. */
   readonly roleOf: (host: string) => Promise<string | undefined>;
 }
 
-/** Where the servers of an ensemble run, and in which surroundings. */
+/** The network and environment in which an ensemble runs. */
 export interface Site {
   addressOf(id: number): string;
-  /** What to run so that the server `id` runs there by `command`. */
+  /** Wraps `command` so that it runs on the host of server `id`. */
   commandOn(id: number, command: Command): Command;
-  /** Variables of its process. */
+  /** Extra environment variables for the server. */
   environmentOf(id: number): Readonly<Record<string, string>>;
   destroy(): void;
 }
 
 type Command = readonly [string, ...string[]];
 
-/** This machine, by its loopback interface. */
 export const LOOPBACK: Site = {
   addressOf: () => '127.0.0.1',
   commandOn: (_id, command) => command,
@@ -54,13 +53,13 @@ interface Server {
   readonly configFile: string;
   readonly logFile: string;
   child: ChildProcess;
-  /** It was told to end: that it does is no failure. */
+  /** The server was stopped or killed on purpose. */
   isToEnd: boolean;
 }
 
 const LOG_TAIL_CHARACTERS = 3000;
 
-/** Servers, three as a rule, with a directory of their own; nothing of them is left behind. */
+/** A group of servers in a temporary directory. Stopping it removes both. */
 export class Ensemble {
   readonly #system: System;
   readonly #site: Site;
@@ -107,7 +106,7 @@ export class Ensemble {
     return this.#servers.map((server) => server.host);
   }
 
-  /** Whether clients come by TLS. */
+  /** Whether clients connect over TLS. */
   get tls(): boolean {
     return this.#stores !== undefined;
   }
@@ -122,7 +121,7 @@ export class Ensemble {
     return this.#servers.map((server) => server.child.pid!);
   }
 
-  /** The number by which its site and its peers know a server. */
+  /** The server id at this position. */
   idOf(position: number): number {
     return this.#servers[position]!.plan.id;
   }
@@ -136,12 +135,12 @@ export class Ensemble {
     return this.#servers.map((_, position) => this.adminHost(position));
   }
 
-  /** Where each server tells its metrics, if its system was told to. */
+  /** host:port of each server's metrics endpoint, if enabled. */
   get metricsHosts(): readonly string[] {
     return this.#servers.map(({ plan }) => `127.0.0.1:${plan.metricsPort}`);
   }
 
-  /** The position of the server that leads; undefined when none says so. */
+  /** The leader's position; undefined if no server reports that role. */
   async findLeader(): Promise<number | undefined> {
     const roles = await Promise.all(this.#servers.map((server) => this.#roleOf(server)));
     const position = roles.indexOf('leader');
@@ -149,8 +148,8 @@ export class Ensemble {
   }
 
   /**
-   * Sends a signal to one server, as people do: what ends it to the process that they have started, what freezes it to
-   * all. One that ends it is no failure.
+   * Signals a server as an operator would: SIGKILL and SIGTERM go to the main process, SIGSTOP and
+   * SIGCONT to all its processes.
    */
   signal(position: number, signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
     const server = this.#servers[position]!;
@@ -166,7 +165,7 @@ export class Ensemble {
     signalNode(server.child.pid!, 'SIGKILL');
   }
 
-  /** Starts a server again, after its end, on the data that it has. */
+  /** Waits for a server to exit, then starts it on its existing data. */
   async restart(position: number): Promise<void> {
     const server = this.#servers[position]!;
     if (!hasEnded(server.child)) await once(server.child, 'exit');
@@ -183,7 +182,7 @@ export class Ensemble {
     await this.restart(position);
   }
 
-  /** Throws when a server has ended that should run, with the end of what it wrote. */
+  /** Throws, with the tail of its log, if a server has exited unexpectedly. */
   assertRunning(): void {
     const ended = this.#servers.find(({ child, isToEnd }) => !isToEnd && hasEnded(child));
     if (ended === undefined || this.#stopping) return;
@@ -237,7 +236,7 @@ export class Ensemble {
     const [program, ...args] = this.#site.commandOn(id, this.#system.command(configFile));
     const env = { ...process.env, ...this.#site.environmentOf(id) };
     const log = openSync(logFile, 'a');
-    // A group of its own: Ctrl-C is for the benchmark, which then ends its servers.
+    // Its own process group, so that Ctrl-C reaches only the benchmark, which stops the servers.
     const child = spawn(program, args, { stdio: ['ignore', log, log], detached: true, env });
     closeSync(log);
     child.on('error', (error) => writeFileSync(logFile, `${error.message}\n`, { flag: 'a' }));
@@ -285,7 +284,7 @@ function makeStores(directory: string): Stores {
   return stores;
 }
 
-/** For clients, for peers, for elections, for operators, for Prometheus. */
+/** Client, peer, election, admin and metrics ports. */
 const PORTS_PER_SERVER = 5;
 
 function hasEnded(child: ChildProcess): boolean {

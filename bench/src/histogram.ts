@@ -7,7 +7,7 @@ const SUB_BUCKET_BITS = 7;
 const VALUE_US_MAX = 2 ** 26 - 1;
 const BUCKETS = bucketOf(VALUE_US_MAX) + 1;
 
-/** What one process sends to another: pairs of bucket and count, empty buckets left out. */
+/** The form sent between processes: pairs of bucket and count, without empty buckets. */
 export interface HistogramData {
   readonly pairs: readonly number[];
   readonly maxUs: number;
@@ -67,7 +67,7 @@ export class LatencyHistogram {
     return this.#maxUs;
   }
 
-  /** Adds what another process has counted. */
+  /** Merges the counts of another process. */
   add(data: HistogramData): void {
     assert(data.pairs.length % 2 === 0, 'a histogram is made of pairs');
     for (let at = 0; at < data.pairs.length; at += 2) {

@@ -20,7 +20,7 @@ import {
 
 const US_PER_MS = 1000;
 
-/** What the sessions of one process count together. */
+/** Counters shared by the sessions of one process. */
 export interface Tally {
   readonly histogram: LatencyHistogram;
   acknowledged: number;
@@ -33,8 +33,8 @@ interface PlainRequest {
 }
 
 /**
- * One session on one server. Set-up requests go one at a time as promises. A load runs without any:
- * as many operations as were answered by one chunk of the socket are sent in one write.
+ * One session on one server. Setup requests are sent one at a time and return promises. A load uses
+ * no promises: each chunk of replies triggers one write with as many new requests.
  */
 export class LoadSession {
   /** host:port */
@@ -55,14 +55,14 @@ export class LoadSession {
   #replyBytesMin = 0;
   #randomState: number;
   #out: Buffer = Buffer.alloc(0);
-  /** When each operation in flight was sent, in the order of sending, as a ring. */
+  /** Ring buffer with the send time of each request in flight. */
   #sentAtMs = new Float64Array(0);
   #oldest = 0;
   #inFlight = 0;
-  /** Time of the chunk that is being read, so that the clock is asked once per chunk. */
+  /** Arrival time of the current chunk, so that the clock is read once per chunk. */
   #nowMs = 0;
 
-  /** @param seed makes its choice of reads and writes its own; not 0 */
+  /** @param seed seeds the choice between reads and writes; must not be 0 */
   constructor({ host, tls }: Pick<SessionPlan, 'host' | 'tls'>, seed: number, tally: Tally) {
     assert(seed !== 0, 'xorshift needs a seed other than 0');
     this.#host = host;
@@ -87,7 +87,7 @@ export class LoadSession {
     if (sessionIdLow === 0) throw new Error(`${this.#host} refused a session`);
   }
 
-  /** Sends one request and returns the error code of its answer. Not while a load runs. */
+  /** Sends one request and returns the reply's error code. Must not be called during a load. */
   async request(frame: Buffer): Promise<number> {
     const copy = Buffer.from(frame);
     writeRequest(copy, 0, frame, this.#takeXid());
@@ -110,7 +110,9 @@ export class LoadSession {
     this.#sendOperations(load.window);
   }
 
-  /** Sends nothing more; answers that still come are not counted. Resolves when all have come. */
+  /**
+   * Stops sending, and resolves when all outstanding replies have arrived. They are not counted.
+   */
   async stop(): Promise<void> {
     this.#running = false;
     if (this.#inFlight === 0) return;
@@ -119,7 +121,7 @@ export class LoadSession {
     });
   }
 
-  /** Ends the session, if the connection is still there. */
+  /** Closes the session if the connection is still open. */
   async close(): Promise<void> {
     this.#closing = true;
     if (this.#socket?.writable) await this.request(encodeCloseSession()).catch(() => {});
@@ -158,7 +160,7 @@ export class LoadSession {
   }
 
   #count(error: number, bytes: number, sentAtMs: number): void {
-    // An answer that lacks its data would be a fast one.
+    // A truncated reply must not count as a fast success.
     if (error !== ERROR_CODE.ok || bytes < this.#replyBytesMin) {
       this.#tally.errors += 1;
       return;
@@ -179,7 +181,7 @@ export class LoadSession {
     }
     assert(this.#inFlight <= size, 'no more in flight than the window');
     this.#socket?.write(this.#out.subarray(0, end));
-    // What the kernel did not take at once is still read from the buffer: leave it alone.
+    // The socket still references the buffer if the kernel did not take all of it.
     if (this.#socket?.writableLength !== 0) this.#out = this.#newOut();
   }
 

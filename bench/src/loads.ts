@@ -1,4 +1,4 @@
-/** One line of the table. */
+/** A workload: one row of the result table. */
 export interface Load {
   readonly name: string;
   readonly operation: 'set' | 'get' | 'mixed';
@@ -33,7 +33,6 @@ export const LOADS: readonly Load[] = [
   },
 ];
 
-/** What a load is, in words. */
 export function describeLoad(load: Load): string {
   const reads = load.operation === 'mixed' ? `, ${load.readPercent} % reads` : '';
   const clients = load.clients === 1 ? '1 client' : `${load.clients} clients`;

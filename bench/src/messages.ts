@@ -3,26 +3,26 @@ import type { Load } from './loads.ts';
 
 /** One session that a client process opens. */
 export interface SessionPlan {
-  /** Number among all sessions of the load, from 0. */
+  /** Zero-based index among all sessions of the load. */
   readonly id: number;
   /** host:port */
   readonly host: string;
   readonly tls: boolean;
 }
 
-/** From the benchmark to a client process. Each is answered by one message of the other kind. */
+/** From the benchmark to a client process, which answers each with one `FromClient`. */
 export type ToClient =
   | { readonly type: 'prepare'; readonly load: Load; readonly sessions: readonly SessionPlan[] }
   | { readonly type: 'start' }
   | { readonly type: 'stop' };
 
-/** What one client process has counted between start and stop. */
+/** The counts of one client process between start and stop. */
 export interface ClientResult {
   readonly type: 'result';
   readonly acknowledged: number;
   readonly errors: number;
   readonly elapsedMs: number;
-  /** CPU time of the client process itself meanwhile. */
+  /** CPU time used by the client process. */
   readonly cpuUs: number;
   readonly histogram: HistogramData;
 }

@@ -4,35 +4,35 @@ import { dirname, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { LOADS, type Load } from './loads.ts';
 
-/** A mistake in the arguments: its message is all the user needs. */
+/** Invalid arguments. Printed without a stack trace. */
 export class UsageError extends Error {}
 
 export interface Options {
   readonly seconds: number;
   readonly rounds: number;
   readonly warmUp: boolean;
-  /** By TLS with the clients, and between the servers. */
+  /** Use TLS for client and peer connections. */
   readonly tls: boolean;
-  /** Bellwether tells its metrics meanwhile. */
+  /** Scrape Bellwether's metrics during the run. */
   readonly metrics: boolean;
   /** Bellwether's reads are linearizable; a cluster with sequential ones is measured too. */
   readonly linearizable: boolean;
-  /** Open at each node of Bellwether meanwhile. */
+  /** Dashboards to keep open on each Bellwether node. */
   readonly dashboards: number;
   readonly processes: number;
   readonly loads: readonly Load[];
   readonly systems: readonly SystemName[];
-  /** Another checkout. All systems are measured by turns then. */
+  /** Another checkout to compare with. All systems then take turns. */
   readonly against: string | undefined;
-  /** Measure the wake-ups of a lone write too, by turns. */
+  /** Also measure the lower bound for a single write (see floor/). */
   readonly floor: boolean;
-  /** Between the servers, each way. */
+  /** One-way delay between the servers. */
   readonly distanceMs: number;
   /** A running ensemble to measure instead of starting any. */
   readonly hosts: readonly string[];
   readonly pids: readonly number[];
   readonly jsonFile: string | undefined;
-  /** The part of docs/performance.md that is written anew. */
+  /** The section of docs/performance.md to replace. */
   readonly part: string | undefined;
   readonly dataDirectory: string;
 }
@@ -89,7 +89,10 @@ const DEFINITIONS = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-/** @throws UsageError that names the option and what it may be; 'help' when that was asked for. */
+/**
+ * @returns 'help' for --help
+ * @throws UsageError naming the option and its valid values
+ */
 export function parseOptions(args: readonly string[]): Options | 'help' {
   const values = parse(args);
   if (values.help) return 'help';

@@ -3,17 +3,16 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from './options.ts';
 
 /**
- * The page on which every current figure stands, once. Each part lies between `<!-- figures: NAME -->`
- * and `<!-- end of NAME -->`, and is written by the program that measures it.
+ * The page with all current figures. `--write NAME` replaces the section between `<!-- figures:
+ * NAME -->` and `<!-- end of NAME -->`.
  */
 const PAGE = fileURLToPath(new URL('../../docs/performance.md', import.meta.url));
 
-/** The names of the parts of a page. */
 export function partsOf(page: string): readonly string[] {
   return [...page.matchAll(/^<!-- figures: (\S+) -->$/gm)].map((match) => match[1]!);
 }
 
-/** The page with `text` as that part. */
+/** The page with the named section replaced by `text`. */
 export function withPart(page: string, name: string, text: string): string {
   const begin = `<!-- figures: ${name} -->\n`;
   const from = page.indexOf(begin);
@@ -26,19 +25,19 @@ export function withPart(page: string, name: string, text: string): string {
   return `${page.slice(0, from + begin.length)}\n${text.trim()}\n\n${page.slice(to)}`;
 }
 
-/** Checks the name before anything is measured for it. */
+/** Validates the section name before the benchmark runs. */
 export function checkPart(name: string): string {
   withPart(readFileSync(PAGE, 'utf8'), name, '');
   return name;
 }
 
-/** How this run is repeated: `npm run SCRIPT -- OPTIONS`, without what says where its output goes. */
+/** The command that repeats this run, without `--write`. */
 export function commandOf(script: string, args: readonly string[]): string {
   const options = args.filter((arg, i) => arg !== '--write' && args[i - 1] !== '--write');
   return ['npm run', script, ...(options.length === 0 ? [] : ['--', ...options])].join(' ');
 }
 
-/** Puts what was measured into the page, with its command and machine. */
+/** Writes results into the page, with their command and machine. */
 export function writePart(name: string, command: string, machine: string, text: string): void {
   const part = `\`${command}\`\n\n${machine}.\n\n${text}`;
   writeFileSync(PAGE, withPart(readFileSync(PAGE, 'utf8'), name, part));

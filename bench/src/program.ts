@@ -5,12 +5,12 @@ import { describeMachine } from './report.ts';
 const EXIT_USAGE = 2;
 const EXIT_INTERRUPTED = 130;
 
-/** Progress; the results go to standard output. */
+/** Prints progress. Results go to standard output instead. */
 export function say(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
-/** Shows the tables, and writes them into that part of docs/performance.md where one is named. */
+/** Prints the tables, and writes them to section `part` of docs/performance.md if it is given. */
 export function publish(script: string, tables: readonly string[], part: string | undefined): void {
   const text = tables.join('\n\n');
   process.stdout.write(`${describeMachine()}\n\n${text}\n`);
@@ -18,7 +18,7 @@ export function publish(script: string, tables: readonly string[], part: string 
   writePart(part, commandOf(script, process.argv.slice(2)), describeMachine(), text);
 }
 
-/** Whatever `main` has started ends with this process, by the handlers of its 'exit' event. */
+/** Runs `main` and exits. Child processes are cleaned up by 'exit' handlers. */
 export async function runProgram(main: () => Promise<void>): Promise<never> {
   process.on('SIGINT', () => process.exit(EXIT_INTERRUPTED));
   process.on('SIGTERM', () => process.exit(EXIT_INTERRUPTED));

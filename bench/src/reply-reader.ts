@@ -1,16 +1,16 @@
 import { assert } from './assert.ts';
 import { REPLY_HEADER_BYTES } from './wire.ts';
 
-/** Called once all of a reply is there: its error code, and its length without the length field. */
+/** Called for each complete reply with its error code and its length without the length field. */
 export type OnReply = (error: number, bytes: number) => void;
 
 const LENGTH_BYTES = 4;
 const ERROR_OFFSET = 16;
 
 /**
- * Cuts what a server sends into replies and looks at nothing but their headers: the body is counted
- * and passed over, never copied. The answer to a connect request, which has no header, counts as a
- * reply too: its first 20 bytes end with the low half of the session id, 0 when it was refused.
+ * Splits a server's output into replies, reading only their headers; bodies are skipped, never
+ * copied. The connect response has no header but is handled like a reply: its first 20 bytes end
+ * with the low half of the session id, which is 0 if the session was refused.
  */
 export class ReplyReader {
   readonly #onReply: OnReply;
@@ -33,7 +33,7 @@ export class ReplyReader {
     return this.#headerBytes === 0;
   }
 
-  /** The usual case: replies that lie in one chunk from end to end. */
+  /** Fast path for replies that are entirely within one chunk. */
   #takeWhole(chunk: Buffer, start: number): number {
     let at = start;
     while (chunk.length - at >= REPLY_HEADER_BYTES) {

@@ -19,7 +19,7 @@ export interface LoadResults {
 const HEADINGS = ['load', 'ops/s', 'p50 ms', 'p99 ms', 'max ms', 'errors', 'server CPU us/op'];
 const RATIO_HEADINGS = ['load', 'ops/s', 'p50', 'p99', 'server CPU per op'];
 
-/** The median of each figure by itself; of an even number, the mean of the middle two. */
+/** The median of each figure, taken independently. */
 export function medianOf(rounds: readonly LoadResult[]): LoadResult {
   const of = (pick: (round: LoadResult) => number) => median(rounds.map(pick));
   const isCpuKnown = rounds.every((round) => round.serverCpuUsPerOperation !== undefined);
@@ -28,7 +28,7 @@ export function medianOf(rounds: readonly LoadResult[]): LoadResult {
     p50Ms: of((round) => round.p50Ms),
     p99Ms: of((round) => round.p99Ms),
     maxMs: of((round) => round.maxMs),
-    // An error in any round shows.
+    // Summed, so that an error in any round is visible.
     errors: rounds.reduce((sum, round) => sum + round.errors, 0),
     serverCpuUsPerOperation: isCpuKnown ? of((round) => round.serverCpuUsPerOperation!) : undefined,
     clientCpuUsPerOperation: of((round) => round.clientCpuUsPerOperation),
@@ -42,7 +42,6 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
-/** What the figures were measured on. */
 export function describeMachine(): string {
   const model = cpus()[0]?.model.trim() ?? 'unknown processor';
   const gigabytes = Math.round(totalmem() / 2 ** 30);
@@ -51,7 +50,6 @@ export function describeMachine(): string {
   return `${cpus().length} x ${model}, ${gigabytes} GB, ${system}, Node.js ${process.version}`;
 }
 
-/** The table of one system. */
 export function formatResults(result: SystemResult): string {
   const rows = result.loads.map(({ load, rounds }) => [
     describeLoad(load),

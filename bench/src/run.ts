@@ -27,7 +27,7 @@ function contestantOf(
   const signalAll = (signal: 'SIGSTOP' | 'SIGCONT'): void => {
     if (between === 'frozen') for (const at of ensemble.hosts.keys()) ensemble.signal(at, signal);
   };
-  // A frozen consensus would not see its service end.
+  // A frozen consensus process would not notice that its service process has exited.
   process.prependListener('exit', () => signalAll('SIGCONT'));
   signalAll('SIGSTOP');
   return {
@@ -36,7 +36,7 @@ function contestantOf(
     beginTurn: async () => {
       signalAll('SIGCONT');
       await ensemble.waitUntilReady();
-      // The lone client takes the first host: it must not depend on who happens to lead.
+      // A single client uses the first host, so the result must not depend on which node leads.
       return { hosts: await ensemble.followersFirst(), pids: ensemble.pids, tls: ensemble.tls };
     },
     endTurn: () => {
@@ -67,12 +67,15 @@ async function measureAlone(system: System, options: Options): Promise<SystemRes
   }
 }
 
-/** The ensembles end with this process. An idle ZooKeeper does next to nothing, and a frozen one loses its leader. */
+/**
+ * The ensembles run until this process exits. ZooKeeper is not frozen between turns: it is nearly
+ * free when idle, and freezing would make it lose its leader.
+ */
 async function measureTogether(
   systems: readonly System[],
   options: Options,
 ): Promise<SystemResult[]> {
-  // Each ensemble and each client process cleans up at the exit.
+  // Each ensemble and client process adds an 'exit' listener.
   process.setMaxListeners(0);
   const contestants: Contestant[] = [];
   for (const system of systems) {
@@ -113,7 +116,7 @@ function describeRun(options: Options): string {
 }
 
 function report(results: readonly SystemResult[], options: Options): void {
-  // Another checkout is shown by its ratios alone.
+  // Another checkout appears only in the ratio table.
   const tables = results
     .slice(0, options.against === undefined ? undefined : -1)
     .map(formatResults);

@@ -1,11 +1,11 @@
-/** As often as anybody scrapes. */
+/** The shortest scrape interval in common use. */
 const INTERVAL_MS = 1_000;
 
 /**
- * Asks servers for their metrics, as Prometheus does, until it is told to stop.
+ * Scrapes metrics, as Prometheus does, until the returned function is called.
  *
- * @param hosts host:port of their ports for metrics
- * @param onFailed told once, of the first answer that does not come
+ * @param hosts host:port of each metrics endpoint
+ * @param onFailed called once, for the first failed scrape
  */
 export function scrape(hosts: readonly string[], onFailed: (error: Error) => void): () => void {
   let isDone = false;

@@ -23,7 +23,7 @@ const metricsLines = ({ metricsPort }: ServerPlan): readonly string[] => [
   `metricsProvider.httpPort=${metricsPort}`,
 ];
 
-/** Bellwether as it is built in this checkout, with or without a port for Prometheus; `lines` go into its zoo.cfg. */
+/** This checkout's Bellwether. `lines` are added to its zoo.cfg. */
 export function findBellwether(
   metrics: 'told' | 'leftOut' = 'leftOut',
   lines: readonly string[] = [],
@@ -45,7 +45,7 @@ export function findBellwether(
   };
 }
 
-/** The same system from another checkout, in one piece as people install it, and named after its directory. */
+/** The same system from another checkout's bundle, named after its directory. */
 export function inCheckout<Ours extends System>(system: Ours, directory: string): Ours {
   const checkout = checkoutIn(directory);
   const cli = builtFile(checkout, 'packages/bellwether/bundle/cli.js');
@@ -53,7 +53,7 @@ export function inCheckout<Ours extends System>(system: Ours, directory: string)
   return { ...system, name: checkout.name, version: '', command };
 }
 
-/** A reason in words when Apache ZooKeeper can't be run here. */
+/** The reason why a system cannot run on this machine. */
 export type Missing = { readonly missing: string };
 
 /**
@@ -79,7 +79,10 @@ export function findZooKeeper(): System | Missing {
   };
 }
 
-/** Those that are named and installed. A missing ZooKeeper is a mistake only where it is named alone. */
+/**
+ * The named systems that are installed. A missing ZooKeeper is an error only if nothing else was
+ * named.
+ */
 export function findSystems(names: readonly SystemName[], findOurs: () => System): System[] {
   const systems = names.includes('bellwether') ? [findOurs()] : [];
   if (!names.includes('zookeeper')) return systems;
@@ -97,7 +100,7 @@ function findJar(): string | undefined {
   );
   const newest = jars.sort().at(-1);
   if (newest === undefined) return undefined;
-  // Its manifest leaves out some of what it needs for TLS.
+  // ZooKeeper's manifest omits some jars that TLS needs.
   const netty = readdirSync(JAVA_LIBRARIES).filter((name) => /^netty-[a-z-]+\.jar$/.test(name));
   return [newest, ...netty].map((name) => join(JAVA_LIBRARIES, name)).join(delimiter);
 }

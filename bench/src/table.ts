@@ -1,4 +1,4 @@
-/** Markdown, so that it can be read on a terminal and pasted into a document alike. */
+/** An aligned Markdown table, readable in a terminal too. */
 export function formatTable(rows: readonly (readonly string[])[]): string {
   const widths = rows[0]!.map((_cell, i) => Math.max(...rows.map((row) => row[i]!.length)));
   const [headings, ...body] = rows.map((row) => `| ${alignCells(row, widths).join(' | ')} |`);
@@ -12,5 +12,5 @@ function alignCells(row: readonly string[], widths: readonly number[]): string[]
   return row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!)));
 }
 
-/** 12,345 */
+/** Formats as 12,345. */
 export const whole = (value: number): string => Math.round(value).toLocaleString('en');

@@ -5,20 +5,22 @@ import type { Options } from './options.ts';
 import { say } from './program.ts';
 import type { SystemResult } from './report.ts';
 
-/** For the one before to finish compiling and writing. */
+/** Lets the previous contestant finish its JIT compilation and disk writes. */
 const BETWEEN_TURNS_MS = 300;
 
-/** An ensemble that runs. */
+/** A running ensemble. */
 export interface Contestant {
   readonly name: string;
   readonly version: string;
-  /** Gets it ready for a load. */
+  /** Prepares it for a load. */
   beginTurn(): Promise<Target>;
-  /** Throws when a server is gone. */
+  /** Throws if a server has exited. */
   endTurn(): void;
 }
 
-/** All loads, round after round. The contestants take turns at each, and each round another one begins. */
+/**
+ * Runs every load in every round. Contestants take turns, and a different one starts each round.
+ */
 export async function measureByTurns(
   contestants: readonly Contestant[],
   options: Options,

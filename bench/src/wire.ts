@@ -1,10 +1,8 @@
 /**
- * As much of ZooKeeper's wire protocol as a load needs. Every request of a load is made once and
- * then sent again and again with another xid, so that the load program takes as little as possible
- * of a machine that it shares with the servers.
+ * The subset of ZooKeeper's wire protocol that the load generator needs. Each request is encoded
+ * once and resent with a new xid, to minimize CPU use on a machine shared with the servers.
  *
- * A frame is a length (int32, big endian, of what follows), then for a request: xid, op code,
- * record.
+ * A request frame is a big-endian int32 length, followed by the xid, op code and record.
  */
 
 const OP = {
@@ -18,12 +16,9 @@ const OP = {
 
 export const ERROR_CODE = { ok: 0, noNode: -101, nodeExists: -110, notEmpty: -111 } as const;
 
-/**
- * Length, xid, zxid and error of a reply; the first 20 bytes of the answer to a connect request
- * too.
- */
+/** Length, xid, zxid and error code of a reply. */
 export const REPLY_HEADER_BYTES = 20;
-/** What every answer to a set or a get has at its end. */
+/** Every setData and getData reply ends with a Stat. */
 export const STAT_BYTES = 68;
 const XID_OFFSET = 4;
 const PERMISSIONS_ALL = 31;
@@ -51,7 +46,7 @@ function request(opCode: number, ...record: readonly Buffer[]): Buffer {
   return frame(int32(0), int32(opCode), ...record);
 }
 
-/** Asks for a new session; the form of ZooKeeper 3.4 and newer, with the read-only flag. */
+/** Requests a new session, in the format of ZooKeeper 3.4 and later (with the read-only flag). */
 export function encodeConnect(timeoutMs: number): Buffer {
   const protocolVersion = int32(0);
   const lastZxidSeen = Buffer.alloc(8);
@@ -61,7 +56,7 @@ export function encodeConnect(timeoutMs: number): Buffer {
   return frame(protocolVersion, lastZxidSeen, int32(timeoutMs), noSession, noPassword, notReadOnly);
 }
 
-/** A persistent znode that anybody may do anything with. */
+/** Creates a persistent znode with an open ACL. */
 export function encodeCreate(path: string, data: Buffer): Buffer {
   const openAcl = [int32(1), int32(PERMISSIONS_ALL), stringField('world'), stringField('anyone')];
   const persistent = int32(0);
@@ -89,7 +84,7 @@ export function encodeCloseSession(): Buffer {
   return request(OP.closeSession);
 }
 
-/** Puts a request into `target` at `offset` with its xid; returns the offset behind it. */
+/** Copies a request to `target` at `offset` and sets its xid. Returns the end offset. */
 export function writeRequest(target: Buffer, offset: number, frame: Buffer, xid: number): number {
   target.set(frame, offset);
   target.writeInt32BE(xid, offset + XID_OFFSET);

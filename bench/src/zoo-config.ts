@@ -1,19 +1,18 @@
-/** Where one server of an ensemble keeps its files and listens, and where the others do. */
+/** The directory, addresses and peers of one server. */
 export interface ServerPlan {
   readonly id: number;
   readonly directory: string;
-  /** Where it listens. */
   readonly address: string;
   readonly clientPort: number;
   readonly adminPort: number;
   readonly metricsPort: number;
-  /** For TLS with clients and between the servers; undefined: all is said in clear. */
+  /** Keys for client and peer TLS; undefined for plaintext. */
   readonly stores: Stores | undefined;
-  /** All servers of the ensemble, this one among them. */
+  /** All servers of the ensemble, including this one. */
   readonly peers: readonly PeerPlan[];
 }
 
-/** Files in PEM, which both systems read. */
+/** PEM files, which both systems can read. */
 export interface Stores {
   readonly key: string;
   readonly trusted: string;
@@ -27,7 +26,7 @@ export interface PeerPlan {
   readonly electionPort: number;
 }
 
-/** One port for both, so that it can still be asked in clear how a server is. */
+/** Port unification keeps plaintext four-letter words working on the TLS port. */
 function tlsLines({ key, trusted }: Stores): readonly string[] {
   return [
     'client.portUnification=true',

@@ -1,7 +1,6 @@
 // One measurement, in a process of its own: `node measure.js '{...}'` prints a line of JSON.
 import { connectSubject, type Subject, type SubjectName } from './subjects.ts';
 
-/** What is measured. */
 export interface Measurement {
   readonly subject: SubjectName;
   readonly host: string;
@@ -11,7 +10,6 @@ export interface Measurement {
   readonly seconds: number;
 }
 
-/** What came out. */
 export interface Measured {
   readonly operations: number;
   readonly elapsedMs: number;

@@ -1,10 +1,10 @@
-// Memory of an operation in flight, in a process of its own (`node --expose-gc memory.js NAME`):
-// a server in this process takes the connection and answers nothing.
+// Measures the memory of an in-flight operation (`node --expose-gc memory.js NAME`), against an
+// in-process server that accepts the session and never replies.
 import { createServer, type Socket } from 'node:net';
 import { connectSubject, type SubjectName } from './subjects.ts';
 
 const OPERATIONS = 50_000;
-/** Handshake: protocol version, timeout, session id, password, read-only, behind their length. */
+/** Length, protocol version, timeout, session id, password and read-only flag. */
 const HANDSHAKE_BYTES = 4 + 4 + 4 + 8 + 4 + 16 + 1;
 
 function handshake(): Buffer {

@@ -1,4 +1,4 @@
-/** As much of the npm package as is measured; it comes without types. */
+/** The package has no types. These cover what the benchmarks use. */
 declare module 'node-zookeeper-client' {
   type Callback<T = never> = (error: Error | null, value?: T) => void;
   interface Client {

@@ -1,5 +1,4 @@
-// `npm run bench:clients`: @bellwether/client beside node-zookeeper-client, the same operations on
-// the same server.
+// Compares @bellwether/client with node-zookeeper-client on the same server.
 import { execFileSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -36,7 +35,7 @@ interface Library extends Build {
   readonly subject: SubjectName;
 }
 
-/** Ours first, then node-zookeeper-client, then ours of another checkout. */
+/** This client, node-zookeeper-client, then the client of the other checkout. */
 function findLibraries(against: string | undefined): Library[] {
   const [ours, ...others] = buildsOf('clients/measure.js', against);
   return [
@@ -51,7 +50,7 @@ function resultOf(...args: readonly string[]): unknown {
   );
 }
 
-/** The libraries by turns. @returns their medians */
+/** Measures the libraries in turn and returns their medians. */
 function measure(
   libraries: readonly Library[],
   what: Omit<Measurement, 'subject'>,

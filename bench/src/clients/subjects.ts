@@ -3,7 +3,7 @@ import { Client } from '@bellwether/client';
 import zookeeper from 'node-zookeeper-client';
 import { SESSION_TIMEOUT_MS } from '../limits.ts';
 
-/** A client library, as the measurement drives it: each operation calls back when it is done. */
+/** The operations that are measured on each client library. */
 export interface Subject {
   create(path: string, data: Buffer): Promise<void>;
   remove(path: string): Promise<void>;
@@ -30,7 +30,7 @@ async function connectOurs(host: string): Promise<Subject> {
   };
 }
 
-/** It calls back; a promise around that is what programs of today make of it. */
+/** Wraps the callback API in promises, as most applications do. */
 async function connectTheirs(host: string): Promise<Subject> {
   const client = zookeeper.createClient(host, { sessionTimeout: SESSION_TIMEOUT_MS });
   const connected = once(client as unknown as NodeJS.EventEmitter, 'connected');

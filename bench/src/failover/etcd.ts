@@ -1,4 +1,4 @@
-/* etcd by the JSON form of its API, which needs no client library. */
+/* Uses etcd's JSON gateway, which needs no client library. */
 import { Agent, request } from 'node:http';
 import { ANSWER_TIMEOUT_MS } from '../limits.ts';
 import type { Content, Register } from './register.ts';
@@ -83,14 +83,14 @@ async function statusOf(host: string): Promise<Status | undefined> {
   }
 }
 
-/** leader or follower; undefined while it knows of no leader. */
+/** 'leader' or 'follower'; undefined while the server knows no leader. */
 export async function etcdRoleOf(host: string): Promise<string | undefined> {
   const status = await statusOf(host);
   if (status?.leader === undefined || status.leader === '0') return undefined;
   return status.leader === status.header.member_id ? 'leader' : 'follower';
 }
 
-/** Has the leader hand over to the next server. */
+/** Transfers leadership to the next server. */
 export async function transferEtcd(hosts: readonly string[], leader: number): Promise<void> {
   const target = await statusOf(hosts[(leader + 1) % hosts.length]!);
   if (target === undefined) throw new Error('a server of etcd does not answer');

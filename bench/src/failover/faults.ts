@@ -17,39 +17,37 @@ export type FaultName =
   | 'transfer'
   | 'nothing';
 
-/** The servers of a system, and what is around them. */
+/** A running ensemble, its system and its environment. */
 export interface Stage {
   readonly system: FailoverSystem;
   readonly ensemble: Ensemble;
   readonly site: BenchSite;
 }
 
-/** Who is struck, and where. */
 interface Scene extends Stage {
   /** Position of the leader. */
   readonly leader: number;
 }
 
-/** Makes the cluster whole again. */
+/** Undoes a fault. */
 export type Repair = () => Promise<void>;
 
-/** Something that takes the leader's place away. */
+/** An event that affects the leader. */
 export interface Fault {
   readonly name: FaultName;
-  /** For tables. */
+  /** The label in result tables. */
   readonly title: string;
   readonly site: SiteName;
-  /** How long the leader has to have led. */
+  /** Time that the leader must have led before the fault. */
   readonly settleMs: number;
-  /** The leader stays: what is seen then is the machine's own unrest. */
+  /** The leader does not change, so the result is the machine's baseline noise. */
   readonly isHarmless?: true;
-  /** Whether it can be done to this system. */
   readonly isPossible: (system: FailoverSystem) => boolean;
   readonly strike: (scene: Scene) => Promise<Repair>;
 }
 
 const always = (): boolean => true;
-/** Faults from inside are Node.js's (see NodeFaults), and the others have one process each. */
+/** Injected faults need Node.js (see NodeFaults). */
 const onNodeJs = ({ runsOnNodeJs }: FailoverSystem): boolean => runsOnNodeJs;
 
 export const FAULTS: readonly Fault[] = [

@@ -3,13 +3,13 @@ import { SESSION_TIMEOUT_MS } from '../limits.ts';
 import { ReplyReader } from '../reply-reader.ts';
 import { encodeConnect, encodeCreate, writeRequest } from '../wire.ts';
 
-/** Creates that are in flight at a time. */
+/** Creates in flight. */
 const WINDOW = 1_000;
 const DATA_BYTES = 100;
-/** Children of one znode: a tree, not one endless directory. */
+/** Children per parent znode. */
 const FAN_OUT = 1_000;
 
-/** Makes a tree of `count` znodes through the server at host:port. */
+/** Creates `count` znodes through the server at host:port. */
 export async function fillTree(
   host: string,
   count: number,
@@ -19,7 +19,7 @@ export async function fillTree(
   const data = Buffer.alloc(DATA_BYTES, 'x');
   await new Promise<void>((resolve, reject) => {
     let sent = 0;
-    // The answer to the connect request is counted too.
+    // Starts at -1 because the connect response is counted too.
     let answered = -1;
     const socket = connect(Number(host.slice(colon + 1)), host.slice(0, colon));
     const sendMore = (): void => {
@@ -49,7 +49,7 @@ export async function fillTree(
   });
 }
 
-/** The first of each directory's children is the directory itself. */
+/** The first znode of every FAN_OUT is the parent of the rest. */
 function pathOf(number: number): string {
   const directory = Math.ceil(number / FAN_OUT);
   const child = (number - 1) % FAN_OUT;

@@ -5,8 +5,8 @@ import type { Stage } from './faults.ts';
 type Watched = Pick<Stage, 'system' | 'ensemble'>;
 
 /**
- * Counts how often the leader changes: by who says that it leads, and, where the system counts its
- * terms, by those, so that a leader that is elected again counts too.
+ * Counts leader changes by polling the servers' roles. Terms are compared too where the system
+ * reports them, so that a re-election of the same leader counts.
  */
 export class LeadershipWatch {
   readonly #stage: Watched;
@@ -29,7 +29,7 @@ export class LeadershipWatch {
     return new LeadershipWatch(stage, leader, await newestTerm(stage));
   }
 
-  /** @returns how often it has changed */
+  /** @returns the number of leader changes */
   async stop(): Promise<number> {
     this.#isStopping = true;
     await this.#running;
@@ -49,7 +49,7 @@ export class LeadershipWatch {
   }
 }
 
-/** The newest term that any server knows of; 0 for a system that tells none. */
+/** The highest term known to any server; 0 if the system does not report terms. */
 async function newestTerm({ system, ensemble }: Watched): Promise<number> {
   const { hosts } = ensemble;
   const { newestFailover } = system;

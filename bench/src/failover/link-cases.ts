@@ -12,21 +12,21 @@ export type LinkCaseName =
   | 'node-deaf'
   | 'node-behind';
 
-/** The position of the server that plays each part. */
+/** The position of the server in each role. */
 export interface Roles {
   readonly leader: number;
-  /** The follower that something is wrong with. */
+  /** The follower affected by the fault. */
   readonly struck: number;
-  /** The other one. */
+  /** The other follower. */
   readonly well: number;
 }
 
-/** Something that is wrong beside the leader: whoever leads can go on. */
+/** A fault that leaves the leader with a quorum. */
 export interface LinkCase {
   readonly name: LinkCaseName;
-  /** For tables. */
+  /** The label in result tables. */
   readonly title: string;
-  /** Whether clients can still reach the follower that is struck. */
+  /** Whether clients can still reach the affected follower. */
   readonly isInReach: boolean;
   readonly strike: (network: Network, ensemble: Ensemble, roles: Roles) => Promise<Repair>;
 }

@@ -9,7 +9,7 @@ import type { NetworkSite } from './sites.ts';
 import { checkEverywhere } from './round.ts';
 import { Writer } from './writer.ts';
 
-/** What a bad link, or a follower in trouble, looked like from outside. */
+/** The effect of a link or follower fault on clients. */
 export interface LinkResult {
   readonly leaderChanges: number;
   /** Longest time between two acknowledged writes, in ms, through each of the servers. */
@@ -20,7 +20,7 @@ export interface LinkResult {
   readonly lost: number;
 }
 
-/** Writes through all servers that clients can reach, while something is wrong beside the leader. */
+/** Writes through every reachable server during the fault. */
 export async function runLinkRound(
   stage: Stage & { readonly site: NetworkSite },
   linkCase: LinkCase,
@@ -58,7 +58,7 @@ export async function runLinkRound(
   };
 }
 
-/** The followers take turns at being struck. */
+/** The affected follower alternates between rounds. */
 async function rolesIn(ensemble: Ensemble, number: number): Promise<Roles> {
   const leader = await ensemble.findLeader();
   if (leader === undefined) throw new Error('there is no leader');

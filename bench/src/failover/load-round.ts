@@ -7,12 +7,12 @@ import { LeadershipWatch } from './leadership-watch.ts';
 import { checkEverywhere } from './round.ts';
 import { Writer } from './writer.ts';
 
-/** What happened under full load, in which nothing should happen. */
+/** The result of a run under full load, in which the leader should not change. */
 export interface LoadRoundResult {
   readonly minutes: number;
   readonly operationsPerSecond: number;
   readonly leaderChanges: number;
-  /** Longest time between two acknowledged writes of a client that writes beside the load, in ms. */
+  /** Longest time between two acknowledged writes of one extra client, in ms. */
   readonly gapMs: number;
   readonly failed: number;
   readonly doubled: number;
@@ -21,10 +21,10 @@ export interface LoadRoundResult {
 
 const CLIENT_PROCESSES = 2;
 const BESIDE = 'bellwether-beside-load';
-/** A process that takes all that the scheduler gives it. */
+/** A busy loop. */
 const SPIN = 'for (;;);';
 
-/** 30 clients that write as fast as they can, and one more process that wants a core for itself. */
+/** Runs 30 clients at full speed beside a process that keeps one core busy. */
 export async function runLoadRound(stage: Stage, minutes: number): Promise<LoadRoundResult> {
   const { system, ensemble } = stage;
   await ensemble.waitUntilReady();

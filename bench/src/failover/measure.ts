@@ -14,17 +14,17 @@ import type { FailoverSystem } from './systems.ts';
 
 type Say = (text: string) => void;
 
-/** Sessions among which the background load is spread. */
+/** Maximum number of sessions for the background load. */
 const LOAD_SESSIONS_MAX = 10;
 
-/** Whatever was measured of one system, site after site. */
+/** The results of one system, collected over all sites. */
 interface Findings {
   readonly cases: { readonly fault: Fault; readonly rounds: RoundResult[] }[];
   readonly links: { readonly linkCase: LinkCase; readonly rounds: LinkResult[] }[];
   load: LoadRoundResult | undefined;
 }
 
-/** All cases on one system; servers are started for each kind of surroundings that they need. */
+/** Runs all cases on one system, with a new ensemble for each site that they need. */
 export async function measureSystem(
   system: FailoverSystem,
   options: FailoverOptions,

@@ -7,27 +7,26 @@ import type { FailoverSystemName } from './systems.ts';
 
 export interface FailoverOptions {
   readonly rounds: number;
-  /** Of each system, by turns; each has all rounds. */
+  /** Clusters per system. Systems take turns, and each cluster runs all rounds. */
   readonly clusters: number;
-  /** Another checkout. */
+  /** Another checkout to compare with. */
   readonly against: string | undefined;
   readonly cases: readonly CaseName[];
   readonly systems: readonly FailoverSystemName[];
   /** Znodes of 100 bytes in the tree. */
   readonly znodes: number;
-  /** Writes that other clients keep in flight through the survivors; 0: only one writer. */
+  /** Writes that other clients keep in flight through the surviving servers. */
   readonly load: number;
-  /** Minutes that the case "load" takes. */
+  /** Duration of the "load" case. */
   readonly minutes: number;
-  /** By TLS between the servers. */
+  /** Use TLS between the servers. */
   readonly tls: boolean;
   readonly jsonFile: string | undefined;
-  /** The part of docs/performance.md that is written anew. */
+  /** The section of docs/performance.md to replace. */
   readonly part: string | undefined;
   readonly dataDirectory: string;
 }
 
-/** What is measured. */
 export type CaseName = FaultName | LinkCaseName | 'load';
 
 const SYSTEMS: readonly FailoverSystemName[] = ['bellwether', 'zookeeper', 'etcd'];
@@ -89,7 +88,10 @@ const DEFINITIONS = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-/** @throws UsageError that names the option and what it may be; 'help' when that was asked for. */
+/**
+ * @returns 'help' for --help
+ * @throws UsageError naming the option and its valid values
+ */
 export function parseFailoverOptions(args: readonly string[]): FailoverOptions | 'help' {
   const values = parse(args);
   if (values.help) return 'help';
@@ -122,7 +124,7 @@ function parse(args: readonly string[]) {
   }
 }
 
-/** By their names, and several by what they begin with. */
+/** Selects cases by name, or by a prefix such as "link". */
 function selectCases(only: string | undefined): readonly CaseName[] {
   if (only === undefined) return CASES;
   const wanted = splitList(only);

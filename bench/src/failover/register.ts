@@ -1,22 +1,22 @@
-/** What was read back: how often the register was written, and its content. */
+/** A register's value, and the number of writes to it. */
 export interface Content {
   readonly version: number;
   readonly value: string;
 }
 
 /**
- * One key of a cluster, written through one server. A write answers with how often the key has been
- * written, so that a write that was lost or applied twice shows in the answer to the next one.
+ * One key, written through one server. Each write returns the key's version, so a lost or
+ * duplicated write shows in the reply to the next one.
  */
 export interface Register {
   /** Connects; rejects when the server doesn't answer. */
   open(): Promise<void>;
-  /** Resolves with the version after this write; rejects when it failed or nobody knows. */
+  /** Resolves with the new version; rejects if the write failed or its outcome is unknown. */
   write(value: string): Promise<number>;
-  /** The newest content. */
+  /** Reads the latest content. */
   read(): Promise<Content>;
   close(): void;
 }
 
-/** Makes a register on the server at host:port. */
+/** Creates a register on the server at host:port. */
 export type OpenRegister = (host: string, name: string) => Register;

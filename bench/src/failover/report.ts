@@ -21,7 +21,7 @@ interface LinkRounds {
   readonly rounds: readonly LinkResult[];
 }
 
-/** The rounds of two clusters of one system, which had the same cases. */
+/** Combines the rounds of two clusters that ran the same cases. */
 export function joined(one: FailoverResult, other: FailoverResult): FailoverResult {
   const join = <Case extends { readonly rounds: readonly unknown[] }>(
     these: readonly Case[],
@@ -78,16 +78,17 @@ const LOAD_HEADINGS = [
   'lost',
 ];
 
-/** The smallest value that at least this share of all are not above (nearest rank). */
+/** The nearest-rank quantile. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
 }
 
 /**
- * Where the time went, as the servers recorded it: the median of each phase; how long writes waited then, which is
- * longer by the way of a write and, after a kill, by what the kernel takes to close connections; and
- * the share of elections that took more than one round. Empty for a system that records nothing.
+ * A table of the median duration of each phase as the servers recorded it, the pause that writes
+ * saw, and the share of elections that needed more than one round. The pause also includes the
+ * write itself and, after a kill, the time that the kernel takes to close connections. Empty for a
+ * system that records no phases.
  */
 export function formatPhases(result: FailoverResult): string {
   const rows = result.cases.flatMap(({ fault, rounds }) => {
@@ -119,14 +120,14 @@ export function formatPhases(result: FailoverResult): string {
 const WRONGS = ['failed', 'doubled', 'lost'] as const;
 type Wrongs = Readonly<Record<(typeof WRONGS)[number], number>>;
 
-/** How often each went wrong in all of them. */
+/** The total of each kind of error. */
 function wrongsIn(rounds: readonly Wrongs[]): readonly string[] {
   return WRONGS.map((wrong) => String(rounds.reduce((sum, round) => sum + round[wrong], 0)));
 }
 
 /**
- * What bad links and followers in trouble did: leader changes, and the longest interruption of clients of each
- * server, median and maximum. Empty when there was none.
+ * A table of link and follower faults: leader changes, and the median and maximum of the longest
+ * interruption at each server. Empty if no such case ran.
  */
 export function formatLinks({ name, version, links }: FailoverResult): string {
   if (links.length === 0) return '';
@@ -144,7 +145,7 @@ export function formatLinks({ name, version, links }: FailoverResult): string {
   return `${title}\n\n${formatTable([LINK_HEADINGS, ...rows])}`;
 }
 
-/** Whether the leader stayed under full load. Empty when there was none. */
+/** A table of the run under full load. Empty if that case did not run. */
 export function formatLoad({ name, version, load }: FailoverResult): string {
   if (load === undefined) return '';
   const { minutes, operationsPerSecond, leaderChanges, gapMs } = load;
@@ -158,7 +159,7 @@ export function formatLoad({ name, version, load }: FailoverResult): string {
   return `${name} ${version}\n\n${formatTable([LOAD_HEADINGS, row])}`;
 }
 
-/** The table of one system: the longest gap between acknowledged writes, and what went wrong. */
+/** A table of the longest gaps between acknowledged writes, with error counts. */
 export function formatFailovers(result: FailoverResult): string {
   if (result.cases.length === 0) return '';
   const rows = result.cases.map(({ fault, rounds }) => [

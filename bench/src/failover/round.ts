@@ -8,31 +8,31 @@ import type { Fault, Stage } from './faults.ts';
 import type { Timeline } from './timeline.ts';
 import { Writer } from './writer.ts';
 
-/** What one loss of the leader looked like from outside. */
+/** The effect of one leader failure on a client. */
 export interface RoundResult {
   /** Longest time between two acknowledged writes through a surviving server, in ms. */
   readonly gapMs: number;
-  /** From the fault to the beginning of that gap, in ms; below 0: it was under way already. */
+  /** Time from the fault to the start of that gap, in ms; negative if the gap started first. */
   readonly gapBeganMs: number;
-  /** The longest of those that overlap what the server recorded of the change. */
+  /** The longest gap that overlaps the failover as the server recorded it. */
   readonly changeGapMs: number | undefined;
   readonly acknowledged: number;
-  /** Operations that failed, the load's among them. */
+  /** Failed operations, including those of the background load. */
   readonly failed: number;
   readonly failures: readonly string[];
   readonly doubled: number;
   readonly lost: number;
-  /** What the server that was written through says about it, where it says anything. */
+  /** The failover as recorded by the writer's server, if the system records failovers. */
   readonly timeline: Timeline | undefined;
 }
 
-/** Other clients of the surviving servers, so that the leader has something to do. */
+/** Additional load on the surviving servers. */
 export interface Background {
   readonly clients: ClientProcesses;
   readonly load: Load;
 }
 
-/** Writes through a survivor, strikes the leader, and looks at what the writer saw. */
+/** Writes through a follower, injects the fault at the leader, and reports what the writer saw. */
 export async function runRound(
   stage: Stage,
   fault: Fault,
@@ -75,7 +75,7 @@ export async function runRound(
   };
 }
 
-/** Servers and this process read the same clock, to the millisecond. */
+/** The servers and this process share a clock, with a resolution of 1 ms. */
 function gapAtChange(writer: Writer, { beganAtMs, totalMs }: Timeline): number {
   const beganMs = beganAtMs - performance.timeOrigin;
   return writer.longestGap(beganMs - 1, beganMs + totalMs + 1).ms;
@@ -92,7 +92,7 @@ async function startLoad(
   return result.errors;
 }
 
-/** Until another leads, writes are acknowledged again, and some time has passed with nothing new. */
+/** Waits for QUIET_AFTER_MS, a new leader, and an acknowledged write. */
 async function waitUntilOver(
   ensemble: Ensemble,
   writer: Writer,
@@ -112,7 +112,7 @@ async function waitUntilOver(
   throw new Error(`no other leader served within ${FAILOVER_MS_MAX / 1000} s`);
 }
 
-/** Holds what each server says against what the writer was told. */
+/** Checks each server's content against the writer's acknowledged writes. */
 export async function checkEverywhere(
   { system, ensemble }: Pick<Stage, 'system' | 'ensemble'>,
   name: string,

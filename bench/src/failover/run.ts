@@ -47,7 +47,7 @@ function report(results: readonly FailoverResult[], options: FailoverOptions): v
   writeFileSync(options.jsonFile, `${JSON.stringify(json, undefined, 2)}\n`);
 }
 
-/** @returns whether all systems were measured, and nothing was doubled or lost */
+/** @returns whether all systems were measured and no write was duplicated or lost */
 async function main(): Promise<boolean> {
   const options = parseFailoverOptions(process.argv.slice(2));
   if (options === 'help') {
@@ -63,7 +63,7 @@ async function main(): Promise<boolean> {
       const [earlier, result] = [found.get(system), await measureSystem(system, options, say)];
       found.set(system, earlier === undefined ? result : joined(earlier, result));
     } catch (error) {
-      // What the others have shown is not thrown away for it.
+      // Keep the results of the other systems.
       say(`${system.name} is left out: ${(error as Error).message}`);
       isComplete = false;
     }

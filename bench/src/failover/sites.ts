@@ -4,16 +4,16 @@ import { Network, NodeFaults, whyNoNetworks } from '@bellwether/testbed';
 import { LOOPBACK, type Site } from '../ensemble.ts';
 import type { Missing } from '../systems.ts';
 
-/** What a case needs around the servers. */
+/** The environment that a case needs. */
 export type SiteName = 'loopback' | 'injected' | 'network';
 
-/** Servers on loopback that can be made to fail from inside. */
+/** Servers on loopback, with fault injection. */
 export interface InjectedSite extends Site {
   readonly name: 'injected';
   readonly faults: NodeFaults;
 }
 
-/** Servers with a network each. */
+/** Servers in separate network namespaces. */
 export interface NetworkSite extends Site {
   readonly name: 'network';
   readonly network: Network;
@@ -21,7 +21,7 @@ export interface NetworkSite extends Site {
 
 export type BenchSite = ({ readonly name: 'loopback' } & Site) | InjectedSite | NetworkSite;
 
-/** Makes a site, or says why it can't be had. The caller destroys it. */
+/** Creates a site, or returns the reason why it is unavailable. The caller destroys it. */
 export function makeSite(name: SiteName, servers: number, directory: string): BenchSite | Missing {
   switch (name) {
     case 'loopback':

@@ -8,14 +8,14 @@ import type { OpenRegister } from './register.ts';
 import { newestFailover, type Timeline } from './timeline.ts';
 import { ZookeeperRegister } from './zookeeper-register.ts';
 
-/** A system that can be measured, and how it is written to. */
+/** A system under test, with a way to write to it. */
 export interface FailoverSystem extends System {
   readonly openRegister: OpenRegister;
-  /** Can be made to fail from inside. */
+  /** Supports fault injection. */
   readonly runsOnNodeJs: boolean;
-  /** Speaks ZooKeeper's protocol: a tree can be made in it. */
+  /** Speaks ZooKeeper's protocol, so it can be filled with znodes. */
   readonly hasTree: boolean;
-  /** Has the leader hand over; undefined when the system can't. Resolves once it was told. */
+  /** Requests a leadership transfer; undefined if the system has none. */
   readonly transfer: ((ensemble: Ensemble, leader: number) => Promise<void>) | undefined;
   /** Only systems that record their failovers have it. */
   readonly newestFailover?: (host: string) => Promise<Timeline | undefined>;
@@ -54,9 +54,9 @@ export const FINDERS: Readonly<Record<FailoverSystemName, () => FailoverSystem |
 };
 
 /**
- * Asks as `bellwether transfer` does, but from this process, and without fetch: the start of another process would take
- * half of a small machine from the servers in the very moment that is measured, and the first fetch keeps the
- * writer here waiting for as long as a change of leader.
+ * Sends the request of `bellwether transfer` over a raw socket. Starting a process would take CPU
+ * time from the servers during the measurement, and the first fetch() blocks this process's writer
+ * for as long as a failover takes.
  */
 async function transferBellwether(ensemble: Ensemble, leader: number): Promise<void> {
   const { hostname, port } = new URL(`http://${ensemble.adminHost(leader)}`);
@@ -88,7 +88,7 @@ export function findEtcd(): FailoverSystem | Missing {
   };
 }
 
-/** JSON is YAML too, which is what etcd reads. */
+/** etcd reads YAML, of which JSON is a subset. */
 function etcdConfig(plan: ServerPlan): string {
   const own = plan.peers.find((peer) => peer.id === plan.id)!;
   const peerUrl = ({ address, peerPort }: PeerPlan): string => `http://${address}:${peerPort}`;
@@ -102,7 +102,7 @@ function etcdConfig(plan: ServerPlan): string {
     'advertise-client-urls': clientUrl,
     'initial-cluster': plan.peers.map((p) => `n${p.id}=${peerUrl(p)}`).join(','),
     'initial-cluster-state': 'new',
-    // On by default, but for a server that has a configuration file.
+    // On by default, except with a configuration file.
     'enable-grpc-gateway': true,
   });
 }

@@ -1,6 +1,6 @@
 import { askFourLetterWord } from '@bellwether/testbed';
 
-/** A change of leadership as a server of Bellwether recorded it. */
+/** A failover as recorded by a Bellwether server. */
 export interface Timeline {
   /** Wall clock, ms since 1970. */
   readonly beganAtMs: number;
@@ -11,7 +11,7 @@ export interface Timeline {
   readonly totalMs: number;
 }
 
-/** The newest change that the server at host:port has seen. */
+/** The latest failover that the server at host:port has recorded. */
 export async function newestFailover(host: string): Promise<Timeline | undefined> {
   const text = await askFourLetterWord(host, 'fovr');
   const { failovers } = JSON.parse(text ?? '{"failovers":[]}') as {

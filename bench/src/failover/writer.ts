@@ -10,8 +10,8 @@ export interface Gap {
 }
 
 /**
- * Writes one register, one write after the other, and holds every answer against what must come: the
- * version counts the writes, so it tells at once when one was lost or applied twice.
+ * Writes a register sequentially and checks each returned version, which reveals a lost or
+ * duplicated write at once.
  */
 export class Writer {
   readonly #register: Register;
@@ -35,7 +35,7 @@ export class Writer {
     return this.#acknowledgedAtMs.length;
   }
 
-  /** What went wrong with the writes that failed. */
+  /** The error message of each failed write. */
   get failures(): readonly string[] {
     return this.#failures;
   }
@@ -50,13 +50,13 @@ export class Writer {
     return this.#lost;
   }
 
-  /** Connects and writes on and on until `stop`. */
+  /** Connects, and writes until `stop`. */
   async start(): Promise<void> {
     await this.#register.open();
     this.#done = this.#run();
   }
 
-  /** Ends after the write under way. */
+  /** Stops after the current write. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.#done;
@@ -84,7 +84,7 @@ export class Writer {
     return (this.#acknowledgedAtMs.at(-1) ?? 0) > fromMs;
   }
 
-  /** Holds what a server says at the end against what was acknowledged. */
+  /** Checks a server's final content against the acknowledged writes. */
   check(content: Content): void {
     const newest = this.#newest;
     if (newest === undefined) return;
@@ -126,7 +126,7 @@ export class Writer {
       try {
         return await this.#register.open();
       } catch {
-        // The server has no leader yet: the next attempt comes soon.
+        // The server has no leader yet; retry.
       }
     }
   }

@@ -13,10 +13,10 @@ import {
 import type { Content, Register } from './register.ts';
 
 const LENGTH_BYTES = 4;
-/** A reply without its length begins with xid, zxid and error. */
+/** After its length, a reply starts with the xid, zxid and error code. */
 const HEADER_BYTES = 16;
 const ERROR_OFFSET = 12;
-/** In a Stat, behind czxid, mzxid, ctime and mtime. */
+/** The version's offset in a Stat, after czxid, mzxid, ctime and mtime. */
 const VERSION_OFFSET = 32;
 
 interface Waiting {
@@ -24,7 +24,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** A znode, in a session of its own on one server, with one request in flight at a time. */
+/** A znode, accessed through its own session with one request in flight. */
 export class ZookeeperRegister implements Register {
   readonly #host: string;
   readonly #path: string;

@@ -1,4 +1,5 @@
-// The floor's consensus: node 1 leads for ever, and an entry is committed when two disks have it.
+// A minimal consensus process: node 1 always leads, and an entry is committed once two disks have
+// it.
 import { constants, ftruncateSync, openSync, write } from 'node:fs';
 import { connect, createServer, Socket } from 'node:net';
 import { POLL_INTERVAL_MS } from '../limits.ts';
@@ -18,7 +19,7 @@ const log = openSync(
 const toService = openLine(new Socket({ fd: 3 }), onMessage);
 /** The followers, or the leader. */
 const toPeers: Message[] = [];
-/** Of the entries that are not delivered yet. */
+/** The origin of each undelivered entry. */
 const origins: number[] = [];
 /** delivered <= flushed <= flushing <= last */
 const index = { last: 0, flushing: 0, flushed: 0, flushedElsewhere: 0, delivered: 0 };

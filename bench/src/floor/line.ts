@@ -10,7 +10,10 @@ export type Message = (kind: number, index: number, origin: number) => void;
 
 const MESSAGE = Buffer.alloc(128);
 
-/** Messages of one length over a socket, by the shortcuts that a node takes. Returns what sends one. */
+/**
+ * Exchanges fixed-length messages with the same socket shortcuts as a real node. Returns the send
+ * function.
+ */
 export function openLine(socket: Socket, onMessage: Message): Message {
   const isLent = readIntoLent(socket, (chunk) => {
     assert(chunk.length % MESSAGE.length === 0, 'short messages come whole');

@@ -1,4 +1,5 @@
-// The floor's service: answers any request with zeros once it has been around. One at a time for each client.
+// A minimal service process: replies with zeros once a request is committed. Each client may have
+// one request in flight.
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -9,7 +10,7 @@ import type { ServerPlan } from '../zoo-config.ts';
 import { Kind, LEADER_ID, openLine } from './line.ts';
 
 const REPLY = frameOf(0);
-/** The load program only looks whether the session's id is 0. */
+/** The load generator checks only that the session id is not 0. */
 const SESSION = frameOf(1);
 
 const planText = readFileSync(process.argv[2]!, 'utf8');

@@ -5,8 +5,8 @@ import type { System } from '../ensemble.ts';
 const SERVICE = fileURLToPath(new URL('./service.js', import.meta.url));
 
 /**
- * No server: it has the processes, messages and flushes of a lone write (docs/internals/write-path.md)
- * and nothing else. Bellwether can't be faster than this without waking fewer threads.
+ * A lower bound for a single write: only its processes, messages and flushes
+ * (docs/internals/write-path.md). Bellwether cannot be faster without waking fewer threads.
  */
 export const FLOOR: System = {
   name: 'wake-ups alone',

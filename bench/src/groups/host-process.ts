@@ -1,4 +1,4 @@
-// One node of `npm run bench:groups`: a host in a process of its own, which does what it is asked.
+// One node of the groups benchmark: a host that runs tasks sent by its parent.
 import {
   ClusterHost,
   type Cluster,
@@ -8,7 +8,7 @@ import {
 
 const PAYLOAD = new Uint8Array(100);
 
-/** Keeps nothing, so that the runtime alone is measured. */
+/** Stores nothing, so that only the runtime is measured. */
 const NOTHING: StateMachine = {
   apply: () => undefined,
   snapshot: () => [],
@@ -18,7 +18,7 @@ const NOTHING: StateMachine = {
 let groups: Cluster[] = [];
 
 const TASKS = {
-  /** Resolves when each group has taken a write through this node. */
+  /** Resolves when each group has committed a write through this node. */
   async start({ options, count }: { options: HostOptions; count: number }): Promise<void> {
     const host = await ClusterHost.start({ ...options, compareReplicas: 'off' });
     const names = Array.from({ length: count }, (_, at) => `group-${at}`);
@@ -29,13 +29,13 @@ const TASKS = {
   leaders: (): Promise<number[]> =>
     Promise.resolve(groups.map(({ leadership }) => leadership.leaderId)),
 
-  /** One write to each of these groups; when it was done, by the machine's monotonic clock. */
+  /** Writes once to each of these groups. Returns the completion times on the monotonic clock. */
   writeOnce: (numbers: readonly number[]): Promise<bigint[]> =>
     Promise.all(
       numbers.map((at) => groups[at]!.propose(PAYLOAD).then(() => process.hrtime.bigint())),
     ),
 
-  /** Writes that were done. The writers are dealt out to the groups. */
+  /** Distributes the writers over the groups, and returns the number of completed writes. */
   async write({ writers, ms }: { writers: number; ms: number }): Promise<number> {
     const untilMs = performance.now() + ms;
     let writes = 0;

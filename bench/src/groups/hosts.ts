@@ -27,7 +27,7 @@ export class Hosts {
     this.#script = script;
   }
 
-  /** Runs `use` once all groups serve and their leaders are spread; nothing is left afterwards. */
+  /** Calls `use` once all groups serve and their leaders are balanced, then cleans up. */
   static async with<T>(
     { script }: Build,
     count: number,
@@ -62,7 +62,7 @@ export class Hosts {
     if (child?.kill('SIGKILL') === true) await once(child, 'exit');
   }
 
-  /** One task at a time for each node. */
+  /** Runs a task on a node. Each node runs one at a time. */
   async ask<Task extends keyof Tasks>(
     id: number,
     task: Task,
@@ -74,7 +74,9 @@ export class Hosts {
     return answer.result;
   }
 
-  /** Resolves with the leader of each group when no node leads two more than another. */
+  /**
+   * Waits until the nodes' leader counts differ by at most one, and returns each group's leader.
+   */
   async untilSpread(): Promise<number[]> {
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
       const leaders = await this.ask(1, 'leaders');

@@ -7,9 +7,9 @@ import { residentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
 import { Hosts, IDS } from './hosts.ts';
 
-/** Until every group has reported. */
+/** Time for every group to report. */
 const SETTLE_MS = 15_000;
-/** V8 gives back the memory that a start has needed after about two minutes. */
+/** V8 releases the memory used during startup after about two minutes. */
 const IDLE_MS = 135_000;
 const WARM_UP_MS = 3_000;
 const REST_MS = 1_500;
@@ -23,10 +23,13 @@ function setupsOf(builds: readonly Build[], counts: readonly number[]) {
   );
 }
 
-/** Only another checkout is named. */
+/** Only the other checkout is labelled. */
 const suffixOf = ({ name }: Build, at: number): string => (at === 0 ? '' : `, ${name}`);
 
-/** One group and many side by side, so that both meet the same machine. Means of the nodes. */
+/**
+ * Runs one group and many groups at the same time, so that both see the same conditions. Figures
+ * are means over the nodes.
+ */
 export async function idleTable(builds: readonly Build[], many: number): Promise<string> {
   say(`1 and ${many} idle groups, for ${(SETTLE_MS + IDLE_MS) / 1000} s`);
   const rows = setupsOf(builds, [1, many]).map(({ build, count, name }) =>
@@ -46,7 +49,7 @@ export async function idleTable(builds: readonly Build[], many: number): Promise
   ]);
 }
 
-/** A node is killed, and in the same moment every group is written to through one of the others. */
+/** Kills a node and immediately writes to every group through the other nodes. */
 export async function failoverTable(
   builds: readonly Build[],
   count: number,
@@ -109,7 +112,7 @@ function percentiles(values: readonly number[]): string[] {
 
 export interface WriteLoad {
   readonly counts: readonly number[];
-  /** On each node. */
+  /** Writers per node. */
   readonly writers: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
@@ -132,7 +135,7 @@ export async function writesTable(builds: readonly Build[], load: WriteLoad): Pr
   ]);
 }
 
-/** Writes a second, for each number of writers. */
+/** Writes per second, for each number of writers. */
 async function writeRates(hosts: Hosts, { writers, seconds }: WriteLoad): Promise<number[]> {
   const write = async (load: { writers: number; ms: number }): Promise<number> =>
     sum(await Promise.all(IDS.map((id) => hosts.ask(id, 'write', load))));

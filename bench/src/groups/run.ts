@@ -1,4 +1,4 @@
-// `npm run bench:groups`: what many groups on three nodes cost, how they fail over, what they write.
+// Measures the idle cost, failover and throughput of many groups on three nodes.
 import { parseArgs } from 'node:util';
 import { buildsOf } from '../checkout.ts';
 import { parseNumber, splitList, UsageError } from '../options.ts';

@@ -1,11 +1,11 @@
-// One node of `npm run bench:library`. Its argument is the entry point of the library to measure.
+// One node of the library benchmark. Its argument is the entry point of the library to measure.
 import { pathToFileURL } from 'node:url';
 import type * as Library from '@bellwether/cluster';
 import { LatencyHistogram } from '../histogram.ts';
 
 const { Cluster } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
 
-/** Keeps nothing, so that only the runtime is measured. */
+/** Stores nothing, so that only the runtime is measured. */
 const NOTHING: Library.StateMachine = {
   apply: () => undefined,
   snapshot: () => [],

@@ -1,4 +1,4 @@
-// `npm run bench:library`: writes to a `Cluster` of three processes.
+// Measures writes to a `Cluster` of three processes.
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -41,7 +41,7 @@ async function ask<Task extends keyof Tasks>(
   return answer.result;
 }
 
-/** For each load: writes a second, p50, p99, and the leader's resident MB afterwards. */
+/** For each load: writes per second, p50, p99, and the leader's resident MB afterwards. */
 async function measure(checkout: Checkout, seconds: number): Promise<number[][]> {
   const library = builtFile(checkout, 'packages/bellwether/dist/index.js');
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-bench-'));

@@ -2,7 +2,6 @@ import { Client } from '@bellwether/client';
 import { LeaderElection, Lock } from '@bellwether/client/recipes';
 import { LIFE_MS, type Coordination } from './coordination.ts';
 
-/** Our client and its recipes. */
 export async function connectBellwether(hosts: readonly string[]): Promise<Coordination> {
   const client = await Client.connect(hosts.join(','), { sessionTimeoutMs: LIFE_MS });
   return {
@@ -26,7 +25,7 @@ export async function connectBellwether(hosts: readonly string[]): Promise<Coord
       const follow = async (): Promise<void> => {
         for await (const _event of stream) onChange();
       };
-      // It ends with the client.
+      // The stream fails when the client closes.
       follow().catch(() => undefined);
       return () => client.setData(`/${name}`, 'changed');
     },

@@ -4,12 +4,12 @@ import { LIFE_MS, type Coordination } from './coordination.ts';
 const WORK_MS = 5;
 const RETRY_MS = 10;
 const BEFORE_MS = 2_000;
-/** Long enough for a lock that nobody could give back to end by itself. */
+/** Long enough for an unreleased lock to expire. */
 const AFTER_MS = 2 * LIFE_MS;
 
-/** What became of one lock, as its holders saw it. They are in one process, so they share a clock. */
+/** The history of one lock as its holders saw it. They share one process, and so one clock. */
 export class LockLedger {
-  /** How often it was given to one while another was still at work. */
+  /** Times that the lock was granted while another client still held it. */
   heldByTwo = 0;
   #holders = 0;
   #takenMs: number;
@@ -29,7 +29,7 @@ export class LockLedger {
     this.#holders--;
   }
 
-  /** The longest time in which nobody got it; one that still lasts counts too. */
+  /** The longest time without an acquisition, including the current one. */
   pauseMsMax(nowMs: number): number {
     return Math.max(this.#pauseMsMax, nowMs - this.#takenMs);
   }
@@ -41,7 +41,7 @@ export interface ContestResult {
   readonly heldByTwo: number;
 }
 
-/** Each two of the clients take one lock by turns, before and after `strike`. */
+/** Pairs of clients compete for one lock each, before and after `strike`. */
 export async function measureContest(
   clients: readonly Coordination[],
   strike: () => void,

@@ -3,7 +3,7 @@ import { LIFE_MS, type Coordination } from './coordination.ts';
 
 const LIFE_SECONDS = LIFE_MS / 1_000;
 
-/** etcd3, with its own lock and election. Its lock does not wait: it rejects when somebody has it. */
+/** Uses etcd3's lock and election. Its lock does not wait: it rejects if the lock is held. */
 export async function connectEtcd(hosts: readonly string[]): Promise<Coordination> {
   const client = new Etcd3({ hosts: [...hosts] });
   const lease = client.lease(LIFE_SECONDS);
@@ -23,7 +23,7 @@ export async function connectEtcd(hosts: readonly string[]): Promise<Coordinatio
     },
     async watch(name, onChange) {
       const watcher = await client.watch().key(name).create();
-      // The error is the end of the client.
+      // The watcher fails when the client closes.
       watcher.on('put', onChange).on('error', () => undefined);
       return () => client.put(name).value('changed').exec();
     },

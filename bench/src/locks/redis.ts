@@ -9,10 +9,10 @@ import type { ServerPlan } from '../zoo-config.ts';
 import { LIFE_MS, type Coordination, type Undo } from './coordination.ts';
 
 const GROUP = 'bench';
-/** Sentinel's default is 30 s, which nobody keeps who wants a quick failover. */
+/** Sentinel's default of 30 s is lowered wherever failover time matters. */
 const DOWN_AFTER_MS = 1_000;
 
-/** Servers 1 to 3 are a master and its replicas, which flush nothing; 4 to 6 are their sentinels. */
+/** Servers 1 to 3 are a master and two replicas, without fsync. Servers 4 to 6 are sentinels. */
 export function findRedis(): System | Missing {
   const asked = spawnSync('redis-server', ['--version'], { encoding: 'utf8' });
   if (asked.status !== 0) return { missing: 'redis-server is not in the PATH' };
@@ -39,7 +39,7 @@ function config({ id, address, clientPort, directory, peers }: ServerPlan): stri
   return `${lines.join('\n')}\n`;
 }
 
-/** A sentinel counts as a follower once it knows everybody. */
+/** A sentinel counts as a follower once it knows all replicas and sentinels. */
 async function roleOf(host: string): Promise<string | undefined> {
   const redis = quiet(new Redis(host, { retryStrategy: () => null }));
   const info = await redis.info().catch(() => '');
@@ -48,12 +48,14 @@ async function roleOf(host: string): Promise<string | undefined> {
   return /master_link_status:up|slaves=2,sentinels=3/.test(info) ? 'follower' : undefined;
 }
 
-/** Commands reject with their errors; those of the connection need no line. */
+/** Ignores connection errors. Commands still reject with their own. */
 function quiet(redis: Redis): Redis {
   return redis.on('error', () => undefined);
 }
 
-/** ioredis, and the lock of redis-semaphore, which is the election too. A watch is a subscription. */
+/**
+ * Uses ioredis, with redis-semaphore's mutex as both lock and election. A watch is a subscription.
+ */
 export async function connectRedis(hosts: readonly string[]): Promise<Coordination> {
   const sentinels = hosts.slice(NODES).map((each) => {
     const { hostname, port } = new URL(`redis://${each}`);

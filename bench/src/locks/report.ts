@@ -24,7 +24,7 @@ export function speedTable(results: readonly Result[]): string {
   ]);
 }
 
-/** Of the locks of all rounds together: a median must not hide one that two have held. */
+/** Covers the locks of all rounds, so that a median cannot hide a lock that was held twice. */
 export function contestTable(results: readonly Result[]): string {
   const pausesMs = results.map(({ rounds }) => rounds.flatMap((round) => round.pausesMs));
   const held = results.map(({ rounds }) => rounds.reduce((sum, each) => sum + each.heldByTwo, 0));

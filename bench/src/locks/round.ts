@@ -19,7 +19,7 @@ export interface Round extends ContestResult {
   readonly speeds: readonly Speed[];
 }
 
-/** A new cluster takes every load, and then loses its leader. */
+/** Runs every load on a new cluster, then kills its leader. */
 export async function measureRound(rival: Rival, seconds: number): Promise<Round> {
   const { name, version } = rival.system;
   say(`starting ${name} ${version}`);

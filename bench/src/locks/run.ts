@@ -1,4 +1,4 @@
-// `npm run bench:locks`: what Node.js programs use for locks, elections and registries, side by side.
+// Compares the systems that Node.js programs use for locks, elections and registries.
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { builtFile, checkoutIn } from '../checkout.ts';
@@ -84,7 +84,7 @@ await runProgram(async () => {
   const seconds = parseNumber('--seconds', values.seconds, 1, 3600);
   const rounds = parseNumber('--rounds', values.rounds, 1, 100);
   if (values.write !== undefined) checkPart(values.write);
-  // Other people's clients leave promises of their own behind when a server dies.
+  // Third-party clients leave rejected promises unhandled when a server dies.
   process.on('unhandledRejection', (error) => say(`within a client: ${String(error)}`));
   const rivals = splitList(values.system).flatMap(findRival);
   if (values.against !== undefined) rivals.push(await rivalIn(values.against));

@@ -7,7 +7,7 @@ export type Task = (typeof TASKS)[number];
 
 type Operation = () => Promise<unknown>;
 
-/** One operation takes and gives back; for a watch, it changes a value and hears of that. */
+/** One operation acquires and releases. For a watch, it changes a value and waits for the event. */
 async function operationOf(client: Coordination, task: Task): Promise<Operation> {
   const name = randomUUID();
   if (task !== 'watch') return async () => (await client[task](name))();
@@ -22,8 +22,9 @@ export interface TaskResult {
 }
 
 /**
- * Keeps `width` operations under way, each on a name of its own. Clients pick their servers themselves, so each
- * operation goes to the next client: no figure depends on whether one has happened upon the leader.
+ * Keeps `width` operations in flight, each on its own name. Clients choose their own servers, so
+ * operations rotate over the clients: otherwise a result would depend on whether a client happened
+ * to connect to the leader.
  */
 export async function measureTask(
   clients: readonly Coordination[],

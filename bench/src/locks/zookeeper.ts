@@ -10,7 +10,7 @@ const Code = { connectionLoss: -4, noNode: -101, nodeExists: -110 } as const;
 const SEQUENCE_DIGITS = 10;
 const DATA = Buffer.from('here');
 
-/** These answer everything with a lost connection, at once and for ever. */
+/** A closed client fails every request with a connection loss, so it must not be retried. */
 const closed = new WeakSet<Client>();
 
 const codeOf = (error: unknown): unknown => (error as { code?: unknown }).code;
@@ -22,7 +22,7 @@ function ask<T>(request: Ask<T>): Promise<T | undefined> {
   });
 }
 
-/** Asks again when the connection is lost. The error `harmless` comes as undefined. */
+/** Retries after a connection loss. Returns undefined for the error code `harmless`. */
 async function insist<T>(
   client: Client,
   request: Ask<T>,
@@ -44,7 +44,7 @@ async function childrenOf(client: Client, path: string): Promise<string[]> {
   );
 }
 
-/** Makes one znode in the line, also when an answer is lost. @returns its path */
+/** Creates exactly one contender znode, even if a reply is lost. @returns its path */
 async function enter(client: Client, path: string): Promise<string> {
   const id = randomUUID();
   const mode = Mode.ephemeralSequential;
@@ -61,7 +61,10 @@ async function enter(client: Client, path: string): Promise<string> {
   }
 }
 
-/** The package has no recipes: this is the lock, and the election, of ZooKeeper's documentation. */
+/**
+ * The lock recipe from ZooKeeper's documentation, since the package has none. Also used as the
+ * election.
+ */
 async function lock(client: Client, path: string): Promise<Undo> {
   const own = await enter(client, path);
   for (;;) {
@@ -77,7 +80,7 @@ async function lock(client: Client, path: string): Promise<Undo> {
   return () => insist(client, (done) => client.remove(own, -1, done), Code.noNode);
 }
 
-/** node-zookeeper-client. */
+/** Uses node-zookeeper-client. */
 export async function connectZooKeeper(hosts: readonly string[]): Promise<Coordination> {
   const client = zookeeper.createClient(hosts.join(','), { sessionTimeout: LIFE_MS });
   await new Promise<void>((resolve) => {

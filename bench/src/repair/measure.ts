@@ -7,7 +7,7 @@ import type { Ensemble } from '../ensemble.ts';
 import { LatencyHistogram } from '../histogram.ts';
 import { residentMb } from '../size/measure.ts';
 
-/** What one wipe of a follower comes to. */
+/** The result of wiping one follower. */
 export interface Repair {
   readonly readyMs: number;
   readonly normalMb: number;
@@ -22,7 +22,7 @@ const REPAIR_MS_MAX = 120_000;
 /** Memory is watched for this long after the node is ready. */
 const AFTER_READY_MS = 2_000;
 
-/** The ensemble's servers have their health port where other benchmarks have metrics. */
+/** The servers use the plan's metrics port as their health port. */
 export async function measureRepair(ensemble: Ensemble, seconds: number): Promise<Repair> {
   const leader = (await ensemble.findLeader()) ?? 0;
   const [wiped, other] = [(leader + 1) % 3, (leader + 2) % 3];
@@ -47,7 +47,7 @@ export async function measureRepair(ensemble: Ensemble, seconds: number): Promis
   return { readyMs, normalMb, peakMb, p99BeforeUs, p99DuringUs };
 }
 
-/** Latencies of one write after the other. */
+/** Writes sequentially until `end` settles, and returns the latencies. */
 async function writeUntil(client: Client, end: Promise<unknown>): Promise<LatencyHistogram> {
   const latencies = new LatencyHistogram();
   const state = { isOver: false };
@@ -81,7 +81,7 @@ function isReady(host: string): Promise<boolean> {
   });
 }
 
-/** The sum of the processes' own peaks, which no sampling can miss. */
+/** The sum of each process's peak as the kernel recorded it; sampling could miss a peak. */
 function peakMbOf(pid: number): number {
   const peaks = nodeProcesses(pid).map((each) =>
     Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${each}/status`, 'utf8'))?.[1]),

@@ -1,4 +1,4 @@
-// `npm run bench:repair`: how long a wiped node takes to vote again, and what that costs.
+// Measures how long a wiped node takes to vote again, and the cost of its repair.
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

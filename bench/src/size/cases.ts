@@ -4,7 +4,7 @@ import { type RoundResult, runRound } from '../failover/round.ts';
 import { SETTLE_MS } from '../limits.ts';
 import { memoryMb, restartMs, writesBesideSnapshots } from './measure.ts';
 
-/** One round on a cluster that has its tree. */
+/** One round on a filled cluster. */
 interface Round extends Stage {
   readonly number: number;
   readonly leader: number;
@@ -12,14 +12,14 @@ interface Round extends Stage {
   readonly seconds: number;
 }
 
-/** Something that is measured: a figure for each of its columns. */
+/** A measurement, which returns one figure per column. */
 export interface Case {
   readonly name: string;
   readonly columns: readonly string[];
   readonly measure: (round: Round) => Promise<readonly number[]>;
 }
 
-/** For the snapshots and removals that follow a load, which would fall into the next turn. */
+/** Lets the snapshots and file removals after a load finish before the next turn. */
 const AFTER_WRITES_MS = 6_000;
 
 async function strike(round: Round, name: FaultName): Promise<RoundResult> {

@@ -6,14 +6,14 @@ import type { Ensemble } from '../ensemble.ts';
 import { LatencyHistogram } from '../histogram.ts';
 import { READY_TIMEOUT_MS } from '../limits.ts';
 
-/** 6.4 MiB a second: a snapshot is due every ten seconds. */
+/** 6.4 MiB/s, which triggers a snapshot every ten seconds. */
 const BALLAST_BYTES = 64 * 1024;
 const BALLAST_EVERY_MS = 10;
 const RESTART_POLL_MS = 10;
 
 /**
- * Resident memory of a node's processes: added up, and with the mapped files counted once. Those are the program
- * text of Node.js, which is in memory once.
+ * Resident memory of a node's processes: the plain sum, and the sum with mapped files counted once.
+ * Those files are the Node.js executable, which the processes share.
  */
 export function memoryMb(pid: number): [addedUp: number, sharedOnce: number] {
   const statuses = nodeProcesses(pid).map((each) => readFileSync(`/proc/${each}/status`, 'utf8'));
@@ -24,12 +24,12 @@ export function memoryMb(pid: number): [addedUp: number, sharedOnce: number] {
   return [addedUp, addedUp - sum(files) + Math.max(...files)];
 }
 
-/** The first of these. */
+/** The plain sum of `memoryMb`. */
 export const residentMb = (pid: number): number => memoryMb(pid)[0];
 
 const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
 
-/** Latencies of one write after the other, while a second client fills the log. */
+/** Latencies of sequential writes while a second client fills the log. */
 export async function writesBesideSnapshots(
   host: string,
   seconds: number,
@@ -58,7 +58,7 @@ export async function writesBesideSnapshots(
   return latencies;
 }
 
-/** From the start of a killed node's process until a new session there has read. */
+/** The time from restarting a killed node until a new session on it completes a read. */
 export async function restartMs(ensemble: Ensemble, position: number): Promise<number> {
   const host = ensemble.hosts[position]!;
   ensemble.crash(position);

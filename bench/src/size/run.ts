@@ -1,4 +1,4 @@
-// `npm run bench:size`: what a large tree costs: memory, the time of a restart, pauses of writes.
+// Measures the cost of a large tree: memory, restart time and write latency.
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -84,7 +84,7 @@ async function measure(znodes: number, plan: Plan): Promise<number[][]> {
   }
 }
 
-/** The same, with a new cluster for each round and system, which has the machine to itself. */
+/** Like `measure`, with a new cluster for each round and system, and only one running at a time. */
 async function measureAnew(znodes: number, plan: Plan): Promise<number[][]> {
   const results = plan.systems.map((): number[][] => []);
   for (let round = 0; round < plan.rounds; round++) {

@@ -1,4 +1,4 @@
-// `npm run bench:warm-up`: how soon a cluster that has just started writes at its full speed.
+// Measures how soon a new cluster reaches its full write rate.
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -16,7 +16,7 @@ import { encodeCreate } from '../wire.ts';
 
 const LONE_WRITES = LOADS.find(({ name }) => name === 'set-1x1')!;
 const PATH = '/warm-up';
-/** The seconds at which the periods end. */
+/** The end of each period, in seconds. */
 const ENDS = [1, 2, 5, 10, 15, 20];
 const USAGE = `Starts three servers, and counts one client's writes from the moment they serve.
 
@@ -27,7 +27,7 @@ usage: npm run bench:warm-up -- [options]
   --write PART      write the table into that part of docs/performance.md
   --help            this text`;
 
-/** Writes a second, in each period. */
+/** Writes per second in each period. */
 async function countWrites(host: string): Promise<number[]> {
   const tally: Tally = { histogram: new LatencyHistogram(), acknowledged: 0, errors: 0 };
   const session = new LoadSession({ host, tls: false }, 1, tally);
