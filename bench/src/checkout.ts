@@ -29,7 +29,7 @@ export function builtFile({ directory }: Checkout, path: string): string {
   const file = resolve(directory, path);
   if (existsSync(file)) return file;
   const advice = `run "node scripts/prepare.mjs --one-piece" in ${directory}`;
-  throw new UsageError(`${file} is not there: ${advice}`);
+  throw new UsageError(`${file} is missing: ${advice}`);
 }
 
 /** A benchmark program, which uses the libraries of its own checkout. */

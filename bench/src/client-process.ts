@@ -84,7 +84,7 @@ async function stop(current: Run): Promise<void> {
   const { acknowledged } = current.tally;
   const cpu = process.cpuUsage(current.cpuAtStart);
   const draining = Promise.all(current.sessions.map(({ session }) => session.stop()));
-  await within(DRAIN_TIMEOUT_MS, 'answering what was in flight', draining);
+  await within(DRAIN_TIMEOUT_MS, 'waiting for outstanding replies', draining);
   const { errors, histogram } = current.tally;
   const cpuUs = cpu.user + cpu.system;
   await Promise.allSettled(current.sessions.map(leave));

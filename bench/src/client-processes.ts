@@ -82,7 +82,7 @@ export class ClientProcesses {
 
 async function ask(child: ChildProcess, message: ToClient): Promise<FromClient> {
   const reply = new Promise<FromClient>((resolve, reject) => {
-    const onExit = () => reject(new Error('a client process ended before it answered'));
+    const onExit = () => reject(new Error('a client process exited before it replied'));
     child.once('exit', onExit);
     child.once('message', (answer) => {
       child.off('exit', onExit);

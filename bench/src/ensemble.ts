@@ -54,7 +54,7 @@ interface Server {
   readonly logFile: string;
   child: ChildProcess;
   /** The server was stopped or killed on purpose. */
-  isToEnd: boolean;
+  isExitExpected: boolean;
 }
 
 const LOG_TAIL_CHARACTERS = 3000;
@@ -73,12 +73,12 @@ export class Ensemble {
     system: System,
     parentDirectory: string,
     site: Site,
-    speech: 'plain' | 'tls',
+    transport: 'plain' | 'tls',
   ) {
     this.#system = system;
     this.#site = site;
     this.#directory = mkdtempSync(join(parentDirectory, 'bellwether-bench-'));
-    this.#stores = speech === 'tls' ? makeStores(this.#directory) : undefined;
+    this.#stores = transport === 'tls' ? makeStores(this.#directory) : undefined;
     process.on('exit', this.#onProcessExit);
   }
 
@@ -88,9 +88,9 @@ export class Ensemble {
     parentDirectory: string,
     site: Site = LOOPBACK,
     nodes = NODES,
-    speech: 'plain' | 'tls' = 'plain',
+    transport: 'plain' | 'tls' = 'plain',
   ): Promise<Ensemble> {
-    const ensemble = new Ensemble(system, parentDirectory, site, speech);
+    const ensemble = new Ensemble(system, parentDirectory, site, transport);
     try {
       const ports = await findFreePorts(nodes * PORTS_PER_SERVER);
       for (let id = 1; id <= nodes; id += 1) ensemble.#addServer(id, ports);
@@ -153,7 +153,7 @@ export class Ensemble {
    */
   signal(position: number, signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
     const server = this.#servers[position]!;
-    if (signal === 'SIGKILL' || signal === 'SIGTERM') server.isToEnd = true;
+    if (signal === 'SIGKILL' || signal === 'SIGTERM') server.isExitExpected = true;
     if (signal === 'SIGSTOP' || signal === 'SIGCONT') signalNode(server.child.pid!, signal);
     else server.child.kill(signal);
   }
@@ -161,7 +161,7 @@ export class Ensemble {
   /** Kills all processes of a server at once, as the loss of its machine would. */
   crash(position: number): void {
     const server = this.#servers[position]!;
-    server.isToEnd = true;
+    server.isExitExpected = true;
     signalNode(server.child.pid!, 'SIGKILL');
   }
 
@@ -170,7 +170,7 @@ export class Ensemble {
     const server = this.#servers[position]!;
     if (!hasEnded(server.child)) await once(server.child, 'exit');
     server.child = this.#spawn(server);
-    server.isToEnd = false;
+    server.isExitExpected = false;
   }
 
   /** Kills a server, removes its data, and starts it again. */
@@ -184,11 +184,13 @@ export class Ensemble {
 
   /** Throws, with the tail of its log, if a server has exited unexpectedly. */
   assertRunning(): void {
-    const ended = this.#servers.find(({ child, isToEnd }) => !isToEnd && hasEnded(child));
+    const ended = this.#servers.find(
+      ({ child, isExitExpected }) => !isExitExpected && hasEnded(child),
+    );
     if (ended === undefined || this.#stopping) return;
     const log = readFileSync(ended.logFile, 'utf8').slice(-LOG_TAIL_CHARACTERS);
     const how = ended.child.signalCode ?? `exit code ${ended.child.exitCode}`;
-    throw new Error(`the server at ${ended.host} ended (${how}):\n${log}`);
+    throw new Error(`the server at ${ended.host} exited (${how}):\n${log}`);
   }
 
   /** Waits until one server leads and all others follow. */
@@ -202,7 +204,7 @@ export class Ensemble {
       if (isLed && followers === roles.length - 1) return;
       await sleep(POLL_INTERVAL_MS);
     }
-    throw new Error(`${this.#system.name} was not complete after ${READY_TIMEOUT_MS / 1000} s`);
+    throw new Error(`${this.#system.name} was not ready after ${READY_TIMEOUT_MS / 1000} s`);
   }
 
   async stop(): Promise<void> {
@@ -225,7 +227,7 @@ export class Ensemble {
     writeFileSync(configFile, this.#system.config(plan));
     const host = `${plan.address}:${plan.clientPort}`;
     const child = this.#spawn({ plan, configFile, logFile });
-    this.#servers.push({ plan, host, configFile, logFile, child, isToEnd: false });
+    this.#servers.push({ plan, host, configFile, logFile, child, isExitExpected: false });
   }
 
   #spawn({
@@ -295,9 +297,9 @@ async function stopProcess(child: ChildProcess): Promise<void> {
   if (hasEnded(child)) return;
   const exit = once(child, 'exit');
   child.kill('SIGTERM');
-  const patience = new AbortController();
-  const timer = sleep(STOP_TIMEOUT_MS, 'late', { signal: patience.signal }).catch(() => {});
+  const cancel = new AbortController();
+  const timer = sleep(STOP_TIMEOUT_MS, 'late', { signal: cancel.signal }).catch(() => {});
   if ((await Promise.race([exit, timer])) === 'late') child.kill('SIGKILL');
-  patience.abort();
+  cancel.abort();
   await exit;
 }

@@ -45,23 +45,23 @@ installed, Apache ZooKeeper beside it.
 
 usage: npm run bench -- [options]
   --seconds N       length of each measurement (default 5)
-  --rounds N        rounds that count; the table shows the median of each figure (default 1)
-  --no-warm-up      leave out the round that comes first and doesn't count
+  --rounds N        measured rounds; the table shows the median of each figure (default 1)
+  --no-warm-up      skip the unmeasured first round
   --processes N     client processes (default 2)
-  --tls             by TLS with the clients, and between the servers (needs openssl)
-  --metrics         have Bellwether asked for its metrics each second, as by Prometheus
-  --linearizable    have Bellwether's reads be linearizable, by turns with sequential ones
-  --dashboards N    have N dashboards open at each node of Bellwether (default 0)
-  --only LOAD,...   of: ${LOADS.map((load) => load.name).join(', ')}; "set" means all that begin so
+  --tls             use TLS for client and peer connections (needs openssl)
+  --metrics         scrape Bellwether's metrics every second
+  --linearizable    compare Bellwether's linearizable reads with its sequential reads
+  --dashboards N    keep N dashboards open on each Bellwether node (default 0)
+  --only LOAD,...   of: ${LOADS.map((load) => load.name).join(', ')}; "set" selects all with that prefix
   --system NAME,... of: ${SYSTEMS.join(', ')} (default: both)
-  --against DIR     measure another checkout too, and all systems by turns
-  --floor           with --only set-1x1: measure its wake-ups alone too, by turns
-  --distance MS     delay what the servers say to each other, each way (default 0)
+  --against DIR     also measure another checkout; all systems take turns
+  --floor           with --only set-1x1: also measure the lower bound for a write
+  --distance MS     one-way delay between the servers (default 0)
   --hosts H:P,...   measure this running ensemble and start none
   --pids N,...      with --hosts: process ids of its servers here, for their CPU time
   --data DIR        where the servers' temporary directories are made (default ${tmpdir()})
-  --json FILE       write everything that was measured to FILE too
-  --write PART      write the tables into that part of docs/performance.md
+  --json FILE       also write all results to FILE
+  --write PART      write the tables into that section of docs/performance.md
   --help            this text
 
 ZooKeeper needs java in the PATH and a jar: $ZOOKEEPER_CLASSPATH, or
@@ -170,7 +170,7 @@ function selectLoads(only: string | undefined): readonly Load[] {
   );
   if (unknown === undefined) return LOADS.filter((load) => prefixes.some((p) => isIn(load, p)));
   const names = LOADS.map((load) => load.name).join(', ');
-  throw new UsageError(`--only doesn't know "${unknown}"; the loads are ${names}`);
+  throw new UsageError(`--only: unknown value "${unknown}"; the loads are ${names}`);
 }
 
 function isIn(load: Load, prefix: string): boolean {
@@ -182,7 +182,9 @@ export function selectSystems(text: string | undefined): readonly SystemName[] {
   return splitList(text).map((name) => {
     const system = SYSTEMS.find((each) => each === name);
     if (system !== undefined) return system;
-    throw new UsageError(`--system doesn't know "${name}"; the systems are ${SYSTEMS.join(', ')}`);
+    throw new UsageError(
+      `--system: unknown value "${name}"; the systems are ${SYSTEMS.join(', ')}`,
+    );
   });
 }
 

@@ -19,7 +19,7 @@ export function withPart(page: string, name: string, text: string): string {
   const to = page.indexOf(`<!-- end of ${name} -->`);
   if (from < 0 || to < from) {
     throw new UsageError(
-      `--write: there is no part "${name}"; there are ${partsOf(page).join(', ')}`,
+      `--write: there is no section "${name}"; expected one of ${partsOf(page).join(', ')}`,
     );
   }
   return `${page.slice(0, from + begin.length)}\n${text.trim()}\n\n${page.slice(to)}`;
@@ -32,9 +32,10 @@ export function checkPart(name: string): string {
 }
 
 /** The command that repeats this run, without `--write`. */
-export function commandOf(script: string, args: readonly string[]): string {
+export function commandOf(name: string | undefined, args: readonly string[]): string {
   const options = args.filter((arg, i) => arg !== '--write' && args[i - 1] !== '--write');
-  return ['npm run', script, ...(options.length === 0 ? [] : ['--', ...options])].join(' ');
+  const words = name === undefined ? options : [name, ...options];
+  return ['npm run bench', ...(words.length === 0 ? [] : ['--', ...words])].join(' ');
 }
 
 /** Writes results into the page, with their command and machine. */

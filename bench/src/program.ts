@@ -11,11 +11,11 @@ export function say(text: string): void {
 }
 
 /** Prints the tables, and writes them to section `part` of docs/performance.md if it is given. */
-export function publish(script: string, tables: readonly string[], part: string | undefined): void {
+export function publish(name: string, tables: readonly string[], part: string | undefined): void {
   const text = tables.join('\n\n');
   process.stdout.write(`${describeMachine()}\n\n${text}\n`);
   if (part === undefined) return;
-  writePart(part, commandOf(script, process.argv.slice(2)), describeMachine(), text);
+  writePart(part, commandOf(name, process.argv.slice(2)), describeMachine(), text);
 }
 
 /** Runs `main` and exits. Child processes are cleaned up by 'exit' handlers. */

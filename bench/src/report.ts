@@ -82,7 +82,7 @@ export function formatRatios(ours: SystemResult, theirs: SystemResult): string {
       ratio(a.serverCpuUsPerOperation, b.serverCpuUsPerOperation),
     ];
   });
-  const title = `${ours.name} / ${theirs.name} (more ops/s is better, less of the rest is better)`;
+  const title = `${ours.name} / ${theirs.name} (higher is better for ops/s, lower for the rest)`;
   return `${title}\n\n${formatTable([RATIO_HEADINGS, ...rows])}`;
 }
 

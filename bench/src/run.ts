@@ -50,12 +50,12 @@ async function measureAlone(system: System, options: Options): Promise<SystemRes
   const ensemble = await start(system, options);
   const isAsked = options.metrics && system.name === 'Bellwether';
   const stopScraping = isAsked
-    ? scrape(ensemble.metricsHosts, ({ message }) => say(`no metrics any more: ${message}`))
+    ? scrape(ensemble.metricsHosts, ({ message }) => say(`scraping failed: ${message}`))
     : undefined;
   const closeDashboards =
     system.name === 'Bellwether'
       ? openDashboards(ensemble.adminHosts, options.dashboards, ({ message }) => {
-          say(`no dashboards any more: ${message}`);
+          say(`a dashboard failed: ${message}`);
         })
       : undefined;
   try {
@@ -94,7 +94,7 @@ async function measureAll(options: Options): Promise<SystemResult[]> {
     );
   }
   const lines = options.linearizable ? ['bellwether.reads=linearizable'] : [];
-  const ours = (): System => findBellwether(options.metrics ? 'told' : 'leftOut', lines);
+  const ours = (): System => findBellwether(options.metrics ? 'enabled' : 'disabled', lines);
   const systems = findSystems(options.systems, ours);
   if (options.floor) systems.push(FLOOR);
   if (options.linearizable) {
@@ -126,7 +126,7 @@ function report(results: readonly SystemResult[], options: Options): void {
   const machine = `${describeMachine()}; ${describeRun(options)}`;
   process.stdout.write(`${[machine, ...tables].join('\n\n')}\n`);
   if (options.part !== undefined) {
-    const command = commandOf('bench', process.argv.slice(2));
+    const command = commandOf(undefined, process.argv.slice(2));
     writePart(options.part, command, machine, tables.join('\n\n'));
   }
   if (options.jsonFile === undefined) return;

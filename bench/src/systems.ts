@@ -25,11 +25,11 @@ const metricsLines = ({ metricsPort }: ServerPlan): readonly string[] => [
 
 /** This checkout's Bellwether. `lines` are added to its zoo.cfg. */
 export function findBellwether(
-  metrics: 'told' | 'leftOut' = 'leftOut',
+  metrics: 'enabled' | 'disabled' = 'disabled',
   lines: readonly string[] = [],
 ): System {
   const cli = BUILT_COMMAND;
-  if (!existsSync(cli)) throw new Error(`${cli} is not there: run "npm run build" first`);
+  if (!existsSync(cli)) throw new Error(`${cli} is missing: run "npm run build" first`);
   const { version } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as {
     version: string;
   };
@@ -39,7 +39,11 @@ export function findBellwether(
     command: (configFile) => [process.execPath, cli, 'serve', configFile],
     config: (plan) => {
       const admin = `admin.serverPort=${plan.adminPort}`;
-      return zooConfig(plan, [admin, ...lines, ...(metrics === 'told' ? metricsLines(plan) : [])]);
+      return zooConfig(plan, [
+        admin,
+        ...lines,
+        ...(metrics === 'enabled' ? metricsLines(plan) : []),
+      ]);
     },
     roleOf: askMode,
   };
@@ -88,7 +92,7 @@ export function findSystems(names: readonly SystemName[], findOurs: () => System
   if (!names.includes('zookeeper')) return systems;
   const zooKeeper = findZooKeeper();
   if (!('missing' in zooKeeper)) systems.push(zooKeeper);
-  else if (names.length > 1) say(`Apache ZooKeeper is left out: ${zooKeeper.missing}`);
+  else if (names.length > 1) say(`Apache ZooKeeper is skipped: ${zooKeeper.missing}`);
   else throw new UsageError(`Apache ZooKeeper can't be measured: ${zooKeeper.missing}`);
   return systems;
 }

@@ -52,7 +52,7 @@ async function written(answers: readonly (number | Error)[]): Promise<Writer> {
 }
 
 describe('the writer of the failover benchmark', () => {
-  it('finds nothing wrong with versions that count its writes', async () => {
+  it('accepts consecutive versions', async () => {
     const writer = await written([1, 2, 3]);
     writer.check({ version: 3, value: 'write 3' });
     expect(writer).toMatchObject({ acknowledged: 3, doubled: 0, lost: 0, failures: [] });
@@ -75,7 +75,7 @@ describe('the writer of the failover benchmark', () => {
     expect(writer.lost).toBe(1);
   });
 
-  it('takes a failed write for one that may have happened', async () => {
+  it('treats a failed write as possibly applied', async () => {
     const failed = new Error('connection lost');
     expect(await written([1, failed, 2, 3])).toMatchObject({ doubled: 0, lost: 0 });
     expect(await written([1, failed, 3, 4])).toMatchObject({ doubled: 0, lost: 0 });
@@ -98,7 +98,7 @@ describe('the writer of the failover benchmark', () => {
 });
 
 describe('the options of the failover benchmark', () => {
-  it('measures all cases on all systems when nothing is said', () => {
+  it('measures all cases on all systems by default', () => {
     expect(parseFailoverOptions([])).toMatchObject({
       rounds: 5,
       cases: [...FAULTS, ...LINK_CASES, { name: 'load' }].map(({ name }) => name),
@@ -115,7 +115,7 @@ describe('the options of the failover benchmark', () => {
     expect(() => parseFailoverOptions(['--clusters', '3'])).toThrow('"load" has one cluster');
   });
 
-  it('takes a case by its name, and several by what they begin with', () => {
+  it('takes a case by its name, and several by a prefix', () => {
     const casesOf = (only: string): readonly string[] => {
       const options = parseFailoverOptions(['--only', only]);
       return options === 'help' ? [] : options.cases;
@@ -166,7 +166,7 @@ describe('the table of the failover benchmark', () => {
     const text = formatFailovers({ ...RESULT, cases });
     const row = text.split('\n').at(-1)!.split('|');
     expect(row.map((cell) => cell.trim()).slice(1, -1)).toEqual([
-      'killed (kill -9)',
+      'main process killed (kill -9)',
       '2',
       '5.0',
       '5.0',
@@ -178,7 +178,7 @@ describe('the table of the failover benchmark', () => {
     ]);
   });
 
-  it('tells the phases as the servers recorded them, and how long writes waited then', () => {
+  it('reports the phases as the servers recorded them, and how long writes waited then', () => {
     const timeline = {
       beganAtMs: 0,
       cause: 'connection closed',
@@ -204,14 +204,14 @@ describe('the table of the failover benchmark', () => {
     const row = text.split('\n').at(-1)!.split('|');
     const cells = row.map((cell) => cell.trim()).slice(1, -1);
     const phases = ['1.00', '1.00', '1.00', '1.00', '1.00', '5.00'];
-    expect(cells).toEqual(['killed (kill -9)', ...phases, '8.0', '12.0', '50.0 %']);
+    expect(cells).toEqual(['main process killed (kill -9)', ...phases, '8.0', '12.0', '50.0 %']);
   });
 
   it('counts leader changes beside bad links, and has the interruption at each server', () => {
     const round = { failed: 0, failures: [], doubled: 0, lost: 0 };
     const rounds = [
-      { ...round, leaderChanges: 0, gapMs: { leader: 10, well: 20, struck: 6_000 } },
-      { ...round, leaderChanges: 1, gapMs: { leader: 30, well: 25, struck: 6_100 } },
+      { ...round, leaderChanges: 0, gapMs: { leader: 10, healthy: 20, affected: 6_000 } },
+      { ...round, leaderChanges: 1, gapMs: { leader: 30, healthy: 25, affected: 6_100 } },
     ];
     const links = [{ linkCase: LINK_CASES[1]!, rounds }];
     const row = formatLinks({ ...RESULT, links })

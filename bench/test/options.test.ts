@@ -9,14 +9,14 @@ function parse(...args: string[]): Options {
 }
 
 describe('the options of the benchmark', () => {
-  it('measures both systems with all loads when nothing is said', () => {
+  it('measures both systems with all loads by default', () => {
     const options = parse();
     expect(options.systems).toEqual(['bellwether', 'zookeeper']);
     expect(options.loads).toEqual(LOADS);
     expect(options).toMatchObject({ seconds: 5, rounds: 1, processes: 2, hosts: [] });
   });
 
-  it('takes a load by its name and several by what they begin with', () => {
+  it('takes a load by its name and several by a prefix', () => {
     expect(parse('--only', 'get-30x50').loads.map((load) => load.name)).toEqual(['get-30x50']);
     const sets = parse('--only', 'set,mixed').loads.map((load) => load.operation);
     expect(sets).toEqual(['set', 'set', 'set', 'mixed']);
@@ -46,7 +46,7 @@ describe('the options of the benchmark', () => {
     expect(() => parseOptions(args)).toThrow(message);
   });
 
-  it('tells every option in its help', () => {
+  it('lists every option in its help', () => {
     expect(parseOptions(['--help'])).toBe('help');
     for (const name of ['seconds', 'rounds', 'only', 'system', 'hosts', 'pids', 'data', 'json']) {
       expect(USAGE).toContain(`--${name}`);

@@ -16,23 +16,23 @@ prose
 `;
 
 describe('the page of figures', () => {
-  it('gets one part anew, and keeps the rest', () => {
+  it('replaces one section and keeps the rest', () => {
     const page = withPart(PAGE, 'one', 'new\n');
     expect(page).toBe(PAGE.replace('old', 'new'));
     expect(withPart(page, 'two', '| a |')).toContain('<!-- figures: two -->\n\n| a |\n\n<!-- end');
   });
 
-  it('names its parts when there is none of that name', () => {
+  it('lists its sections when the name is unknown', () => {
     expect(partsOf(PAGE)).toEqual(['one', 'two']);
     expect(() => withPart(PAGE, 'three', '')).toThrow(
-      'there is no part "three"; there are one, two',
+      'there is no section "three"; expected one of one, two',
     );
   });
 
   it('says how a run is repeated', () => {
-    expect(commandOf('bench', ['--rounds', '2', '--write', 'one'])).toBe(
+    expect(commandOf(undefined, ['--rounds', '2', '--write', 'one'])).toBe(
       'npm run bench -- --rounds 2',
     );
-    expect(commandOf('bench', ['--write', 'one'])).toBe('npm run bench');
+    expect(commandOf(undefined, ['--write', 'one'])).toBe('npm run bench');
   });
 });

@@ -47,7 +47,7 @@ describe('ReplyReader', () => {
     );
   });
 
-  it('says that a reply has come only when all of it has', () => {
+  it('reports a reply only when it is complete', () => {
     let seen = 0;
     const reader = new ReplyReader(() => (seen += 1));
     const frame = encode({ error: 0, bodyBytes: 10 });

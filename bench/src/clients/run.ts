@@ -20,14 +20,14 @@ const PROCESS_MS_MAX = 120_000;
 
 const USAGE = `Measures @bellwether/client and node-zookeeper-client, one after the other.
 
-usage: npm run bench:clients -- [options]
+usage: npm run bench -- clients [options]
   --seconds N     length of each measurement (default 3)
   --rounds N      rounds; the table shows medians (default 1)
   --host H:P      measure against this server; otherwise some are started
-  --nodes N       so many (default 3)
+  --nodes N       servers to start (default 3)
   --zookeeper     start Apache ZooKeeper, where it is installed, instead of Bellwether
   --against DIR   the client of another checkout too
-  --write PART    write the table into that part of docs/performance.md
+  --write PART    write the table into that section of docs/performance.md
   --help          this text`;
 
 /** A library, and the program that measures it. */
@@ -125,7 +125,7 @@ await runProgram(async () => {
   const libraries = findLibraries(values.against);
   const run = (host: string): void => {
     const table = compare(libraries, host, Number(values.seconds), rounds);
-    publish('bench:clients', [table, compareMemory()], values.write);
+    publish('clients', [table, compareMemory()], values.write);
   };
   if (values.host !== undefined) return run(values.host);
   const system = values.zookeeper ? findZooKeeper() : findBellwether();

@@ -43,52 +43,50 @@ export interface Fault {
   /** The leader does not change, so the result is the machine's baseline noise. */
   readonly isHarmless?: true;
   readonly isPossible: (system: FailoverSystem) => boolean;
-  readonly strike: (scene: Scene) => Promise<Repair>;
+  readonly inject: (scene: Scene) => Promise<Repair>;
 }
 
 const always = (): boolean => true;
-/** Injected faults need Node.js (see NodeFaults). */
-const onNodeJs = ({ runsOnNodeJs }: FailoverSystem): boolean => runsOnNodeJs;
 
 export const FAULTS: readonly Fault[] = [
-  signalled('kill', 'killed (kill -9)', 'SIGKILL'),
+  signalled('kill', 'main process killed (kill -9)', 'SIGKILL'),
   {
     name: 'crash',
-    title: 'killed with all its processes',
+    title: 'whole node killed',
     site: 'loopback',
     settleMs: SETTLE_MS,
-    isPossible: onNodeJs,
-    strike: ({ ensemble, leader }) => {
+    isPossible: always,
+    inject: ({ ensemble, leader }) => {
       ensemble.crash(leader);
       return Promise.resolve(() => ensemble.restart(leader));
     },
   },
   signalled('freeze', 'frozen (kill -STOP)', 'SIGSTOP'),
-  lossy('cut', 'cut off from all, without a reset', (leader) => bothWays(leader, 'everywhere')),
-  lossy('mute', 'heard by nobody, hears all', (leader) => [{ from: leader, to: 'everywhere' }]),
-  lossy('deaf', 'hears nobody, heard by all', (leader) => [{ from: 'everywhere', to: leader }]),
+  lossy('cut', 'all packets dropped', (leader) => bothWays(leader, 'everywhere')),
+  lossy('mute', 'outgoing packets dropped', (leader) => [{ from: leader, to: 'everywhere' }]),
+  lossy('deaf', 'incoming packets dropped', (leader) => [{ from: 'everywhere', to: leader }]),
   injected('disk', 'disk stuck (injected)', 'diskStuck'),
   injected('service', 'service thread stuck (injected)', 'serviceBusy'),
   signalled('stop', 'stopped (SIGTERM)', 'SIGTERM'),
   {
     name: 'transfer',
-    title: 'told to hand over',
+    title: 'leadership transferred',
     site: 'loopback',
     settleMs: SETTLE_MS,
     isPossible: ({ transfer }) => transfer !== undefined,
-    strike: async ({ system, ensemble, leader }) => {
+    inject: async ({ system, ensemble, leader }) => {
       await system.transfer!(ensemble, leader);
       return () => Promise.resolve();
     },
   },
   {
     name: 'nothing',
-    title: 'left alone (for comparison)',
+    title: 'no fault (baseline)',
     site: 'loopback',
     settleMs: SETTLE_MS,
     isPossible: always,
     isHarmless: true,
-    strike: () => Promise.resolve(() => Promise.resolve()),
+    inject: () => Promise.resolve(() => Promise.resolve()),
   },
 ];
 
@@ -103,7 +101,7 @@ function signalled(
     site: 'loopback',
     settleMs: SETTLE_MS,
     isPossible: always,
-    strike: ({ ensemble, leader }) => {
+    inject: ({ ensemble, leader }) => {
       ensemble.signal(leader, signal);
       return Promise.resolve(() =>
         signal === 'SIGSTOP'
@@ -121,7 +119,7 @@ function lossy(name: FaultName, title: string, losses: (host: number) => readonl
     site: 'network',
     settleMs: SETTLE_MS,
     isPossible: always,
-    strike: async ({ site, ensemble, leader }) => {
+    inject: async ({ site, ensemble, leader }) => {
       if (site.name !== 'network') throw new Error(`${name} needs a network`);
       return site.network.lose(losses(ensemble.idOf(leader)));
     },
@@ -134,8 +132,8 @@ function injected(name: FaultName, title: string, fault: NodeFault): Fault {
     title,
     site: 'injected',
     settleMs: GRACE_MS,
-    isPossible: onNodeJs,
-    strike: ({ site, ensemble, leader }) => {
+    isPossible: ({ runsOnNodeJs }) => runsOnNodeJs,
+    inject: ({ site, ensemble, leader }) => {
       if (site.name !== 'injected')
         throw new Error(`${name} needs servers that can be made to fail`);
       const id = ensemble.idOf(leader);

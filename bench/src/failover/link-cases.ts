@@ -16,9 +16,9 @@ export type LinkCaseName =
 export interface Roles {
   readonly leader: number;
   /** The follower affected by the fault. */
-  readonly struck: number;
+  readonly affected: number;
   /** The other follower. */
-  readonly well: number;
+  readonly healthy: number;
 }
 
 /** A fault that leaves the leader with a quorum. */
@@ -27,44 +27,42 @@ export interface LinkCase {
   /** The label in result tables. */
   readonly title: string;
   /** Whether clients can still reach the affected follower. */
-  readonly isInReach: boolean;
-  readonly strike: (network: Network, ensemble: Ensemble, roles: Roles) => Promise<Repair>;
+  readonly isReachable: boolean;
+  readonly inject: (network: Network, ensemble: Ensemble, roles: Roles) => Promise<Repair>;
 }
 
 export const LINK_CASES: readonly LinkCase[] = [
-  lossy('link-followers', 'link between two followers cut', ({ struck, well }) =>
-    bothWays(struck, well),
+  lossy('link-followers', 'link between two followers cut', ({ affected, healthy }) =>
+    bothWays(affected, healthy),
   ),
-  lossy('link-leader', 'link between leader and follower cut', ({ leader, struck }) =>
-    bothWays(leader, struck),
+  lossy('link-leader', 'link between leader and follower cut', ({ leader, affected }) =>
+    bothWays(leader, affected),
   ),
-  lossy('link-from-leader', 'the same, only from the leader', ({ leader, struck }) => [
-    { from: leader, to: struck },
+  lossy('link-from-leader', 'the same, only from the leader', ({ leader, affected }) => [
+    { from: leader, to: affected },
   ]),
-  lossy('link-to-leader', 'the same, only to the leader', ({ leader, struck }) => [
-    { from: struck, to: leader },
+  lossy('link-to-leader', 'the same, only to the leader', ({ leader, affected }) => [
+    { from: affected, to: leader },
   ]),
   {
-    ...lossy('node-cut', 'follower cut off from all, and back', ({ struck }) =>
-      bothWays(struck, 'everywhere'),
-    ),
-    isInReach: false,
+    ...lossy('node-cut', 'follower isolated', ({ affected }) => bothWays(affected, 'everywhere')),
+    isReachable: false,
   },
-  lossy('node-mute', 'follower heard by no server', ({ leader, struck, well }) => [
-    { from: struck, to: leader },
-    { from: struck, to: well },
+  lossy('node-mute', "follower's outgoing packets dropped", ({ leader, affected, healthy }) => [
+    { from: affected, to: leader },
+    { from: affected, to: healthy },
   ]),
-  lossy('node-deaf', 'follower hears no server', ({ leader, struck, well }) => [
-    { from: leader, to: struck },
-    { from: well, to: struck },
+  lossy('node-deaf', "follower's incoming packets dropped", ({ leader, affected, healthy }) => [
+    { from: leader, to: affected },
+    { from: healthy, to: affected },
   ]),
   {
     name: 'node-behind',
-    title: 'follower killed, and back with an old log',
-    isInReach: false,
-    strike: (_network, ensemble, { struck }) => {
-      ensemble.signal(struck, 'SIGKILL');
-      return Promise.resolve(() => ensemble.restart(struck));
+    title: 'follower killed and restarted',
+    isReachable: false,
+    inject: (_network, ensemble, { affected }) => {
+      ensemble.signal(affected, 'SIGKILL');
+      return Promise.resolve(() => ensemble.restart(affected));
     },
   },
 ];
@@ -77,10 +75,10 @@ function lossy(
   return {
     name,
     title,
-    isInReach: true,
-    strike: (network, ensemble, { leader, struck, well }) => {
-      const ids = [leader, struck, well].map((position) => ensemble.idOf(position));
-      return network.lose(losses({ leader: ids[0]!, struck: ids[1]!, well: ids[2]! }));
+    isReachable: true,
+    inject: (network, ensemble, { leader, affected, healthy }) => {
+      const ids = [leader, affected, healthy].map((position) => ensemble.idOf(position));
+      return network.lose(losses({ leader: ids[0]!, affected: ids[1]!, healthy: ids[2]! }));
     },
   };
 }

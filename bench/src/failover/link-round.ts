@@ -32,15 +32,15 @@ export async function runLinkRound(
   const writers = await startWriters(stage, linkCase, roles, number);
   await sleep(SETTLE_MS);
   const watch = await LeadershipWatch.start(stage);
-  const struckMs = performance.now();
-  const repair = await linkCase.strike(stage.site.network, ensemble, roles);
+  const faultAtMs = performance.now();
+  const repair = await linkCase.inject(stage.site.network, ensemble, roles);
   await sleep(LINK_BAD_MS);
   await repair();
   await ensemble.waitUntilReady();
   await sleep(QUIET_AFTER_MS);
   const gapOf = (role: keyof Roles): number =>
-    writers.get(role)?.writer.longestGap(struckMs).ms ?? 0;
-  const gapMs = { leader: gapOf('leader'), well: gapOf('well'), struck: gapOf('struck') };
+    writers.get(role)?.writer.longestGap(faultAtMs).ms ?? 0;
+  const gapMs = { leader: gapOf('leader'), healthy: gapOf('healthy'), affected: gapOf('affected') };
   const leaderChanges = await watch.stop();
   for (const { name, writer } of writers.values()) {
     await writer.stop();
@@ -63,8 +63,8 @@ async function rolesIn(ensemble: Ensemble, number: number): Promise<Roles> {
   const leader = await ensemble.findLeader();
   if (leader === undefined) throw new Error('there is no leader');
   const followers = ensemble.hosts.map((_host, position) => position).filter((p) => p !== leader);
-  const [struck, well] = number % 2 === 0 ? followers : followers.reverse();
-  return { leader, struck: struck!, well: well! };
+  const [affected, healthy] = number % 2 === 0 ? followers : followers.reverse();
+  return { leader, affected: affected!, healthy: healthy! };
 }
 
 async function startWriters(
@@ -74,8 +74,8 @@ async function startWriters(
   number: number,
 ): Promise<ReadonlyMap<keyof Roles, { readonly name: string; readonly writer: Writer }>> {
   const writers = new Map<keyof Roles, { readonly name: string; readonly writer: Writer }>();
-  for (const role of ['leader', 'well', 'struck'] as const) {
-    if (role === 'struck' && !linkCase.isInReach) continue;
+  for (const role of ['leader', 'healthy', 'affected'] as const) {
+    if (role === 'affected' && !linkCase.isReachable) continue;
     const name = `bellwether-${linkCase.name}-${number}-${role}`;
     const writer = new Writer(system.openRegister(ensemble.hosts[roles[role]]!, name));
     await writer.start();

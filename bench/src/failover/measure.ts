@@ -56,14 +56,14 @@ async function measureAt(
   const site = makeSite(siteName, NODES, options.dataDirectory);
   if ('missing' in site) {
     const left = [...faults, ...links].map(({ name }) => name).join(', ');
-    return say(`${system.name}: left out: ${left}: ${site.missing}`);
+    return say(`${system.name}: skipped: ${left}: ${site.missing}`);
   }
   if (options.tls && !system.hasTree)
-    return say(`${system.name}: left out: it is not set up for TLS`);
-  const speech = options.tls ? 'tls' : 'plain';
+    return say(`${system.name}: skipped: it is not set up for TLS`);
+  const transport = options.tls ? 'tls' : 'plain';
   say(`starting ${system.name} ${system.version} (${siteName})`);
   try {
-    const ensemble = await Ensemble.start(system, options.dataDirectory, site, NODES, speech);
+    const ensemble = await Ensemble.start(system, options.dataDirectory, site, NODES, transport);
     try {
       if (options.znodes > 0 && system.hasTree) {
         await fillTree(ensemble.hosts[0]!, options.znodes, say);
@@ -115,8 +115,8 @@ async function measureLinks(
     findings.links.push({ linkCase, rounds });
     for (let number = 1; number <= options.rounds; number += 1) {
       const result = await runLinkRound({ ...stage, site }, linkCase, number);
-      const { leader, well, struck } = result.gapMs;
-      const gaps = [leader, well, struck].map((ms) => ms.toFixed(0)).join(', ');
+      const { leader, healthy, affected } = result.gapMs;
+      const gaps = [leader, healthy, affected].map((ms) => ms.toFixed(0)).join(', ');
       const changes = `${result.leaderChanges} leader changes, interruptions ${gaps} ms`;
       say(`${stage.system.name}, ${linkCase.title}, ${number}: ${changes}${whatWentWrong(result)}`);
       rounds.push(result);

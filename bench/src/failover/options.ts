@@ -36,14 +36,13 @@ const CASES: readonly CaseName[] = [
   'load',
 ];
 
-export const FAILOVER_USAGE = `Takes the leader of a 3-node cluster on loopback away, again and again, and measures the
-longest time between two acknowledged writes of a client that is connected to another server. Beside
-Bellwether, Apache ZooKeeper and etcd are measured where they are installed. Cases of bad links and of
-followers in trouble count how often the leader changes, which it should not; so does full load.
+export const FAILOVER_USAGE = `Repeatedly fails the leader of a 3-node cluster, and measures the longest time between two
+acknowledged writes of a client of another server. Apache ZooKeeper and etcd are measured too if
+they are installed. The link, node and load cases count leader changes; there should be none.
 
-usage: npm run bench:failover -- [options]
+usage: npm run bench -- failover [options]
   --rounds N        of each case (default 5)
-  --clusters N      do all of it with N new clusters of each system, by turns (default 1)
+  --clusters N      repeat on N new clusters of each system, in turn (default 1)
   --against DIR     measure another checkout too
   --only CASE,...   of: ${CASES.slice(0, FAULTS.length).join(', ')},
                     ${LINK_CASES.slice(0, 4)
@@ -52,25 +51,26 @@ usage: npm run bench:failover -- [options]
                     ${LINK_CASES.slice(4)
                       .map(({ name }) => name)
                       .join(', ')}, load;
-                    "link" means all that begin so
+                    "link" selects all with that prefix
   --system NAME,... of: ${SYSTEMS.join(', ')} (default: all)
-  --znodes N        put so many znodes of 100 bytes into the tree first (default 0)
+  --znodes N        create N znodes of 100 bytes first (default 0)
   --minutes N       how long the case "load" lasts (default 1)
   --load N          other clients keep N more writes in flight meanwhile (default 0)
-  --tls             by TLS between the servers; needs openssl; etcd is left out then
+  --tls             use TLS between the servers (needs openssl; skips etcd)
   --data DIR        where the servers' temporary directories are made (default ${tmpdir()})
   --json FILE       write every round to FILE too
-  --write PART      write the tables into that part of docs/performance.md
+  --write PART      write the tables into that section of docs/performance.md
   --help            this text
 
-kill: kill -9 of the process that was started. crash: of all processes of the server at once. freeze:
-kill -STOP. cut: all packets lost, both ways; mute, deaf: only from the leader, only to it. disk: writes
-never return. service: its main thread is busy with nothing. stop: SIGTERM. transfer: bellwether
-transfer, or what the system has for it. nothing: the leader is left alone, which shows what the machine
-itself does. A round takes 2 to 5 seconds, one of a bad link or a follower 10, one of a frozen ZooKeeper
-20. load: 30 clients write as fast as they can, beside a process that spins. cut, mute, deaf, link-...
-and node-... need Linux and root; disk and service are for Bellwether, and so is crash, since the others
-have one process each.`;
+  kill       kill -9 of the main process       crash     kill -9 of all the server's processes
+  freeze     kill -STOP                        stop      SIGTERM
+  cut        all packets dropped               mute      outgoing packets dropped
+  deaf       incoming packets dropped          transfer  the system's leadership transfer
+  disk       writes never return               service   the main thread spins
+  nothing    no fault: the machine's noise     load      30 clients at full speed, and a busy loop
+
+cut, mute, deaf, link-... and node-... need Linux and root. disk and service are for Bellwether only.
+A round takes 2 to 5 seconds; 10 for a link or node case, and 20 for a frozen ZooKeeper.`;
 
 const DEFINITIONS = {
   rounds: { type: 'string', default: '5' },
@@ -132,7 +132,7 @@ function selectCases(only: string | undefined): readonly CaseName[] {
     name === word || name.startsWith(`${word}-`);
   const unknown = wanted.find((word) => !CASES.some((name) => isMeant(name, word)));
   if (unknown !== undefined) {
-    throw new UsageError(`--only doesn't know "${unknown}"; there are ${CASES.join(', ')}`);
+    throw new UsageError(`--only: unknown value "${unknown}"; expected one of ${CASES.join(', ')}`);
   }
   return CASES.filter((name) => wanted.some((word) => isMeant(name, word)));
 }
@@ -146,6 +146,6 @@ function select<Name extends string>(
   return splitList(text).map((name) => {
     const found = known.find((each) => each === name);
     if (found !== undefined) return found;
-    throw new UsageError(`${option} doesn't know "${name}"; there are ${known.join(', ')}`);
+    throw new UsageError(`${option}: unknown value "${name}"; expected one of ${known.join(', ')}`);
   });
 }

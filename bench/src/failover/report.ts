@@ -50,19 +50,19 @@ const PHASE_HEADINGS = [
   'elect',
   'catch up',
   'serve',
-  'together',
+  'total',
   'writes waited',
   'p99',
   'elections repeated',
 ];
 
 const LINK_HEADINGS = [
-  'what is wrong',
+  'fault',
   'rounds',
   'leader changes',
   'at the leader',
-  'at the follower that is well',
-  'at the other one',
+  'at the healthy follower',
+  'at the affected follower',
   'failed',
   'doubled',
   'lost',
@@ -113,16 +113,16 @@ export function formatPhases(result: FailoverResult): string {
     ];
   });
   if (rows.length === 0) return '';
-  const title = `${result.name}: where the time went, median of each phase in ms`;
+  const title = `${result.name}: median duration of each phase in ms`;
   return `${title}\n\n${formatTable([PHASE_HEADINGS, ...rows])}`;
 }
 
-const WRONGS = ['failed', 'doubled', 'lost'] as const;
-type Wrongs = Readonly<Record<(typeof WRONGS)[number], number>>;
+const ERROR_KINDS = ['failed', 'doubled', 'lost'] as const;
+type ErrorCounts = Readonly<Record<(typeof ERROR_KINDS)[number], number>>;
 
 /** The total of each kind of error. */
-function wrongsIn(rounds: readonly Wrongs[]): readonly string[] {
-  return WRONGS.map((wrong) => String(rounds.reduce((sum, round) => sum + round[wrong], 0)));
+function errorCountsOf(rounds: readonly ErrorCounts[]): readonly string[] {
+  return ERROR_KINDS.map((wrong) => String(rounds.reduce((sum, round) => sum + round[wrong], 0)));
 }
 
 /**
@@ -133,13 +133,13 @@ export function formatLinks({ name, version, links }: FailoverResult): string {
   if (links.length === 0) return '';
   const rows = links.map(({ linkCase, rounds }) => {
     const changes = rounds.reduce((sum, { leaderChanges }) => sum + leaderChanges, 0);
-    const gaps = (['leader', 'well', 'struck'] as const).map((role) => {
-      if (role === 'struck' && !linkCase.isInReach) return 'not measured';
+    const gaps = (['leader', 'healthy', 'affected'] as const).map((role) => {
+      if (role === 'affected' && !linkCase.isReachable) return 'not measured';
       const all = rounds.map(({ gapMs }) => gapMs[role]);
       return [0.5, 1].map((share) => quantile(all, share).toFixed(0)).join(' / ');
     });
     const title = linkCase.title;
-    return [title, String(rounds.length), String(changes), ...gaps, ...wrongsIn(rounds)];
+    return [title, String(rounds.length), String(changes), ...gaps, ...errorCountsOf(rounds)];
   });
   const title = `${name} ${version}: longest interruption of writes in ms, median / max`;
   return `${title}\n\n${formatTable([LINK_HEADINGS, ...rows])}`;
@@ -154,7 +154,7 @@ export function formatLoad({ name, version, load }: FailoverResult): string {
     Math.round(operationsPerSecond).toLocaleString('en'),
     String(leaderChanges),
     gapMs.toFixed(0),
-    ...wrongsIn([load]),
+    ...errorCountsOf([load]),
   ];
   return `${name} ${version}\n\n${formatTable([LOAD_HEADINGS, row])}`;
 }
@@ -169,7 +169,7 @@ export function formatFailovers(result: FailoverResult): string {
       const gaps = rounds.map(({ gapMs }) => gapMs);
       return quantile(gaps, share).toFixed(1);
     }),
-    ...wrongsIn(rounds),
+    ...errorCountsOf(rounds),
   ]);
   return `${result.name} ${result.version}\n\n${formatTable([HEADINGS, ...rows])}`;
 }

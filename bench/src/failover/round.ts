@@ -51,10 +51,10 @@ export async function runRound(
   await writer.start();
   const loading = startLoad(background, survivors, fault.settleMs);
   await sleep(fault.settleMs);
-  const struckMs = performance.now();
-  const repair = await fault.strike({ ...stage, leader });
-  await waitUntilOver(ensemble, writer, fault.isHarmless ? undefined : leader, struckMs);
-  const gap = writer.longestGap(struckMs);
+  const faultAtMs = performance.now();
+  const repair = await fault.inject({ ...stage, leader });
+  await waitUntilOver(ensemble, writer, fault.isHarmless ? undefined : leader, faultAtMs);
+  const gap = writer.longestGap(faultAtMs);
   const timeline = fault.isHarmless ? undefined : await system.newestFailover?.(survivor);
   const loadErrors = await loading;
   await writer.stop();
@@ -64,7 +64,7 @@ export async function runRound(
   ensemble.assertRunning();
   return {
     gapMs: gap.ms,
-    gapBeganMs: gap.beganMs - struckMs,
+    gapBeganMs: gap.beganMs - faultAtMs,
     changeGapMs: timeline === undefined ? undefined : gapAtChange(writer, timeline),
     acknowledged: writer.acknowledged,
     failed: writer.failures.length + loadErrors,
@@ -97,10 +97,10 @@ async function waitUntilOver(
   ensemble: Ensemble,
   writer: Writer,
   formerLeader: number | undefined,
-  struckMs: number,
+  faultAtMs: number,
 ): Promise<void> {
   await sleep(QUIET_AFTER_MS);
-  while (performance.now() - struckMs < FAILOVER_MS_MAX) {
+  while (performance.now() - faultAtMs < FAILOVER_MS_MAX) {
     const nowMs = performance.now();
     const leader = await ensemble.findLeader();
     if (leader !== undefined && leader !== formerLeader) {

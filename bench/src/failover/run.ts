@@ -21,7 +21,7 @@ function findSystems(options: FailoverOptions): FailoverSystem[] {
   for (const name of options.systems) {
     const found = FINDERS[name]();
     if (!('missing' in found)) systems.push(found);
-    else say(`${name} is left out: ${found.missing}`);
+    else say(`${name} is skipped: ${found.missing}`);
   }
   if (options.against !== undefined) {
     systems.push(inCheckout(FINDERS.bellwether() as FailoverSystem, options.against));
@@ -39,7 +39,7 @@ function report(results: readonly FailoverResult[], options: FailoverOptions): v
   );
   process.stdout.write(`${[describeMachine(), title, ...tables].join('\n\n')}\n`);
   if (options.part !== undefined) {
-    const command = commandOf('bench:failover', process.argv.slice(2));
+    const command = commandOf('failover', process.argv.slice(2));
     writePart(options.part, command, describeMachine(), [`${title}.`, ...tables].join('\n\n'));
   }
   if (options.jsonFile === undefined) return;
@@ -64,7 +64,7 @@ async function main(): Promise<boolean> {
       found.set(system, earlier === undefined ? result : joined(earlier, result));
     } catch (error) {
       // Keep the results of the other systems.
-      say(`${system.name} is left out: ${(error as Error).message}`);
+      say(`${system.name} is skipped: ${(error as Error).message}`);
       isComplete = false;
     }
   }

@@ -8,17 +8,17 @@ import { failoverTable, idleTable, writesTable } from './measure.ts';
 
 const USAGE = `Measures three processes with a ClusterHost each. Commands have 100 bytes. Needs Linux.
 
-usage: npm run bench:groups -- [options]
+usage: npm run bench -- groups [options]
   --only A,...      of idle, failover, writes (default: all)
   --idle N          groups that do nothing (default 1000)
   --failover N      groups when a node is killed (default 300)
   --kills N         (default 9)
   --groups N,...    groups that are written to (default 1,16)
-  --writers N,...   on each node, dealt out to the groups (default 64,1024,8192)
+  --writers N,...   on each node, distributed over the groups (default 64,1024,8192)
   --seconds N       of each load (default 3)
   --rounds N        of the writes (default 3)
   --against DIR     another checkout too
-  --write PART      write the tables into that part of docs/performance.md
+  --write PART      write the tables into that section of docs/performance.md
   --help            this text`;
 
 await runProgram(async () => {
@@ -63,5 +63,5 @@ await runProgram(async () => {
   if (values.write !== undefined) checkPart(values.write);
   const tables: string[] = [];
   for (const part of wanted) tables.push(await part());
-  publish('bench:groups', tables, values.write);
+  publish('groups', tables, values.write);
 });

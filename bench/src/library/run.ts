@@ -24,11 +24,11 @@ const LOADS = [
 const WARM_UP_MS = 2_000;
 const USAGE = `Proposes at the leader of three processes with a Cluster each. Needs Linux.
 
-usage: npm run bench:library -- [options]
+usage: npm run bench -- library [options]
   --seconds N       of each load (default 2)
   --rounds N        new clusters of each checkout, by turns; the table has medians (default 5)
   --against DIR     another checkout too
-  --write PART      write the table into that part of docs/performance.md
+  --write PART      write the table into that section of docs/performance.md
   --help            this text`;
 
 async function ask<Task extends keyof Tasks>(
@@ -100,5 +100,5 @@ await runProgram(async () => {
     }),
   );
   const headings = ['writers x bytes', 'writes/s', 'p50, ms', 'p99, ms', "leader's MB"];
-  publish('bench:library', [formatTable([headings, ...rows])], values.write);
+  publish('library', [formatTable([headings, ...rows])], values.write);
 });

@@ -1,9 +1,9 @@
 import { Client } from '@bellwether/client';
 import { LeaderElection, Lock } from '@bellwether/client/recipes';
-import { LIFE_MS, type Coordination } from './coordination.ts';
+import { TTL_MS, type Coordination } from './coordination.ts';
 
 export async function connectBellwether(hosts: readonly string[]): Promise<Coordination> {
-  const client = await Client.connect(hosts.join(','), { sessionTimeoutMs: LIFE_MS });
+  const client = await Client.connect(hosts.join(','), { sessionTimeoutMs: TTL_MS });
   return {
     async lock(name) {
       const hold = await new Lock(client, `/${name}`).acquire();

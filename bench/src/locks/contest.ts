@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LIFE_MS, type Coordination } from './coordination.ts';
+import { TTL_MS, type Coordination } from './coordination.ts';
 
 const WORK_MS = 5;
 const RETRY_MS = 10;
 const BEFORE_MS = 2_000;
 /** Long enough for an unreleased lock to expire. */
-const AFTER_MS = 2 * LIFE_MS;
+const AFTER_MS = 2 * TTL_MS;
 
 /** The history of one lock as its holders saw it. They share one process, and so one clock. */
 export class LockLedger {
@@ -41,10 +41,10 @@ export interface ContestResult {
   readonly heldByTwo: number;
 }
 
-/** Pairs of clients compete for one lock each, before and after `strike`. */
+/** Pairs of clients compete for one lock each, before and after `inject`. */
 export async function measureContest(
   clients: readonly Coordination[],
-  strike: () => void,
+  inject: () => void,
 ): Promise<ContestResult> {
   const over = new AbortController();
   const locks = Math.ceil(clients.length / 2);
@@ -61,7 +61,7 @@ export async function measureContest(
   };
   for (const [at, client] of clients.entries()) void contend(client, at % locks);
   await sleep(BEFORE_MS);
-  strike();
+  inject();
   await sleep(AFTER_MS);
   over.abort();
   return {

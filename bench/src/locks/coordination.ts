@@ -1,7 +1,7 @@
 import type { System } from '../ensemble.ts';
 
 /** The timeout of sessions, leases and locks in all systems. */
-export const LIFE_MS = 10_000;
+export const TTL_MS = 10_000;
 
 export type Undo = () => Promise<unknown>;
 

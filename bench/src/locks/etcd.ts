@@ -1,20 +1,20 @@
 import { Etcd3 } from 'etcd3';
-import { LIFE_MS, type Coordination } from './coordination.ts';
+import { TTL_MS, type Coordination } from './coordination.ts';
 
-const LIFE_SECONDS = LIFE_MS / 1_000;
+const TTL_SECONDS = TTL_MS / 1_000;
 
 /** Uses etcd3's lock and election. Its lock does not wait: it rejects if the lock is held. */
 export async function connectEtcd(hosts: readonly string[]): Promise<Coordination> {
   const client = new Etcd3({ hosts: [...hosts] });
-  const lease = client.lease(LIFE_SECONDS);
+  const lease = client.lease(TTL_SECONDS);
   await lease.grant();
   return {
     async lock(name) {
-      const lock = await client.lock(name).ttl(LIFE_SECONDS).acquire();
+      const lock = await client.lock(name).ttl(TTL_SECONDS).acquire();
       return () => lock.release();
     },
     async elect(name) {
-      const campaign = await client.election(name, LIFE_SECONDS).campaign('here').wait();
+      const campaign = await client.election(name, TTL_SECONDS).campaign('here').wait();
       return () => campaign.resign();
     },
     async register(name) {

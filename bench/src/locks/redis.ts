@@ -6,7 +6,7 @@ import type { System } from '../ensemble.ts';
 import { NODES } from '../limits.ts';
 import type { Missing } from '../systems.ts';
 import type { ServerPlan } from '../zoo-config.ts';
-import { LIFE_MS, type Coordination, type Undo } from './coordination.ts';
+import { TTL_MS, type Coordination, type Undo } from './coordination.ts';
 
 const GROUP = 'bench';
 /** Sentinel's default of 30 s is lowered wherever failover time matters. */
@@ -67,7 +67,7 @@ export async function connectRedis(hosts: readonly string[]): Promise<Coordinati
   subscriber.on('message', (name: string) => watchers.get(name)?.());
   await redis.ping();
   const lock = async (name: string): Promise<Undo> => {
-    const mutex = new Mutex(redis, name, { lockTimeout: LIFE_MS, onLockLost: () => undefined });
+    const mutex = new Mutex(redis, name, { lockTimeout: TTL_MS, onLockLost: () => undefined });
     await mutex.acquire();
     return () => mutex.release();
   };
@@ -75,7 +75,7 @@ export async function connectRedis(hosts: readonly string[]): Promise<Coordinati
     lock,
     elect: lock,
     async register(name) {
-      await redis.set(name, 'here', 'PX', LIFE_MS);
+      await redis.set(name, 'here', 'PX', TTL_MS);
       return () => redis.del(name);
     },
     async watch(name, onChange) {

@@ -18,7 +18,7 @@ export function speedTable(results: readonly Result[]): string {
   };
   const names = results.map(({ rival: { system } }) => `${system.name} ${system.version}`.trim());
   return formatTable([
-    ['operations a second (p50 / p99 ms)', ...names],
+    ['operations per second (p50 / p99 ms)', ...names],
     ['client', ...results.map(({ rival }) => rival.client)],
     ...LOADS.map(({ name }, row) => [name, ...results.map((result) => cell(result, row))]),
   ]);
@@ -32,6 +32,6 @@ export function contestTable(results: readonly Result[]): string {
     ['the leader is killed', ...results.map(({ rival }) => rival.system.name)],
     ['longest pause, median of the locks, ms', ...pausesMs.map((all) => whole(median(all)))],
     ['of the worst lock, ms', ...pausesMs.map((all) => whole(Math.max(...all)))],
-    ['locks held by two at once', ...held.map(whole)],
+    ['locks held twice', ...held.map(whole)],
   ]);
 }

@@ -33,7 +33,7 @@ export async function measureRound(rival: Rival, seconds: number): Promise<Round
     for (const load of LOADS) {
       const { perSecond, latencies } = await measureTask(clients, load.task, load.width, seconds);
       speeds.push([perSecond, latencies.percentileUs(0.5), latencies.percentileUs(0.99)]);
-      say(`${name}, ${load.name}: ${whole(perSecond)} a second`);
+      say(`${name}, ${load.name}: ${whole(perSecond)} per second`);
     }
     const leader = await ensemble.findLeader();
     if (leader === undefined) throw new Error(`${name} has no leader`);

@@ -40,22 +40,22 @@ const NAMES = [...RIVALS.keys()];
 
 const USAGE = `Measures locks, elections, registrations and watches from Node.js, on each system that is installed.
 
-usage: npm run bench:locks -- [options]
+usage: npm run bench -- locks [options]
   --seconds N       length of each measurement (default 3)
   --system NAME,... of: ${NAMES.join(', ')} (default: all)
   --rounds N        new clusters of each system, by turns; the tables have medians (default 1)
   --against DIR     the servers and the client of another checkout too
-  --write PART      write the tables into that part of docs/performance.md
+  --write PART      write the tables into that section of docs/performance.md
   --help            this text`;
 
 function findRival(name: string): Rival[] {
   const rival = RIVALS.get(name);
   if (rival === undefined) {
-    throw new UsageError(`--system doesn't know "${name}"; the systems are ${NAMES.join(', ')}`);
+    throw new UsageError(`--system: unknown value "${name}"; the systems are ${NAMES.join(', ')}`);
   }
   const system = rival.find();
   if (!('missing' in system)) return [{ ...rival, system }];
-  say(`${name} is left out: ${system.missing}`);
+  say(`${name} is skipped: ${system.missing}`);
   return [];
 }
 
@@ -92,5 +92,5 @@ await runProgram(async () => {
   for (let round = 0; round < rounds; round++) {
     for (const result of results) result.rounds.push(await measureRound(result.rival, seconds));
   }
-  publish('bench:locks', [speedTable(results), contestTable(results)], values.write);
+  publish('locks', [speedTable(results), contestTable(results)], values.write);
 });

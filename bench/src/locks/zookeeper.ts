@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import zookeeper from 'node-zookeeper-client';
-import { LIFE_MS, type Coordination, type Undo } from './coordination.ts';
+import { TTL_MS, type Coordination, type Undo } from './coordination.ts';
 
 type Client = ReturnType<typeof zookeeper.createClient>;
 type Ask<T> = (onDone: (error: Error | null, value?: T) => void) => void;
@@ -23,7 +23,7 @@ function ask<T>(request: Ask<T>): Promise<T | undefined> {
 }
 
 /** Retries after a connection loss. Returns undefined for the error code `harmless`. */
-async function insist<T>(
+async function retry<T>(
   client: Client,
   request: Ask<T>,
   harmless?: number,
@@ -40,7 +40,7 @@ async function insist<T>(
 
 async function childrenOf(client: Client, path: string): Promise<string[]> {
   return (
-    (await insist<string[]>(client, (done) => client.getChildren(path, done), Code.noNode)) ?? []
+    (await retry<string[]>(client, (done) => client.getChildren(path, done), Code.noNode)) ?? []
   );
 }
 
@@ -53,7 +53,7 @@ async function enter(client: Client, path: string): Promise<string> {
       return (await ask<string>((done) => client.create(`${path}/${id}-`, DATA, mode, done)))!;
     } catch (error) {
       if (codeOf(error) === Code.noNode) {
-        await insist(client, (done) => client.create(path, DATA, done), Code.nodeExists);
+        await retry(client, (done) => client.create(path, DATA, done), Code.nodeExists);
       } else if (codeOf(error) !== Code.connectionLoss) throw error;
     }
     const made = (await childrenOf(client, path)).find((name) => name.startsWith(id));
@@ -75,14 +75,14 @@ async function lock(client: Client, path: string): Promise<Undo> {
     let onGone = (): void => undefined;
     const gone = new Promise<void>((resolve) => (onGone = resolve));
     const watch: Ask<Buffer> = (done) => client.getData(`${path}/${before}`, onGone, done);
-    if ((await insist(client, watch, Code.noNode)) !== undefined) await gone;
+    if ((await retry(client, watch, Code.noNode)) !== undefined) await gone;
   }
-  return () => insist(client, (done) => client.remove(own, -1, done), Code.noNode);
+  return () => retry(client, (done) => client.remove(own, -1, done), Code.noNode);
 }
 
 /** Uses node-zookeeper-client. */
 export async function connectZooKeeper(hosts: readonly string[]): Promise<Coordination> {
-  const client = zookeeper.createClient(hosts.join(','), { sessionTimeout: LIFE_MS });
+  const client = zookeeper.createClient(hosts.join(','), { sessionTimeout: TTL_MS });
   await new Promise<void>((resolve) => {
     client.once('connected', resolve);
     client.connect();

@@ -15,12 +15,12 @@ import { measureRepair, type Repair } from './measure.ts';
 const USAGE = `Wipes one of three nodes of Bellwether, and measures its repair. Needs Linux.
 The exit code is 1 if a median misses its target.
 
-usage: npm run bench:repair -- [options]
+usage: npm run bench -- repair [options]
   --znodes N     size of the tree, in znodes of 100 bytes (default 1000000)
   --rounds N     new clusters, one at a time; the table has medians (default 3)
   --seconds N    how long writes are measured before the wipe (default 5)
   --rest N       seconds between the last create and the first write (default 10)
-  --write PART   write the table into that part of docs/performance.md
+  --write PART   write the table into that section of docs/performance.md
   --help         this text`;
 
 interface Figure {
@@ -35,8 +35,8 @@ const FIGURES: readonly Figure[] = [
   { name: 'normal memory, MB', of: (r) => r.normalMb, digits: 0 },
   { name: 'peak memory, MB', of: (r) => r.peakMb, digits: 0 },
   { name: 'peak / normal', of: (r) => r.peakMb / r.normalMb, digits: 2, max: 1.25 },
-  { name: 'lone write before, p99 ms', of: (r) => r.p99BeforeUs / 1_000, digits: 2 },
-  { name: 'lone write during, p99 ms', of: (r) => r.p99DuringUs / 1_000, digits: 2 },
+  { name: 'single write before, p99 ms', of: (r) => r.p99BeforeUs / 1_000, digits: 2 },
+  { name: 'single write during, p99 ms', of: (r) => r.p99DuringUs / 1_000, digits: 2 },
   { name: 'during / before', of: (r) => r.p99DuringUs / r.p99BeforeUs, digits: 2, max: 2 },
 ];
 
@@ -86,7 +86,7 @@ await runProgram(async () => {
     max === undefined ? '' : `at most ${max}`,
   ]);
   const headings = [`${whole(znodes)} znodes`, 'median', 'highest', 'target'];
-  publish('bench:repair', [formatTable([headings, ...rows])], values.write);
+  publish('repair', [formatTable([headings, ...rows])], values.write);
   const missed = FIGURES.filter(({ max = Infinity }, at) => medians[at]! > max);
   if (missed.length > 0) throw new Error(`missed: ${missed.map(({ name }) => name).join('; ')}`);
 });

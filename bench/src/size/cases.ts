@@ -22,7 +22,7 @@ export interface Case {
 /** Lets the snapshots and file removals after a load finish before the next turn. */
 const AFTER_WRITES_MS = 6_000;
 
-async function strike(round: Round, name: FaultName): Promise<RoundResult> {
+async function inject(round: Round, name: FaultName): Promise<RoundResult> {
   const fault = FAULTS.find((each) => each.name === name)!;
   const result = await runRound(round, fault, round.number, undefined);
   const { lost, doubled } = result;
@@ -49,19 +49,19 @@ export const CASES: readonly Case[] = [
   {
     name: 'kill',
     columns: ['killed leader, ms'],
-    measure: async (round) => [(await strike(round, 'kill')).gapMs],
+    measure: async (round) => [(await inject(round, 'kill')).gapMs],
   },
   {
     name: 'transfer',
     columns: ['hand-over, us', 'writes waited, us'],
     measure: async (round) => {
-      const { timeline, changeGapMs } = await strike(round, 'transfer');
+      const { timeline, changeGapMs } = await inject(round, 'transfer');
       return [timeline?.totalMs, changeGapMs].map((ms = Number.NaN) => ms * 1_000);
     },
   },
   {
     name: 'writes',
-    columns: ['lone write, p99 ms', 'longest, ms'],
+    columns: ['single write, p99 ms', 'longest, ms'],
     measure: async ({ ensemble, leader, seconds }) => {
       const writes = await writesBesideSnapshots(ensemble.hosts[leader]!, seconds);
       await sleep(AFTER_WRITES_MS);

@@ -17,7 +17,7 @@ import { CASES, type Case } from './cases.ts';
 const CASE_NAMES = CASES.map(({ name }) => name).join(',');
 const USAGE = `Measures three nodes of Bellwether with trees of znodes of 100 bytes. Needs Linux.
 
-usage: npm run bench:size -- [options]
+usage: npm run bench -- size [options]
   --znodes N,...    sizes of the tree (default 0,100000,1000000)
   --only CASE,...   some of ${CASE_NAMES}, in the order given
   --rounds N        how often each is measured; the table has medians (default 3)
@@ -25,7 +25,7 @@ usage: npm run bench:size -- [options]
   --rest N          seconds between the last create and the first case (default 2)
   --anew            fill a new cluster for each round, one at a time
   --against DIR     another checkout, measured by turns with this one
-  --write PART      write the table into that part of docs/performance.md
+  --write PART      write the table into that section of docs/performance.md
   --help            this text`;
 
 interface Plan {
@@ -38,7 +38,7 @@ interface Plan {
 
 function caseNamed(name: string): Case {
   const found = CASES.find((each) => each.name === name);
-  if (found === undefined) throw new UsageError(`--only: "${name}" is none of ${CASE_NAMES}`);
+  if (found === undefined) throw new UsageError(`--only: "${name}" is not one of ${CASE_NAMES}`);
   return found;
 }
 
@@ -131,5 +131,5 @@ await runProgram(async () => {
       ]);
     }
   }
-  publish('bench:size', [formatTable(rows)], values.write);
+  publish('size', [formatTable(rows)], values.write);
 });

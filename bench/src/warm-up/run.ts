@@ -14,17 +14,17 @@ import { findBellwether, findSystems, inCheckout } from '../systems.ts';
 import { formatTable, whole } from '../table.ts';
 import { encodeCreate } from '../wire.ts';
 
-const LONE_WRITES = LOADS.find(({ name }) => name === 'set-1x1')!;
+const SINGLE_WRITES = LOADS.find(({ name }) => name === 'set-1x1')!;
 const PATH = '/warm-up';
 /** The end of each period, in seconds. */
 const ENDS = [1, 2, 5, 10, 15, 20];
 const USAGE = `Starts three servers, and counts one client's writes from the moment they serve.
 
-usage: npm run bench:warm-up -- [options]
+usage: npm run bench -- warm-up [options]
   --rounds N        new clusters of each system, by turns; the table has medians (default 3)
   --system NAME,... of: bellwether, zookeeper (default: both)
   --against DIR     another checkout too
-  --write PART      write the table into that part of docs/performance.md
+  --write PART      write the table into that section of docs/performance.md
   --help            this text`;
 
 /** Writes per second in each period. */
@@ -33,7 +33,7 @@ async function countWrites(host: string): Promise<number[]> {
   const session = new LoadSession({ host, tls: false }, 1, tally);
   await session.open();
   await session.request(encodeCreate(PATH, Buffer.alloc(0)));
-  session.start(LONE_WRITES, PATH);
+  session.start(SINGLE_WRITES, PATH);
   const rates: number[] = [];
   for (const [i, end] of ENDS.entries()) {
     const sinceMs = performance.now();
@@ -79,10 +79,13 @@ await runProgram(async () => {
       runs.push(rates);
     }
   }
-  const headings = ['writes a second', ...ENDS.map((end, i) => `${ENDS[i - 1] ?? 0} to ${end} s`)];
+  const headings = [
+    'writes per second',
+    ...ENDS.map((end, i) => `${ENDS[i - 1] ?? 0} to ${end} s`),
+  ];
   const rows = results.map(({ system, runs }) => [
     `${system.name} ${system.version}`,
     ...ENDS.map((_end, i) => whole(median(runs.map((rates) => rates[i]!)))),
   ]);
-  publish('bench:warm-up', [formatTable([headings, ...rows])], values.write);
+  publish('warm-up', [formatTable([headings, ...rows])], values.write);
 });
