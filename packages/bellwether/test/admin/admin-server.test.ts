@@ -94,7 +94,7 @@ describe('the admin server', () => {
     };
   }
 
-  it('lists its commands as links, those of ZooKeeper 3.9 and own ones', async () => {
+  it("lists ZooKeeper 3.9's commands and its own as links", async () => {
     await start();
     const response = await fetchPath('/commands');
     expect(response.headers.get('content-type')).toContain('text/html');
@@ -140,7 +140,7 @@ describe('the admin server', () => {
     ]);
   });
 
-  it('answers in JSON with the name of the command and no error', async () => {
+  it("replies in JSON with the command's name and no error", async () => {
     await start();
     const { status, type, body } = await ask('ruok');
     expect(status).toBe(200);
@@ -148,7 +148,7 @@ describe('the admin server', () => {
     expect(body).toEqual({ command: 'ruok', error: null });
   });
 
-  it('tells how the whole cluster is, once the node can be asked itself', async () => {
+  it("reports the cluster's health once the node can query itself", async () => {
     await start();
     const starting = vi.spyOn(server.replica, 'clientAddress', 'get').mockReturnValue(undefined);
     expect((await ask('cluster')).body['error']).toBe('the node is starting');
@@ -158,7 +158,7 @@ describe('the admin server', () => {
     expect(body).toMatchObject({ error: null, status: 'well', voters: 1, tolerance: 0 });
   });
 
-  it('knows each command by its short names too', async () => {
+  it("accepts each command's aliases", async () => {
     await start();
     for (const [alias, name] of [
       ['srvr', 'server_stats'],
@@ -179,7 +179,7 @@ describe('the admin server', () => {
     });
   });
 
-  it('says so while nobody leads, except where no state is needed', async () => {
+  it('reports that there is no leader, except for commands that need no state', async () => {
     await start();
     server.consensus.follow(0);
     for (const name of ['stats', 'ruok', 'leader', 'watches', 'configuration']) {
@@ -190,7 +190,7 @@ describe('the admin server', () => {
     }
   });
 
-  it('sheds connections, for those who mean it and say how many', async () => {
+  it('sheds connections only with the change header and a count', async () => {
     const hash = createHash('sha1').update('super:secret').digest('base64');
     await start({ digest: { superUser: `super:${hash}` } });
     const client = await server.client();
@@ -213,7 +213,7 @@ describe('the admin server', () => {
     await client.closed;
   });
 
-  it('has nothing elsewhere, and takes no other methods', async () => {
+  it('rejects other paths and methods', async () => {
     await start();
     for (const path of ['/', '/commandsx', '/../etc/passwd']) {
       expect((await fetchPath(path)).status).toBe(404);
@@ -221,7 +221,7 @@ describe('the admin server', () => {
     expect((await fetchPath('/commands/ruok', { method: 'DELETE' })).status).toBe(405);
   });
 
-  it('tells the configuration', async () => {
+  it('reports the configuration', async () => {
     await start();
     expect((await ask('configuration')).body).toEqual({
       command: 'configuration',
@@ -238,7 +238,7 @@ describe('the admin server', () => {
     });
   });
 
-  it('tells connections in full, and in brief in stats', async () => {
+  it('reports connections in full, and briefly in stats', async () => {
     await withClient();
     const counts = {
       remote_socket_address: expect.stringMatching(/^127\.0\.0\.1:\d+$/) as string,
@@ -273,7 +273,7 @@ describe('the admin server', () => {
     });
   });
 
-  it('tells sessions, ephemerals and watches', async () => {
+  it('reports sessions, ephemerals and watches', async () => {
     await withClient();
     expect((await ask('dump')).body).toMatchObject({
       expiry_time_to_session_ids: { 1_700_000_011_000: [2] },
@@ -292,7 +292,7 @@ describe('the admin server', () => {
     });
   });
 
-  it('tells the same as mntr, numbers as numbers', async () => {
+  it('reports the values of mntr, with numbers as numbers', async () => {
     await withClient();
     expect((await ask('monitor')).body).toMatchObject({
       server_state: 'standalone',
@@ -302,7 +302,7 @@ describe('the admin server', () => {
     });
   });
 
-  it('begins to count anew', async () => {
+  it('resets the statistics', async () => {
     await withClient();
     await ask('stat_reset');
     await ask('connection_stat_reset');
@@ -322,7 +322,7 @@ describe('the admin server', () => {
     expect((await ask('stmk?traceMask=x')).body['error']).toMatch(/got x$/);
   });
 
-  it('tells the place among the others', async () => {
+  it("reports the node's role in the ensemble", async () => {
     await leading();
     expect((await ask('leader')).body).toMatchObject({
       is_leader: true,
@@ -353,7 +353,7 @@ describe('the admin server', () => {
     );
   });
 
-  it('has no place among others when the node is on its own', async () => {
+  it('reports no ensemble role for a standalone node', async () => {
     await start();
     expect((await ask('leader')).body['error']).toBe('server is not initialized');
     expect((await ask('zabstate')).body).toMatchObject({ voting: false, zabstate: '' });
@@ -361,7 +361,7 @@ describe('the admin server', () => {
     expect((await ask('last_snapshot')).body).toMatchObject({ timestamp: -1 });
   });
 
-  it('names the port that it cannot have', async () => {
+  it('names the port if it cannot listen', async () => {
     await start();
     const second = server.admin({ ...LOCAL, port: address.port });
     await expect(second.listen()).rejects.toMatchObject({ code: 'EADDRINUSE', port: address.port });

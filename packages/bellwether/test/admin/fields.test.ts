@@ -19,7 +19,7 @@ const progress = (nodeId: number): ProgressStatus => ({
   isLearner: nodeId === 3,
 });
 
-/** Node 1 leads node 2, and node 3 only learns. */
+/** Node 1 leads node 2, and node 3 is a learner. */
 function lead(server: TestServer): void {
   server.consensus.raft = {
     membership: { voters: [1, 2], votersOutgoing: [], learners: [3] },
@@ -35,17 +35,17 @@ const member = (id: number) => ({
   clientPort: 2181,
 });
 
-/** Both without what docs/migrating/compatibility.md says is different. */
+/** Both shapes, without the differences that docs/migrating/compatibility.md lists. */
 function comparable(command: string, ours: Shape, theirs: Shape): readonly [Shape, Shape] {
   switch (command) {
     case 'environment':
-      // Ours are theirs, and some of Node.js.
+      // Bellwether has ZooKeeper's fields, plus some for Node.js.
       return [only(Object.keys(theirs), ours), theirs];
     case 'hash':
-      // Theirs has one only after 128 changes.
+      // ZooKeeper has one only after 128 changes.
       return [{ ...(ours as object), digests: [] }, theirs];
     case 'initial_configuration':
-      // Theirs tells it where reconfig is allowed, or there is one server.
+      // ZooKeeper reports it only with reconfig enabled, or for a single server.
       return [Object.keys(ours), Object.keys(theirs)];
     case 'observers':
       return [ours, withoutTraffic(theirs)];

@@ -1,10 +1,10 @@
-/** What a JSON value looks like: names of fields, and of types where there are no fields. */
+/** The shape of a JSON value: field names, and type names at the leaves. */
 export type Shape = string | readonly Shape[] | { readonly [field: string]: Shape };
 
-/** Fields that are paths, sessions, moments or ids of servers: one stands for all. */
+/** Objects keyed by path, session, time or server id: one key represents all. */
 const KEY = /^(?:\/|\d)/;
 
-/** What a value looks like; for a list, what its first element looks like. */
+/** The shape of a value. An array has the shape of its first element. */
 export function shapeOf(value: unknown): Shape {
   if (Array.isArray(value)) return value.length === 0 ? [] : [shapeOf(value[0])];
   if (typeof value !== 'object' || value === null) return value === null ? 'null' : typeof value;
@@ -14,14 +14,14 @@ export function shapeOf(value: unknown): Shape {
   return Object.fromEntries(names.map((name) => [name, shapeOf(fields.get(name))]));
 }
 
-/** What was recorded of an Apache ZooKeeper 3.9.3: the shapes of its answers by command. */
+/** The shapes of Apache ZooKeeper 3.9.3's replies, by command. */
 export type RecordedShapes = Readonly<
   Record<'standalone' | 'leader', Readonly<Record<string, Shape>>>
 >;
 
 /**
- * The commands that are compared; those that are left out tell of Java, or are refused, and `monitor`
- * tells what `mntr` does.
+ * The commands that are compared. The others describe Java or are refused, and `monitor` equals
+ * `mntr`.
  */
 export const COMPARED: readonly string[] = [
   'configuration',

@@ -23,7 +23,7 @@ beforeEach(async () => {
   });
 });
 
-/** The status of each check, and what /ready says. */
+/** The status of each probe, and the body of /ready. */
 async function checks(): Promise<string> {
   const paths = ['/live', '/ready', '/leader', '/follower'];
   const answers = await Promise.all(paths.map((path) => fetch(url + path)));
@@ -36,7 +36,7 @@ async function heartbeat(): Promise<Heartbeat> {
   return (await response.json()) as Heartbeat;
 }
 
-/** Node 2, which leads and has committed so much. */
+/** Node 2 leads, with this commit index. */
 function leaderAt(commit: number): PeerStatus {
   const { vitals } = node.consensus.status;
   return {
@@ -67,7 +67,7 @@ it('is ready as a follower once it has what the leader had committed', async () 
   expect(await checks()).toBe('200 503 503 503 no: the node is catching up with the leader');
   node.consensus.peers = [leaderAt(0)];
   expect(await checks()).toBe('200 200 503 200 yes: the node is a follower');
-  // What is under way is no reason to send anybody away.
+  // Entries in flight do not make a node unready.
   node.consensus.peers = [leaderAt(5)];
   expect(await checks()).toBe('200 200 503 200 yes: the node is a follower');
   const peers = [{ node: 2, connected: true, silentMs: 7 }];
@@ -119,5 +119,7 @@ it('takes the methods of balancers, and says which paths there are', async () =>
   expect((await fetch(`${url}/ready`, { method: 'POST', body: 'x' })).status).toBe(405);
   const unknown = await fetch(`${url}/health`);
   expect(unknown.status).toBe(404);
-  expect(await unknown.text()).toBe('not found: the paths are /heartbeat /live /ready /leader /follower\n');
+  expect(await unknown.text()).toBe(
+    'not found: the paths are /heartbeat /live /ready /leader /follower\n',
+  );
 });

@@ -7,7 +7,7 @@ import { type LiveNode, LiveStream } from '../../src/zookeeper/dashboard/live-st
 import { LoadHistory } from '../../src/zookeeper/dashboard/load-history.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
-/** A page, and the leaders that it was told of. */
+/** A page, and the leaders that were reported to it. */
 class Viewer extends EventEmitter {
   readonly leaders: (number | null)[] = [];
   readonly writableLength = 0;

@@ -17,7 +17,7 @@ export interface Answer {
 
 const CHANGE = { 'Content-Type': 'application/json', 'X-Bellwether-Change': 'yes' };
 
-/** A node with its dashboard, and somebody who asks it as a browser does. */
+/** A node with its dashboard, and a client that behaves like a browser. */
 export class Visitor {
   readonly server: TestServer;
   readonly handedTo: (number | undefined)[] = [];
@@ -57,7 +57,7 @@ export class Visitor {
     await this.server.stop();
   }
 
-  /** The answer as it begins. */
+  /** Resolves when the response headers arrive. */
   async open(path: string, options: RequestOptions = {}, body?: string): Promise<IncomingMessage> {
     const asked = request({ host: '127.0.0.1', port: this.port, path, ...options });
     asked.end(body);
@@ -82,7 +82,7 @@ async function answerOf(response: IncomingMessage): Promise<Answer> {
   return { status, headers, body: isJson ? (JSON.parse(sent) as Answer['body']) : { text: sent } };
 }
 
-/** As a browser sends what somebody types in. */
+/** Encodes credentials as a browser does. */
 export function loggedIn(user: string, password: string): { readonly Authorization: string } {
   return { Authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
 }

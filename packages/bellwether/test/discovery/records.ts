@@ -4,7 +4,7 @@ import { afterEach, beforeEach, vi } from 'vitest';
 export const SERVICE = '_zookeeper._tcp.zk.test';
 export let names: NameServer;
 
-/** Call it once in a file: each test, and what it starts, asks a name server of its own. */
+/** Call once per file. Each test, and the processes it starts, then uses its own name server. */
 export function useNameServer(): void {
   beforeEach(async () => {
     names = await NameServer.start();

@@ -1,6 +1,6 @@
 /** What one server sent for one request. */
 export interface Answer {
-  /** Watch events that came since the reply before. */
+  /** Watch events that arrived since the previous reply. */
   readonly events: readonly Buffer[];
   readonly reply: Buffer;
 }
@@ -8,15 +8,15 @@ export interface Answer {
 export const SERVERS = ['zookeeper', 'bellwether'] as const;
 export type ServerName = (typeof SERVERS)[number];
 
-/** One request of a client, and what both servers made of it; frames without their lengths. */
+/** One client request and both servers' replies, as frames without their lengths. */
 export interface Exchange {
-  /** Its place among all that the client has sent. */
+  /** Its position among the client's requests. */
   readonly order: number;
   /** 1 for the client's first connection. */
   readonly connection: number;
   readonly operation: string;
   readonly request: Buffer;
-  /** What the request says, as JSON. */
+  /** The decoded request, as JSON. */
   readonly value: string;
   readonly answers: Readonly<Record<ServerName, Answer>>;
 }
@@ -33,7 +33,7 @@ function hexLines(bytes: Buffer): string {
   return lines.join('');
 }
 
-/** The text of a file of captures; `explain` says what a reply says, for people. */
+/** Formats a capture file. `explain` decodes a reply for human readers. */
 export function formatCaptures(
   title: string,
   exchanges: readonly Exchange[],

@@ -5,10 +5,10 @@ import { parseCaptures, type Exchange } from './capture.ts';
 
 const TESTDATA = fileURLToPath(new URL('testdata/', import.meta.url));
 
-/** Where there are captures. */
+/** The directories that have captures. */
 export const directories: readonly string[] = readdirSync(TESTDATA).sort();
 
-/** All that a client has sent, in its order, and how it was answered. */
+/** Every request of a client, in order, with its replies. */
 export function exchangesIn(directory: string): Exchange[] {
   const files = readdirSync(join(TESTDATA, directory));
   const texts = files.map((file) => readFileSync(join(TESTDATA, directory, file), 'utf8'));

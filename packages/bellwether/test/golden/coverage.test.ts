@@ -13,7 +13,7 @@ import { exchangesIn, directories } from './captured.ts';
 import { CONNECT, readEvent, readReply, readRequest } from './messages.ts';
 import { directoryOf, PROGRAMS, SCENARIOS } from './scenarios.ts';
 
-/** What a client asked for, and what ZooKeeper made of it. */
+/** A client's request, and ZooKeeper's reply. */
 interface Captured {
   readonly opCode: number;
   readonly asked: unknown;
@@ -34,7 +34,7 @@ const captured: readonly Captured[] = all
 
 const events = all.flatMap(({ answers }) => answers.zookeeper.events).map(readEvent);
 
-/** The parts of transactions; those of reads are of the same form. */
+/** The parts of transactions. Those of multi-reads have the same format. */
 const transactions = captured.filter(({ opCode, error }) => {
   return (opCode === OpCode.multi || opCode === OpCode.multiRead) && error === ErrorCode.ok;
 });
@@ -46,7 +46,7 @@ function valuesOf(key: string, ...opCodes: readonly number[]): ReadonlySet<unkno
   return new Set(records.map(({ asked }) => (asked as Record<string, unknown>)[key]));
 }
 
-/** Names of the codes that are not in the set, but for those that have a reason. */
+/** Names of the codes missing from the set, except those with a stated reason. */
 function missing(
   codes: Readonly<Record<string, number>>,
   found: ReadonlySet<unknown>,

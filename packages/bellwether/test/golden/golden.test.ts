@@ -11,17 +11,17 @@ function nameOf({ order, operation }: Exchange): string {
   return `${order} ${operation}`;
 }
 
-/** A client that is run again may count from elsewhere; nothing else is changed. */
+/** A re-recorded client may start at another xid; nothing else is normalized. */
 function withXidOf({ operation, request }: Exchange, reply: Buffer): Buffer {
   if (operation === messages.CONNECT) return reply;
   return Buffer.concat([request.subarray(0, 4), reply.subarray(4)]);
 }
 
-/** The shapes of an answer: the events before it, and itself. */
+/** The shapes of a reply and of the events before it. */
 function shapesOf(exchange: Exchange, events: readonly Buffer[], reply: Buffer): unknown {
   const { operation, request } = exchange;
   const opCode = request.readInt32BE(4);
-  // Where a client begins to count is its own affair: C's begins at the time of day.
+  // The first xid is up to the client: the C client derives it from the time.
   if (operation !== messages.CONNECT) expect(reply.readInt32BE(0)).toBe(request.readInt32BE(0));
   return {
     exchange: nameOf(exchange),
@@ -31,8 +31,8 @@ function shapesOf(exchange: Exchange, events: readonly Buffer[], reply: Buffer):
 }
 
 /**
- * As hexadecimal digits. Ids of ZooKeeper's sessions may have more bits than a number holds, and are read
- * as the nearest number: a server finds them unknown, and that is all that it does with them.
+ * In hexadecimal. ZooKeeper's session ids can exceed a number's precision and are rounded when
+ * read. That is harmless: a server only finds them unknown.
  */
 function withoutSessionId({ operation }: Exchange, frame: Buffer, at: number): string {
   const copy = Buffer.from(frame);
@@ -40,7 +40,9 @@ function withoutSessionId({ operation }: Exchange, frame: Buffer, at: number): s
   return copy.toString('hex');
 }
 
-/** Clients' empty strings that they send as null, `ffffffff`; they read as empty, and are written so. */
+/**
+ * Some clients send an empty string as null (`ffffffff`). It is decoded and re-encoded as empty.
+ */
 const EMPTY_AS_NULL: ReadonlySet<string> = new Set(['kazoo 7 create']);
 
 const recordings = SCENARIOS.flatMap((scenario) =>

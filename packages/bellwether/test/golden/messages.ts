@@ -26,11 +26,11 @@ import {
 /** The name for the first frame of a connection, which has no op code. */
 export const CONNECT = 'connect';
 
-/** A frame read: its header where it has one, and what stands behind that. */
+/** A decoded frame: its header, if any, and its body. */
 export interface Message {
   readonly header: object;
   readonly body: unknown;
-  /** The same, written again. */
+  /** The frame, re-encoded. */
   readonly bytes: Buffer;
 }
 
@@ -38,7 +38,7 @@ export function requestName(frame: Buffer): string {
   return opCodeName(frame.readInt32BE(4));
 }
 
-/** @throws ProtocolError, or Error for bytes behind the request */
+/** @throws ProtocolError, or Error for trailing bytes */
 export function readRequest(operation: string, frame: Buffer): Message {
   if (operation === CONNECT) return read(frame, CONNECT_REQUEST, undefined);
   const codec = REQUEST_CODECS.get(frame.readInt32BE(4)) ?? NO_BODY;
@@ -51,7 +51,7 @@ export function readRequest(operation: string, frame: Buffer): Message {
 /** The reply to a request with this op code. @throws as `readRequest` */
 export function readReply(operation: string, opCode: number, frame: Buffer): Message {
   if (operation === CONNECT) return read(frame, CONNECT_RESPONSE, undefined);
-  // A token stands behind an error, too.
+  // An error reply carries a token too.
   const hasBody = frame.readInt32BE(12) === ErrorCode.ok || opCode === OpCode.sasl;
   const codec = hasBody ? (RESPONSE_CODECS.get(opCode) ?? NO_BODY) : NO_BODY;
   return read(frame, codec, REPLY_HEADER);
@@ -96,7 +96,7 @@ function withHexBytes(value: unknown): unknown {
   if (value instanceof Uint8Array) return `hex ${Buffer.from(value).toString('hex')}`;
   if (Array.isArray(value)) return value.map(withHexBytes);
   if (typeof value !== 'object' || value === null) return value;
-  // The same id, where a number does not hold all of it.
+  // The same id, rounded as a number would round it.
   const entries = Object.entries(value).filter(([key]) => key !== 'wideSessionId');
   return Object.fromEntries(entries.map(([key, each]) => [key, withHexBytes(each)]));
 }
@@ -106,7 +106,7 @@ const TIMES: ReadonlySet<string> = new Set(['ctime', 'mtime']);
 const SERVER_LINE = 'server.1=';
 const UNORDERED: ReadonlySet<string> = new Set(['children', 'ephemerals', 'clientInfo']);
 
-/** The same without what differs from one run to the next: ids, times, passwords, order of names. */
+/** Removes what differs between runs: ids, times, passwords and the order of names. */
 export function shapeOf({ header, body }: Message): unknown {
   return withoutAccidents('', { ...header, body });
 }
@@ -138,20 +138,20 @@ function isConfiguration(bytes: Uint8Array): boolean {
   return Buffer.from(bytes).toString('latin1', 0, SERVER_LINE.length) === SERVER_LINE;
 }
 
-/** Without the ports of the server that answers, and the number of its change. */
+/** Removes the server's ports and the configuration version. */
 function configurationShape(text: string): string {
   const withoutPorts = text.replace(/^(server\.1=\S+?):\d+:\d+:(\w+;\S+):\d+$/m, '$1:$2');
   return withoutPorts.replace(/^version=[0-9a-f]+$/m, 'version');
 }
 
-/** Without what is random in it, and what follows from that. */
+/** Removes the nonces and the values derived from them. */
 function tokenShape(text: string): string {
   return text.replace(/nonce="[^"]+"/, 'nonce').replace(/rspauth=[0-9a-f]{32}$/, 'rspauth');
 }
 
 /**
- * The Stat of a configuration without what depends on its length, which its ports and numbers decide, and
- * without its version: ZooKeeper counts the election of the founders as the first change.
+ * The configuration's Stat without its length, which depends on ports and versions, and without its
+ * version: ZooKeeper counts the first election as a change.
  */
 function withoutSizes(body: object): object {
   const { data, stat } = body as { readonly data?: unknown; readonly stat?: Stat };

@@ -27,7 +27,7 @@ function findClasspath(): string {
   throw new Error(`neither ZOOKEEPER_CLASSPATH nor ${JARS}: see interop/crosscheck/README.md`);
 }
 
-/** What the client says to a new server, and what that answers. */
+/** Records the client's exchange with a new server. */
 async function recordWith(
   name: ServerName,
   scenario: Scenario,

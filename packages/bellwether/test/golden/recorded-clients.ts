@@ -7,14 +7,14 @@ import { SASL_USER, type ClientName, type Scenario } from './scenarios.ts';
 const PROGRAMS = 'interop/golden';
 const KAZOO = 'interop/kazoo/.venv/bin/python';
 
-/** A program that is a client of the server at its last argument, `host:port`. */
+/** A client program. Its last argument is the server's `host:port`. */
 export interface RecordedClient {
-  /** Who it is, with its version. */
+  /** The client's name and version. */
   readonly title: string;
   readonly command: Command;
 }
 
-/** Compiles what has to be compiled into `scratch`. */
+/** Compiles the program into `scratch`, if needed. */
 export function prepareClient(
   client: ClientName,
   scenario: Scenario,
@@ -48,7 +48,7 @@ function javaClient(scenario: Scenario, classpath: string, scratch: string): Rec
   const sources = ['Client', name].map((each) => `${PROGRAMS}/${each}.java`);
   run('javac', '-cp', classpath, '-d', scratch, ...sources);
   const jaas = `-Djava.security.auth.login.config=${writeLogins(scratch)}`;
-  // The host name is part of what a client proves by SASL.
+  // The host name is part of the SASL response.
   const realm = '-Dzookeeper.server.principal=zookeeper/localhost';
   const cp = `${classpath}:${scratch}`;
   const options = scenario === 'sasl' ? [jaas, realm] : [];

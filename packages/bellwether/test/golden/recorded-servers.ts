@@ -12,7 +12,7 @@ const SERVING_DEADLINE_MS = 60_000;
 const ZOOKEEPER_MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 const SASL_PROVIDER = 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider';
 
-/** Where one server lives: its directory, and ports for its clients, its peers and the elections. */
+/** One server's directory, and its client, peer and election ports. */
 interface Place {
   readonly directory: string;
   readonly port: number;
@@ -20,12 +20,12 @@ interface Place {
   readonly electionPort: number;
 }
 
-/** What a scenario needs of a server besides `COMMON`. */
+/** A scenario's settings in addition to `COMMON`. */
 interface Needs {
   readonly settings: readonly string[];
-  /** Properties of Java, for ZooKeeper alone. */
+  /** Java system properties, for ZooKeeper only. */
   readonly properties?: readonly string[];
-  /** What `srvr` says of its mode once it can be talked to. */
+  /** The mode that `srvr` reports once the server is ready. */
   readonly mode: RegExp;
 }
 
@@ -93,7 +93,7 @@ export async function startServer(
   return { process: process_, port };
 }
 
-/** Returns the name of the file of settings. */
+/** Returns the path of the configuration file. */
 function writeFiles(
   name: ServerName,
   scenario: Scenario,

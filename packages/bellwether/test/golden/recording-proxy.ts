@@ -4,7 +4,7 @@ import { OpCode } from '@bellwether/protocol';
 import { CONNECT, requestName } from './messages.ts';
 import type { Answer } from './capture.ts';
 
-/** A client that asks for it has its connection cut. */
+/** Requesting this closes the client's connection. */
 const DROP = '/drop-the-connection';
 const EVENT_XID = -1;
 const NO_EVENTS: readonly Buffer[] = [];
@@ -16,7 +16,7 @@ export interface Recorded {
   answer: Answer | undefined;
 }
 
-/** Stands between a client and a server, and keeps all that they say. */
+/** A proxy that records the traffic between a client and a server. */
 export class RecordingProxy {
   readonly recorded: Recorded[] = [];
   readonly #server: Server;
@@ -74,7 +74,7 @@ export class RecordingProxy {
   }
 }
 
-/** Pings and auth are answered before their turn, all else in it. */
+/** Pings and auth requests are answered out of order; everything else in order. */
 function answer(pending: Recorded[], reply: Buffer, events: readonly Buffer[]): void {
   const xid = reply.readInt32BE(0);
   const at = pending.findIndex(
@@ -104,7 +104,7 @@ function framed(content: Buffer): Buffer {
   return Buffer.concat([length, content]);
 }
 
-/** Everything that was answered, and of the pings none, or one that stands before the end of its connection. */
+/** Every answered request. Pings are dropped, except one at the end of a connection. */
 export function tidied(recorded: readonly Recorded[], pings: 'onePing' | 'noPing'): Recorded[] {
   const answered = recorded.filter(({ answer }) => answer !== undefined);
   const rest = answered.filter((each) => !isPing(each));

@@ -5,14 +5,14 @@ import type { Answer, Exchange } from './capture.ts';
 import { CONNECT } from './messages.ts';
 import { SASL_USER } from './scenarios.ts';
 
-/** Where a connect request has the session's id, and its password behind a length. */
+/** Offsets of the session id and the length-prefixed password in a connect request. */
 const SESSION_ID_AT = 16;
 const PASSWORD_AT = 28;
-/** Where a connect request and a setWatches have the newest zxid that the client has seen. */
+/** Offsets of the last seen zxid in a connect request and in setWatches. */
 const CONNECT_ZXID_AT = 4;
 const WATCHES_ZXID_AT = 8;
 const REPLY_ZXID_AT = 4;
-/** Where a reply to a connect request has the session's id. */
+/** Offset of the session id in a connect response. */
 const GREETED_ID_AT = 8;
 const REPLY_ERROR_AT = 12;
 const REQUEST_BODY_AT = 8;
@@ -31,7 +31,7 @@ export class Replay {
   #socket: Socket | undefined;
   #bytes = Buffer.alloc(0);
   #zxid = 0n;
-  /** By the ids that the recorded sessions had. */
+  /** Keyed by the recorded session id. */
   readonly #sessions = new Map<bigint, Session>();
   #challenge = '';
   #events: Buffer[] = [];
@@ -137,7 +137,7 @@ export class Replay {
   }
 }
 
-/** What stands behind a length. */
+/** A length-prefixed field. */
 function textAt(frame: Buffer, at: number): string {
   return frame.toString('utf8', at + LENGTH_BYTES);
 }

@@ -6,7 +6,7 @@ import { logElection, logFatalError } from '../../src/node/log/zookeeper-lines.t
 import { createLogger, type Logger } from '../../src/common/log/logger.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
-/** The messages of what is logged, without the fields behind them. */
+/** The logged messages, without their fields. */
 function messagesOf(use: (log: Logger) => void): string[] {
   const messages: string[] = [];
   const write = (line: string): void => {
@@ -16,7 +16,7 @@ function messagesOf(use: (log: Logger) => void): string[] {
   return messages;
 }
 
-/** What existing alerts search for: it is the same as in ZooKeeper 3.9, to the letter. */
+/** Existing alerts search for these texts, so they match ZooKeeper 3.9 exactly. */
 describe('the texts that alerts search for', () => {
   let server: TestServer | undefined;
   afterEach(async () => {

@@ -10,14 +10,14 @@ const leadership = (leaderId: number): Leadership => ({
   isServing: leaderId !== 0,
 });
 
-/** Node 1 of three, which has a connection to those of `peers`. */
+/** Node 1 of three, connected to `peers`. */
 function statusWith(peers: readonly number[]): NodeStatus {
   const membership = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };
   const others = [2, 3].map((nodeId) => ({ nodeId, connected: peers.includes(nodeId) }));
   return { isMember: true, raft: { id: 1, membership }, peers: others } as unknown as NodeStatus;
 }
 
-/** What is said in a time without a leader, with the second in which it is said. */
+/** The lines logged while there is no leader, each with its time in seconds. */
 function saidIn(seconds: number, peers: readonly number[], leaderAt: number): string[] {
   const said: string[] = [];
   let nowMs = 0;

@@ -73,7 +73,7 @@ describe('the log', () => {
 });
 
 describe('what users write, in a log', () => {
-  // Line ends of all kinds, a colour, a byte that some terminals obey, and a mark that turns text around.
+  // Every kind of line ending, a colour code, a C1 control and a bidirectional override.
   const hostile = 'a\nb\r\u2028c\u0085\u001b[31m\u009b2J\u202ed\0';
 
   it.each(['text', 'json'] as const)('stays text on one line of %s', (format) => {

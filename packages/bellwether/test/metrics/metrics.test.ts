@@ -26,7 +26,7 @@ it('tells the metrics of ZooKeeper by their names and types, and its own', async
   expect(text).toMatch(/# TYPE readlatency summary\nreadlatency\{quantile="0.5"\} \d/);
   expect(text).toMatch(/\nupdatelatency_count 1\nupdatelatency_sum \d/);
   expect(text).toContain('jvm_memory_bytes_used{area="heap"} ');
-  // Boards tell the leader by it.
+  // Dashboards identify the leader by it.
   expect(text).not.toContain('leader_uptime');
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ClientConnections } from '../../src/zookeeper/connections/client-connections.ts';
 import type { Connection } from '../../src/zookeeper/connections/connection.ts';
 
-/** A connection whose client has so much to take. */
+/** A connection with this many unsent bytes. */
 function withUnsent(unsentBytes: number): Connection {
   return { unsentBytes } as unknown as Connection;
 }

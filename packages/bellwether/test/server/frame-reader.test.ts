@@ -6,7 +6,7 @@ class Collector implements FrameSink {
   readonly frames: string[] = [];
   readonly badLengths: number[] = [];
   isHolding = false;
-  /** Holds after every frame. */
+  /** Pauses after every frame. */
   holdsEach = false;
 
   onFrame(bytes: Buffer, start: number, end: number): void {

@@ -3,7 +3,7 @@ import { listenerOfGroup } from '../../src/node/groups/group-ports.ts';
 import type { ClientListenConfig } from '../../src/node/node-config.ts';
 import type { ServerConfig } from '../../src/zookeeper/server-config.ts';
 
-/** Of a node with TLS for clients at 10.0.0.1:2281. */
+/** For a node with client TLS at 10.0.0.1:2281. */
 function doorBeside(client: ClientListenConfig): unknown {
   const clients = { listen: { address: '10.0.0.1', port: 2281 }, otherPort: 'plain' };
   const door = listenerOfGroup({ client, security: { clients } } as ServerConfig, 2191);

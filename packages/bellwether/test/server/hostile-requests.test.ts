@@ -22,7 +22,7 @@ describe('a multiRead whose answer would be far longer than a frame', () => {
     server = await TestServer.start();
     const client = await server.client();
     await client.create('/large', 'x'.repeat(LARGE_BYTES));
-    // 40 GB, were it all written.
+    // The full reply would be 40 GB.
     const hostile = await client.send(OpCode.multiRead, (writer) =>
       writeMultiReadRequest(writer, readsOf('/large', 40_000)),
     );

@@ -7,7 +7,7 @@ import { TestServer } from './support/test-server.ts';
 
 const TIMEOUT_MS = 10_000;
 
-/** The number of the newest question; undefined when there is none. */
+/** The number of the latest request; undefined if there is none. */
 function newestQuestion(asked: readonly Uint8Array[]): number | undefined {
   const question = asked.findLast((bytes) => new JuteReader(bytes).readInt() === -2);
   if (question === undefined) return undefined;

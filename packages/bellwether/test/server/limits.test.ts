@@ -89,7 +89,7 @@ describe('the limits of the server', () => {
     const reads = Array.from({ length: 80 }, () => client.getData('/big'));
     const other = await server.client();
     for (let i = 0; i < 20; i++) await other.ping();
-    // Far less than the 40 MB that were asked for: the kernel's buffers and the limit.
+    // Far less than the 40 MB requested: only the kernel's buffers and the limit.
     expect(server.server.stats.packetsSent).toBeLessThan(70);
     client.socket.resume();
     for (const reply of await Promise.all(reads)) expect(reply.body.length).toBe(500_072);
@@ -103,7 +103,8 @@ describe('the limits of the server', () => {
     await writer.create(big, 'x'.repeat(800_000));
     await writer.create(small);
     slow.socket.pause();
-    // Reads that wait behind a write are answered before the next one applies, whatever the pace.
+    // Reads queued after a write are answered before the next write applies, however slow the
+    // client.
     server.consensus.hold();
     for (let i = 0; i < 60; i++) {
       void slow.setData(small, '');
@@ -130,7 +131,7 @@ describe('the limits of the server', () => {
       await new Promise(setImmediate);
     }
     const read = reader.exists('/');
-    // Words are answered all the same; it is the time in which the read would have been.
+    // Four-letter words are still answered. By then the read would have been too.
     expect(await Promise.race([read, exchange(server.port, 'ruok')])).toBe('imok');
     expect(server.consensus.pendingBytes).toBeLessThan(18 * 1024 * 1024);
     server.consensus.release();
@@ -215,7 +216,7 @@ describe('outstanding requests', () => {
     }
     const more = Array.from({ length: 900 }, () => other.setData('/n', ''));
     while (server.server.stats.throttled === 0) await new Promise(setImmediate);
-    // A client with no waiting request is served all the same.
+    // A client without a waiting request is still served.
     expect((await idle.exists('/n')).error).toBe(ErrorCode.ok);
     expect(server.server.load().outstandingRequests).toBe(1_101);
     server.consensus.release();
@@ -262,7 +263,7 @@ describe('a session whose frames are left lying', () => {
     for (const reply of await Promise.all(writes)) expect(reply.error).toBe(ErrorCode.ok);
     expect((await ping).error).toBe(ErrorCode.ok);
     expect(server.server.coordinator.sessions.has(client.sessionId)).toBe(true);
-    // The clock did run: another one, which was not held and said nothing, is gone.
+    // Time did pass: another silent session, which was not paused, has expired.
     await silent.closed;
   });
 
@@ -309,7 +310,7 @@ describe('watches', () => {
     const writer = await server.client();
     const pathOf = (i: number): string => `/${String(i).padStart(10_000, '0')}`;
     const count = 3_000;
-    // 30 MB of events, of which the kernel takes some and the server keeps 16.
+    // 30 MB of events: the kernel buffers some, and the server keeps 16 MB.
     for (let i = 0; i < count; i++) void slow.exists(pathOf(i), true);
     expect((await slow.exists('/')).error).toBe(ErrorCode.ok);
     slow.socket.pause();
@@ -325,7 +326,7 @@ describe('watches', () => {
     expect(unsentBytesMax).toBeLessThan(SERVER_LIMITS.outputBytesMax + 1024 * 1024);
     expect(server.server.stats.connectionsDropped).toBe(1);
     expect(server.server.load().connections).toBe(1);
-    // Those that were left were forgotten with their client.
+    // The remaining watches were removed with their client.
     expect(server.server.coordinator.watches.watchCount).toBe(0);
   });
 });

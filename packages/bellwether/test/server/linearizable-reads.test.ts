@@ -10,7 +10,7 @@ describe('linearizable reads', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  /** /n is "old". Read indexes are asked for by the numbers 1, 2, ... and answered by the test. */
+  /** /n is "old". Read index requests are numbered 1, 2, ... and answered by the test. */
   async function start(settings: TestSettings = { reads: 'linearizable' }) {
     server = await TestServer.start(settings);
     const [reader, writer] = [await server.client(), await server.client()];
@@ -22,7 +22,7 @@ describe('linearizable reads', () => {
     return { reader, writer, answer, questions: () => questions };
   }
 
-  /** Pings overtake: behind two of them the server has done all that it does for earlier requests. */
+  /** Pings skip the queue. After two of them, the server has processed all earlier requests. */
   async function answersOf(client: TestClient): Promise<number> {
     await client.ping();
     await client.ping();

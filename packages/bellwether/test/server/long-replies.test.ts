@@ -8,7 +8,7 @@ import { TestServer } from './support/test-server.ts';
 const EPHEMERAL = 1;
 const COUNT = SERVER_LIMITS.namesAtOnceMax + 3_000;
 
-/** Not all of ASCII, so that bytes and characters differ. */
+/** Includes non-ASCII, so that byte and character counts differ. */
 const nameOf = (i: number): string => `${i % 7 === 0 ? 'é€' : 'child'}-${i}`.padEnd(150, '.');
 
 function namesIn({ error, body }: Reply): string[] {

@@ -62,7 +62,7 @@ const errorOf = async (reply: Promise<Reply>): Promise<number> => (await reply).
 const readerOf = async (reply: Promise<Reply>): Promise<JuteReader> =>
   new JuteReader((await reply).body);
 
-/** What the leader has proposed is applied with the clock of the server, then it is looked at. */
+/** Applies the leader's proposals at the server's current time, then checks the result. */
 async function pass(ms: number): Promise<void> {
   server.pass(ms);
   server.consensus.timeMs += ms;

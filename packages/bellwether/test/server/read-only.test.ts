@@ -9,7 +9,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  /** It holds /n with the data "x", and has been alone for long enough. */
+  /** It has /n with the data "x", and has been without a quorum long enough. */
   async function alone(): Promise<TestClient> {
     server = await TestServer.start({ readOnly: 'served' });
     const client = await server.client();

@@ -59,7 +59,7 @@ describe('nodes that compare their states', () => {
     for (const node of nodes) await node.stop();
   });
 
-  /** Nobody's client has asked for it, so nobody gets a reply. */
+  /** No client sent it, so there is no reply. */
   function write(payload: Uint8Array): void {
     for (const { consensus } of nodes) {
       consensus.commitForeign(payload, 9);
@@ -67,7 +67,7 @@ describe('nodes that compare their states', () => {
     }
   }
 
-  /** Time passes on all nodes, and what they tell each other arrives. */
+  /** Advances time on all nodes, and delivers their messages. */
   function pass(ms: number): void {
     for (const node of nodes) node.pass(ms);
     for (const [from, { consensus }] of nodes.entries()) {

@@ -69,7 +69,7 @@ describe('SASL', () => {
     const client = await server.client();
     const reply = await prove(client, user, password, change);
     expect(reply.error).toBe(ErrorCode.authFailed);
-    // Without a token that is null, Apache's Java client connects again and again.
+    // Without a null token, Apache's Java client reconnects forever.
     expect(reply.body.toString('hex')).toBe('ffffffff');
     await client.closed;
     expect(server.lines.join('')).toContain('WARN  server: SASL failed client=');

@@ -4,7 +4,7 @@ import { SessionActor, type Action } from './support/session-actor.ts';
 import { TestServer } from './support/test-server.ts';
 
 const ACTORS = ['a', 'b', 'c'];
-/** Longer than the sessions live without their clients. */
+/** Longer than the session timeout. */
 const EXPIRY_MS = 6_000;
 const PING_MS = 1_000;
 
@@ -16,9 +16,9 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('close' as const) }) },
 );
 const step = fc.record({
-  /** What each actor does, all at once; undefined: nothing. */
+  /** Each actor's action in this step; undefined for none. */
   actions: fc.array(fc.option(action, { nil: undefined }), { minLength: 3, maxLength: 3 }),
-  /** Turns of the event loop without a decision, as when there is no leader. */
+  /** Event loop turns without a commit, as when there is no leader. */
   heldTurns: fc.oneof(fc.constant(0), fc.nat({ max: 6 })),
   isTimePassing: fc.boolean(),
 });

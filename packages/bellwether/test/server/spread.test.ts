@@ -18,7 +18,9 @@ async function crowd(settings: TestSettings = {}): Promise<TestClient[]> {
   return clients;
 }
 
-/** Seconds pass, in which these nodes say that they have no clients. Returns how many were sent so far. */
+/**
+ * Advances time while these nodes report no clients. Returns the number of clients moved so far.
+ */
 function pass(seconds: number, answering = [2, 3]): number {
   const answer = new JuteWriter();
   answer.writeInt(-31);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** A directory with `files` in it, gone after the test. */
+/** A directory containing `files`, removed after the test. */
 export function scratchDirectory(files: Readonly<Record<string, string>> = {}): string {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-test-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));

@@ -74,9 +74,9 @@ import {
   type JuteWriter,
 } from '@bellwether/protocol';
 
-/** Reads one kind of record from the wire, and writes it again. */
+/** Decodes and re-encodes one kind of record. */
 export interface RecordCodec {
-  /** Leaves nothing behind but what `write` can be given. */
+  /** Returns exactly what `write` accepts. */
   read(reader: JuteReader): unknown;
   write(writer: JuteWriter, value: unknown): void;
 }
@@ -93,7 +93,7 @@ const watched = codec(readGetDataRequest, writeGetDataRequest);
 const path = codec(readSyncRequest, writeSyncRequest);
 const token = codec(readSaslToken, writeSaslToken);
 
-/** What stands behind the header of a request. */
+/** Request bodies. */
 export const REQUEST_CODECS: ReadonlyMap<number, RecordCodec> = new Map([
   [OpCode.create, create],
   [OpCode.create2, create],
@@ -133,7 +133,7 @@ const create2Response = codec(readCreate2Response, (writer, value) =>
 const getData = codec(readGetDataResponse, (writer, { data, stat }) =>
   writeGetDataResponse(writer, data, stat),
 );
-/** What stands behind the header of a reply without an error. */
+/** Bodies of successful replies. */
 export const RESPONSE_CODECS: ReadonlyMap<number, RecordCodec> = new Map([
   [
     OpCode.create,
@@ -181,7 +181,7 @@ export const RESPONSE_CODECS: ReadonlyMap<number, RecordCodec> = new Map([
   ],
 ]);
 
-/** The body of a reply that is a header alone. */
+/** The empty body of a header-only reply. */
 export const NO_BODY: RecordCodec = { read: () => null, write: () => undefined };
 
 /** A frame with xid -1. */

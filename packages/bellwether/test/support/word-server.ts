@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import type { Server } from '../../src/remote/ask-word.ts';
 
-/** A server on this machine that answers each four-letter word as `say` does; undefined: never. */
+/** A local server that answers four-letter words with `say`; undefined means no answer. */
 export async function serverThat(say: (word: string) => string | undefined): Promise<Server> {
   const server = createServer((socket: Socket) => {
     socket.on('error', () => undefined);
@@ -19,7 +19,7 @@ export async function serverThat(say: (word: string) => string | undefined): Pro
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
 }
 
-/** What `srvr` tells. */
+/** The output of `srvr`. */
 export function summaryOf(mode: string, zxid: number, version = '3.9.0-bellwether-0.1.0'): string {
   const lines = [`Zookeeper version: ${version}`, `Zxid: 0x${zxid.toString(16)}`, `Mode: ${mode}`];
   return `${lines.join('\n')}\n`;

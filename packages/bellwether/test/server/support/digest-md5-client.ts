@@ -7,7 +7,7 @@ function fieldsOf(text: string): Fields {
   return Object.fromEntries([...pairs].map(([, name, quoted, plain]) => [name, quoted ?? plain]));
 }
 
-/** The client's side of RFC 2831, section 2.1.2, written down as it stands there. */
+/** The client side of RFC 2831, section 2.1.2. */
 export function answerTo(challenge: string, user: string, password: string, change = {}): string {
   const asked = fieldsOf(challenge);
   const said: Fields = {

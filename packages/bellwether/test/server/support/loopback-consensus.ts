@@ -22,7 +22,7 @@ import { CommittedList, type ListedEntry } from './committed-list.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** What a leader says to who asks whether it is heard; undefined to anything else. */
+/** The leader's answer to a contact check; undefined for any other message. */
 function contactAnswer(bytes: Uint8Array): Uint8Array | undefined {
   const reader = new JuteReader(bytes);
   if (reader.readInt() !== -2) return undefined;
@@ -33,23 +33,23 @@ function contactAnswer(bytes: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * A consensus of one, in this process: what is proposed in one turn of the event loop is committed
- * in the next, as one batch. `hold` keeps it all back, as a cluster without a leader does.
+ * An in-process, single-node consensus. Proposals of one event loop turn are committed in the next,
+ * as one batch. `hold` blocks commits, like a cluster without a leader.
  */
 export class LoopbackConsensus implements Consensus {
   readonly nodeId: NodeId = 1;
   pendingBytes = 0;
   appliedIndex: LogIndex = 0;
-  /** What time it is in the cluster; tests move it. */
+  /** The cluster's time, which tests advance. */
   timeMs = 1_700_000_000_000;
-  /** What its reports say differently, as if there were others. */
+  /** Overrides for its status, to simulate other nodes. */
   raft: Partial<RaftStatus> = {};
-  /** What it knows of others. */
+  /** The status of its peers. */
   peers: readonly PeerStatus[] = [];
-  /** As decided last; undefined until `found`. */
+  /** The latest membership; undefined until `found`. */
   members: Members | undefined;
   readonly toLeader: Uint8Array[] = [];
-  /** Whether another node that leads hears this one, and is heard. */
+  /** Whether this node and a remote leader can reach each other. */
   reachesLeader = true;
   readonly toPeers: Uint8Array[] = [];
   readonly proposed: Uint8Array[] = [];
@@ -109,7 +109,7 @@ export class LoopbackConsensus implements Consensus {
     if (node === this.nodeId) this.#service.onMessage(this.nodeId, bytes);
   }
 
-  /** What `transferLeadership` was asked for; tests answer. */
+  /** Calls to `transferLeadership`, which tests answer. */
   readonly transfers: { readonly requestId: RequestId; readonly target: NodeId | undefined }[] = [];
 
   transferLeadership(target?: NodeId): RequestId {
@@ -118,7 +118,7 @@ export class LoopbackConsensus implements Consensus {
     return this.#requestId;
   }
 
-  /** Decides at once, as a leader would that finds nothing wrong with it. */
+  /** Commits the change immediately. */
   changeMembers({ ifVersion, members }: MembersChange): RequestId {
     this.#requestId++;
     const requestId = this.#requestId;
@@ -131,17 +131,17 @@ export class LoopbackConsensus implements Consensus {
     return requestId;
   }
 
-  /** The first entry of the log, with the members that the cluster begins with. */
+  /** Commits the first entry, with the initial members. */
   found(members: readonly Member[]): void {
     this.members = { version: 0, timeMs: 0, changeId: '', members, leaving: [] };
     this.#commitMembers(this.members);
   }
 
-  /** Others decide on other members. */
+  /** Commits a membership change made by another node. */
   #decide(members: readonly Member[]): void {
     const version = this.appliedIndex + this.#waiting.length + 1;
     this.members = { version, timeMs: this.timeMs, changeId: `${version}`, members, leaving: [] };
-    // A node that is no member may never see the entry.
+    // A removed node may never see the entry.
     if (this.#isMember) this.#commitMembers(this.members);
   }
 
@@ -172,7 +172,7 @@ export class LoopbackConsensus implements Consensus {
     this.#announce({ role: 'leader', term: this.#term, leaderId: this.nodeId, isServing: true });
   }
 
-  /** Another node leads, or nobody (`leaderId` 0). */
+  /** Another node leads, or none does (`leaderId` 0). */
   follow(leaderId: NodeId): void {
     this.#term++;
     this.#announce({
@@ -198,13 +198,13 @@ export class LoopbackConsensus implements Consensus {
     this.#schedule();
   }
 
-  /** What is waiting never comes: it is in a snapshot that this node gets instead. */
+  /** Drops the pending entries, as if they arrived in a snapshot instead. */
   forget(): void {
     this.#waiting = [];
     this.pendingBytes = 0;
   }
 
-  /** Commits all that is waiting, at once and as one batch. */
+  /** Commits all pending entries immediately, as one batch. */
   flush(): void {
     const entries = this.#waiting;
     const reads = this.#reads;

@@ -3,33 +3,33 @@ import { expect } from 'vitest';
 import { dataOf, type Reply, type TestClient } from './test-client.ts';
 import type { TestServer } from './test-server.ts';
 
-/** What one of the actors does in a step, while the others do something else. */
+/** One actor's action in a step. All actors act concurrently. */
 export type Action =
-  /** Writes and reads in one go, and waits for all replies. */
+  /** Pipelines writes and reads, and waits for all replies. */
   | { readonly kind: 'work'; readonly writes: number }
-  /** The same, and breaks the connection behind the last request. */
+  /** The same, but breaks the connection after the last request. */
   | { readonly kind: 'breakOff'; readonly writes: number }
-  /** The same, and comes back at once over a new connection, while the old one is still there. */
+  /** The same, but reconnects immediately while the old connection is still open. */
   | { readonly kind: 'comeBack'; readonly writes: number }
   | { readonly kind: 'close' };
 
 const SESSION_TIMEOUT_MS = 4_000;
 
 /**
- * A client with one session after another, who knows what it may find: it alone writes its counter,
- * which goes up by one with every write.
+ * A client that opens one session after another. It alone increments its counter, so it knows which
+ * values are possible.
  */
 export class SessionActor {
   readonly #server: TestServer;
   readonly #counter: string;
   #client: TestClient | undefined;
-  /** Its session, connected or not; 0: none. */
+  /** Its session id, connected or not; 0 for none. */
   #sessionId = 0;
   #password: Uint8Array = new Uint8Array(16);
-  /** The last one that was sent, and the last one that is known to have been applied. */
+  /** The last value sent, and the last value known to be applied. */
   #sent = 0;
   #applied = 0;
-  /** The ephemerals of each session that it has had, and whether they must be there now. */
+  /** The ephemerals of each of its sessions, and whether they must exist. */
   readonly #ephemerals = new Map<string, boolean>();
 
   constructor(server: TestServer, name: string) {
@@ -62,17 +62,17 @@ export class SessionActor {
     }
   }
 
-  /** Says that it is alive, where it is connected. */
+  /** Pings if it is connected. */
   async ping(): Promise<void> {
     await this.#client?.ping();
   }
 
-  /** So much time has passed that its session is over, were it not connected. */
+  /** Enough time has passed for a disconnected session to expire. */
   onTimePassed(): void {
     if (!this.isConnected && this.#sessionId !== 0) this.#onSessionOver();
   }
 
-  /** What `observer` sees must be possible after all that has happened. */
+  /** Checks that `observer` sees a state consistent with this actor's history. */
   async check(observer: TestClient): Promise<void> {
     const counter = await observer.getData(this.#counter);
     if (counter.error === ErrorCode.noNode) expect(this.#sessionId).toBe(0);
@@ -83,7 +83,7 @@ export class SessionActor {
     }
   }
 
-  /** Every write counts once, none is left out, and none is made behind a new connection's back. */
+  /** Every write applies exactly once, and none from an old connection after a new one is open. */
   #checkCounter(reply: Reply): void {
     const { data, stat } = dataOf(reply);
     const value = Number(data);
@@ -94,7 +94,7 @@ export class SessionActor {
     this.#applied = value;
   }
 
-  /** To the session that it has, or to a new one. */
+  /** Connects to its session, or to a new one. */
   async #connect(): Promise<TestClient> {
     const client = this.#server.stranger();
     const { sessionId } = await client.connect({
@@ -118,7 +118,7 @@ export class SessionActor {
     await client.create(this.#counter, '0');
   }
 
-  /** What the old connection had in flight is decided when the new one is answered. */
+  /** The old connection's requests are settled by the time the new one is answered. */
   async #settle(client: TestClient): Promise<void> {
     const { data, stat } = dataOf(await client.getData(this.#counter));
     const value = Number(data);
@@ -134,7 +134,7 @@ export class SessionActor {
     const replies = await Promise.all(this.#write(client, writes));
     replies.forEach(({ write, read }, i) => {
       expect(write.error).toBe(ErrorCode.ok);
-      // A read finds the write before it, though the one behind it was on its way already.
+      // A read sees the write before it, even though the next write was already sent.
       expect(dataOf(read).data).toBe(String(before + i + 1));
     });
     this.#applied = this.#sent;
@@ -149,7 +149,7 @@ export class SessionActor {
         read: found,
       }));
     });
-    // Whoever breaks off does not wait for them.
+    // An actor that breaks its connection does not wait for the replies.
     for (const pair of pairs) pair.catch(() => undefined);
     return pairs;
   }

@@ -37,7 +37,7 @@ export interface Reply {
 
 type Waiter<T> = { resolve(value: T): void; reject(error: Error): void };
 
-/** Speaks the protocol frame by frame; everything that arrives is kept in the order of arrival. */
+/** A frame-level client that records everything in order of arrival. */
 export class TestClient {
   readonly socket: Socket;
   /** Replies and events, in the order in which they arrived. */
@@ -100,7 +100,7 @@ export class TestClient {
     return result;
   }
 
-  /** A reply of any kind, sent without waiting for those before it. */
+  /** Sends any request without waiting for earlier replies. */
   send(opCode: number, body: (writer: JuteWriter) => void, xid = ++this.#xid): Promise<Reply> {
     const reply = new Promise<Reply>((resolve, reject) => {
       if (this.#isClosed) reject(new Error('the connection is closed'));
@@ -221,7 +221,7 @@ export class TestClient {
     this.#settle(reply);
   }
 
-  /** Replies answer requests in their order; only a ping's may come before its turn. */
+  /** Replies arrive in request order, except for pings. */
   #settle(reply: Reply): void {
     const waiters = this.#replyWaiters;
     const isPing = reply.xid === SpecialXid.ping;

@@ -15,7 +15,7 @@ import { zookeeperReplica, ZookeeperServer } from '../../../src/zookeeper/zookee
 import { LoopbackConsensus } from './loopback-consensus.ts';
 import { TestClient } from './test-client.ts';
 
-/** What tests say of their server's settings. */
+/** The settings that a test may override. */
 export type TestSettings = Partial<GivenConfig>;
 
 function configOf(given: TestSettings): ServerConfig {
@@ -41,7 +41,7 @@ function configOf(given: TestSettings): ServerConfig {
 /** When the tests' clock is at 0: 14 November 2023, 22:13:20 UTC. */
 const WALL_MS = 1_700_000_000_000;
 
-/** A server over a consensus of one, with a clock that tests move by hand. */
+/** A server on a single-node consensus, with a clock that tests advance. */
 export class TestServer {
   readonly lines: string[] = [];
   readonly fatal: Error[] = [];
@@ -54,7 +54,7 @@ export class TestServer {
   /** Set by `start`. */
   port = 0;
   nowMs = 1_000;
-  /** By how much the machine's wall clock is wrong. */
+  /** The offset of the machine's wall clock. */
   wallAheadMs = 0;
   readonly #clients: TestClient[] = [];
   #admin: AdminServer<ZookeeperServer> | undefined;
@@ -92,7 +92,6 @@ export class TestServer {
     this.consensus.start(this.replica);
   }
 
-  /** What the machine's wall clock says. */
   get wallMs(): number {
     return WALL_MS + this.nowMs + this.wallAheadMs;
   }
@@ -104,7 +103,7 @@ export class TestServer {
     return server.#listening();
   }
 
-  /** The same of one that has never known a leader. */
+  /** Like `start`, for a server that has never known a leader. */
   static startLeaderless(settings: TestSettings = {}): Promise<TestServer> {
     const server = new TestServer(settings);
     server.consensus.hold();
@@ -124,7 +123,7 @@ export class TestServer {
     return client;
   }
 
-  /** A client that has not introduced itself yet. */
+  /** A connected client that has not sent its handshake. */
   stranger(): TestClient {
     const client = new TestClient(this.port);
     this.#clients.push(client);
@@ -143,7 +142,7 @@ export class TestServer {
     return new MetricsServer(config, this.replica, zookeeperMetricsText(this.server.inspection));
   }
 
-  /** Time passes, in the steps in which the server looks at it. */
+  /** Advances time in steps of the server's tick. */
   pass(ms: number): void {
     for (let passed = 0; passed < ms; passed += 100) {
       this.nowMs += 100;
