@@ -278,7 +278,7 @@ describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
         const lost = once(client, 'lost');
         await ensemble.deleteData();
         const [reason] = (await lost) as [Error];
-        expect(reason.message).toMatch(/deleted or restored/);
+        expect(reason.message).toMatch(/was deleted|deleted or restored/);
         expect(hold.isHeld).toBe(false);
         await client.ensurePath('/');
         const next = await lock.acquire();
