@@ -367,10 +367,10 @@ describe('the admin server', () => {
     await expect(second.listen()).rejects.toMatchObject({ code: 'EADDRINUSE', port: address.port });
   });
 
-  describe('told to hand over', () => {
+  describe('the admin command transfer', () => {
     const asked = { method: 'POST', headers: { 'x-bellwether-change': 'yes' } };
 
-    it('does so, to the node that is named or to the best', async () => {
+    it('transfers leadership to the named node, or to the best one', async () => {
       await start();
       const done = { status: 200, body: { command: 'transfer', error: null, leader: 1 } };
       expect(await ask('transfer?to=3', asked)).toMatchObject(done);
@@ -378,7 +378,7 @@ describe('the admin server', () => {
       expect(handedTo).toEqual([3, undefined]);
     });
 
-    it('to the node that leads already, has nothing to do, and says so', async () => {
+    it('reports that the target is already the leader', async () => {
       await start();
       outcome = 'leads already';
       expect(await ask('transfer?to=1', asked)).toMatchObject({
@@ -387,7 +387,7 @@ describe('the admin server', () => {
       });
     });
 
-    it('says why it was not done', async () => {
+    it('reports why a transfer failed', async () => {
       await start();
       outcome = 'not leading';
       expect(await ask('transfer', asked)).toMatchObject({
@@ -400,7 +400,7 @@ describe('the admin server', () => {
       expect(handedTo).toHaveLength(2);
     });
 
-    it('does nothing for a page in a browser, nor for a name that somebody made local', async () => {
+    it('refuses a cross-origin page and a rebound host name', async () => {
       await start();
       expect((await fetchPath('/commands/transfer')).status).toBe(405);
       expect((await ask('transfer', { method: 'POST' })).status).toBe(403);
@@ -418,7 +418,7 @@ describe('the admin server', () => {
       expect(handedTo).toEqual([]);
     });
 
-    it('does nothing where changes are switched off', async () => {
+    it('is refused when changes are disabled', async () => {
       changes = 'nowhere';
       await start();
       expect(await ask('transfer', asked)).toMatchObject({ status: 403 });

@@ -45,7 +45,7 @@ describe('the admin command snapshot', () => {
     expect(reader.end()).toMatchObject({ zxid: 3, ...counts, digest: 'matches' });
   });
 
-  it('keeps the newest in the data directory when it is not to stream', async () => {
+  it('keeps the newest snapshot in the data directory when streaming is off', async () => {
     const dataDir = scratchDirectory();
     const { server, url } = await startWithAdmin({}, { dataDir });
     await (await get(`${url}/snapshot?streaming=false`)).json();
@@ -55,7 +55,7 @@ describe('the admin command snapshot', () => {
     expect(readdirSync(join(dataDir, 'backup'))).toEqual(['snapshot.2']);
   });
 
-  it('gives no state that a leader has not confirmed', async () => {
+  it('returns no state that a leader has not confirmed', async () => {
     const { server, url } = await startWithAdmin();
     server.consensus.hold();
     const asked = vi.spyOn(server.consensus, 'readIndex');
@@ -66,7 +66,7 @@ describe('the admin command snapshot', () => {
   });
 });
 
-describe('the rights to back up and restore', () => {
+describe('the permissions for backup and restore', () => {
   it('are all five permissions on the root', async () => {
     const { server, url } = await startWithAdmin();
     const acls = [
@@ -108,7 +108,7 @@ describe('the rights to back up and restore', () => {
 });
 
 describe('the admin command restore', () => {
-  it('ends sessions, and serves a client that has seen more than the backup has', async () => {
+  it('ends sessions, and serves a client whose zxid is newer than the backup', async () => {
     const { server, url } = await startWithAdmin();
     await (await server.client()).create('/present');
     expect(await postRestore(url, BACKUP)).toEqual({
@@ -149,7 +149,7 @@ describe('the admin command restore', () => {
     expect([server.server.coordinator.znodeCount, isStaged(server)]).toEqual([4, false]);
   });
 
-  it('takes one at a time, and forgets one whose sender has left', async () => {
+  it('runs one restore at a time, and abandons one whose sender has disconnected', async () => {
     const { server, url } = await startWithAdmin();
     const { body } = beginRestore(url);
     body.write(HALF);
@@ -160,7 +160,7 @@ describe('the admin command restore', () => {
     expect(await postRestore(url, BACKUP)).toMatchObject({ status: 200 });
   });
 
-  it('gives way to that of another node, which the leader drops when it stands still', async () => {
+  it("yields to another node's restore, which the leader aborts if it stalls", async () => {
     const { server, url } = await startWithAdmin();
     const { body, answer } = beginRestore(url);
     body.write(HALF);
@@ -175,7 +175,7 @@ describe('the admin command restore', () => {
     expect(isStaged(server)).toBe(false);
   });
 
-  it('does not call a last step failed that may still happen', async () => {
+  it('does not report failure while the last step may still commit', async () => {
     const { server, url } = await startWithAdmin();
     const { consensus } = server;
     const propose = consensus.propose.bind(consensus);
@@ -215,7 +215,7 @@ describe('a restore with another member', () => {
     expect(server.consensus.proposed).toEqual([]);
   });
 
-  it('goes without one that is down and vouched for', async () => {
+  it('proceeds without a member that is down if the operator vouches for it', async () => {
     const { url } = await start(false);
     expect(await postRestore(url, BACKUP, 'absent=2')).toMatchObject({ status: 200 });
   });

@@ -65,7 +65,7 @@ function withoutTraffic(shape: Shape): Shape {
   return { ...rest, observers: observers!.map((each) => only(kept, each)) };
 }
 
-describe('the answers of the admin server have the fields of ZooKeeper 3.9.3', () => {
+describe("the admin server's replies have the fields of ZooKeeper 3.9.3", () => {
   const recorded = JSON.parse(readFileSync(RECORDED, 'utf8')) as RecordedShapes;
   let server: TestServer;
   let admin: AdminServer<ZookeeperServer>;

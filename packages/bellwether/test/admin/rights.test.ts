@@ -45,7 +45,7 @@ describe('with an open root', () => {
     ['a private znode', [ANN], 'digest root:secret', 200, 200],
     ['a read-only znode', [WORLD_READS, BY_ADDRESS], 'ip', 200, 403],
     ['a readable znode with a password hash', [WORLD_READS, ANN], 'ip', 403, 403],
-  ])('%s decides on backup and restore', async (_, acls, Authorization, backup, restore) => {
+  ])('%s controls backup and restore', async (_, acls, Authorization, backup, restore) => {
     const { visitor, ann, url } = await start();
     await ann.create('/hidden', 'x', { acls });
     const [status, body] = await get(visitor.port, '/commands/snapshot', { Authorization });
@@ -137,7 +137,7 @@ describe('the Host and Origin rule', () => {
     }
   });
 
-  it('needs a known name for every report on loopback', async () => {
+  it('requires a known host name for every report on loopback', async () => {
     const { visitor } = await start({ names: ['Proxy.example.com'] });
     expect((await get(visitor.port, '/commands/ruok', { Host: FOREIGN }))[0]).toBe(421);
     expect((await get(visitor.port, '/commands/dump', { Host: 'proxy.example.com.' }))[0]).toBe(
@@ -145,7 +145,7 @@ describe('the Host and Origin rule', () => {
     );
   });
 
-  it('lets no other page reset counters, not even by a link', async () => {
+  it('does not let another page reset counters, even through a link', async () => {
     const { visitor } = await start();
     const own = `http://127.0.0.1:${visitor.port}/commands`;
     for (const [headers, status] of [

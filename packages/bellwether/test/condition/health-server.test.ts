@@ -74,7 +74,7 @@ it('is ready as a follower once it has what the leader had committed', async () 
   expect(await heartbeat()).toMatchObject({ role: 'follower', leader: 2, peers });
 });
 
-it('stays ready for as long as a failover may take, and no longer', async () => {
+it('stays ready for the duration of a failover, and no longer', async () => {
   condition.onStarted();
   node.consensus.lead();
   expect(await checks()).toBe('200 200 200 503 yes: the node is the leader');
@@ -97,7 +97,7 @@ it('is alive and not ready while a snapshot is restored', async () => {
   expect(await checks()).toBe('200 200 200 503 yes: the node is the leader');
 });
 
-it('is not alive once nothing was heard of its consensus for long', async () => {
+it('is not alive after a long silence of its consensus', async () => {
   const { status } = node.consensus;
   vi.spyOn(node.replica, 'status', 'get').mockReturnValue(status);
   const stuck = new NodeCondition();
@@ -110,7 +110,7 @@ it('is not alive once nothing was heard of its consensus for long', async () => 
   expect(stuck.isAlive).toBe(false);
 });
 
-it('takes the methods of balancers, and says which paths there are', async () => {
+it('accepts the methods that load balancers use, and lists its paths', async () => {
   condition.onStarted();
   node.consensus.lead();
   for (const method of ['GET', 'HEAD', 'OPTIONS']) {

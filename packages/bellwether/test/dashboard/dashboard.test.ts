@@ -16,8 +16,8 @@ describe('the dashboard of a node', () => {
     visitor = await Visitor.start(admin, settings);
   }
 
-  describe('lets in', () => {
-    it('pages of the node itself, and none from elsewhere', async () => {
+  describe('accepts', () => {
+    it('only pages from the node itself', async () => {
       await start();
       const own = `http://127.0.0.1:${visitor.port}`;
       expect((await visitor.ask('who', { Origin: own })).status).toBe(200);
@@ -29,7 +29,7 @@ describe('the dashboard of a node', () => {
       );
     });
 
-    it('nobody under a name that anybody could point at it', async () => {
+    it('no request under a rebindable host name', async () => {
       await start({ names: ['zk.example.com'] });
       const statusFor = async (Host: string): Promise<number> =>
         (await visitor.ask('who', { Host })).status;
@@ -40,7 +40,7 @@ describe('the dashboard of a node', () => {
       expect(await statusFor('[::1]:8080')).toBe(200);
     });
 
-    it('a change only by POST, as JSON, with the header that no form can send', async () => {
+    it('a change only as a JSON POST with the header that no form can send', async () => {
       await start();
       expect((await visitor.ask('transfer')).status).toBe(405);
       expect((await visitor.ask('edit', {}, { method: 'PUT' })).status).toBe(405);
@@ -53,7 +53,7 @@ describe('the dashboard of a node', () => {
       expect(visitor.handedTo).toEqual([1]);
     });
 
-    it('no change where changes are switched off', async () => {
+    it('no change when changes are disabled', async () => {
       await start({ changes: 'nowhere', edits: 'refused' });
       expect((await visitor.change('transfer', {})).status).toBe(403);
       expect((await visitor.change('session', { id: 1 })).status).toBe(403);
@@ -69,7 +69,7 @@ describe('the dashboard of a node', () => {
     });
   });
 
-  it('sends pages that may run nothing but their own files', async () => {
+  it('serves pages that may run only their own scripts', async () => {
     await start();
     const response = await visitor.open('/', { headers: { accept: 'text/html,*/*;q=0.8' } });
     response.resume();
@@ -86,7 +86,7 @@ describe('the dashboard of a node', () => {
     toPrograms.resume();
   });
 
-  it('shows znodes to those whom the ACL names, and changes them in their name', async () => {
+  it("applies the user's ACL permissions to reads and changes", async () => {
     await start();
     const create = { edit: 'create', path: '/mine', data: 'aGVsbG8=', access: 'creator' };
     expect((await visitor.change('edit', create)).status).not.toBe(200);
@@ -108,7 +108,7 @@ describe('the dashboard of a node', () => {
     });
   });
 
-  it('tells nothing of znodes to those who could not connect as clients', async () => {
+  it('shows no znodes to callers who could not connect as clients', async () => {
     await start({}, { requiredSchemes: ['digest'] });
     expect((await visitor.ask('znode?path=/')).body['error']).toMatch(/^log in/);
     expect((await visitor.ask('search?path=/&text=a')).status).toBe(403);
@@ -116,7 +116,7 @@ describe('the dashboard of a node', () => {
     expect((await visitor.ask('znode?path=/', ANN)).status).toBe(200);
   });
 
-  it('goes through many children in their order, and finds some', async () => {
+  it('pages through many children in order, and searches them', async () => {
     await start();
     const client = await visitor.server.client();
     const names = Array.from({ length: 1_000 }, (_, at) => `n${(at * 7) % 1_000}`);
@@ -148,7 +148,7 @@ describe('the dashboard of a node', () => {
     expect((await visitor.ask('znode?path=/e')).status).toBe(404);
   });
 
-  it('tells at once how the cluster is, and goes on', async () => {
+  it("streams the cluster's state, starting immediately", async () => {
     await start();
     const live = await visitor.open('/api/live');
     expect(live.headers['content-type']).toBe('text/event-stream');
@@ -162,7 +162,7 @@ describe('the dashboard of a node', () => {
     expect(JSON.parse(node)).toMatchObject({ view: { node: 1, leader: 1 }, failovers: 0 });
   });
 
-  it('says what is wrong with a question', async () => {
+  it('explains an invalid query', async () => {
     await start();
     expect((await visitor.ask('znode?path=a')).body['error']).toMatch(/begins with a slash/);
     expect((await visitor.ask('znode?path=/none')).body['error']).toBe('there is no znode /none');
@@ -171,7 +171,7 @@ describe('the dashboard of a node', () => {
     expect((await visitor.change('session', { id: 'x' })).status).toBe(400);
   });
 
-  it('gives all of the data as a file, whatever it says that it is', async () => {
+  it('downloads the complete data as a file, whatever its content', async () => {
     await start();
     const client = await visitor.server.client();
     await client.create('/page', '<script>alert(1)</script>');
@@ -184,7 +184,7 @@ describe('the dashboard of a node', () => {
     });
   });
 
-  it('knows the users of SASL by their passwords', async () => {
+  it('authenticates SASL users by password', async () => {
     await start({}, { saslUsers: new Map([['ann', 'secret']]), saslSuperUsers: ['ann'] });
     const schemes = async (headers: object): Promise<readonly string[]> => {
       const { identities } = (await visitor.ask('who', headers)).body;

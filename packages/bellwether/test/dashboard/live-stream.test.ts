@@ -21,7 +21,7 @@ class Viewer extends EventEmitter {
   }
 }
 
-describe('a change of leader, of which the status tells a moment later,', () => {
+describe('a leader change that the status reports a moment later', () => {
   let server: TestServer;
   let load: LoadHistory;
   let live: LiveStream;
@@ -58,14 +58,14 @@ describe('a change of leader, of which the status tells a moment later,', () => 
     for (const { leaders } of viewers) expect([leaders[0], leaders.at(-1)]).toEqual([3, 1]);
   }
 
-  it('is told to a page that was there, and to one that came in that moment', () => {
+  it('reaches an open page, and one that connects in that moment', () => {
     const early = look();
     vi.advanceTimersByTime(DASHBOARD_LIMITS.nodeEveryMs);
     server.replica.onLeadership({ role: 'leader', term: 2, leaderId: 1, isServing: true });
     expectToldSoon(early, look());
   });
 
-  it('is told to the first page, which came in that moment from the lost leader', () => {
+  it('reaches the first page, which arrives from the lost leader in that moment', () => {
     server.replica.onLeadership({ role: 'leader', term: 2, leaderId: 1, isServing: true });
     expectToldSoon(look());
   });

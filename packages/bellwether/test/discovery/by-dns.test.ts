@@ -5,8 +5,8 @@ import { names, publish, SERVICE, useNameServer } from './records.ts';
 
 useNameServer();
 
-describe('the nodes that a name stands for', () => {
-  it.each([SERVICE, 'zk.test'])('are found by %s, and need ids of their own', async (name) => {
+describe('the nodes behind a DNS name', () => {
+  it.each([SERVICE, 'zk.test'])('are found by %s, and need unique ids', async (name) => {
     publish({ 'db10.test': '127.0.0.2', 'DB9.test': '127.0.0.3' });
     expect(await namedNodes(name, 2181)).toEqual([
       { id: 9, host: 'db9.test', port: 2181 },
@@ -18,7 +18,7 @@ describe('the nodes that a name stands for', () => {
     await expect(namedNodes(name, 2181)).rejects.toThrow('node 1 twice');
   });
 
-  it('are missed with the reason', async () => {
+  it('are reported missing, with the reason', async () => {
     await expect(namedNodes(SERVICE, 2181)).rejects.toThrow('has no SRV records');
     names.addresses.set('zk.test', ['127.0.0.2']);
     await expect(namedNodes('zk.test', 2181)).rejects.toThrow('has no reverse record');
@@ -26,7 +26,7 @@ describe('the nodes that a name stands for', () => {
     await expect(namedNodes(SERVICE, 2181)).rejects.toThrow('BELLWETHER_DNS is "127.0.0.1:0"');
   });
 
-  it('are none for --if-running only when a name server says so', async () => {
+  it('count as absent for --if-running only after a negative DNS answer', async () => {
     const args = [
       'scale',
       '3',

@@ -16,7 +16,7 @@ function startOf(id: number, change: Partial<Inputs> = {}): string {
 }
 
 describe('the first start of a node that discovers the others', () => {
-  it('founds a cluster only on the lowest node, and only with all founders', () => {
+  it('bootstraps a cluster only on the lowest node, and only with all initial members', () => {
     expect(startOf(1)).toBe('founds 1,2,3');
     expect(startOf(2)).toContain('node 1 bootstraps the cluster');
     expect(startOf(2, { named: named(2, 3) })).toContain('names 2 nodes');
@@ -25,11 +25,11 @@ describe('the first start of a node that discovers the others', () => {
     expect(startOf(4)).toContain('does not name node 4');
   });
 
-  it('founds none while a node that may be a member is out of reach', () => {
+  it('does not bootstrap while a possible member is unreachable', () => {
     expect(startOf(1, { unclear: 'db2: no answer' })).toBe('db2: no answer');
   });
 
-  it('proposes its list while it waits, and takes no proposal for a cluster', () => {
+  it('proposes its member list while it waits, and does not mistake a proposal for a cluster', () => {
     const known = { discovery, named: named(1, 2, 3), views: [], hasData: false };
     const next = firstStart({ id: 1, ...known, unclear: 'db2: connection refused' }) as Waiting;
     const proposal = waitingView(1, next.waitsFor, next.proposes);
@@ -39,7 +39,7 @@ describe('the first start of a node that discovers the others', () => {
     expect(startOf(2, { views: [asEarlierReleasesReadIt] })).toBe('founds 1,2,3');
   });
 
-  it('gives no vote to empty founders while another one is silent', () => {
+  it('does not let empty initial members vote while another one is silent', () => {
     const views = [viewOf(1, { mode: null, term: 0 })];
     expect(startOf(2, { views, unclear: 'db3: no answer' })).toBe('db3: no answer');
   });
@@ -56,12 +56,12 @@ describe('the first start of a node that discovers the others', () => {
     expect(startOf(2, { views: [viewOf(1, { mode: null, history })] })).toBe('founds 1,2,3');
   });
 
-  it('takes the founders from a member, whatever DNS says by then', () => {
+  it('takes the initial members from a member, whatever DNS says by then', () => {
     const views = [viewOf(1, { mode: null, term: 0 })];
     expect(startOf(2, { views, named: named(1, 2, 3, 4, 5) })).toBe('founds 1,2,3');
   });
 
-  it('joins a cluster that began without it, has changed, or is a single node', () => {
+  it('joins a cluster that started without it, has changed, or is a single node', () => {
     expect(startOf(4, { views: [viewOf(1)], named: named(1, 4) })).toBe('joins 1,4');
     const changed = viewOf(1, { configuration: configurationOf([1, 2, 3], '9a') });
     expect(startOf(2, { views: [changed] })).toBe('joins 1,2,3');

@@ -19,7 +19,7 @@ function load(more: string, password = '') {
 }
 
 describe('one file for all nodes', () => {
-  it('takes the id from the name of the machine', () => {
+  it('takes the id from the host name', () => {
     machine.name = 'laptop';
     expect(() => load('')).toThrow('laptop does not end in a number');
     machine.name = 'zk-0';
@@ -33,13 +33,13 @@ describe('one file for all nodes', () => {
     expect(JSON.stringify(warnings)).not.toContain('peerListenAddress');
   });
 
-  it('listens for the peers that it discovers, by TLS where it has keys', () => {
+  it('listens for discovered peers, over TLS if it has keys', () => {
     const { peerListen, security } = load('discovery: { name: zk }\ntls: { key: k, ca: c }');
     expect(peerListen).toEqual({ address: undefined, port: 2888 });
     expect(security?.peers?.accept).toBe('tls');
   });
 
-  it('is planned for with its founders', () => {
+  it('is planned with its initial members', () => {
     const { scenario } = withConfig(
       assumedScenario(),
       load('discovery: { name: zk, founders: 5 }'),
@@ -65,7 +65,7 @@ describe('one file for all nodes', () => {
     expect(digest.superUser).toBe(digestId('super:sé:cret', 'SHA-256'));
   });
 
-  it('reads what a node has discovered, and says what to do if that is damaged', () => {
+  it('reads the discovered members, and gives advice if that file is damaged', () => {
     const kept = (text: string) =>
       readInitialMembership(scratchDirectory({ 'discovered.json': text }));
     const text = '{"join":true,"peers":[{"id":0,"host":"zk-0","port":2888}]}';

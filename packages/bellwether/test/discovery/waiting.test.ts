@@ -60,7 +60,7 @@ const skipped = whyNoLoopbackAliases();
 const title = `a node that waits in discovery${skipped ? ` (skipped: ${skipped})` : ''}`;
 
 describe.skipIf(skipped !== undefined)(title, { timeout: 120_000 }, () => {
-  it('answers probes and peers, and never takes a silent node for an empty one', async () => {
+  it('answers probes and peers, and never mistakes a silent node for an empty one', async () => {
     const { nodes, directory, probe, publishAll } = await nodesBehindProxies();
     const [first, ...others] = nodes as [TestNode, ...TestNode[]];
     first.start();
@@ -70,7 +70,9 @@ describe.skipIf(skipped !== undefined)(title, { timeout: 120_000 }, () => {
     expect(await probe('/heartbeat')).toContain('"phase":"starting","live":true,"ready":false');
 
     publishAll();
-    await expect.poll(() => probe('/ready'), SOON).toMatch(/node 2 .* must answer.*connection closed/);
+    await expect
+      .poll(() => probe('/ready'), SOON)
+      .toMatch(/node 2 .* must answer.*connection closed/);
     expect(await first.fourLetterWord('srvr')).toContain('not currently serving');
     const health = await outcomeOf('health', `--server=${first.address}`);
     expect(health.out).toContain('node 1 is not serving yet: the node is waiting: node 2');

@@ -65,7 +65,7 @@ it('there are captures of each program, and of nothing else', () => {
 });
 
 describe('there is a capture of', () => {
-  it('every operation, as it is asked for', () => {
+  it("every operation's request", () => {
     const asked = new Set([...captured, ...partsAsked].map(({ opCode }) => opCode));
     const reasons = {
       notification: 'it is what servers send with an event',
@@ -76,7 +76,7 @@ describe('there is a capture of', () => {
     expect(missing(OpCode, asked, reasons)).toEqual([]);
   });
 
-  it('every operation, as it is answered when it succeeds', () => {
+  it("every operation's successful reply", () => {
     const succeeded = captured.filter(({ error }) => error === ErrorCode.ok);
     const answered = new Set([...succeeded, ...partsAnswered].map(({ opCode }) => opCode));
     const reasons = {
@@ -93,7 +93,7 @@ describe('there is a capture of', () => {
     expect(missing(CreateMode, flags)).toEqual([]);
   });
 
-  it('every kind of watch, as it is left, looked for and taken away', () => {
+  it('every kind of watch being added, checked and removed', () => {
     expect(missing(AddWatchMode, valuesOf('mode', OpCode.addWatch))).toEqual([]);
     expect(missing(WatcherType, valuesOf('type', OpCode.checkWatches))).toEqual([]);
     expect(missing(WatcherType, valuesOf('type', OpCode.removeWatches))).toEqual([]);
@@ -111,7 +111,7 @@ describe('there is a capture of', () => {
     expect(missing(WatchEventType, types, reasons)).toEqual([]);
   });
 
-  it('sessions that are new, that come back, that are gone, and that are read-only', () => {
+  it('new, resumed, expired and read-only sessions', () => {
     const kinds = all
       .filter(({ operation }) => operation === CONNECT)
       .map(({ request, answers: { zookeeper } }) => {
@@ -130,7 +130,7 @@ describe('there is a capture of', () => {
     ]);
   });
 
-  it('every error that a client can be brought to see', () => {
+  it('every error that a client can provoke', () => {
     const inParts = partsAnswered.map((part) => ('error' in part ? part.error : ErrorCode.ok));
     const errors = new Set([...captured.map(({ error }) => error), ...inParts]);
     const client = 'clients say it to their programs';

@@ -54,7 +54,7 @@ describe.each(recordings)('$name', ({ name: directory, scenario }) => {
   let server: TestServer | undefined;
   afterEach(() => server?.stop());
 
-  it('sends requests that say what they should, and are written the same', () => {
+  it('has requests that decode as expected and encode to the same bytes', () => {
     for (const exchange of exchanges) {
       const { operation, request, value } = exchange;
       const read = messages.readRequest(operation, request);
@@ -72,7 +72,7 @@ describe.each(recordings)('$name', ({ name: directory, scenario }) => {
     }
   });
 
-  it('is answered with what is read, and written the same', () => {
+  it('has replies that decode and encode to the same bytes', () => {
     for (const exchange of exchanges) {
       const { operation, request, answers } = exchange;
       for (const { reply, events } of SERVERS.map((name) => answers[name])) {
@@ -88,7 +88,7 @@ describe.each(recordings)('$name', ({ name: directory, scenario }) => {
     }
   });
 
-  it('was answered alike by both servers', () => {
+  it('got equivalent replies from both servers', () => {
     for (const exchange of exchanges) {
       const [zookeeper, own] = SERVERS.map((name) => {
         const { events, reply } = exchange.answers[name];
@@ -98,7 +98,7 @@ describe.each(recordings)('$name', ({ name: directory, scenario }) => {
     }
   });
 
-  it('is answered now as ZooKeeper has answered', async () => {
+  it("gets ZooKeeper's replies from this checkout", async () => {
     server = await startFor(scenario);
     const replay = new Replay(server.port);
     for (const exchange of exchanges) {

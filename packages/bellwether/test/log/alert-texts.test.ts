@@ -26,7 +26,7 @@ describe('the texts that alerts search for', () => {
   const lineWith = (event: string): string =>
     server?.lines.find((line) => line.includes(`event=${event}`)) ?? 'none';
 
-  it('a session expires, and its client comes back too late', async () => {
+  it('a session expires, and its client reconnects too late', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: 4_000 });
     client.socket.destroy();
@@ -42,7 +42,7 @@ describe('the texts that alerts search for', () => {
     );
   });
 
-  it('an address has too many connections, or all have', async () => {
+  it('the per-address or total connection limit is reached', async () => {
     server = await TestServer.start({ limits: { connectionsPerAddressMax: 1 } });
     await server.client();
     await expect(server.client()).rejects.toThrow('closed');
@@ -56,7 +56,7 @@ describe('the texts that alerts search for', () => {
     expect(lineWith('tooManyConnectionsInAll')).toContain('Too many connections max allowed is 1 ');
   });
 
-  it('a peer is not there, and a disk is slow', () => {
+  it('a peer is unreachable, and a disk is slow', () => {
     const messages = messagesOf((log) => {
       const say = consensusLines(log, 1);
       const address = 'zk2.example:2888';

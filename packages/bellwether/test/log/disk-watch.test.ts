@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { DiskWatch } from '../../src/node/log/disk-watch.ts';
 import { createLogger } from '../../src/common/log/logger.ts';
 
-it('says once for each step that a disk is filling up, and again when it was emptied meanwhile', async () => {
+it('logs each disk usage threshold once, and again after space was freed', async () => {
   const lines: string[] = [];
   const sink = { write: (line: string) => lines.push(line), nowMs: () => 0 };
   let percent = 0;

@@ -14,7 +14,7 @@ function linesIn(format: LogFormat): readonly string[] {
 }
 
 describe('the log in the journal', () => {
-  it('has a priority on each line, and no time of its own', () => {
+  it('has a priority on each line, and no timestamp', () => {
     expect(linesIn('text')).toEqual([
       '<6>server: fine port=1\n',
       '<4>server: odd\\n<0>forged\n',

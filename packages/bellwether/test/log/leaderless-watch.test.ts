@@ -40,7 +40,7 @@ function saidIn(seconds: number, peers: readonly number[], leaderAt: number): st
 }
 
 describe('a node without a leader', () => {
-  it('says which nodes are missing, and ever more rarely while it lasts', () => {
+  it('logs which nodes are missing, at growing intervals', () => {
     const said = saidIn(1_000, [], Infinity);
     expect(said.map((line) => line.split(':')[0])).toEqual(['5', '20', '80', '320', '920']);
     expect(said[0]).toContain(
@@ -49,13 +49,13 @@ describe('a node without a leader', () => {
     );
   });
 
-  it('has another advice where a majority is there', () => {
+  it('gives different advice if a majority is connected', () => {
     expect(saidIn(6, [3], Infinity)[0]).toContain(
       'no leader, although this node reaches 2 of 3 voters away=2 ',
     );
   });
 
-  it('says nothing of a failover', () => {
+  it('logs nothing during a normal failover', () => {
     expect(saidIn(9, [], 4)).toEqual([]);
   });
 });

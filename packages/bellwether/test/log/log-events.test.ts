@@ -6,7 +6,7 @@ const PAGE = new URL('../../../../docs/reference/log-events.md', import.meta.url
 
 const compare = (a: string, b: string): number => a.localeCompare(b);
 
-describe('the events of the log', () => {
+describe('the log events', () => {
   it('are those of docs/reference/log-events.md, with their levels', () => {
     const rows = readFileSync(PAGE, 'utf8').matchAll(/^\| `(\w+)` +\| (info|warn|error) +\|/gm);
     const documented = Array.from(rows, ([, event, level]) => `${event} ${level}`);

@@ -54,7 +54,7 @@ describe('the log', () => {
     expect(lines).toEqual(['1970-01-01T00:00:00.000Z ERROR server: e\n']);
   });
 
-  it('is one JSON object a line when that is asked for', () => {
+  it('is one JSON object per line in the JSON format', () => {
     const lines = linesOf(JSON_LINES, (log) => {
       log.info('slow', { error: new Error('disk'), level: 'forged', big: 5n });
     });
@@ -72,7 +72,7 @@ describe('the log', () => {
   });
 });
 
-describe('what users write, in a log', () => {
+describe('user-supplied text in a log', () => {
   // Every kind of line ending, a colour code, a C1 control and a bidirectional override.
   const hostile = 'a\nb\r\u2028c\u0085\u001b[31m\u009b2J\u202ed\0';
 
@@ -86,7 +86,7 @@ describe('what users write, in a log', () => {
     if (format === 'json') expect(objectsOf(lines)[0]).toMatchObject({ value: hostile });
   });
 
-  it('keeps its letters, and does not fill the disk', () => {
+  it('keeps non-ASCII letters, and is truncated', () => {
     const [line = ''] = linesOf(TEXT, (log) =>
       log.info('x', { path: `/Zürich/日本/${'y'.repeat(1e6)}` }),
     );
@@ -95,7 +95,7 @@ describe('what users write, in a log', () => {
   });
 });
 
-describe('a line that repeats', () => {
+describe('a repeated line', () => {
   beforeEach(() => {
     onTestFinished(followFakeTimers(realTime));
     vi.useFakeTimers();
@@ -105,7 +105,7 @@ describe('a line that repeats', () => {
   const refuse = (log: Logger, port: number, host = '10.0.0.1'): void =>
     log.event('badFrame', 'bad frame length', { client: `${host}:${port}`, sessionId: port });
 
-  it('is counted, and told again with its count, later each time', () => {
+  it('is counted, and logged again with its count at growing intervals', () => {
     const lines = linesOf(JSON_LINES, (log) => {
       for (let second = 0; second < 70; second += 1) {
         refuse(log, second);
@@ -120,7 +120,7 @@ describe('a line that repeats', () => {
     ]);
   });
 
-  it('is new again after a while without it', () => {
+  it('is logged as new after a quiet period', () => {
     const lines = linesOf(JSON_LINES, (log) => {
       refuse(log, 1);
       vi.advanceTimersByTime(10_000);
@@ -129,7 +129,7 @@ describe('a line that repeats', () => {
     expect(objectsOf(lines).map(({ repeated }) => repeated)).toEqual([undefined, undefined]);
   });
 
-  it('does not hide others, up to a limit; then those are counted too', () => {
+  it('does not suppress other lines until a limit is reached', () => {
     const lines = linesOf(JSON_LINES, (log) => {
       for (let host = 1; host <= 1_000; host += 1) refuse(log, 1, `10.0.0.${host}`);
       log.event('stalled', 'something else');
@@ -139,7 +139,7 @@ describe('a line that repeats', () => {
     expect(objectsOf(lines).at(-1)).toMatchObject({ client: '10.0.0.1000:1', others: 980 });
   });
 
-  it('tells each step of what happens, also one that was there before', () => {
+  it('logs each state change, including a return to an earlier state', () => {
     const lines = linesOf(TEXT, (log) => {
       for (const _ of [1, 2]) {
         log.event('peerLost', 'lost node 2');
@@ -149,7 +149,7 @@ describe('a line that repeats', () => {
     expect(lines).toHaveLength(4);
   });
 
-  it('is not told any more when it is over', () => {
+  it('is not logged again once its condition has ended', () => {
     const lines = linesOf(TEXT, (log) => {
       const isAway = (peer: number): void => {
         log.event('peerUnreachable', `Cannot open channel to ${peer}`, { peer });
@@ -162,7 +162,7 @@ describe('a line that repeats', () => {
     expect(lines.at(-1)).toContain('Cannot open channel to 3 peer=3 repeated=1');
   });
 
-  it('is told with its count before the log ends', () => {
+  it('is logged with its count when the log closes', () => {
     const lines = linesOf(TEXT, (log) => {
       for (const port of [1, 2, 3]) refuse(log, port);
       log.event('stopping', 'stopping');
@@ -171,7 +171,7 @@ describe('a line that repeats', () => {
     expect(lines[1]).toContain('repeated=2');
   });
 
-  it('takes a bounded memory, whatever is said', () => {
+  it('uses bounded memory for any input', () => {
     const lines = linesOf(TEXT, (log) => {
       for (let text = 0; text < 3 * KINDS_MAX; text += 1) {
         log.info(`text ${text}`);

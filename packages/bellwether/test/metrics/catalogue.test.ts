@@ -16,12 +16,12 @@ const TYPES = {
   summary: Object.values(summaries).flat(),
 } as const;
 
-describe('what public boards and alerts for ZooKeeper ask for', () => {
-  it('is 121 names', () => {
+describe('the metrics that public ZooKeeper dashboards and alerts query', () => {
+  it('are 121 names', () => {
     expect(Object.values(TYPES).flat()).toHaveLength(121);
   });
 
-  it.each(['gauge', 'counter', 'summary'] as const)('has each %s', (type) => {
+  it.each(['gauge', 'counter', 'summary'] as const)('include each %s', (type) => {
     const ours = ZOOKEEPER_METRICS.filter((metric) => metric.type === type);
     const told = new Set(ours.map(({ name }) => name));
     expect(TYPES[type].filter((name) => !told.has(name))).toEqual([]);

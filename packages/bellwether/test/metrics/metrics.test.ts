@@ -18,7 +18,7 @@ async function scrape(prefix = ''): Promise<string> {
   return response.text();
 }
 
-it('tells the metrics of ZooKeeper by their names and types, and its own', async () => {
+it("exports ZooKeeper's metrics with their names and types, and its own", async () => {
   const text = await scrape();
   expect(text).toMatch(/# TYPE znode_count gauge\nznode_count [1-9]/);
   expect(text).toContain('# TYPE packets_received gauge\n');
@@ -30,7 +30,7 @@ it('tells the metrics of ZooKeeper by their names and types, and its own', async
   expect(text).not.toContain('leader_uptime');
 });
 
-it('every line is one that Prometheus reads, and no name is there twice', async () => {
+it('every line is valid for Prometheus, and no name is duplicated', async () => {
   const lines = (await scrape('zk_')).trimEnd().split('\n');
   const value = /^[a-z_]\w*(\{\w+="[^"]*"(,\w+="[^"]*")*\})? (-?[\d.]+(e[+-]?\d+)?|NaN|\+Inf)$/;
   expect(lines.filter((line) => !line.startsWith('#') && !value.test(line))).toEqual([]);

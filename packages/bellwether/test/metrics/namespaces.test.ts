@@ -13,7 +13,7 @@ function namespacesOf(paths: readonly string[]): ReadonlyMap<string, number> {
   return new Map([...namespaces.sizes].map(([name, { sum }]) => [name, sum]));
 }
 
-it('bytes are counted by the first part of the path', () => {
+it('bytes are counted by the first path segment', () => {
   const counted = namespacesOf(['/app/a', '/app', '/apps', '/app/b/c', '/bücher/x']);
   expect([...counted]).toEqual([
     ['app', 60],
@@ -22,11 +22,11 @@ it('bytes are counted by the first part of the path', () => {
   ]);
 });
 
-it('what has none is left out: the root, and what is no path', () => {
+it('the root and invalid paths are not counted', () => {
   expect(namespacesOf(['/', '', 'app/a']).size).toBe(0);
 });
 
-it('a name is cut when it is long, and the rest of many is one', () => {
+it('a long name is truncated, and excess namespaces are merged', () => {
   const many = Array.from({ length: 150 }, (_, number) => `/n${number}/x`);
   const counted = namespacesOf([`/${'x'.repeat(5_000)}`, ...many]);
   expect(counted.size).toBe(101);

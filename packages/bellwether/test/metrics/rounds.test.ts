@@ -24,7 +24,7 @@ it('a round is measured as a whole, and its entries share its time', () => {
   expect([othersMs.count, ownMs.count, ageMs.sum]).toEqual([3, 0, 10]);
 });
 
-it('a request that is cut off anywhere is no reason to end', () => {
+it('a request truncated at any byte does not crash the server', () => {
   const whole = Uint8Array.of(4, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 1, 0, 0, 0, 1, 1, 0, 0, 0, 7);
   for (let length = 0; length <= whole.length; length += 1) {
     expect(measure(whole.subarray(0, length)).bytesWritten.sizes.size).toBe(0);

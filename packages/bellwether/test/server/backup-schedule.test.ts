@@ -138,7 +138,7 @@ describe('scheduled backups', () => {
     await expect.poll(() => nodes.schedules.get(2)!.status.last?.node).toBe(1);
   });
 
-  it('report a failure, keep the good ones, and try again', async () => {
+  it('report a failure, keep the good backups, and retry', async () => {
     const nodes = new Nodes(1, 2);
     await nodes.pass(10_000);
     nodes.failure = 'no space left';

@@ -14,12 +14,12 @@ function connectionsOf(...unsentBytes: readonly number[]) {
   return { connections, all };
 }
 
-describe('clients that do not take their replies', () => {
-  it('are let be as long as all together have little to take', () => {
+describe('clients that do not read their replies', () => {
+  it('are left alone while the total backlog is small', () => {
     expect(connectionsOf(40, 0, 60).connections.slowest(100)).toEqual([]);
   });
 
-  it('are named, those with the most to take first, until the others have little', () => {
+  it('are selected, largest backlog first, until the remaining backlog is small', () => {
     const { connections, all } = connectionsOf(10, 70, 0, 40, 30);
     expect(connections.slowest(100)).toEqual([all[1]]);
     expect(connections.slowest(60)).toEqual([all[1], all[3]]);

@@ -49,7 +49,7 @@ let server: TestServer;
 describe('digest', () => {
   afterEach(() => server.stop());
 
-  it.each(DIGEST_ALGORITHMS)('%s is that of ZooKeeper, and opens what ACLs close', async (name) => {
+  it.each(DIGEST_ALGORITHMS)("%s matches ZooKeeper's, and satisfies a digest ACL", async (name) => {
     const [ann, björn] = GOLDEN[name];
     expect(digestId('ann:secret', name)).toBe(ann);
     expect(digestId('björn:pä:ss 語', name)).toBe(björn);
@@ -64,13 +64,13 @@ describe('digest', () => {
     expect((await client.getData('/own')).error).toBe(ErrorCode.ok);
   });
 
-  it('of bytes that are no UTF-8 is that of ZooKeeper, which makes text of them first', async () => {
+  it("of invalid UTF-8 matches ZooKeeper's, which decodes the bytes first", async () => {
     server = await TestServer.start();
     const proof = Buffer.concat([Buffer.from('ann:'), Buffer.of(0xff, 0xe4, 0x78, 0xe8, 0xaa)]);
     expect(digestId(proof, 'SHA1')).toBe('ann:+ECWzMVb1tEj3nG5uWwoxKw0Wgo=');
   });
 
-  it('of another algorithm opens nothing', async () => {
+  it('of another algorithm grants nothing', async () => {
     server = await TestServer.start({ digest: { algorithm: 'SHA-256', superUser: undefined } });
     const client = await server.client();
     const acls = [{ perms: all, scheme: 'digest', id: GOLDEN.SHA1[0] }];
@@ -83,7 +83,7 @@ describe('digest', () => {
 describe('the super user', () => {
   afterEach(() => server.stop());
 
-  it('may do everything, knows it, and is nobody where `auth` is written down', async () => {
+  it('has all permissions, and is not added to an `auth` ACL', async () => {
     server = await TestServer.start({ digest: { algorithm: 'SHA-256', superUser: ANN_SHA256 } });
     const other = await server.client();
     const closed = [{ perms: read, scheme: 'digest', id: 'ben:hash' }];
@@ -107,7 +107,7 @@ describe('the super user', () => {
     });
   });
 
-  it('is not whoever has the right name, nor the hash itself', async () => {
+  it('is not granted by the name alone, or by the hash', async () => {
     server = await TestServer.start({ digest: { algorithm: 'SHA-256', superUser: ANN_SHA256 } });
     const client = await server.client();
     await client.create('/closed', 'x', 0, [{ perms: read, scheme: 'digest', id: 'ben:hash' }]);
@@ -120,10 +120,10 @@ describe('the super user', () => {
   });
 });
 
-describe('what is required of a client', () => {
+describe('required authentication', () => {
   afterEach(() => server.stop());
 
-  it('may be that it proves who it is before it asks for anything', async () => {
+  it('must precede any other request', async () => {
     server = await TestServer.start({ requiredSchemes: ['digest'] });
     const stranger = await server.client();
     expect((await stranger.getData('/')).error).toBe(ErrorCode.sessionClosedRequireSaslAuth);
@@ -134,7 +134,7 @@ describe('what is required of a client', () => {
     expect(server.server.stats.authFailures).toBe(1);
   });
 
-  it('cannot be proved by digest where that is switched off', async () => {
+  it('cannot use digest when that is disabled', async () => {
     server = await TestServer.start({ digest: { ...DIGEST_DEFAULT, enabled: false } });
     const client = await server.client();
     expect((await client.auth('digest', 'ann:secret')).error).toBe(ErrorCode.authFailed);

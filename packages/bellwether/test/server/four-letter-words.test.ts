@@ -50,7 +50,7 @@ describe('four-letter words', () => {
     };
   }
 
-  it('are all eighteen of ZooKeeper, the digest of the tree, and the failovers', async () => {
+  it("are ZooKeeper's eighteen, plus the tree digest and the failovers", async () => {
     server = await TestServer.start();
     expect(FOUR_LETTER_WORDS).toEqual([
       'conf',
@@ -90,7 +90,7 @@ describe('four-letter words', () => {
     expect(await ask('srvr')).toContain('Mode: standalone');
   });
 
-  it('say so while nobody leads, but those that need no state are answered', async () => {
+  it('report that there is no leader, unless they need no state', async () => {
     server = await TestServer.start();
     server.consensus.follow(0);
     const needy = ['conf', 'cons', 'crst', 'dirs', 'dump', 'hash', 'mntr', 'srst', 'srvr', 'stat'];
@@ -105,19 +105,19 @@ describe('four-letter words', () => {
     expect(await ask('dgst')).toMatch(/^zxid 1\ndigest [0-9a-f]{16}\n$/);
   });
 
-  it('may be followed by a line end, as a terminal sends it', async () => {
+  it('may be followed by a line ending, as a terminal sends it', async () => {
     server = await TestServer.start();
     expect(await ask('ruok\n')).toBe('imok');
   });
 
-  it('srvr sums up the server', async () => {
+  it('srvr summarizes the server', async () => {
     await withClient();
     expect(await ask('srvr')).toMatch(
       /^Zookeeper version: 3\.9\.[\w.-]+, built on \d\d\/\d\d\/\d{4} \d\d:\d\d GMT\nLatency min\/avg\/max: \d+\/\d+\.\d+\/\d+\nReceived: 6\nSent: 5\nConnections: 2\nOutstanding: 0\nZxid: 0x3\nMode: standalone\nNode count: \d+\n$/,
     );
   });
 
-  it('srvr tells the sizes of proposals on a leader', async () => {
+  it('srvr reports proposal sizes on a leader', async () => {
     await withClient();
     leadOthers();
     expect(await ask('srvr')).toMatch(
@@ -125,7 +125,7 @@ describe('four-letter words', () => {
     );
   });
 
-  it('stat lists the clients in brief, also the one that asks', async () => {
+  it('stat lists the clients briefly, including the caller', async () => {
     await withClient();
     const lines = (await ask('stat')).split('\n');
     expect(lines[1]).toBe('Clients:');
@@ -135,7 +135,7 @@ describe('four-letter words', () => {
     expect(lines[5]).toMatch(/^Latency/);
   });
 
-  it('cons tells of each connection what was asked last, and how long it took', async () => {
+  it("cons reports each connection's last operation and its latency", async () => {
     const client = await withClient();
     await client.ping();
     expect(await ask('cons')).toMatch(
@@ -143,7 +143,7 @@ describe('four-letter words', () => {
     );
   });
 
-  it('crst and srst begin to count anew', async () => {
+  it('crst and srst reset the statistics', async () => {
     await withClient();
     expect(await ask('crst')).toBe('Connection stats reset.\n');
     expect(await ask('cons')).toMatch(
@@ -153,7 +153,7 @@ describe('four-letter words', () => {
     expect(await ask('srvr')).toContain('\nReceived: 1\nSent: 0\n');
   });
 
-  it('conf tells the settings in the order of ZooKeeper, and members when there are others', async () => {
+  it("conf reports the settings in ZooKeeper's order, and the members of an ensemble", async () => {
     server = await TestServer.start();
     const keys = (text: string): string[] =>
       text.split('\n').map((line) => line.replace(/=.*/, ''));
@@ -200,12 +200,12 @@ describe('four-letter words', () => {
     expect(text).toMatch(/server\.2=\[::1\]:2888:2888:observer\nversion=0$/);
   });
 
-  it('dirs tells what the data takes', async () => {
+  it('dirs reports the size of the data', async () => {
     server = await TestServer.start();
     expect(await ask('dirs')).toBe('datadir_size: 0\nlogdir_size: 0\n');
   });
 
-  it('dump tells of a leader when each session expires, with its ephemerals', async () => {
+  it("dump on a leader reports each session's expiry and ephemerals", async () => {
     await withClient();
     const at = '[A-Z][a-z]{2} Nov 14 22:13:\\d\\d UTC 2023';
     expect(await ask('dump')).toMatch(
@@ -219,7 +219,7 @@ describe('four-letter words', () => {
     );
   });
 
-  it('dump tells of a follower only the sessions and their timeouts', async () => {
+  it('dump on a follower reports only the sessions and their timeouts', async () => {
     await withClient();
     server.consensus.follow(2);
     expect(await ask('dump')).toContain(
@@ -227,14 +227,14 @@ describe('four-letter words', () => {
     );
   });
 
-  it('wchs, wchc and wchp tell who watches what', async () => {
+  it('wchs, wchc and wchp report watches', async () => {
     await withClient();
     expect(await ask('wchs')).toBe('1 connections watching 3 paths\nTotal watches:3\n');
     expect(await ask('wchc')).toBe('0x2\n\t/e\n\t/never\n\n');
     expect(await ask('wchp')).toBe('/e\n\t0x2\n/never\n\t0x2\n\n');
   });
 
-  it('fovr tells every change of leadership, and mntr how long they took', async () => {
+  it('fovr reports every leader change, and mntr their durations', async () => {
     server = await TestServer.start();
     const failover: Failover = {
       number: 2,
@@ -258,7 +258,7 @@ describe('four-letter words', () => {
     for (const line of expected) expect(values).toContain(`zk_${line}`);
   });
 
-  it('view tells how the node sees its cluster, also while nobody leads', async () => {
+  it("view reports the node's view of the cluster, even without a leader", async () => {
     server = await TestServer.start();
     leadOthers();
     const view = async (): Promise<NodeView> => JSON.parse(await ask('view')) as NodeView;
@@ -316,7 +316,7 @@ describe('four-letter words', () => {
     server.consensus.release();
   });
 
-  it('stmk sets the mask that gtmk tells, however its eight bytes come', async () => {
+  it('stmk sets the mask that gtmk reports, however its eight bytes are split', async () => {
     server = await TestServer.start();
     const mask = Buffer.from([0x7f, 0, 0, 0, 0, 0, 0, 1]);
     expect(await ask(Buffer.concat([Buffer.from('stmk'), mask]))).toBe('9151314442816847873');
@@ -333,12 +333,12 @@ describe('four-letter words', () => {
     expect(await answer).toBe('256');
   });
 
-  it('isro is rw where writes are taken', async () => {
+  it('isro is rw when writes are accepted', async () => {
     server = await TestServer.start();
     expect(await ask('isro')).toBe('rw');
   });
 
-  it('hash and dgst tell the same digest', async () => {
+  it('hash and dgst report the same digest', async () => {
     await withClient();
     const digest = /digest (\S+)/.exec(await ask('dgst'))?.[1];
     expect(await ask('hash')).toBe(`3: ${digest}\n`);

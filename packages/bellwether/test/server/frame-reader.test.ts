@@ -41,7 +41,7 @@ function split(bytes: Buffer, cuts: readonly number[]): Buffer[] {
 }
 
 describe('FrameReader', () => {
-  it('finds the same frames however the stream is cut into chunks', () => {
+  it('finds the same frames however the stream is split into chunks', () => {
     const contents = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 40 }), { maxLength: 8 });
     fc.assert(
       fc.property(contents, fc.array(fc.nat()), (frames, cuts) => {
@@ -54,7 +54,7 @@ describe('FrameReader', () => {
     );
   });
 
-  it('keeps frames back while the sink holds, and loses none', () => {
+  it('buffers frames while the sink is paused, and loses none', () => {
     const contents = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 40 }), { maxLength: 8 });
     fc.assert(
       fc.property(contents, fc.array(fc.nat()), (frames, cuts) => {
@@ -72,7 +72,7 @@ describe('FrameReader', () => {
     );
   });
 
-  it('passes over what is too long, but for its header, and loses nothing else', () => {
+  it('skips an oversized frame except for its header, and loses nothing else', () => {
     const content = fc.string({ unit: 'binary-ascii', minLength: 12, maxLength: 60 });
     fc.assert(
       fc.property(fc.array(content, { maxLength: 8 }), fc.array(fc.nat()), (frames, cuts) => {
@@ -88,7 +88,7 @@ describe('FrameReader', () => {
     );
   });
 
-  it('reads nothing behind a length that is out of range', () => {
+  it('reads nothing after a length that is out of range', () => {
     const sink = new Collector();
     const reader = new FrameReader(10, sink);
     reader.feed(stream(['ok', 'much too long', 'never seen']));
@@ -103,14 +103,14 @@ describe('FrameReader', () => {
     expect(sink.badLengths).toEqual([-2]);
   });
 
-  it('reports the four letters of a word that comes letter by letter', () => {
+  it('recognizes a four-letter word that arrives byte by byte', () => {
     const sink = new Collector();
     const reader = new FrameReader(10, sink);
     for (const letter of 'ruok') reader.feed(Buffer.from(letter));
     expect(sink.badLengths).toEqual([Buffer.from('ruok').readInt32BE()]);
   });
 
-  it('takes a frame of exactly the longest length', () => {
+  it('accepts a frame of exactly the maximum length', () => {
     const sink = new Collector();
     new FrameReader(10, sink).feed(stream(['0123456789']));
     expect(sink.frames).toEqual(['0123456789']);

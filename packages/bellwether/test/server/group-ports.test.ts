@@ -11,13 +11,13 @@ function doorBeside(client: ClientListenConfig): unknown {
 }
 
 describe("a group's port", () => {
-  it('takes TLS alone where clients come in clear nowhere, or only at another address', () => {
+  it('accepts only TLS if the node has no plaintext port at that address', () => {
     const secure = { port: undefined, listen: { address: '10.0.0.1', port: 2191 } };
     expect(doorBeside({ address: '10.0.0.1', port: undefined })).toMatchObject(secure);
     expect(doorBeside({ address: '127.0.0.1', port: 2181 })).toMatchObject(secure);
   });
 
-  it('takes both kinds where the node does so at one address', () => {
+  it('accepts TLS and plaintext if the node does at that address', () => {
     const both = { port: 2191, listen: undefined, otherPort: 'both' };
     expect(doorBeside({ address: '10.0.0.1', port: 2181 })).toEqual(both);
   });

@@ -5,7 +5,7 @@ describe('a hand-over', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('is asked of the consensus, and ends in words when that answers', async () => {
+  it('is requested from the consensus, and its outcome is described', async () => {
     server = await TestServer.start();
     const { consensus, replica: service } = server;
     const outcomes = [service.handOver(), service.handOver(2)];

@@ -28,8 +28,8 @@ const status = {
   ],
 } as unknown as NodeStatus;
 
-describe('the report on the nodes', () => {
-  it('has every node that has said something, in order', () => {
+describe('the health report', () => {
+  it('lists every node that has reported, in order', () => {
     expect(healthJson(status)).toMatchObject({
       node: 2,
       leader: 1,
@@ -42,7 +42,7 @@ describe('the report on the nodes', () => {
     });
   });
 
-  it('is a table that shows what is owed', () => {
+  it('is a table that shows overdue replies', () => {
     expect(healthLines(status)).toEqual([
       'leader silent for 12 ms, suspected after 205 ms',
       'node  role      term  commit  load B  loop ms  flush ms  service ms  age ms',
@@ -51,7 +51,7 @@ describe('the report on the nodes', () => {
     ]);
   });
 
-  it('names the peers that still speak in clear, where there is TLS', () => {
+  it('names the plaintext peers when TLS is enabled', () => {
     expect(healthJson(status).peersInClear).toBeNull();
     const moving = { ...status, peersInClear: [3, 1] };
     expect(healthJson(moving).peersInClear).toEqual([1, 3]);
@@ -59,7 +59,7 @@ describe('the report on the nodes', () => {
     expect(healthLines({ ...moving, peersInClear: [] })[1]).toBe('plaintext peers: none');
   });
 
-  it('says nothing of silence on the leader', () => {
+  it("omits the leader's silence on the leader", () => {
     const lines = healthLines({ ...status, leaderSilence: undefined });
     expect(lines[0]).toMatch(/^node/);
   });

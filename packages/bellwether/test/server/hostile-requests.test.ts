@@ -17,7 +17,7 @@ function readsOf(path: string, count: number) {
   return Array.from({ length: count }, () => ({ opCode: OpCode.getData, path }));
 }
 
-describe('a multiRead whose answer would be far longer than a frame', () => {
+describe('a multiRead whose reply would far exceed a frame', () => {
   it('gets an error, and costs no more than a few frames of memory', async () => {
     server = await TestServer.start();
     const client = await server.client();

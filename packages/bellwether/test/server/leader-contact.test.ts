@@ -32,7 +32,7 @@ describe('a node whose clients have sessions', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('lets them go when the leader has not answered for half of their timeouts', async () => {
+  it('disconnects them when the leader has not answered for half their timeout', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     const patient = await server.client({ timeoutMs: 2 * TIMEOUT_MS });
@@ -46,7 +46,7 @@ describe('a node whose clients have sessions', () => {
     expect(server.server.coordinator.sessions.size).toBe(2);
   });
 
-  it('keeps them as long as the leader answers', async () => {
+  it('keeps them while the leader answers', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     server.consensus.follow(2);
@@ -54,7 +54,7 @@ describe('a node whose clients have sessions', () => {
     await client.ping();
   });
 
-  it('takes no answer for one to a question that it has not put', async () => {
+  it('ignores an answer to a request that it did not send', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     server.consensus.reachesLeader = false;
@@ -70,7 +70,7 @@ describe('a node whose clients have sessions', () => {
     await client.closed;
   });
 
-  it('keeps those who came in with the leader that they had waited for', async () => {
+  it('keeps clients that connected after waiting for a leader', async () => {
     server = await TestServer.startLeaderless();
     const client = server.stranger();
     const opening = client.connect({ timeoutMs: TIMEOUT_MS });
@@ -86,7 +86,7 @@ describe('a node whose clients have sessions', () => {
     await client.closed;
   });
 
-  it('keeps them while it leads, whatever happens', async () => {
+  it('keeps them while it is the leader', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     for (let i = 0; i < 20; i++) {
@@ -95,7 +95,7 @@ describe('a node whose clients have sessions', () => {
     }
   });
 
-  it('tells a new leader of those that the former one may not have been told of', async () => {
+  it('reports to a new leader the sessions that the old one may have missed', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     server.consensus.follow(2);
@@ -112,7 +112,7 @@ describe('a node whose clients have sessions', () => {
     expect(told.flatMap(decodeTouchedSessions)).toEqual([client.sessionId]);
   });
 
-  it('tells again of who left, when that may have been lost with the connection to the leader', async () => {
+  it('reports a departed client again if the connection to the leader was lost', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     server.consensus.follow(2);
@@ -129,7 +129,7 @@ describe('a node whose clients have sessions', () => {
     expect(told.flatMap(decodeTouchedSessions)).toEqual([client.sessionId]);
   });
 
-  it('tells once of who left, when that has arrived, and then asks no more', async () => {
+  it('reports a departed client once after it is acknowledged', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: TIMEOUT_MS });
     server.consensus.follow(2);
@@ -145,20 +145,20 @@ describe('a node whose clients have sessions', () => {
     expect(server.consensus.toLeader.slice(before)).toEqual([]);
   });
 
-  it('asks for nobody when nobody is there', async () => {
+  it('sends nothing when it has no clients', async () => {
     server = await TestServer.start();
     server.pass(5000);
     expect(newestQuestion(server.consensus.toLeader)).toBeUndefined();
   });
 });
 
-describe('a newcomer at a node without a leader', () => {
+describe('a new client of a node without a leader', () => {
   const { isolatedAfterMs } = NODE_LIMITS;
   const isAsked = (): boolean => server.consensus.proposed.length > 0;
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('waits for as long as an election may take', async () => {
+  it('waits for the duration of an election', async () => {
     server = await TestServer.startLeaderless();
     const opening = server.stranger().connect();
     await vi.waitUntil(isAsked, { timeout: 5_000, interval: 1 });
@@ -168,7 +168,7 @@ describe('a newcomer at a node without a leader', () => {
     expect((await opening).sessionId).toBeGreaterThan(0);
   });
 
-  it('is sent away after that, and who comes later at once, with a session or without', async () => {
+  it('is then disconnected, and later clients immediately, with or without a session', async () => {
     server = await TestServer.start();
     const { sessionId, password: passwd } = await server.client();
     server.consensus.follow(0);
@@ -189,7 +189,7 @@ describe('a newcomer at a node without a leader', () => {
     expect((await server.client()).sessionId).toBeGreaterThan(0);
   });
 
-  it('is sent away when the leader that is known is out of reach', async () => {
+  it('is disconnected when the known leader is unreachable', async () => {
     server = await TestServer.start();
     server.consensus.reachesLeader = false;
     server.consensus.follow(2);

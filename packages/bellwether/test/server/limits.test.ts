@@ -7,11 +7,11 @@ import { TestServer } from './support/test-server.ts';
 
 const EPHEMERAL = 1;
 
-describe('the limits of the server', () => {
+describe("the server's limits", () => {
   let server: TestServer | undefined;
   afterEach(() => server?.stop());
 
-  it('answers a request that is too long, in its turn, and its client goes on', async () => {
+  it('rejects an oversized request in order, and keeps the connection', async () => {
     server = await TestServer.start({ limits: { frameBytesMax: 1_000 } });
     const client = await server.client();
     await client.create('/e', '', EPHEMERAL);
@@ -30,7 +30,7 @@ describe('the limits of the server', () => {
     );
   });
 
-  it('closes on a length that no request has, and says so in its log', async () => {
+  it('closes on an impossible length, and logs it', async () => {
     server = await TestServer.start();
     const client = await server.client();
     client.socket.write('GET / HTTP/1.1\r\n');
@@ -38,7 +38,7 @@ describe('the limits of the server', () => {
     expect(server.lines.join('')).toMatch(/WARN {2}server: bad frame length client=.* length=\d+/);
   });
 
-  it('takes a frame of the longest length, in as many chunks as it comes', async () => {
+  it('accepts a frame of the maximum length, in any number of chunks', async () => {
     server = await TestServer.start();
     const client = await server.client();
     const data = 'x'.repeat(1_000_000);
@@ -46,7 +46,7 @@ describe('the limits of the server', () => {
     expect(dataOf(await client.getData('/n')).data).toBe(data);
   });
 
-  it('takes no long frame from who has no session, and any other one right behind the first', async () => {
+  it('refuses a long frame without a session, and accepts other frames right after the handshake', async () => {
     server = await TestServer.start();
     const length = Buffer.alloc(4);
     length.writeInt32BE(SERVER_LIMITS.greetingFrameBytesMax + 1);
@@ -61,7 +61,7 @@ describe('the limits of the server', () => {
     expect(await exchange(server.port, Buffer.from([255, 255, 255, 0]))).toBe('');
   });
 
-  it('refuses more connections from one address than it may have, until one is gone', async () => {
+  it('enforces the per-address connection limit until a connection closes', async () => {
     server = await TestServer.start({ limits: { connectionsPerAddressMax: 2 } });
     const first = await server.client();
     await server.client();
@@ -74,13 +74,13 @@ describe('the limits of the server', () => {
     expect((await again.exists('/')).error).toBe(ErrorCode.ok);
   });
 
-  it('refuses more connections than it may have in all', async () => {
+  it('enforces the total connection limit', async () => {
     server = await TestServer.start({ limits: { connectionsMax: 1 } });
     await server.client();
     await expect(server.client()).rejects.toThrow('closed');
   });
 
-  it('stops answering a client that does not take its replies, and goes on when it does', async () => {
+  it('pauses a client that does not read its replies, and resumes when it does', async () => {
     server = await TestServer.start();
     const client = await server.client();
     const data = 'x'.repeat(500_000);
@@ -95,7 +95,7 @@ describe('the limits of the server', () => {
     for (const reply of await Promise.all(reads)) expect(reply.body.length).toBe(500_072);
   });
 
-  it('cuts a client whose replies cannot wait, before they fill the memory', async () => {
+  it('disconnects a client whose replies cannot wait, before they fill the memory', async () => {
     server = await TestServer.start();
     const slow = await server.client();
     const writer = await server.client();
@@ -119,7 +119,7 @@ describe('the limits of the server', () => {
     await slow.closed;
   });
 
-  it('reads from nobody while too much is proposed and not applied', async () => {
+  it('stops reading while too much is proposed and not applied', async () => {
     server = await TestServer.start();
     const writer = await server.client();
     const reader = await server.client();
@@ -139,7 +139,7 @@ describe('the limits of the server', () => {
     for (const reply of await Promise.all(writes)) expect(reply.error).toBe(ErrorCode.ok);
   });
 
-  it('takes no identities that would not fit a request', async () => {
+  it('refuses identities that would not fit in a request', async () => {
     server = await TestServer.start();
     const client = await server.client();
     expect((await client.auth('digest', `${'u'.repeat(20_000)}:p`)).error).toBe(ErrorCode.ok);
@@ -149,7 +149,7 @@ describe('the limits of the server', () => {
     expect(server.fatal).toEqual([]);
   });
 
-  it('cuts a connection that says nothing', async () => {
+  it('closes a silent connection', async () => {
     server = await TestServer.start();
     const silent = connect({ port: server.port, host: '127.0.0.1' });
     const closed = new Promise((resolve) => silent.on('close', resolve));
@@ -159,11 +159,11 @@ describe('the limits of the server', () => {
   });
 });
 
-describe('a reply that is longer than a request may be', () => {
+describe('a reply longer than the request limit', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('is sent, between those before and behind it in the same turn', async () => {
+  it('is sent in order with the other replies of the same turn', async () => {
     server = await TestServer.start({ limits: { frameBytesMax: 1_000 } });
     const client = await server.client();
     await client.create('/n', 'x'.repeat(940));
@@ -179,7 +179,7 @@ describe('a reply that is longer than a request may be', () => {
     expect(replies.map(({ body }) => body.length)).toEqual([68, 4 + 3 * 404, 4 + 940 + 68]);
   });
 
-  it('is given up early when there are gigabytes behind one request', async () => {
+  it('is abandoned early when one request would produce gigabytes', async () => {
     server = await TestServer.start();
     const client = await server.client();
     await client.create('/n', 'x'.repeat(1_000_000));
@@ -201,7 +201,7 @@ describe('outstanding requests', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('stop those who have any when there are too many of all clients together', async () => {
+  it('pause the clients that have any when the global limit is reached', async () => {
     server = await TestServer.start({ limits: { outstandingMax: 1_100 } });
     const [one, other, idle] = [
       await server.client(),
@@ -226,7 +226,7 @@ describe('outstanding requests', () => {
     expect(server.server.load().outstandingRequests).toBe(0);
   });
 
-  it('of a client that left do not hold up the others', async () => {
+  it('of a disconnected client do not block the others', async () => {
     server = await TestServer.start({ limits: { outstandingMax: 1_100 } });
     const [one, other] = [await server.client(), await server.client()];
     await one.create('/n');
@@ -245,7 +245,7 @@ describe('outstanding requests', () => {
   });
 });
 
-describe('a session whose frames are left lying', () => {
+describe('a session whose frames are not being read', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
@@ -267,7 +267,7 @@ describe('a session whose frames are left lying', () => {
     await silent.closed;
   });
 
-  it('expires when its client takes no replies at all', async () => {
+  it('expires when its client reads no replies at all', async () => {
     server = await TestServer.start();
     const client = await server.client({ timeoutMs: 4_000 });
     await client.create('/big', 'x'.repeat(1_000_000));
@@ -290,7 +290,7 @@ describe('watches', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('of one session have a limit, which is an error of its own', async () => {
+  it('are limited per session, with a dedicated error', async () => {
     server = await TestServer.start({ limits: { watchesPerSessionMax: 3 } });
     const client = await server.client();
     for (const path of ['/a', '/b', '/c']) await client.exists(path, true);
@@ -304,7 +304,7 @@ describe('watches', () => {
     expect((await other.exists('/d', true)).error).toBe(ErrorCode.noNode);
   });
 
-  it('that nobody takes the events of do not grow the memory: the client is cut', async () => {
+  it('whose events are never read disconnect the client instead of growing the memory', async () => {
     server = await TestServer.start();
     const slow = await server.client();
     const writer = await server.client();

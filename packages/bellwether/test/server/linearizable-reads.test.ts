@@ -39,7 +39,7 @@ describe('linearizable reads', () => {
     expect(dataOf(await read).data).toBe('new');
   });
 
-  it('wait for the index also where a restore has put zxids far ahead of it', async () => {
+  it('wait for the index even when a restore has moved zxids far ahead of it', async () => {
     const { answer } = await start();
     const steps = new ReplacementSteps(1, 1_000);
     for (const znode of freeze(server.server.coordinator).znodes({} as StoredZnode))
@@ -56,7 +56,7 @@ describe('linearizable reads', () => {
     expect(dataOf(await read).data).toBe('new');
   });
 
-  it('share the next read index, and never one that was asked for before they came', async () => {
+  it('share the next read index, never one requested before they arrived', async () => {
     const { reader, writer, answer, questions } = await start();
     const first = reader.getData('/n');
     await answersOf(reader);
@@ -76,7 +76,7 @@ describe('linearizable reads', () => {
     expect(dataOf(read).data).toBe('old');
   });
 
-  it('go on when a client of the round has left', async () => {
+  it('continue when one client of the round has disconnected', async () => {
     const { reader, writer, answer } = await start();
     writer.getData('/n').catch(() => undefined);
     await answersOf(writer);
@@ -96,7 +96,7 @@ describe('linearizable reads', () => {
     await expect(server.client({ readOnly: true })).rejects.toThrow(/closed/);
   });
 
-  it('may have a port of their own, while the other one answers at once', async () => {
+  it('may have their own port, while the other port replies immediately', async () => {
     const [linearizablePort] = await findFreePorts(1);
     const { reader, answer, questions } = await start({ linearizablePort });
     expect(dataOf(await reader.getData('/n')).data).toBe('old');
@@ -110,7 +110,7 @@ describe('linearizable reads', () => {
     await strict.drop();
   });
 
-  it('leave no port open when theirs is taken, so that the node can try again', async () => {
+  it('leave no port open if theirs is in use, so that the node can retry', async () => {
     const [port, linearizablePort] = await findFreePorts(2);
     const settings = { client: { port }, linearizablePort };
     const other = createServer().listen(linearizablePort, '127.0.0.1');

@@ -16,7 +16,7 @@ function namesIn({ error, body }: Reply): string[] {
   return new JuteReader(body).readStrings();
 }
 
-describe('a directory of very many children', () => {
+describe('a znode with very many children', () => {
   const names = Array.from({ length: COUNT }, (_, i) => nameOf(i)).toSorted();
   let server: TestServer;
   let client: TestClient;
@@ -30,7 +30,7 @@ describe('a directory of very many children', () => {
   });
   afterEach(() => server.stop());
 
-  it('is listed whole, as it was at that moment, and in order with all else', async () => {
+  it('is listed completely, as of that moment, and in order with other replies', async () => {
     const other = await server.client();
     const asked = [
       client.getChildren('/dir', true),
@@ -46,7 +46,7 @@ describe('a directory of very many children', () => {
     expect(order).toEqual([listed!.xid, 'event', created!.xid, read!.xid]);
   });
 
-  it('has its Stat behind the names, where that is asked for', async () => {
+  it('has its Stat after the names, if requested', async () => {
     const reply = await client.send(OpCode.getChildren2, (writer) =>
       writeGetDataRequest(writer, { path: '/dir', watch: false }),
     );
@@ -70,7 +70,7 @@ describe('a directory of very many children', () => {
     for (const reply of await Promise.all(replies)) expect(namesIn(reply)).toHaveLength(COUNT);
   });
 
-  it('is answered to the end when the client closes its session right behind', async () => {
+  it('is listed completely even if the client closes its session right after the request', async () => {
     const listed = client.getChildren('/dir');
     const closed = client.closeSession();
     expect(namesIn(await listed)).toHaveLength(COUNT);
@@ -78,7 +78,7 @@ describe('a directory of very many children', () => {
     await client.closed;
   });
 
-  it('costs nothing any more when its reader is gone', async () => {
+  it('is abandoned when its reader disconnects', async () => {
     const reader = await server.client();
     reader.socket.pause();
     for (let i = 0; i < 40; i++) void reader.getChildren('/dir');
@@ -95,7 +95,7 @@ describe('other long lists', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('may be of few names', async () => {
+  it('may consist of a few long names', async () => {
     server = await TestServer.start();
     const client = await server.client();
     const names = Array.from({ length: 40 }, (_, i) => String(i).padStart(10_000, '0'));
@@ -104,7 +104,7 @@ describe('other long lists', () => {
     expect(listed.toSorted()).toEqual([...names, 'zookeeper']);
   });
 
-  it('are those of ephemerals', async () => {
+  it('include lists of ephemerals', async () => {
     server = await TestServer.start();
     const client = await server.client();
     const paths = Array.from({ length: COUNT }, (_, i) => `/${nameOf(i)}`);

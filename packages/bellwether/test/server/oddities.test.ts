@@ -4,7 +4,7 @@ import type { TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 
 /** Found by comparing with Apache ZooKeeper, request by request. */
-describe('what ZooKeeper answers in a way of its own', () => {
+describe("ZooKeeper's quirks", () => {
   let server: TestServer;
   let client: TestClient;
 
@@ -14,14 +14,14 @@ describe('what ZooKeeper answers in a way of its own', () => {
   });
   afterEach(() => server.stop());
 
-  it('an address may be offered as proof, and nothing comes of it', async () => {
+  it('ip authentication is accepted and has no effect', async () => {
     expect((await client.auth('ip', '10.0.0.1')).error).toBe(ErrorCode.ok);
     const foreign = [{ perms: 31, scheme: 'ip', id: '10.0.0.1' }];
     await client.create('/foreign', '', 0, foreign);
     expect((await client.getData('/foreign')).error).toBe(ErrorCode.noAuth);
   });
 
-  it('a ping is answered under the number of pings, whichever it has', async () => {
+  it("a ping's reply has the ping xid, whatever the request's xid", async () => {
     void client.send(OpCode.ping, () => undefined, 7);
     await client.ping();
     const [first, second] = client.arrived;
@@ -41,7 +41,7 @@ describe('what ZooKeeper answers in a way of its own', () => {
     expect(reply.error).toBe(ErrorCode.invalidACL);
   });
 
-  it('a digest of nothing at all proves nothing', async () => {
+  it('an empty digest grants nothing', async () => {
     const reply = await client.send(
       OpCode.auth,
       (writer) => writeAuthRequest(writer, { type: 0, scheme: 'digest', auth: null }),
@@ -51,7 +51,7 @@ describe('what ZooKeeper answers in a way of its own', () => {
     await client.closed;
   });
 
-  it('a proof that can not be read ends the connection without an answer', async () => {
+  it('a malformed auth request closes the connection without a reply', async () => {
     const reply = client.send(OpCode.auth, (writer) => writer.writeInt(0), SpecialXid.auth);
     await client.closed;
     await expect(reply).rejects.toThrow(/closed/);

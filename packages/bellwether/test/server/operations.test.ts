@@ -70,7 +70,7 @@ async function pass(ms: number): Promise<void> {
 }
 
 describe('containers', () => {
-  it('are made, and removed by the leader after their last child', async () => {
+  it('are created, and removed by the leader after their last child', async () => {
     const { path, stat } = readCreate2Response(await readerOf(createContainer('/c')));
     expect(path).toBe('/c');
     expect(stat.ephemeralOwner).toBe(0);
@@ -86,7 +86,7 @@ describe('containers', () => {
     expect(await errorOf(client.exists('/c'))).toBe(ErrorCode.noNode);
   });
 
-  it('are left alone by a node that does not lead', async () => {
+  it('are not removed by a follower', async () => {
     await createContainer('/c');
     await client.create('/c/child');
     await client.delete('/c/child');
@@ -98,24 +98,27 @@ describe('containers', () => {
 });
 
 describe('TTL nodes', () => {
-  it.each([0, -3_600_000, 3_600_000])('go when their time is over; wall clock: %i', async (ms) => {
-    server.wallAheadMs = ms;
-    server.consensus.timeMs += server.nowMs;
-    expect(await errorOf(createTtl('/t', 3_000))).toBe(ErrorCode.ok);
-    await pass(2_000);
-    expect(await errorOf(client.exists('/t'))).toBe(ErrorCode.ok);
-    await pass(2_000);
-    await pass(1_100);
-    expect(await errorOf(client.exists('/t'))).toBe(ErrorCode.noNode);
-  });
+  it.each([0, -3_600_000, 3_600_000])(
+    'are removed when they expire; wall clock: %i',
+    async (ms) => {
+      server.wallAheadMs = ms;
+      server.consensus.timeMs += server.nowMs;
+      expect(await errorOf(createTtl('/t', 3_000))).toBe(ErrorCode.ok);
+      await pass(2_000);
+      expect(await errorOf(client.exists('/t'))).toBe(ErrorCode.ok);
+      await pass(2_000);
+      await pass(1_100);
+      expect(await errorOf(client.exists('/t'))).toBe(ErrorCode.noNode);
+    },
+  );
 
-  it('need a time', async () => {
+  it('require a TTL', async () => {
     expect(await errorOf(createTtl('/t', 0))).toBe(ErrorCode.badArguments);
   });
 });
 
-describe('reads about more than one znode', () => {
-  it('count all that is below', async () => {
+describe('reads of several znodes', () => {
+  it('count all descendants', async () => {
     for (const path of ['/a', '/a/b', '/a/b/c', '/ab']) await client.create(path);
     const count = async (path: string) => {
       const reply = client.send(OpCode.getAllChildrenNumber, (w) =>
@@ -131,7 +134,7 @@ describe('reads about more than one znode', () => {
     expect(await count('/none')).toBe(ErrorCode.noNode);
   });
 
-  it('name the ephemerals of the session, by prefix', async () => {
+  it("list the session's ephemerals by prefix", async () => {
     const other = await server.client();
     await other.create('/other', '', 1);
     for (const path of ['/e1', '/e2', '/x']) await client.create(path, '', 1);
@@ -148,7 +151,7 @@ describe('reads about more than one znode', () => {
     for (const none of ['/none', '\u3000', '\u00a0/']) expect(await list(none)).toEqual([]);
   });
 
-  it('answer each part of a multiRead by itself', async () => {
+  it('answer each part of a multiRead independently', async () => {
     await client.create('/a', 'data');
     await client.create('/a/b');
     const reply = client.send(OpCode.multiRead, (w) =>
@@ -178,7 +181,7 @@ describe('reads about more than one znode', () => {
     expect(await errorOf(multiRead)).toBe(ErrorCode.marshallingError);
   });
 
-  it('tell who asks, without what proves it', async () => {
+  it("report the caller's identities without credentials", async () => {
     await client.auth('digest', 'ann:secret');
     const reply = client.send(OpCode.whoAmI, () => undefined);
     expect(readWhoAmIResponse(await readerOf(reply)).clientInfo).toEqual([
@@ -189,7 +192,7 @@ describe('reads about more than one znode', () => {
 });
 
 describe('a multi', () => {
-  it('makes containers and TTL nodes', async () => {
+  it('creates containers and TTL nodes', async () => {
     const reply = client.send(OpCode.multi, (w) =>
       writeMultiRequest(w, [
         { opCode: OpCode.createContainer, request: request('/c', 4) },
@@ -203,8 +206,8 @@ describe('a multi', () => {
   });
 });
 
-describe('lasting watches', () => {
-  it('stay, and are told before the reply to their cause', async () => {
+describe('persistent watches', () => {
+  it('persist, and fire before the reply to the write that triggered them', async () => {
     const reply = await addWatch('/a', AddWatchMode.persistentRecursive);
     expect([reply.error, ...reply.body]).toEqual([0, 0, 0, 0, 0]);
     await client.create('/a');
@@ -223,7 +226,7 @@ describe('lasting watches', () => {
     }
   });
 
-  it('can be asked for and removed, by type', async () => {
+  it('can be checked and removed by type', async () => {
     await addWatch('/a', AddWatchMode.persistent);
     const check = (type: number) =>
       errorOf(
@@ -246,7 +249,7 @@ describe('lasting watches', () => {
     expect(client.events).toEqual([]);
   });
 
-  it('come back with setWatches2', async () => {
+  it('are restored by setWatches2', async () => {
     const reply = client.send(
       OpCode.setWatches2,
       (w) =>
@@ -282,7 +285,7 @@ describe('quotas', () => {
     await client.create(`${quota}/zookeeper_stats`, 'count=0,bytes=0');
   }
 
-  it('are reported, but not each time', async () => {
+  it('are logged, with rate limiting', async () => {
     await setQuota();
     for (const path of ['/a/b', '/a/c']) {
       expect(await errorOf(client.create(path, '1234'))).toBe(ErrorCode.ok);
@@ -293,7 +296,7 @@ describe('quotas', () => {
     expect(warnings[0]).toContain('hard');
   });
 
-  it('stop requests where they are enforced', async () => {
+  it('reject requests when enforced', async () => {
     await server.stop();
     server = await TestServer.start({ limits: { quotas: 'enforced' } });
     client = await server.client();

@@ -59,7 +59,7 @@ describe('the order of replies', () => {
     expect(dataOf(await reader.getData('/n')).data).toBe('new');
   });
 
-  it('answers a ping before its turn, while nobody leads', async () => {
+  it('answers a ping out of order while there is no leader', async () => {
     const client = await server.client();
     server.consensus.follow(0);
     server.consensus.hold();
@@ -71,7 +71,7 @@ describe('the order of replies', () => {
     expect((await write).error).toBe(ErrorCode.ok);
   });
 
-  it('goes on with reads while nobody leads', async () => {
+  it('keeps serving reads while there is no leader', async () => {
     const client = await server.client();
     await client.create('/n', 'x');
     server.consensus.follow(0);
@@ -141,7 +141,7 @@ describe('the order of replies', () => {
     ]);
   });
 
-  it('tells the writer its own event before its own reply', async () => {
+  it('sends the writer its own event before its reply', async () => {
     const client = await server.client();
     await client.exists('/n', true);
     await client.create('/n');
@@ -151,13 +151,13 @@ describe('the order of replies', () => {
     ]);
   });
 
-  it('answers what was asked before a write of another batch is seen', async () => {
+  it('answers earlier requests before a write of another batch becomes visible', async () => {
     const client = await server.client();
     const path = pathOf(await client.create('/s', '', 2));
     expect(path).toBe('/s0000000000');
   });
 
-  it('answers malformed requests with an error, and goes on', async () => {
+  it('answers malformed requests with an error, and continues', async () => {
     const client = await server.client();
     const write = client.send(OpCode.create, (writer) => writer.writeInt(5));
     const read = client.send(OpCode.getData, (writer) => writer.writeInt(5));
@@ -169,7 +169,7 @@ describe('the order of replies', () => {
     expect((await client.exists('/')).error).toBe(ErrorCode.ok);
   });
 
-  it('answers an unknown operation in its turn, then closes', async () => {
+  it('answers an unknown operation in order, then closes', async () => {
     const client = await server.client();
     const create = client.create('/n');
     const unknown = client.send(777, () => undefined);

@@ -8,7 +8,7 @@ function waiting(sequence: number): WaitingRequest {
   return request;
 }
 
-it('finds who waits for an entry, passes over those nobody waits for, and names the lost', () => {
+it('finds the waiter of an entry, skips entries without one, and reports lost entries', () => {
   const own = new OwnEntries();
   const lost: number[] = [];
   const take = (sequence: number): number | undefined =>

@@ -9,14 +9,14 @@ import { askWord } from '../../src/remote/ask-word.ts';
 import type { ServerConfig } from '../../src/zookeeper/server-config.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-test('a node with a port in clear asks itself there', () => {
+test('a node with a plaintext port queries itself there', () => {
   const config = { client: { port: 2181 } } as ServerConfig;
   const address = { address: '0.0.0.0', family: 'IPv4', port: 2181 };
   expect(ownAddress(address, config)).toEqual({ host: 'localhost', port: 2181 });
 });
 
 test.skipIf(whyNoCertificates() !== undefined)(
-  'a node with TLS alone asks itself with its own keys, whatever name they are for',
+  'a TLS-only node queries itself with its own keys, whatever name they certify',
   async () => {
     const authority = new CertificateAuthority();
     const own = authority.issue(['db1.test']);

@@ -5,7 +5,7 @@ import { TestServer } from './support/test-server.ts';
 
 const ALLOWED = { readOnly: true };
 
-describe('a node without a quorum that may serve read-only clients', () => {
+describe('a node without a quorum, with read-only mode enabled', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
@@ -20,7 +20,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
     return client;
   }
 
-  it('shows them what it holds, and says that it is read-only', async () => {
+  it('serves its local state, and reports that it is read-only', async () => {
     await alone();
     const client = server.stranger();
     expect(await client.connect(ALLOWED)).toMatchObject({ readOnly: true, timeoutMs: 10_000 });
@@ -28,7 +28,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
     expect((await client.ping()).error).toBe(ErrorCode.ok);
   });
 
-  it('refuses all that writes, and sync', async () => {
+  it('refuses writes and sync', async () => {
     await alone();
     const client = await server.client(ALLOWED);
     const replies = await Promise.all([
@@ -43,14 +43,14 @@ describe('a node without a quorum that may serve read-only clients', () => {
     expect(dataOf(await client.getData('/n')).data).toBe('x');
   });
 
-  it('closes a session that it alone knows when it is asked to', async () => {
+  it('closes a local session on request', async () => {
     await alone();
     const client = await server.client(ALLOWED);
     expect((await client.closeSession()).error).toBe(ErrorCode.ok);
     await client.closed;
   });
 
-  it('lets a session that it knows go on reading, but does not end it', async () => {
+  it('lets a known session keep reading, but does not end it', async () => {
     const former = await alone();
     const { sessionId, password: passwd } = former;
     await former.drop();
@@ -69,7 +69,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
     });
   });
 
-  it('sends elsewhere who wants to write, who has seen more, and whose session it never saw', async () => {
+  it('disconnects clients that need writes, have a newer zxid, or have an unknown session', async () => {
     await alone();
     const passwd = new Uint8Array(16);
     const others = [{ readOnly: false }, { ...ALLOWED, lastZxidSeen: 99 }];
@@ -78,7 +78,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
     }
   });
 
-  it('tells it to who asks with four-letter words', async () => {
+  it('reports the mode in four-letter words', async () => {
     await alone();
     const ask = (word: string): Promise<string> => exchange(server.port, word);
     expect(await ask('isro')).toBe('ro');
@@ -89,7 +89,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
     expect(await ask('mntr')).toMatch(/\nzk_server_state\tread-only\n[^]*\nzk_local_sessions\t1\n/);
   });
 
-  it('takes in who has been waiting for a leader, once that has taken too long', async () => {
+  it('admits waiting clients once the election has taken too long', async () => {
     server = await TestServer.start({ readOnly: 'served' });
     server.consensus.follow(0);
     server.consensus.hold();
@@ -119,7 +119,7 @@ describe('a node without a quorum that may serve read-only clients', () => {
     expect(server.server.coordinator.sessions.size).toBe(sessions + 1);
   });
 
-  it('cuts those who fall silent for their whole timeout', async () => {
+  it('disconnects clients that are silent for their whole timeout', async () => {
     await alone();
     const [silent, alive] = [await server.client(ALLOWED), await server.client(ALLOWED)];
     for (let i = 0; i < 5; i++) {
@@ -131,8 +131,8 @@ describe('a node without a quorum that may serve read-only clients', () => {
   });
 });
 
-describe('a node without a quorum that may not', () => {
-  it('lets everybody wait for as long as an election takes, and sends them elsewhere then', async () => {
+describe('a node without a quorum, with read-only mode disabled', () => {
+  it('holds clients for the duration of an election, then disconnects them', async () => {
     const server = await TestServer.start();
     server.consensus.follow(0);
     server.consensus.hold();
@@ -156,7 +156,7 @@ describe('a node without a quorum', () => {
   let server: TestServer;
   afterEach(() => server.stop());
 
-  it('lets a client go that closes its session, and ends the session once that can be decided', async () => {
+  it('disconnects a client that closes its session, and ends the session once it can commit', async () => {
     server = await TestServer.start();
     const [leaving, staying] = [await server.client(), await server.client()];
     const { sessions } = server.server.coordinator;

@@ -50,21 +50,21 @@ async function started(settings: Parameters<typeof TestServer.start>[0] = {}) {
 const versionIn = (data: string): number => parseInt(/version=(.*)$/.exec(data)?.[1] ?? '', 16);
 
 describe('/zookeeper/config', () => {
-  it('names the founders from the first entry on', async () => {
+  it('lists the initial members from the first entry on', async () => {
     const { client } = await started();
     const { data, stat } = dataOf(await client.getData(CONFIG));
     expect(data).toBe([lineOf(1), lineOf(2), lineOf(3), 'version=0'].join('\n'));
     expect(stat).toMatchObject({ version: -1, mzxid: 0, aversion: -1 });
   });
 
-  it('is written by nobody but reconfig', async () => {
+  it('is writable only by reconfig', async () => {
     const { client } = await started();
     expect(await client.setData(CONFIG, 'x')).toMatchObject({ error: ErrorCode.noAuth });
   });
 });
 
 describe('reconfig', () => {
-  it('adds, and removes, and answers with the new configuration', async () => {
+  it('adds and removes members, and replies with the new configuration', async () => {
     const { admin } = await started();
     const added = dataOf(await reconfig(admin, { joiningServers: lineOf(4, 'observer') }));
     expect(added.data).toContain(lineOf(4, 'observer'));
@@ -74,7 +74,7 @@ describe('reconfig', () => {
     expect(versionIn(removed.data)).toBeGreaterThan(versionIn(added.data));
   });
 
-  it('removes the node that is asked, which answers before it sends its clients away', async () => {
+  it('removes the receiving node, which replies before it disconnects its clients', async () => {
     const { admin, client, server } = await started();
     const before = dataOf(await admin.getData(CONFIG));
     const asked = reconfig(admin, { leavingServers: '1' });
@@ -90,14 +90,14 @@ describe('reconfig', () => {
     await admin.closed;
   });
 
-  it('takes a whole new list', async () => {
+  it('accepts a complete new member list', async () => {
     const { admin } = await started();
     const newMembers = [lineOf(1), lineOf(7)].join(',');
     const { data } = dataOf(await reconfig(admin, { newMembers }));
     expect(data.split('\n').slice(0, -1)).toEqual([lineOf(1), lineOf(7)]);
   });
 
-  it('tells who watches the configuration, before it answers', async () => {
+  it('fires watches on the configuration before it replies', async () => {
     const { admin } = await started();
     await admin.getData(CONFIG, true);
     await reconfig(admin, { leavingServers: '3' });
@@ -121,7 +121,7 @@ describe('reconfig', () => {
     expect(last?.zxid).toBeGreaterThan(changed.zxid);
   });
 
-  it('repeats itself when others were faster and no version was named', async () => {
+  it('retries after a concurrent change if no version was given', async () => {
     const { admin, server } = await started();
     const other = await server.client();
     await other.auth('digest', 'super:test');
@@ -134,7 +134,7 @@ describe('reconfig', () => {
     expect(data.split('\n').slice(0, -1)).toEqual([lineOf(1), lineOf(2), lineOf(4, 'observer')]);
   });
 
-  it('takes a server that joins by its bare id', async () => {
+  it('accepts a joining server given only by its id', async () => {
     const { admin } = await started();
     const joiningServers = lineOf(4).replace('server.', '');
     expect(await reconfig(admin, { joiningServers })).toMatchObject({ error: ErrorCode.ok });
@@ -156,13 +156,13 @@ describe('reconfig', () => {
     expect(dataOf(await admin.getData(CONFIG)).data).toBe(before);
   });
 
-  it('is for those who may write the configuration', async () => {
+  it('requires write permission on the configuration', async () => {
     const { client } = await started();
     const answer = await reconfig(client, { leavingServers: '3' });
     expect(answer).toMatchObject({ error: ErrorCode.noAuth });
   });
 
-  it('says nothing of the members to those who may not read of them', async () => {
+  it('hides the members from callers without read permission', async () => {
     const { admin, client } = await started();
     const mistake = { leavingServers: '1,2,3' };
     expect(await reconfig(client, mistake)).toMatchObject({ error: ErrorCode.badArguments });
@@ -176,7 +176,7 @@ describe('reconfig', () => {
     expect(await reconfig(admin, mistake)).toMatchObject({ error: ErrorCode.badArguments });
   });
 
-  it('is off unless it was allowed', async () => {
+  it('is disabled by default', async () => {
     const { admin } = await started({ reconfig: 'refused' });
     const answer = await reconfig(admin, { leavingServers: '3' });
     expect(answer).toMatchObject({ error: ErrorCode.reconfigDisabled });
@@ -188,7 +188,7 @@ describe('reconfig', () => {
     expect(answer).toMatchObject({ error: ErrorCode.marshallingError });
   });
 
-  it('makes no difference to those who are gone before it is decided', async () => {
+  it('takes effect even if the client disconnects before it commits', async () => {
     const { admin, server, client } = await started();
     server.consensus.hold();
     void reconfig(admin, { leavingServers: '3' });
@@ -204,11 +204,11 @@ describe('a server line', () => {
     'server.1=10.0.0.1:2888:3888:participant;0.0.0.0:2181',
     'server.4294967295=host.example:1:2:observer;10.1.1.1:3',
     'server.5=[2001:db8::1]:2888:3888:participant;[::]:2181',
-  ])('comes back from the log as it was written: %s', (line) => {
+  ])('round-trips through the log: %s', (line) => {
     expect(membersOf(line).map((member) => serverLine(memberConfigOf(member)))).toEqual([line]);
   });
 
-  it('keeps the priority of the member whose place it takes', () => {
+  it('keeps the priority of the member that it replaces', () => {
     const [before] = membersOf(lineOf(3));
     if (before === undefined) throw new Error('it was read');
     const joining = wish({ joiningServers: lineOf(3, 'observer') });

@@ -81,7 +81,7 @@ describe('nodes that compare their states', () => {
 
   const fatal = (): number[] => nodes.map((node) => node.fatal.length);
 
-  it('say nothing while they are equal', () => {
+  it('log nothing while they are equal', () => {
     for (let i = 0; i < 500; i++) {
       write(setData('/n', `${i}`));
       if (i % 100 === 0) pass(1000);
@@ -92,7 +92,7 @@ describe('nodes that compare their states', () => {
     expect(nodes.map(({ server }) => server.stats.digestMismatches)).toEqual([0, 0, 0]);
   });
 
-  it('stop the one whose memory was damaged, and it says where it parted', () => {
+  it('stop the one with corrupted memory, which logs where it diverged', () => {
     for (let i = 0; i < 200; i++) write(setData('/n', `${i}`));
     pass(1000);
     pass(1000);
@@ -110,7 +110,7 @@ describe('nodes that compare their states', () => {
     expect(nodes[0]!.server.stats.digestMismatches).toBe(1);
   });
 
-  it('go on when nobody knows who is right', () => {
+  it('continue when there is no majority to decide', () => {
     for (const [at, { consensus }] of nodes.entries()) {
       consensus.commitForeign(create(`/only-on-${at}`), 9);
       consensus.flush();

@@ -25,7 +25,7 @@ describe('restoring from a snapshot', () => {
     behind.consensus.appliedIndex = ahead.consensus.appliedIndex;
   }
 
-  it('disconnects the clients, and serves those that come back from the new state', async () => {
+  it('disconnects the clients, and serves them from the new state when they reconnect', async () => {
     const client = await ahead.client();
     await client.create('/n', 'new');
     const disconnected = await behind.client();
@@ -37,7 +37,7 @@ describe('restoring from a snapshot', () => {
     expect(dataOf(await back.getData('/n')).data).toBe('new');
   });
 
-  it('leaves a client without an answer whose entry was in the snapshot', async () => {
+  it('sends no reply for an entry that was in the snapshot', async () => {
     await ahead.client();
     const client = await behind.client();
     behind.consensus.hold();

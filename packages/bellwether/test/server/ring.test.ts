@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Ring } from '../../src/zookeeper/requests/ring.ts';
 
 describe('Ring', () => {
-  it('is a queue, whatever is pushed and taken in between', () => {
+  it('is a queue under any sequence of pushes and takes', () => {
     fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 300 }), (pushes) => {
         const ring = new Ring<number>();

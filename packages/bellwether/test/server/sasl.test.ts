@@ -40,21 +40,18 @@ describe('SASL', () => {
     return say(client, answerTo(tokenOf(challenge), user, password, change));
   }
 
-  it.each([...USERS])(
-    'DIGEST-MD5 makes %s known, and proves the server too',
-    async (user, secret) => {
-      server = await TestServer.start({ saslUsers: USERS });
-      const client = await server.client();
-      const reply = await prove(client, user, secret);
-      expect(reply.error).toBe(ErrorCode.ok);
-      expect(tokenOf(reply)).toMatch(/^rspauth=[0-9a-f]{32}$/);
-      const acls = [{ perms: Permission.all, scheme: 'sasl', id: user }];
-      expect((await client.create('/own', 'x', 0, acls)).error).toBe(ErrorCode.ok);
-      expect((await client.getData('/own')).error).toBe(ErrorCode.ok);
-      const stranger = await server.client();
-      expect((await stranger.getData('/own')).error).toBe(ErrorCode.noAuth);
-    },
-  );
+  it.each([...USERS])('DIGEST-MD5 authenticates %s, and the server too', async (user, secret) => {
+    server = await TestServer.start({ saslUsers: USERS });
+    const client = await server.client();
+    const reply = await prove(client, user, secret);
+    expect(reply.error).toBe(ErrorCode.ok);
+    expect(tokenOf(reply)).toMatch(/^rspauth=[0-9a-f]{32}$/);
+    const acls = [{ perms: Permission.all, scheme: 'sasl', id: user }];
+    expect((await client.create('/own', 'x', 0, acls)).error).toBe(ErrorCode.ok);
+    expect((await client.getData('/own')).error).toBe(ErrorCode.ok);
+    const stranger = await server.client();
+    expect((await stranger.getData('/own')).error).toBe(ErrorCode.noAuth);
+  });
 
   it.each([
     ['a wrong password', 'ann', 'Secret', {}],
@@ -85,7 +82,7 @@ describe('SASL', () => {
     expect(server.lines.join('')).toContain('reason="Kerberos is not supported"');
   });
 
-  it('is refused where there are no users, and what is malformed everywhere', async () => {
+  it('is refused without users, and a malformed request is always refused', async () => {
     server = await TestServer.start();
     const client = await server.client();
     expect((await say(client, '')).error).toBe(ErrorCode.authFailed);
@@ -96,7 +93,7 @@ describe('SASL', () => {
     await other.closed;
   });
 
-  it('takes an answer to each challenge once', () => {
+  it('accepts one response per challenge', () => {
     const exchange = new DigestMd5Exchange(USERS);
     const answer = Buffer.from(answerTo(exchange.challenge().toString(), 'ann', 'secret'));
     expect(exchange.verify(answer)).toMatchObject({ outcome: 'done', user: 'ann' });

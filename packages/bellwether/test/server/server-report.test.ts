@@ -32,7 +32,7 @@ describe('the report', () => {
     return serverReportOf(node, { coordinator, stats, localSessions: 0, pendingSyncs: 5 });
   }
 
-  it('counts those that follow, those that keep up, and observers apart', async () => {
+  it('counts followers, synced followers and observers separately', async () => {
     const leadership = { role: 'leader', term: 1, leaderId: 1, isServing: true } as const;
     const report = await reportFor(leadership, {
       progress: [
@@ -54,7 +54,7 @@ describe('the report', () => {
     });
   });
 
-  it('tells a follower from an observer', async () => {
+  it('distinguishes a follower from an observer', async () => {
     const leadership = { role: 'follower', term: 1, leaderId: 2, isServing: true } as const;
     expect(await reportFor(leadership)).toMatchObject({ mode: 'follower', learners: undefined });
     await server?.stop();

@@ -59,7 +59,7 @@ async function run(steps: readonly Step[]): Promise<void> {
   }
 }
 
-it('keeps sessions, their order and their ephemerals through any breaks, returns and closes', async () => {
+it('keeps sessions, their order and their ephemerals through disconnects, reconnects and closes', async () => {
   const steps = fc.array(step, { minLength: 1, maxLength: 8 });
   await fc.assert(fc.asyncProperty(steps, run), { numRuns: 60 });
 });

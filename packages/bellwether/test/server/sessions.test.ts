@@ -20,7 +20,7 @@ describe('sessions', () => {
   });
   afterEach(() => server.stop());
 
-  it('makes a session with a password, in the form in which it was asked for', async () => {
+  it("creates a session with a password, replying in the request's format", async () => {
     const modern = await server.stranger().connect({ readOnly: false });
     expect(modern).toMatchObject({ protocolVersion: 0, readOnly: false, frameBytes: 37 });
     expect(modern.sessionId).toBeGreaterThan(0);
@@ -39,7 +39,7 @@ describe('sessions', () => {
     expect(await timeoutOf(1_000_000)).toBe(40_000);
   });
 
-  it('takes requests that were sent together with the connect request', async () => {
+  it('accepts requests sent together with the connect request', async () => {
     const client = server.stranger();
     const connected = client.connect();
     const read = client.exists('/');
@@ -54,7 +54,7 @@ describe('sessions', () => {
     await client.closed;
   });
 
-  it('gives a session that comes back its ephemerals, and closes its old connection', async () => {
+  it('keeps the ephemerals of a resumed session, and closes its old connection', async () => {
     const old = await server.client();
     await old.create('/e', '', EPHEMERAL);
     const client = server.stranger();
@@ -65,7 +65,7 @@ describe('sessions', () => {
     expect((await client.exists('/e')).error).toBe(ErrorCode.ok);
   });
 
-  it('takes nothing more over the old connection once its client is on its way back', async () => {
+  it('accepts nothing on the old connection once the client is reconnecting', async () => {
     const old = await server.client();
     const { sessionId, password: passwd } = old;
     server.consensus.hold();
@@ -82,7 +82,7 @@ describe('sessions', () => {
     expect((await client.exists('/late')).error).toBe(ErrorCode.noNode);
   });
 
-  it('leaves a connection to its client when a stranger names its session', async () => {
+  it('keeps a connection when another client names its session', async () => {
     const client = await server.client();
     const { sessionId } = client;
     const answer = await server.stranger().connect({ sessionId, passwd: NO_PASSWORD });
@@ -101,7 +101,7 @@ describe('sessions', () => {
     }
   });
 
-  it('closes a client that has seen more than this log holds', async () => {
+  it('disconnects a client whose zxid is newer than this log', async () => {
     const client = server.stranger();
     await expect(client.connect({ lastZxidSeen: 2 ** 40 })).rejects.toThrow('closed');
     server.consensus.flush();
@@ -145,7 +145,7 @@ describe('sessions', () => {
     expect(await server.stranger().connect({ sessionId, passwd })).toMatchObject({ sessionId: 0 });
   });
 
-  it('gives a session its full timeout from when another node tells of it, not from before', async () => {
+  it("restarts a session's timeout when another node reports it", async () => {
     const { sessionId } = await server.client({ timeoutMs: 5_000 });
     server.pass(4_000);
     const touched = new TouchedSessions();
@@ -161,7 +161,7 @@ describe('sessions', () => {
     expect(expiries()).toBe(1);
   });
 
-  it('takes a write for a sign of life, whichever node heard the client, and at once', async () => {
+  it('counts a write through any node as activity, immediately', async () => {
     const { sessionId } = await server.client({ timeoutMs: 5_000 });
     server.pass(4_000);
     const command = new JuteWriter();
@@ -186,7 +186,7 @@ describe('sessions', () => {
     expect(back.sessionId).toBe(sessionId);
   });
 
-  it('reports touched sessions to the leader, and judges nobody while it follows', async () => {
+  it('reports touched sessions to the leader, and expires none as a follower', async () => {
     const client = await server.client({ timeoutMs: 5_000 });
     server.pass(100);
     server.consensus.follow(2);
@@ -199,7 +199,7 @@ describe('sessions', () => {
     expect((await client.exists('/')).error).toBe(ErrorCode.ok);
   });
 
-  it('ignores an expiry that was decided in an earlier term than it was ordered in', async () => {
+  it('ignores an expiry decided in an earlier term than the one that committed it', async () => {
     const client = await server.client();
     const writer = new JuteWriter();
     encodeExpiry(writer, client.sessionId, 1);
@@ -228,7 +228,7 @@ describe('sessions', () => {
     expect((await witness.exists('/b')).error).toBe(ErrorCode.ok);
   });
 
-  it('tells what was missed before it answers setWatches, and registers the rest', async () => {
+  it('sends missed events before it answers setWatches, and registers the rest', async () => {
     const client = await server.client();
     const writer = await server.client();
     for (const path of ['/changed', '/same', '/gone']) await writer.create(path);
@@ -260,7 +260,7 @@ describe('sessions', () => {
     expect(back.events.slice(4)).toMatchObject([{ path: '/same' }, { path: '/never' }]);
   });
 
-  it('tells a client that comes back nothing of znodes that it may not read', async () => {
+  it('sends a reconnecting client no events for znodes that it may not read', async () => {
     const [owner, client] = [await server.client(), await server.client()];
     await owner.auth('digest', 'ann:secret');
     const acls = [{ perms: 31, scheme: 'auth', id: '' }];
@@ -281,7 +281,7 @@ describe('sessions', () => {
     expect(back.events).toHaveLength(3);
   });
 
-  it('accepts digest authentication with zxid 0, and lets its owner in', async () => {
+  it('accepts digest authentication with zxid 0, and grants access', async () => {
     const owner = await server.client();
     expect(await owner.auth('digest', 'user:secret')).toMatchObject({ zxid: 0, error: 0 });
     const acls = [{ perms: 31, scheme: 'auth', id: '' }];
@@ -293,7 +293,7 @@ describe('sessions', () => {
     expect((await other.getData('/mine')).error).toBe(ErrorCode.ok);
   });
 
-  it('sends away who authenticates in an unknown scheme', async () => {
+  it('disconnects a client that uses an unknown auth scheme', async () => {
     const client = await server.client();
     expect(await client.auth('rot13', 'user:secret')).toMatchObject({
       xid: SpecialXid.auth,
@@ -302,7 +302,7 @@ describe('sessions', () => {
     await client.closed;
   });
 
-  it('knows a client by its address', async () => {
+  it('identifies a client by its address', async () => {
     const client = await server.client();
     await client.create('/near', 'x', 0, [{ perms: 31, scheme: 'ip', id: '127.0.0.1' }]);
     await client.create('/far', 'x', 0, [{ perms: 31, scheme: 'ip', id: '10.0.0.0/8' }]);

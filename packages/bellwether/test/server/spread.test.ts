@@ -62,14 +62,14 @@ it.each([
   [115, [95, 90], 0],
   [6, [0, 0], 0],
   [300, [], 0],
-])('a server with %i clients beside %j begins by sending %i', (own, others, count) => {
+])('a server with %i clients beside %j first moves %i', (own, others, count) => {
   expect(isCrowded(own, others) ? batchOf(own, others) : 0).toBe(count);
 });
 
-describe('a crowded server', () => {
+describe('an overloaded server', () => {
   afterEach(() => server.stop());
 
-  it('asks those who have offered it, a few at a time, once for each server that comes', async () => {
+  it('asks cooperative clients to move, a few at a time, once per returning server', async () => {
     const clients = await crowd();
     await Promise.all(clients.slice(0, 4).map(offer));
     expect([pass(10), pass(1), pass(1), pass(20)]).toEqual([0, 3, 4, 4]);
@@ -82,19 +82,19 @@ describe('a crowded server', () => {
     expect(pass(5)).toBe(8);
   });
 
-  it('asks nobody while a voter is away, nor soon after an election', async () => {
+  it('moves no client while a voter is down, or soon after an election', async () => {
     await Promise.all((await crowd()).map(offer));
     expect([pass(30, [2]), pass(9)]).toEqual([0, 0]);
     server.consensus.follow(3);
     expect([pass(10), pass(1)]).toEqual([0, 3]);
   });
 
-  it('asks nobody when that is switched off', async () => {
+  it('moves no client when that is disabled', async () => {
     await Promise.all((await crowd({ spread: 'off' })).map(offer));
     expect(pass(30)).toBe(0);
   });
 
-  it('closes, where it may, only connections of idle clients that lose nothing', async () => {
+  it('closes, if allowed, only connections of idle clients that lose nothing', async () => {
     const clients = await crowd({ spread: 'idle' });
     const [holder, watcher, busy, restorer] = clients;
     await holder?.create('/lock', '', EPHEMERAL);
@@ -112,7 +112,7 @@ describe('a crowded server', () => {
     expect(await areOpen(clients.slice(0, 5))).toEqual([true, true, true, false, false]);
   });
 
-  it('leaves in peace who has come straight back', async () => {
+  it('does not move a client that has just reconnected', async () => {
     const [single, ...others] = await crowd({ spread: 'idle' });
     await Promise.all(others.map((client) => client.exists('/w', true)));
     expect(pass(20)).toBe(1);
@@ -121,7 +121,7 @@ describe('a crowded server', () => {
     expect(pass(25)).toBe(1);
   });
 
-  it('sheds holders of locks last, and answers first what is under way', async () => {
+  it('sheds lock holders last, and completes their requests first', async () => {
     const [holder, writer] = await crowd();
     await holder?.create('/lock', '', EPHEMERAL);
     server.consensus.hold();
@@ -134,7 +134,7 @@ describe('a crowded server', () => {
     expect(await areOpen([holder!, writer!])).toEqual([true, false]);
   });
 
-  it('sheds in the end who was asked and stays', async () => {
+  it('eventually sheds a client that was asked to move and stayed', async () => {
     const [client] = await crowd();
     await offer(client!);
     server.server.shed(100);

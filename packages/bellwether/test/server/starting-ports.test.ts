@@ -9,7 +9,7 @@ import { askServer } from '../../src/remote/server-answer.ts';
 import { viewExchange } from '../../src/zookeeper/view-exchange.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-it('a slow start answers at the client port, and does not claim to have no cluster', async () => {
+it('a slow start answers on the client port, and does not claim to have no cluster', async () => {
   const [port = 0] = await findFreePorts(1);
   const settings = {
     nodeId: 1,
@@ -29,7 +29,11 @@ it('a slow start answers at the client port, and does not claim to have no clust
   await expect.poll(() => ask('ruok'), { timeout: 15_000 }).toBe('imok');
   expect(await ask('mntr')).toContain('not in the whitelist');
   const answer = await askServer({ host: '127.0.0.1', port }, performance.now() + 10_000);
-  expect(answer).toMatchObject({ state: 'waiting', view: undefined, starting: 'the node is starting' });
+  expect(answer).toMatchObject({
+    state: 'waiting',
+    view: undefined,
+    starting: 'the node is starting',
+  });
   await ports.close();
   expect(await ask('ruok')).toBeUndefined();
 });
