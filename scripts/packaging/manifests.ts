@@ -11,6 +11,7 @@ export type Exports = string | { readonly [key: string]: Exports };
 
 export interface Manifest {
   readonly name: string;
+  readonly version: string;
   readonly description?: string;
   readonly license?: string;
   readonly repository?: unknown;
@@ -59,4 +60,4 @@ export async function npmInstall(directory: string, ...args: readonly string[]):
 
 /** The file that `npm pack` writes for a package. */
 export const tarballName = (name: string): string =>
-  `${name.replace('@', '').replace('/', '-')}-0.1.0.tgz`;
+  `${name.replace('@', '').replace('/', '-')}-${manifestOf('bellwether').version}.tgz`;

@@ -2,7 +2,7 @@ import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundleWithRolldown } from './bundlers.ts';
-import { output, ROOT } from './manifests.ts';
+import { output, ROOT, tarballName } from './manifests.ts';
 import { blocksOf, expectClientPagesToRun, expectImportsToResolve, USER_PAGES } from './pages.ts';
 import { PROGRAMS, TYPED_WITHOUT_SIMULATOR, CONSUMERS, withBellwetherAlone } from './programs.ts';
 import { EmptyProject } from './project.ts';
@@ -40,7 +40,7 @@ async function packFreshClone(directory: string): Promise<void> {
     await output('git', ['clone', '-q', repository.directory, 'bellwether'], clone.directory);
     const checkout = join(clone.directory, 'bellwether');
     await runFromReadme('npm pack', checkout);
-    const file = 'bellwether-0.1.0.tgz';
+    const file = tarballName('bellwether');
     renameSync(join(checkout, file), join(directory, file));
   } finally {
     clone.remove();
@@ -58,7 +58,7 @@ describe.each([
   afterAll(() => project.remove());
 
   it('is the command', async () => {
-    expect(await project.npx('bellwether', '--version')).toMatch(/^0\.1\.0/);
+    expect(await project.npx('bellwether', '--version')).toMatch(/^0\.3\.0/);
     expect(await output('npm', ['ls', '--all'], project.directory)).not.toContain('UNMET');
   });
 
