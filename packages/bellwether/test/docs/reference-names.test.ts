@@ -36,7 +36,8 @@ describe('docs/reference/errors.md', () => {
 
 it('docs/reference/admin-api.md has every command that the admin server lists', () => {
   const page = read('docs/reference/admin-api.md');
-  const isListed = (name: string): boolean => new RegExp(`\`(?:GET |POST )?${name}\``).test(page);
+  const isListed = (name: string): boolean =>
+    new RegExp(`\`(?:GET |POST )?${name}[?\`]`).test(page);
   const names = [...NODE_COMMANDS, ...zookeeperCommands(undefined)].map((one) => one.names[0]);
   expect([...names, 'groups'].filter((name) => !isListed(name))).toEqual([]);
 });

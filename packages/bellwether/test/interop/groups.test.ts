@@ -99,7 +99,7 @@ describe.skipIf(SERVER === 'zookeeper')('a named group', { timeout: 120_000 }, (
     const taken = await groups('add', 'solr', '--port', String(port('kafka')));
     expect(taken.err).toContain('is used by group kafka');
     expect((await groups('add', 'a/b')).err).toContain('the name of a group must be');
-    expect((await groups('move', 'kafka', '--nodes', '0')).err).toContain('node 0 is no member');
+    expect((await groups('move', 'kafka', '--nodes', '0')).err).toContain('node 0 is not a member');
     const added = await groups('add', 'solr', '--port', String(port('solr')));
     expect(added.out).toMatch(new RegExp(`solr +serving +1 +1 +0 +${at('solr')}`));
 

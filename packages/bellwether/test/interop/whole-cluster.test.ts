@@ -163,7 +163,7 @@ describe.skipIf(SERVER === 'zookeeper')('a whole cluster', { timeout: 120_000 },
     const args = ['recover', three.dataDirectory, '--in-place', '--to', one.dataDirectory];
     expect(await refusal(...args, '--yes')).toContain('is not empty');
     rmSync(one.dataDirectory, { recursive: true });
-    expect(await refusal(...args)).toContain('say --yes');
+    expect(await refusal(...args)).toContain('add --yes');
     const report = JSON.parse(await succeed(...args, '--yes', '--json'));
     expect(report.groups.map((it: { isComplete: boolean }) => it.isComplete)).toEqual([
       false,
