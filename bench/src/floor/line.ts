@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { DirectOutput, readIntoLent } from '@bellwether/cluster/internal';
+import { DirectOutput, readIntoSharedBuffer } from '@bellwether/cluster/internal';
 import { assert } from '../assert.ts';
 
 export const LEADER_ID = 1;
@@ -15,7 +15,7 @@ const MESSAGE = Buffer.alloc(128);
  * function.
  */
 export function openLine(socket: Socket, onMessage: Message): Message {
-  const isLent = readIntoLent(socket, (chunk) => {
+  const isLent = readIntoSharedBuffer(socket, (chunk) => {
     assert(chunk.length % MESSAGE.length === 0, 'short messages come whole');
     for (let at = 0; at < chunk.length; at += MESSAGE.length) {
       const index = chunk[at + 2]! | (chunk[at + 3]! << 8) | (chunk[at + 4]! << 16);

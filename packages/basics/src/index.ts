@@ -18,13 +18,13 @@ export {
   lookUpService,
 } from './name-servers.ts';
 export { closest, suggestion } from './nearest.ts';
-export { kindOf, mistakeInOptions, NO_OPTIONS, withDefaults } from './options.ts';
+export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';
 export type { Given, KnownOptions, OptionRule } from './options.ts';
 export { LoopDelay } from './loop-delay.ts';
 export { realTime, sleep, type RealTime } from './real-time.ts';
 export { quantileIn, Summary, type Measured } from './summary.ts';
 export { clearTimer, setTimer, type Timer } from './timers.ts';
-export { isTlsAlert, TlsError, tlsIsWanted, type TlsFailure } from './tls/error.ts';
+export { isTlsAlert, TlsError, tlsRequired, type TlsFailure } from './tls/error.ts';
 export { TlsAcceptor, type OnHandshake } from './tls/acceptor.ts';
 export {
   certificateOf,
@@ -59,7 +59,7 @@ export {
   partsOf,
   readDer,
   TAG,
-  wholeOf,
+  integerOf,
   type DerValue,
 } from './tls/der.ts';
 export {
@@ -77,10 +77,10 @@ export {
 export { readRevocationList, splitLists } from './tls/revocation-list.ts';
 export { subjectField, subjectOf } from './tls/subject.ts';
 export { contextOptions, type KeyMaterial } from './tls/key-material.ts';
-export { TLS_QUESTION } from './tls/probes.ts';
-export { listenForSpeech, TLS_FIRST_BYTE, type WireSecurity } from './tls/detect.ts';
+export { TLS_PROBE_PROTOCOL } from './tls/probes.ts';
+export { detectTls, TLS_FIRST_BYTE, type WireSecurity } from './tls/detect.ts';
 export {
   describeDialFailure,
-  handshakeMistake,
+  describeHandshakeFailure,
   isUnknownAuthority,
 } from './tls/failure-messages.ts';

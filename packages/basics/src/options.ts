@@ -24,7 +24,7 @@ export const NO_OPTIONS: object = Object.freeze({});
  * Describes the first invalid option, or returns undefined. Omits values that may be secret.
  * Inherited properties are checked too, because they are read too.
  */
-export function mistakeInOptions(
+export function problemInOptions(
   given: unknown,
   known: Readonly<Record<string, OptionRule>>,
 ): string | undefined {

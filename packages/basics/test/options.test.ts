@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { mistakeInOptions, NO_OPTIONS, withDefaults, type KnownOptions } from '../src/options.ts';
+import { problemInOptions, NO_OPTIONS, withDefaults, type KnownOptions } from '../src/options.ts';
 
 interface Options {
   readonly acls?: readonly string[];
@@ -27,7 +27,7 @@ describe('options', () => {
     { ttlMs: Infinity },
     Object.create({ acls: [] }),
   ])('%o are accepted', (given) => {
-    expect(mistakeInOptions(given, KNOWN)).toBeUndefined();
+    expect(problemInOptions(given, KNOWN)).toBeUndefined();
   });
 
   it.each([
@@ -50,7 +50,7 @@ describe('options', () => {
       'signal is an object: it must be an AbortSignal, such as the `signal` of an AbortController',
     ],
   ])('%o are rejected with a message', (given, sentence) => {
-    expect(mistakeInOptions(given, KNOWN)).toBe(sentence);
+    expect(problemInOptions(given, KNOWN)).toBe(sentence);
   });
 
   it('have defaults, which only defined values replace', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { handshakeMistake } from '../src/tls/failure-messages.ts';
+import { describeHandshakeFailure } from '../src/tls/failure-messages.ts';
 
 it.each([
   ['HANDSHAKE_FAILURE', 'no cipher in common'],
@@ -9,6 +9,6 @@ it.each([
 ])('explains the alert %s in the spellings of OpenSSL 3.0 and 3.2', (alert, words) => {
   for (const family of ['SSLV3', 'SSL/TLS', 'TLS']) {
     const error = Object.assign(new Error(), { code: `ERR_SSL_${family}_ALERT_${alert}` });
-    expect(handshakeMistake(error)).toContain(words);
+    expect(describeHandshakeFailure(error)).toContain(words);
   }
 });

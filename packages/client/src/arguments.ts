@@ -1,9 +1,9 @@
-import { mistakeInOptions, type OptionRule } from '@bellwether/basics';
+import { problemInOptions, type OptionRule } from '@bellwether/basics';
 import { ClientError } from './errors.ts';
 
 /** Throws `badArguments` for unknown options and invalid values. */
 export function checkOptions(given: object, known: Readonly<Record<string, OptionRule>>): void {
-  const problem = mistakeInOptions(given, known);
+  const problem = problemInOptions(given, known);
   if (problem !== undefined) throwBadArguments(problem);
 }
 

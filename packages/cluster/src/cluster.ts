@@ -5,7 +5,7 @@ import type { BackupInfo } from './backup/backup-options.ts';
 import { ReplicaBackups } from './backup/running-node.ts';
 import {
   assemble,
-  consensusFor,
+  ownConsensus,
   type MakeConsensus,
   type ClusterParts,
 } from './embedding/assembly.ts';
@@ -89,7 +89,7 @@ export class Cluster<
     given:
       ClusterOptions<Command, Result, Query, Answer> | NodeOptions<Command, Result, Query, Answer>,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
-    return Cluster.startWithConsensus(asClusterOptions(given), consensusFor(given));
+    return Cluster.startWithConsensus(asClusterOptions(given), ownConsensus);
   }
 
   /**

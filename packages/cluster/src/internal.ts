@@ -8,7 +8,7 @@ export { Cluster } from './cluster.ts';
 export type { PendingWork } from './cluster.ts';
 export type { ReadOptions } from './embedding/calls.ts';
 export type { ClusterEvents } from './embedding/notifier.ts';
-export { newIncarnation, withConsensus, type MakeConsensus } from './embedding/assembly.ts';
+export { newIncarnation, type MakeConsensus } from './embedding/assembly.ts';
 export {
   jsonCodec,
   jsonRestore,
@@ -80,7 +80,7 @@ export type { KeyMaterial } from '@bellwether/basics';
 export type { PeerTls } from './transport/peer-tls.ts';
 export { createPartitionTable, type PartitionTable } from './transport/partition-table.ts';
 export { asInput } from './transport/input.ts';
-export { DirectOutput, readDirectly, readIntoLent } from './transport/shortcuts.ts';
+export { DirectOutput, readDirectly, readIntoSharedBuffer } from './transport/shortcuts.ts';
 export type { ListenAddress } from './transport/transport.ts';
 export type * from './transport/transport.ts';
 export type { ConsensusWork, MeasuredPeer } from './work/consensus-work.ts';

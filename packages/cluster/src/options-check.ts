@@ -1,5 +1,5 @@
 import { isAsyncFunction } from 'node:util/types';
-import { kindOf, mistakeInOptions, type KnownOptions, type OptionRule } from '@bellwether/basics';
+import { kindOf, problemInOptions, type KnownOptions, type OptionRule } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import {
   CLUSTER_ID_BYTES_MAX,
@@ -114,7 +114,7 @@ function byName(
   given: unknown,
   known: Readonly<Record<string, OptionRule>>,
 ): Problems {
-  const problem = mistakeInOptions(given, known);
+  const problem = problemInOptions(given, known);
   return problem === undefined ? [] : [`${group}${problem}`];
 }
 

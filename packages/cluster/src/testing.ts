@@ -1,8 +1,8 @@
 /** Internals that the simulator needs to replace threads and sockets, or that tests break. */
 export { CommandAdmission } from './forwarding/command-admission.ts';
-export { foundingMembership } from './membership/initial-membership.ts';
+export { initialMembershipOf } from './membership/initial-membership.ts';
 export { committedMessage } from './channel/committed-batch.ts';
-export { TravellingBuffers } from './channel/buffer-pool.ts';
+export { BufferPool } from './channel/buffer-pool.ts';
 export type { ToConsensus, ToService } from './messages.ts';
 export type { ChannelHandlers, ConsensusChannel } from './channel/consensus-channel.ts';
 export { ByteWriter } from './wire/bytes.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FrameSocket } from '../src/transport/frame-socket.ts';
-import { DirectOutput, readDirectly, readIntoLent } from '../src/transport/shortcuts.ts';
+import { DirectOutput, readDirectly, readIntoSharedBuffer } from '../src/transport/shortcuts.ts';
 
 async function socketPair(): Promise<readonly [Socket, Socket]> {
   const server = createServer().listen(0, '127.0.0.1');
@@ -87,7 +87,9 @@ describe('reading into the shared buffer', () => {
   it('works with this version of Node.js', async () => {
     const [near, far] = await socketPair();
     let text = '';
-    expect(readIntoLent(far, (chunk) => (text += Buffer.from(chunk).toString()))).toBe(true);
+    expect(readIntoSharedBuffer(far, (chunk) => (text += Buffer.from(chunk).toString()))).toBe(
+      true,
+    );
     near.end(WORD);
     await once(far.resume(), 'end');
     expect(text).toBe('word');
@@ -96,8 +98,10 @@ describe('reading into the shared buffer', () => {
   it('skips TLS sockets, and streams with queued data', async () => {
     const [near, far] = await socketPair();
     far.unshift(WORD);
-    expect(readIntoLent(far, () => undefined)).toBe(false);
-    expect(readIntoLent(Object.assign(near, { encrypted: true }), () => undefined)).toBe(false);
+    expect(readIntoSharedBuffer(far, () => undefined)).toBe(false);
+    expect(readIntoSharedBuffer(Object.assign(near, { encrypted: true }), () => undefined)).toBe(
+      false,
+    );
   });
 
   it('delivers frames that stay intact while two sockets share it', async () => {

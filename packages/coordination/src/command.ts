@@ -9,7 +9,7 @@ import { IDENTITIES_MAX } from './limits.ts';
  *   attachSession  2, long sessionId, int owner, int timeoutMs, passwd (the rest)
  *   closeSession   3, long sessionId, byte cause
  *   request        4, long sessionId, int owner, int opCode, identities, body (the rest)
- *   deleteMortal   5, long neverUsedMsMax, ustring path
+ *   deleteExpired   5, long neverUsedMsMax, ustring path
  *   boundRequest   6, as request; quotas are enforced
  *   replacement    7, see replacement-steps.ts
  *
@@ -23,7 +23,7 @@ export const CommandType = {
   attachSession: 2,
   closeSession: 3,
   request: 4,
-  deleteMortal: 5,
+  deleteExpired: 5,
   boundRequest: 6,
   replacement: 7,
 } as const;
@@ -151,8 +151,12 @@ export function bodyOfRequest(command: Uint8Array): JuteReader {
  * the command is applied, using the entry's time. A container that never had children expires after
  * `neverUsedMsMax`, or never if that is 0.
  */
-export function encodeDeleteMortal(writer: JuteWriter, path: string, neverUsedMsMax: number): void {
-  writer.writeByte(CommandType.deleteMortal);
+export function encodeDeleteExpired(
+  writer: JuteWriter,
+  path: string,
+  neverUsedMsMax: number,
+): void {
+  writer.writeByte(CommandType.deleteExpired);
   writer.writeLong(neverUsedMsMax);
   writer.writeString(path);
 }

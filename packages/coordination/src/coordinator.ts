@@ -16,7 +16,7 @@ import { digestOf, digestText, type DigestValue } from './digest.ts';
 import { DigestHistory } from './digest-history.ts';
 import { EventQueue } from './event-queue.ts';
 import { SNAPSHOT_CHUNK_BYTES_MAX } from './limits.ts';
-import { MortalScan } from './expiry.ts';
+import { ExpiryScan } from './expiry.ts';
 import { matchesAllPaths } from './path.ts';
 import {
   applyConfiguration,
@@ -24,7 +24,7 @@ import {
   configZnode,
   keepConfiguration,
 } from './operations/configure.ts';
-import { deleteMortal } from './operations/delete-expired.ts';
+import { deleteExpired } from './operations/delete-expired.ts';
 import { applyRequest } from './operations/request.ts';
 import { attachSession, closeSession, createSession } from './operations/sessions.ts';
 import { failed, type FailureCode, type Outcome, type OutcomeWanted } from './outcome.ts';
@@ -108,8 +108,8 @@ export class Coordinator {
   }
 
   /** Starts a scan for expired containers and TTL znodes, which the leader runs periodically. */
-  scanMortals(): MortalScan {
-    return new MortalScan(this.tree.znodes.each(this.tree.expirable));
+  scanExpirable(): ExpiryScan {
+    return new ExpiryScan(this.tree.znodes.each(this.tree.expirable));
   }
 
   /** Skips an entry that is not a command (no-op, membership). */
@@ -182,8 +182,8 @@ export class Coordinator {
         return attachSession(this.context, this.sessionsById, reader, this.listener);
       case CommandType.closeSession:
         return closeSession(this.context, this.sessionsById, reader, this.listener);
-      case CommandType.deleteMortal:
-        return deleteMortal(this.context, reader);
+      case CommandType.deleteExpired:
+        return deleteExpired(this.context, reader);
       case CommandType.replacement:
         return this.replacement.apply(payload);
       default:

@@ -18,11 +18,11 @@ export function isExpired(znode: Znode, timeMs: number, neverUsedMsMax: number):
  * Scans containers and TTL znodes in slices, so that a million of them do not block the thread. The
  * tree may change between slices; new znodes are included.
  */
-export class MortalScan {
+export class ExpiryScan {
   private readonly expirable: Iterator<Znode>;
   private isOver = false;
 
-  /** Use Coordinator.scanMortals. */
+  /** Use Coordinator.scanExpirable. */
   constructor(expirable: Iterable<Znode>) {
     this.expirable = expirable[Symbol.iterator]();
   }

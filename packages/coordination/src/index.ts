@@ -14,7 +14,7 @@ export {
   encodeAttachSession,
   encodeCloseSession,
   encodeCreateSession,
-  encodeDeleteMortal,
+  encodeDeleteExpired,
   encodeIdentities,
   encodeRequestCommand,
   type CloseCause,
@@ -29,7 +29,7 @@ export type { StepResult } from './replacement.ts';
 export { abandonReplacement, ReplacementSteps } from './replacement-steps.ts';
 export { CONFIG_PATH, isValidPath } from './path.ts';
 export { isDigestReport } from './digest-report.ts';
-export type { MortalScan } from './expiry.ts';
+export type { ExpiryScan } from './expiry.ts';
 export type { QuotaExceeded } from './quotas.ts';
 export { ReplicaWatch, type Divergence } from './replica-watch.ts';
 export {
@@ -54,7 +54,7 @@ export {
   countUnreadable,
   ephemeralCount,
   freeze,
-  isWhole,
+  isComplete,
   lastZxid,
   mayDelete,
   ownsRoot,

@@ -41,7 +41,7 @@ export function lastZxid(coordinator: Coordinator): number {
 }
 
 /** Returns false while the state is being restored from a snapshot. */
-export function isWhole(coordinator: Coordinator): boolean {
+export function isComplete(coordinator: Coordinator): boolean {
   return coordinator['restore'] === undefined;
 }
 

@@ -15,7 +15,7 @@ import {
 const { ok, badArguments, badVersion, noNode, notEmpty } = ErrorCode;
 
 function due(world: World, timeMs = World.timeOf(world.index), neverUsedMsMax = 0): string[] {
-  return world.coordinator.scanMortals().next(1000, timeMs, neverUsedMsMax);
+  return world.coordinator.scanExpirable().next(1000, timeMs, neverUsedMsMax);
 }
 
 describe('a container', () => {
@@ -33,15 +33,15 @@ describe('a container', () => {
     const world = new World();
     world.createContainer('/c');
     expect(due(world)).toEqual([]);
-    expect(world.deleteMortal('/c')).toBe(badVersion);
+    expect(world.deleteExpired('/c')).toBe(badVersion);
     world.create('/c/child');
     expect(due(world)).toEqual([]);
-    expect(world.deleteMortal('/c')).toBe(notEmpty);
+    expect(world.deleteExpired('/c')).toBe(notEmpty);
     world.delete('/c/child');
     expect(due(world)).toEqual(['/c']);
-    expect(world.deleteMortal('/c')).toBe(ok);
+    expect(world.deleteExpired('/c')).toBe(ok);
     expect(world.has('/c')).toBe(false);
-    expect(world.deleteMortal('/c')).toBe(noNode);
+    expect(world.deleteExpired('/c')).toBe(noNode);
     expect(due(world)).toEqual([]);
   });
 
@@ -52,8 +52,8 @@ describe('a container', () => {
     expect(due(world, ctime + 1_000_000)).toEqual([]);
     expect(due(world, ctime + 500, 500)).toEqual([]);
     expect(due(world, ctime + 501, 500)).toEqual(['/c']);
-    expect(world.deleteMortal('/c', ctime + 500, 500)).toBe(badVersion);
-    expect(world.deleteMortal('/c', ctime + 501, 500)).toBe(ok);
+    expect(world.deleteExpired('/c', ctime + 500, 500)).toBe(badVersion);
+    expect(world.deleteExpired('/c', ctime + 501, 500)).toBe(ok);
   });
 
   it('is kept if it was recreated after the scan', () => {
@@ -64,7 +64,7 @@ describe('a container', () => {
     expect(due(world)).toEqual(['/c']);
     world.delete('/c');
     world.createContainer('/c');
-    expect(world.deleteMortal('/c')).toBe(badVersion);
+    expect(world.deleteExpired('/c')).toBe(badVersion);
   });
 
   it('can be sequential, and is a container regardless of its mode, as in ZooKeeper', () => {
@@ -92,7 +92,7 @@ describe('a container', () => {
     const watcher = new RecordingWatcher();
     world.coordinator.exists('/c', [], watcher);
     world.coordinator.getChildren('/', [], watcher);
-    world.deleteMortal('/c');
+    world.deleteExpired('/c');
     expect(watcher.events).toEqual(['deleted /c', 'childrenChanged /']);
   });
 });
@@ -117,15 +117,15 @@ describe('a TTL node', () => {
     const bornMs = world.at('/t').mtime;
     expect(due(world, bornMs + 100)).toEqual([]);
     expect(due(world, bornMs + 101)).toEqual(['/t']);
-    expect(world.deleteMortal('/t', bornMs + 100)).toBe(badVersion);
+    expect(world.deleteExpired('/t', bornMs + 100)).toBe(badVersion);
     world.setData('/t', 'x');
     const changedMs = world.at('/t').mtime;
-    expect(world.deleteMortal('/t', bornMs + 101)).toBe(badVersion);
+    expect(world.deleteExpired('/t', bornMs + 101)).toBe(badVersion);
     world.create('/t/child');
     expect(due(world, changedMs + 1_000)).toEqual([]);
-    expect(world.deleteMortal('/t', changedMs + 1_000)).toBe(notEmpty);
+    expect(world.deleteExpired('/t', changedMs + 1_000)).toBe(notEmpty);
     world.delete('/t/child');
-    expect(world.deleteMortal('/t', changedMs + 101)).toBe(ok);
+    expect(world.deleteExpired('/t', changedMs + 101)).toBe(ok);
   });
 
   it('requires a valid TTL and its own operation', () => {
@@ -150,7 +150,7 @@ describe('a persistent znode', () => {
     world.create('/p/c');
     world.delete('/p/c');
     for (const path of ['/p', '/e', '/', '/zookeeper', '/zookeeper/quota', '']) {
-      const code = world.deleteMortal(path, Number.MAX_SAFE_INTEGER, 1);
+      const code = world.deleteExpired(path, Number.MAX_SAFE_INTEGER, 1);
       expect(code === badVersion || code === notEmpty).toBe(true);
     }
     expect(world.has('/p')).toBe(true);
@@ -222,10 +222,10 @@ describe('a scan', () => {
     const world = new World();
     for (let i = 0; i < 5; i++) world.createTtl(`/t${i}`, 1);
     const late = World.timeOf(1000);
-    const scan = world.coordinator.scanMortals();
+    const scan = world.coordinator.scanExpirable();
     expect(scan.next(2, late, 0)).toEqual(['/t0', '/t1']);
-    world.deleteMortal('/t0', late);
-    world.deleteMortal('/t2', late);
+    world.deleteExpired('/t0', late);
+    world.deleteExpired('/t2', late);
     world.createTtl('/t5', 1);
     expect(scan.next(2, late, 0)).toEqual(['/t3', '/t4']);
     expect(scan.isDone).toBe(false);
@@ -246,7 +246,7 @@ describe('a snapshot', () => {
       if (typeof znode === 'number') throw new Error(`${path}: ${znode}`);
       expect(statOf(znode)).toEqual(statOf(world.at(path)));
     }
-    expect(copy.scanMortals().next(10, Number.MAX_SAFE_INTEGER, 1)).toEqual(['/c', '/t']);
+    expect(copy.scanExpirable().next(10, Number.MAX_SAFE_INTEGER, 1)).toEqual(['/c', '/t']);
     expect(copy.digest()).toBe(world.coordinator.digest());
     expect(copy.approximateDataSize).toBe(world.coordinator.approximateDataSize);
   });

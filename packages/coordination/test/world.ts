@@ -19,7 +19,7 @@ import {
   encodeAttachSession,
   encodeCloseSession,
   encodeCreateSession,
-  encodeDeleteMortal,
+  encodeDeleteExpired,
   encodeIdentities,
   encodeRequestCommand,
   type CloseCause,
@@ -91,8 +91,8 @@ export const command = {
         quotaRule,
       ),
     ),
-  deleteMortal: (path: string, neverUsedMsMax = 0) =>
-    bytesOf((writer) => encodeDeleteMortal(writer, path, neverUsedMsMax)),
+  deleteExpired: (path: string, neverUsedMsMax = 0) =>
+    bytesOf((writer) => encodeDeleteExpired(writer, path, neverUsedMsMax)),
 };
 
 /** One coordinator with one session, 1, of node 1; the clock moves 10 ms with every command. */
@@ -157,8 +157,8 @@ export class World {
   /**
    * Applies the leader's command to delete an expired container or TTL node, with this timestamp.
    */
-  deleteMortal(path: string, timeMs = World.timeOf(this.index + 1), neverUsedMsMax = 0): number {
-    return this.apply(command.deleteMortal(path, neverUsedMsMax), timeMs).code;
+  deleteExpired(path: string, timeMs = World.timeOf(this.index + 1), neverUsedMsMax = 0): number {
+    return this.apply(command.deleteExpired(path, neverUsedMsMax), timeMs).code;
   }
 
   create(path: string, data = '', flags = 0, acls: readonly Acl[] = OPEN_ACL): Outcome {

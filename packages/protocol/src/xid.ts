@@ -10,15 +10,15 @@ export const SpecialXid = {
 /**
  * A Bellwether extension. A client offers to move to another server by sending a ping with this
  * xid, which other servers treat as an ordinary ping. Only such clients are ever sent a reply
- * header with this xid; its error field is a `MoveWish`.
+ * header with this xid; its error field is a `MoveRequest`.
  */
 export const MOVE_XID = -77;
 
 /** The urgency of a server's request that a client move to another server. */
-export const MoveWish = {
+export const MoveRequest = {
   /** Move only if the application would not notice. */
   ifUnnoticed: 1,
   /** The connection is about to be closed. */
   now: 2,
 } as const;
-export type MoveWish = (typeof MoveWish)[keyof typeof MoveWish];
+export type MoveRequest = (typeof MoveRequest)[keyof typeof MoveRequest];

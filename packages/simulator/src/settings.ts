@@ -1,6 +1,6 @@
 import type { LogRetention } from '@bellwether/cluster';
 import { LIMITS } from '@bellwether/cluster/internal';
-import { foundingMembership } from '@bellwether/cluster/testing';
+import { initialMembershipOf } from '@bellwether/cluster/testing';
 import type { NodeId, RaftConfig } from '@bellwether/raft';
 import type { StorageLimits } from '@bellwether/storage';
 import { commitMsOf, IDEAL_CONDITIONS, type Conditions } from './conditions.ts';
@@ -103,7 +103,7 @@ export function drawConfig(
   const electionTicksMin = random.between(2 * heartbeatTicks + 1, 25);
   const appendBytesMax = random.pick([100, 1000, LIMITS.appendBytesMax]);
   const shared = {
-    initialMembership: foundingMembership(settings.nodeIds.map(memberAt), 'founds'),
+    initialMembership: initialMembershipOf(settings.nodeIds.map(memberAt), 'founds'),
     electionTicksMin,
     electionTicksSpread: electionTicksMin,
     heartbeatTicks,

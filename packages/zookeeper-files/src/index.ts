@@ -23,4 +23,4 @@ export { UNKNOWN_ACL, wideId, ZnodeRecord } from './znode-record.ts';
 export { epochOf, firstZxidOf, zxidOfText, zxidText } from './zxid.ts';
 export { LiveReplay } from './observer/live-replay.ts';
 export { Observer, ObserverError, type ObserverHost } from './observer/observer.ts';
-export { logRangeBehind, type LogRange } from './log-range.ts';
+export { logRangeAfter, type LogRange } from './log-range.ts';

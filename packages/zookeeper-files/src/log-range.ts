@@ -19,7 +19,7 @@ const HEAD_BYTES = ZXID_AT + 8;
  *
  * @param bytesAt returns a few KiB of the file from an offset, or fewer at its end
  */
-export function logRangeBehind(zxid: number, bytesAt: (offset: number) => Uint8Array): LogRange {
+export function logRangeAfter(zxid: number, bytesAt: (offset: number) => Uint8Array): LogRange {
   const reader = new JuteReader();
   let bytes: Uint8Array = new Uint8Array(0);
   let base = 0;

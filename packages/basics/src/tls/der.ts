@@ -95,7 +95,7 @@ export function octetsOf(value: DerValue): Buffer {
 }
 
 /** Reads an integer. @throws DerError if it is longer than six bytes */
-export function wholeOf({ content }: DerValue): number {
+export function integerOf({ content }: DerValue): number {
   if (content.length === 0 || content.length > 6) throw new DerError('a number is out of range');
   return content.readIntBE(0, content.length);
 }

@@ -7,7 +7,7 @@ export type WireSecurity = 'tls' | 'plain';
 export const TLS_FIRST_BYTE = 0x16;
 
 /** Peeks at the first byte to detect TLS. The byte stays available to the next reader. */
-export function listenForSpeech(socket: Socket, then: (security: WireSecurity) => void): void {
+export function detectTls(socket: Socket, then: (security: WireSecurity) => void): void {
   socket.once('data', (chunk) => {
     socket.pause();
     socket.unshift(chunk);

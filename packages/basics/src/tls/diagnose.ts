@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from 'node:tls';
 import { explainTls } from './explain.ts';
-import { certificateRefused, certificateRequired, serverHasNoTls, tlsIsWanted } from './error.ts';
+import { certificateRefused, certificateRequired, serverHasNoTls, tlsRequired } from './error.ts';
 import { probeTls, probePlaintext, type Place } from './probes.ts';
 
 /** A connection that the server closed without sending any application data. */
@@ -54,7 +54,7 @@ function diagnosePlain(reason: Error, place: Place, onDone: (why: Error) => void
   let cancelProbe = probePlaintext(place, (plain) => {
     if (plain !== 'refusal') return onDone(reason);
     cancelProbe = probeTls(place, { rejectUnauthorized: false }, (result) =>
-      onDone(result === 'handshake' || result === 'answer' ? tlsIsWanted(reason) : reason),
+      onDone(result === 'handshake' || result === 'answer' ? tlsRequired(reason) : reason),
     );
   });
   return () => cancelProbe();

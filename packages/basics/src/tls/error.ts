@@ -46,7 +46,7 @@ export function isTlsAlert(bytes: Uint8Array): boolean {
 }
 
 /** The error for a plaintext client on a TLS port. */
-export function tlsIsWanted(cause?: unknown): TlsError {
+export function tlsRequired(cause?: unknown): TlsError {
   const message = 'the server requires TLS on this port: set tls, or use its plaintext port';
   return new TlsError('tlsServer', message, cause);
 }

@@ -75,7 +75,7 @@ const HANDSHAKE: Readonly<Record<string, string>> = {
 const ALERT_PREFIX = /^ERR_SSL_[\w/]+?_ALERT_/;
 
 /** Explains a failed handshake. Returns undefined if TLS is not the cause, as after a hang-up. */
-export function handshakeMistake({ code = '' }: NodeJS.ErrnoException): string | undefined {
+export function describeHandshakeFailure({ code = '' }: NodeJS.ErrnoException): string | undefined {
   const words = HANDSHAKE[code.replace(ALERT_PREFIX, 'ALERT_')];
   return words ?? (code.startsWith('ERR_SSL_') ? `the TLS handshake failed (${code})` : undefined);
 }
@@ -90,6 +90,6 @@ export function describeDialFailure(error: NodeJS.ErrnoException): string | unde
     case 'ECONNRESET':
       return `it closed the connection during the TLS handshake. If it has no TLS, ${ACCEPT_BOTH}; behind a proxy, it may be down`;
     default:
-      return handshakeMistake(error);
+      return describeHandshakeFailure(error);
   }
 }

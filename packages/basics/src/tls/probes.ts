@@ -8,7 +8,7 @@ const PROBE = 'ruok';
 const ANSWER_MS_MAX = 1_000;
 
 /** The ALPN protocol of a TLS probe, so that a server that knows it logs no warning. */
-export const TLS_QUESTION = 'zookeeper-question';
+export const TLS_PROBE_PROTOCOL = 'zookeeper-question';
 
 export interface Place {
   readonly host: string;
@@ -62,7 +62,7 @@ export function probeTls(
   let result: TlsProbeResult = 'unknown';
   below.once('connect', () => (result = 'nothing'));
   const socket = connectTls(
-    { ...options, ALPNProtocols: [TLS_QUESTION], host, socket: below },
+    { ...options, ALPNProtocols: [TLS_PROBE_PROTOCOL], host, socket: below },
     () => socket.write(PROBE),
   );
   socket.once('data', () => {

@@ -19,7 +19,7 @@ export interface ZooServer {
 
 /** A syntax error, worded to follow `server.N=...: `. */
 export interface ZooServerError {
-  readonly mistake: string;
+  readonly error: string;
 }
 
 const FORM = 'use host:port:port[:role][;[address:]clientPort]';
@@ -34,20 +34,20 @@ const ROLES: Readonly<Record<string, ZooServer['role']>> = {
  */
 export function readZooServer(value: string): ZooServer | ZooServerError {
   const [servers = '', client, secure, ...more] = value.split(';');
-  if (more.length > 0) return { mistake: `there are too many semicolons; ${FORM}` };
+  if (more.length > 0) return { error: `there are too many semicolons; ${FORM}` };
   const addresses = servers.split('|').map((address) => address.trim());
   const parsed = addresses.map(readAddress);
-  const mistake = parsed.find((address) => 'mistake' in address);
-  if (mistake) return mistake;
+  const problem = parsed.find((address) => 'error' in address);
+  if (problem) return problem;
   const first = parsed.find((address) => 'host' in address);
   const isEmpty = (part: string | undefined): boolean => part === undefined || part.trim() === '';
   // `;;1237` has only a TLS port.
   const hasClient = secure === undefined ? client !== undefined : !isEmpty(client);
   const clientPart = hasClient ? readClient(client ?? '') : NO_CLIENT;
   const securePart = isEmpty(secure) ? NO_CLIENT : readClient(secure ?? '');
-  if (!first) return { mistake: FORM };
-  if ('mistake' in clientPart) return clientPart;
-  if ('mistake' in securePart) return securePart;
+  if (!first) return { error: FORM };
+  if ('error' in clientPart) return clientPart;
+  if ('error' in securePart) return securePart;
   const { clientAddress: address, clientPort: port } = securePart;
   const secureClient = port === undefined ? undefined : { address, port };
   return { ...first, ...clientPart, secureClient, otherAddresses: addresses.slice(1) };
@@ -63,17 +63,17 @@ type ServerAddress = Pick<ZooServer, 'host' | 'port' | 'electionPort' | 'role'>;
 function readAddress(text: string): ServerAddress | ZooServerError {
   const [host = '', port, electionPort, roleName, ...more] = splitAtColons(text);
   if (UNBRACKETED.test(text)) {
-    return { mistake: `an IPv6 address needs brackets, as in [2001:db8::1]; ${FORM}` };
+    return { error: `an IPv6 address needs brackets, as in [2001:db8::1]; ${FORM}` };
   }
-  if (!isHost(host)) return { mistake: `"${host}" is not a host name or address; ${FORM}` };
+  if (!isHost(host)) return { error: `"${host}" is not a host name or address; ${FORM}` };
   if (port === undefined || electionPort === undefined || more.length > 0) {
-    return { mistake: `"${text}" has the wrong number of parts; ${FORM}` };
+    return { error: `"${text}" has the wrong number of parts; ${FORM}` };
   }
   for (const digits of [port, electionPort]) {
-    if (!isPort(digits, 1)) return { mistake: `"${digits}" is not a port (1 to ${PORT_MAX})` };
+    if (!isPort(digits, 1)) return { error: `"${digits}" is not a port (1 to ${PORT_MAX})` };
   }
   const role = ROLES[(roleName ?? 'participant').toLowerCase()];
-  if (!role) return { mistake: `"${roleName}" is not a role; use participant or observer` };
+  if (!role) return { error: `"${roleName}" is not a role; use participant or observer` };
   return { host, port: Number(port), electionPort: Number(electionPort), role };
 }
 
@@ -86,10 +86,10 @@ function readClient(text: string): ClientPart | ZooServerError {
   const port = parts.at(-1) ?? '';
   const address = parts.length > 1 ? parts[0] : undefined;
   if (parts.length > 2 || !isPort(port, 0)) {
-    return { mistake: `";${text}" is not a client port; use ;2181 or ;address:2181` };
+    return { error: `";${text}" is not a client port; use ;2181 or ;address:2181` };
   }
   if (address !== undefined && !isHost(address)) {
-    return { mistake: `"${address}" is not a valid client address` };
+    return { error: `"${address}" is not a valid client address` };
   }
   return { clientAddress: address, clientPort: Number(port) };
 }

@@ -27,7 +27,7 @@ export function onStopSignals(onSignal: (signal: NodeJS.Signals) => void): () =>
 }
 
 /** Keeps the server running when its terminal or log reader goes away. Later output is lost. */
-export function outliveReaders(): void {
+export function ignoreClosedOutput(): void {
   exitWithoutTerminal();
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 }

@@ -2,7 +2,7 @@ import { isClientError, type ReconfigChange } from '@bellwether/client';
 import { readZooServer } from '../common/server-line.ts';
 import { UserError } from '../common/user-error.ts';
 import { nameOf, type Server } from './ask-word.ts';
-import { whyDown } from './cluster-check/cluster-health.ts';
+import { describeOutage } from './cluster-check/cluster-health.ts';
 import { findMembers, type ReportedMember } from './cluster-check/members-report.ts';
 
 /** A validated membership change, with notes for the user. */
@@ -24,12 +24,12 @@ export interface Joining {
 const CHECK_MS_MAX = 1_000;
 
 /** Returns the current members. @throws UserError without waiting if there is no quorum */
-export async function deciders(
+export async function currentMembers(
   servers: readonly Server[],
   timeoutMs: number,
 ): Promise<readonly ReportedMember[]> {
   const { health, report } = await findMembers(servers, Math.min(timeoutMs, CHECK_MS_MAX));
-  if (health.status === 'down') throw new UserError(whyDown(health));
+  if (health.status === 'down') throw new UserError(describeOutage(health));
   return report?.members ?? [];
 }
 
@@ -37,7 +37,7 @@ export async function deciders(
  * @param address the peer address
  * @throws UserError if the change is invalid
  */
-export function memberJoins(
+export function planJoin(
   id: number,
   address: string,
   { client, learner, replace }: Joining,
@@ -45,7 +45,7 @@ export function memberJoins(
 ): MemberChange {
   const port = address.slice(address.lastIndexOf(':') + 1);
   const line = `${address}:${port}:${learner ? 'observer' : 'participant'};${client}`;
-  if ('mistake' in readZooServer(line)) {
+  if ('error' in readZooServer(line)) {
     throw new UserError(`--client is "${client}": use a port, or address:port`, 2);
   }
   const other = members.find((member) => nameOf(member) === address && member.id !== id);
@@ -59,7 +59,7 @@ export function memberJoins(
 }
 
 /** An unknown id is not an error: a removal may be repeated after a lost response. */
-export function membersLeave(
+export function planRemoval(
   ids: readonly number[],
   members: readonly ReportedMember[],
 ): MemberChange {
@@ -82,7 +82,7 @@ function nonMemberNotes(
 }
 
 /** Explains the errors of a rejected membership change. */
-export function whyMembersStay(error: Error): string | undefined {
+export function explainReconfigError(error: Error): string | undefined {
   if (isClientError(error, 'reconfigDisabled')) {
     return 'membership changes are disabled: enable them with "client: { reconfig: true }" (zoo.cfg: reconfigEnabled=true)';
   }

@@ -1,5 +1,5 @@
 import { Cluster, type ClusterOptions, type StateMachine } from '@bellwether/cluster';
-import { ConsensusClient, type MakeConsensus, withConsensus } from '@bellwether/cluster/internal';
+import { ConsensusClient, type MakeConsensus } from '@bellwether/cluster/internal';
 import { Ensemble, type NodePlan } from './ensemble.ts';
 import { BaseTestNodes, checkNodeCount, type NodeCount, type TestNodes } from './test-nodes.ts';
 
@@ -86,7 +86,7 @@ function startNode<Command, Result, Query, Answer>(
     const partitioned = { ...consensus, partitionTable };
     return new ConsensusClient(partitioned, onEvent);
   };
-  return Cluster.start(withConsensus(options, makeConsensus));
+  return Cluster.startWithConsensus(options, makeConsensus);
 }
 
 class RunningTestCluster<Command, Result, Query, Answer>

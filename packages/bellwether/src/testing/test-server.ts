@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { type KnownOptions, mistakeInOptions } from '@bellwether/basics';
+import { type KnownOptions, problemInOptions } from '@bellwether/basics';
 import { Client, type ConnectOptions } from '@bellwether/client';
 import { ClientPort } from './client-port.ts';
 import { Ensemble } from './ensemble.ts';
@@ -56,8 +56,8 @@ export interface TestServer extends TestNodes<TestServerNode> {
  * @throws TypeError for an invalid option
  */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
-  const mistake = mistakeInOptions(options, OPTIONS);
-  if (mistake !== undefined) throw new TypeError(`startTestServer(): ${mistake}`);
+  const problem = problemInOptions(options, OPTIONS);
+  if (problem !== undefined) throw new TypeError(`startTestServer(): ${problem}`);
   const { nodes = 1, onLog } = options;
   checkNodeCount('startTestServer', nodes);
   if (onLog !== undefined && typeof onLog !== 'function') {

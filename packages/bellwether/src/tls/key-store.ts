@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { type DerValue, partsOf, readDer, TAG, wholeOf } from '@bellwether/basics';
+import { type DerValue, partsOf, readDer, TAG, integerOf } from '@bellwether/basics';
 import { describeFileError } from '../common/file-errors.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
 import { KeyFileError } from './key-file-error.ts';
@@ -73,7 +73,7 @@ function readerFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreCon
   if (isPem(bytes)) return readPem;
   if (bytes[0] !== TAG.sequence) throw unknownFormat(file);
   const [first] = partsOf(readDer(bytes));
-  if (first?.tag === TAG.integer && wholeOf(first) === PKCS12_VERSION) return readPkcs12;
+  if (first?.tag === TAG.integer && integerOf(first) === PKCS12_VERSION) return readPkcs12;
   if (isPkcs7(first)) return readDerPkcs7;
   if (isBcfks(first)) throw unsupportedFormat(file, 'BCFKS', BOUNCY_CASTLE);
   return readDerCertificate;

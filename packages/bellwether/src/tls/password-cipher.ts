@@ -1,5 +1,5 @@
 import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto';
-import { type DerValue, octetsOf, oidOf, partAt, partsOf, wholeOf } from '@bellwether/basics';
+import { type DerValue, octetsOf, oidOf, partAt, partsOf, integerOf } from '@bellwether/basics';
 import { decryptRc2 } from './rc2.ts';
 
 /** An encryption algorithm that neither Node.js nor this file supports. */
@@ -89,7 +89,7 @@ function decrypt(cipher: string, key: Buffer, iv: Buffer, data: Buffer): Buffer 
 }
 
 export function iterationsOf(value: DerValue): number {
-  const iterations = wholeOf(value);
+  const iterations = integerOf(value);
   if (iterations < 1 || iterations > ITERATIONS_MAX) throw new RangeError('iterations');
   return iterations;
 }

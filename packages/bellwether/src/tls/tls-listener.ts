@@ -6,9 +6,9 @@ import {
   contextOptions,
   datedCertificate,
   type DatedCertificate,
-  handshakeMistake,
+  describeHandshakeFailure,
   type KeyMaterial,
-  listenForSpeech,
+  detectTls,
   noCertificate,
   overdueMs,
   refusalOfCertificate,
@@ -78,7 +78,7 @@ export class TlsListener {
         handlers.onSecure(secure, certificate);
       },
     };
-    listenForSpeech(socket, (speech) => {
+    detectTls(socket, (speech) => {
       if (speech === 'tls') return this.#shakeHands(socket, withDeadline);
       clearTimeout(deadline);
       if (accept === 'both') handlers.onPlain(socket);
@@ -102,7 +102,7 @@ export class TlsListener {
       onFailed: (error) => {
         const isBare = (error as NodeJS.ErrnoException).code === NO_CERTIFICATE;
         if (isBare) this.#remember(address);
-        const reason = isBare ? noCertificate('the client') : handshakeMistake(error);
+        const reason = isBare ? noCertificate('the client') : describeHandshakeFailure(error);
         if (reason !== undefined) handlers.onRefused(reason);
       },
     });

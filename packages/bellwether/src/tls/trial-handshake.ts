@@ -4,7 +4,7 @@ import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import {
   certificateOf,
   contextOptions,
-  handshakeMistake,
+  describeHandshakeFailure,
   isUnknownAuthority,
   type KeyMaterial,
   refusalOfCertificate,
@@ -46,7 +46,7 @@ export async function trialHandshake(
     ]);
     return { asServer, asClient };
   } catch (error) {
-    return { failure: handshakeMistake(error as Error) ?? (error as Error).message };
+    return { failure: describeHandshakeFailure(error as Error) ?? (error as Error).message };
   } finally {
     near.destroy();
     far.destroy();

@@ -1,4 +1,4 @@
-import { TLS_FIRST_BYTE, TLS_QUESTION } from '@bellwether/basics';
+import { TLS_FIRST_BYTE, TLS_PROBE_PROTOCOL } from '@bellwether/basics';
 import type { Consensus } from '@bellwether/cluster/internal';
 import type { Coordinator } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
@@ -135,7 +135,7 @@ export class ClientSide implements ConnectionEvents {
     const speaksTls = connection.state === 'greeting' && length >>> 24 === TLS_FIRST_BYTE;
     // Our client sends this probe after a closed connection, to find out whether the port needs
     // TLS.
-    if (speaksTls && rest.includes(TLS_QUESTION)) return connection.destroy();
+    if (speaksTls && rest.includes(TLS_PROBE_PROTOCOL)) return connection.destroy();
     const reason = speaksTls ? 'the client uses TLS, but this port is plaintext' : undefined;
     const { remote: client } = connection;
     this.#parts.log.event('badFrame', 'bad frame length', { client, length, reason });

@@ -6,7 +6,7 @@ import { pathAdvice, templateIn } from '../../src/config/common-errors.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 /** `line: what: advice` of every error in a file of this name. */
-function mistakesIn(name: string, text: string): readonly string[] {
+function validateScenario(name: string, text: string): readonly string[] {
   const file = join(scratchDirectory({ [name]: text }), name);
   try {
     loadConfig(file);
@@ -41,7 +41,7 @@ server.{{ loop.index }}={{ host }}:2888:3888
 server.1=\${HOST}:2888:3888
 server.2=b:2888:3888
 `;
-    expect(mistakesIn('zoo.cfg', text)).toEqual([
+    expect(validateScenario('zoo.cfg', text)).toEqual([
       `1: dataDir is "\${DATA}": the placeholder \${DATA} was not filled in; ${put}`,
       `2: clientPort is "{{ port }}": the placeholder {{ port }} was not filled in; ${put}`,
       `3: this line has a template placeholder: the placeholder {% for host in hosts %} was not filled in; ${put}`,
@@ -61,7 +61,7 @@ peers:
   - { id: 1, host: "{{ host }}", port: 2888 }
 sasl: { users: { ann: "pa\${ss}" } }
 `;
-    expect(mistakesIn('node.yaml', text)).toEqual([
+    expect(validateScenario('node.yaml', text)).toEqual([
       `1: nodeId is "\${ID}": the placeholder \${ID} was not filled in; ${put}`,
       `2: dataDir is "/data/\${HOSTNAME}": the placeholder \${HOSTNAME} was not filled in; ${put}`,
       `4: peers[0].host is "{{ host }}": the placeholder {{ host }} was not filled in; ${put}`,
@@ -70,17 +70,17 @@ sasl: { users: { ann: "pa\${ss}" } }
 
   test('is reported instead of the syntax error that it causes', () => {
     const text = 'nodeId: {{ id }} # {{ its id }}\n{%- if x %}\ndataDir: d\n';
-    expect(mistakesIn('node.yaml', text)).toEqual([
+    expect(validateScenario('node.yaml', text)).toEqual([
       `1: this line has a template placeholder: the placeholder {{ id }} was not filled in; ${put}`,
       `2: this line has a template placeholder: the placeholder {%- if x %} was not filled in; ${put}`,
     ]);
-    expect(mistakesIn('one.yaml', 'nodeId: {{ id }}\ndataDir: d\n')).toHaveLength(1);
+    expect(validateScenario('one.yaml', 'nodeId: {{ id }}\ndataDir: d\n')).toHaveLength(1);
   });
 });
 
 test('a comment after a value is not part of it', () => {
   const text = 'dataDir=/data # the data\nclientPort=2181 # for clients\n';
-  expect(mistakesIn('zoo.cfg', text)).toEqual([
+  expect(validateScenario('zoo.cfg', text)).toEqual([
     '1: dataDir is "/data # the data": a comment needs a line of its own',
     '2: clientPort is "2181 # for clients": a comment needs a line of its own',
   ]);
@@ -105,10 +105,10 @@ describe('a path', () => {
     'for Windows is rejected instead of being created as a directory',
     () => {
       const text = 'dataDir=C:\\\\zookeeper\\\\data\nclientPort=2181\n';
-      expect(mistakesIn('zoo.cfg', text)).toEqual([
+      expect(validateScenario('zoo.cfg', text)).toEqual([
         expect.stringMatching(/^1: dataDir is "C:\\zookeeper\\data": this is a Windows path/),
       ]);
-      expect(mistakesIn('node.yaml', 'nodeId: 1\ndataDir: C:/data\n')).toEqual([
+      expect(validateScenario('node.yaml', 'nodeId: 1\ndataDir: C:/data\n')).toEqual([
         expect.stringMatching(/^2: dataDir is "C:\/data": this is a Windows path/),
       ]);
     },

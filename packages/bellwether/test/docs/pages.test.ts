@@ -95,7 +95,7 @@ describe('every block of the pages', () => {
   }
 
   async function tryProgram(block: Block): Promise<void> {
-    expect(programs.mistakesIn(block), GIVEN).toEqual([]);
+    expect(programs.validateScenario(block), GIVEN).toEqual([]);
     if (RUN.has(block.page)) expect(programs.run(block)).toBe('');
   }
 

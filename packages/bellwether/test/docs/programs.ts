@@ -64,7 +64,7 @@ export class Programs {
   }
 
   /** The compiler's errors for a program, with line numbers relative to its block. */
-  mistakesIn(block: Block): readonly string[] {
+  validateScenario(block: Block): readonly string[] {
     const name = `${this.#names.get(block)}.ts(`;
     return this.#output.split('\n').filter((line) => line.startsWith(name));
   }

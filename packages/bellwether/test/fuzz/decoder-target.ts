@@ -3,7 +3,7 @@ import {
   encodeAttachSession,
   encodeCloseSession,
   encodeCreateSession,
-  encodeDeleteMortal,
+  encodeDeleteExpired,
   encodeIdentities,
   encodeRequestCommand,
   writeOutcomeReply,
@@ -147,7 +147,7 @@ export class DecoderFuzz {
     const writer = this.#writer;
     writer.reset();
     if (random.oneIn(40)) this.#writeSessionCommand(writer);
-    else if (random.oneIn(80)) encodeDeleteMortal(writer, '/a', random.below(2) * 1_000);
+    else if (random.oneIn(80)) encodeDeleteExpired(writer, '/a', random.below(2) * 1_000);
     else this.#writeRequest(writer);
     // What clients send is only the body; a log entry as a whole would need a faulty node.
     return random.oneIn(20) ? mutate(writer.copy(), random, sampleOf(random).body) : writer.copy();

@@ -27,7 +27,7 @@ async function startMember(): Promise<TestServer> {
   const server = await TestServer.start({ digest });
   const founding = { joiningServers: null, leavingServers: null, newMembers: FOUNDER };
   const reading = membersAskedFor({ ...founding, curConfigId: -1 }, []);
-  if ('mistake' in reading) throw new Error(reading.mistake);
+  if ('error' in reading) throw new Error(reading.error);
   server.consensus.found(reading.members);
   return server;
 }

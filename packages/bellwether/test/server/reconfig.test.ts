@@ -33,7 +33,7 @@ function reconfig(client: TestClient, request: Partial<ReconfigRequest>): Promis
 function membersOf(...lines: string[]) {
   const reading = membersAskedFor(wish({ newMembers: lines.join(',') }), []);
   if ('members' in reading) return reading.members;
-  throw new Error(reading.mistake);
+  throw new Error(reading.error);
 }
 
 async function started(settings: Parameters<typeof TestServer.start>[0] = {}) {

@@ -1,4 +1,4 @@
-import { isTlsAlert, tlsIsWanted } from '@bellwether/basics';
+import { isTlsAlert, tlsRequired } from '@bellwether/basics';
 import { JuteReader } from '@bellwether/protocol';
 import type { HostPort } from '../connect-string.ts';
 import { LOOKUP_MS_MAX } from '../limits.ts';
@@ -127,7 +127,7 @@ export class Connection {
 
   #receive(bytes: Uint8Array): void {
     this.lastHeardMs = this.#runtime.nowMs();
-    if (!this.#isEstablished && isTlsAlert(bytes)) return this.close(tlsIsWanted(), 'server');
+    if (!this.#isEstablished && isTlsAlert(bytes)) return this.close(tlsRequired(), 'server');
     try {
       this.#frames.push(bytes, this.#onFrame);
     } catch (error) {

@@ -1,4 +1,4 @@
-import { MOVE_XID, MoveWish, SpecialXid } from '@bellwether/protocol';
+import { MOVE_XID, MoveRequest, SpecialXid } from '@bellwether/protocol';
 import type { HostPort } from '../connect-string.ts';
 import { MOVE_STEP_MS_MAX, MOVE_STEP_SHARE } from '../limits.ts';
 import type { Runtime, Transport } from '../runtime.ts';
@@ -33,7 +33,7 @@ export class Move {
   #phase: 'away' | 'toOffer' | 'staying' | 'probing' | 'draining' | 'switching' = 'away';
   #connection: Connection | undefined;
   #target: HostPort | undefined;
-  #request: number = MoveWish.ifUnnoticed;
+  #request: number = MoveRequest.ifUnnoticed;
   #stepMs = 0;
   #probe: Transport | undefined;
   #timer: unknown;
@@ -67,9 +67,9 @@ export class Move {
     else if (this.#phase === 'toOffer' && xid !== SpecialXid.auth) this.#offer();
   }
 
-  /** @param request a `MoveWish`; other values come from a server that took our offer for a ping */
+  /** @param request a `MoveRequest`; other values come from a server that took our offer for a ping */
   onAsked(request: number): void {
-    if (request !== MoveWish.ifUnnoticed && request !== MoveWish.now) return;
+    if (request !== MoveRequest.ifUnnoticed && request !== MoveRequest.now) return;
     this.#request = request;
     if (this.#phase !== 'staying' || this.#connection === undefined || !this.#mayGo()) return;
     this.#phase = 'probing';
@@ -89,7 +89,7 @@ export class Move {
 
   /** Persistent watches would miss events between the two connections. */
   #mayGo(): boolean {
-    return this.#request === MoveWish.now || !this.#parts.watches.hasPersistent;
+    return this.#request === MoveRequest.now || !this.#parts.watches.hasPersistent;
   }
 
   #probeFirst([target, ...rest]: readonly HostPort[]): void {

@@ -1,4 +1,4 @@
-import { MOVE_XID, MoveWish, OpCode, writeReplyHeader } from '@bellwether/protocol';
+import { MOVE_XID, MoveRequest, OpCode, writeReplyHeader } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import type { FakeServer } from '../support/fake-server.ts';
 import { settle } from '../support/fake-world.ts';
@@ -14,7 +14,7 @@ async function served() {
   return { client, here, there, states: statesOf(client) };
 }
 
-async function ask(server: FakeServer, wish: MoveWish = MoveWish.ifUnnoticed): Promise<void> {
+async function ask(server: FakeServer, wish: MoveRequest = MoveRequest.ifUnnoticed): Promise<void> {
   for (const connection of server.connections)
     connection.send((writer) => writeReplyHeader(writer, MOVE_XID, 0, wish));
   await settle();
@@ -99,7 +99,7 @@ describe('a move to another server', () => {
     await client.watch('/w').ready;
     await ask(here);
     expect(there.handshakes).toEqual([]);
-    await ask(here, MoveWish.now);
+    await ask(here, MoveRequest.now);
     expect(there.opCodes).toEqual([OpCode.setWatches2]);
   });
 });

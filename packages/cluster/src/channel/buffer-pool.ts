@@ -7,7 +7,7 @@ import { LIMITS } from '../limits.ts';
  *
  * Small batches get a fresh buffer, which is cheaper than returning one.
  */
-export class TravellingBuffers {
+export class BufferPool {
   readonly #kept: ArrayBuffer[][] = [];
   #keptBytes = 0;
 

@@ -22,13 +22,13 @@ import type { ToService } from '../messages.ts';
 import type { CommittedBatch } from '../service.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 import { entryKindCode, entryKindOf } from '../wire/codes.ts';
-import type { TravellingBuffers } from './buffer-pool.ts';
+import type { BufferPool } from './buffer-pool.ts';
 
 const ITEM_HEADER_BYTES = 13;
 const NOTHING = new Uint8Array(0);
 
 /** Packs entries into one buffer, for transfer to another thread. */
-export function packEntries(entries: readonly Entry[], buffers: TravellingBuffers): Uint8Array {
+export function packEntries(entries: readonly Entry[], buffers: BufferPool): Uint8Array {
   let size = 0;
   for (const entry of entries) size += ITEM_HEADER_BYTES + entry.data.length;
   const bytes = buffers.take(size);
@@ -48,7 +48,7 @@ export function packEntries(entries: readonly Entry[], buffers: TravellingBuffer
  */
 export function committedMessage(
   entries: readonly Entry[],
-  buffers: TravellingBuffers,
+  buffers: BufferPool,
 ): Extract<ToService, { readonly type: 'committed' }> {
   const bytes = packEntries(entries, buffers);
   return { type: 'committed', firstIndex: entries[0]?.index ?? 0, bytes };

@@ -8,7 +8,7 @@ import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { committedMessage } from './committed-batch.ts';
 import { openLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
-import { TravellingBuffers } from './buffer-pool.ts';
+import { BufferPool } from './buffer-pool.ts';
 
 assert(parentPort !== null, 'runs in a worker');
 const port = parentPort;
@@ -17,7 +17,7 @@ const port = parentPort;
 start(workerData as ConsensusOptions).catch((error) => port.postMessage(fatalMessage(error)));
 
 async function start(options: ConsensusOptions): Promise<void> {
-  const buffers = new TravellingBuffers();
+  const buffers = new BufferPool();
   const onEvent: OnEvent = (text, note) => port.postMessage({ type: 'event', text, note });
   const log = await openWhenSpace(() => openLog(options), options, onEvent);
   const consensus = new RunningConsensus(options, log, {

@@ -1,6 +1,6 @@
 import type { RaftConfig } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
-import { foundingMembership } from '../membership/initial-membership.ts';
+import { initialMembershipOf } from '../membership/initial-membership.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 
 /** Builds the Raft configuration of a node. */
@@ -10,7 +10,7 @@ export function raftConfig(
   const { timing, members } = options;
   return {
     id: options.id,
-    initialMembership: foundingMembership(members, options.start),
+    initialMembership: initialMembershipOf(members, options.start),
     heartbeatTicks: timing.heartbeatTicks,
     electionTicksMin: timing.electionTicksMin,
     electionTicksSpread: timing.electionTicksSpread,

@@ -209,7 +209,7 @@ export class RunningConsensus {
       detection: options.timing,
       damagedFiles,
       onEvent,
-      connect: (unnamed) => {
+      connect: (defaultGroup) => {
         this.#groups = new RunningGroups({
           id: options.id,
           timing: options.timing,
@@ -219,11 +219,11 @@ export class RunningConsensus {
           random: Math.random,
           openLog: (events) => openSharedLog(options, events, onEvent),
           repairLog: { onEvent, damagedFiles },
-          unnamed,
-          handler: this.#guarded(unnamed),
+          defaultGroup,
+          handler: this.#guarded(defaultGroup),
           post: (message) => this.#post(message),
           connect: (router) => {
-            const { identity: histories } = unnamed.history;
+            const { identity: histories } = defaultGroup.history;
             return (this.#transport = new TcpTransport({ ...options, histories, onEvent }, router));
           },
         });

@@ -37,19 +37,8 @@ interface Hooks {
 /** Returns a consensus that has not been started. */
 export type MakeConsensus = (options: ConsensusOptions, onEvent: OnEvent) => ConsensusClient;
 
-const ownConsensus: MakeConsensus = (options, onEvent) => new ConsensusClient(options, onEvent);
-export const consensusFor = (options: object): MakeConsensus => makers.get(options) ?? ownConsensus;
-
-const makers = new WeakMap<object, MakeConsensus>();
-
-/** A cluster that is started with these very options shares the consensus thread of a host. */
-export function withConsensus<Options extends object>(
-  options: Options,
-  make: MakeConsensus,
-): Options {
-  makers.set(options, make);
-  return options;
-}
+export const ownConsensus: MakeConsensus = (options, onEvent) =>
+  new ConsensusClient(options, onEvent);
 
 /** Returns a random number that distinguishes this run of the node from earlier ones. */
 export const newIncarnation = (): number => randomInt(1, 2 ** 32 - 1);

@@ -1,7 +1,7 @@
 import {
   CALL_OPTIONS,
   clearTimer,
-  mistakeInOptions,
+  problemInOptions,
   onceAborted,
   setTimer,
 } from '@bellwether/basics';
@@ -13,7 +13,7 @@ export type { CallOptions } from '@bellwether/basics';
 
 /** Throws ClusterError BAD_OPTIONS for unknown or invalid options. */
 export function checkCall(options: object, known: Known = CALL_OPTIONS): void {
-  const problem = mistakeInOptions(options, known);
+  const problem = problemInOptions(options, known);
   if (problem !== undefined) throw new ClusterError('BAD_OPTIONS', problem);
 }
 

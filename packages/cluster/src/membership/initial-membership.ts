@@ -20,7 +20,7 @@ export function memberOf({ id, host, port, role, priority, note, zone }: Consens
 }
 
 /** The membership with which a cluster bootstraps; empty for a joining node. */
-export function foundingMembership(
+export function initialMembershipOf(
   settings: readonly ConsensusMember[],
   start: 'founds' | 'joins',
 ): Membership {

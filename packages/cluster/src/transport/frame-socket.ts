@@ -4,7 +4,7 @@ import type { ByteWriter } from '../wire/bytes.ts';
 import { ByteWriter as Writer } from '../wire/bytes.ts';
 import { FrameSplitter, writeFrame } from '../wire/frame.ts';
 import { asInput } from './input.ts';
-import { DirectOutput, readDirectly, readIntoLent } from './shortcuts.ts';
+import { DirectOutput, readDirectly, readIntoSharedBuffer } from './shortcuts.ts';
 
 /**
  * A pool of write buffers, shared by all sockets of the thread. A new buffer per write would
@@ -66,7 +66,7 @@ export class FrameSocket {
   /** The handshake is complete, so long frames are allowed. */
   onIntroduced(): void {
     this.#splitter.bytesMax = LIMITS.peerFrameBytesMax;
-    this.#splitter.areChunksReused ||= readIntoLent(this.#socket, this.#onChunk);
+    this.#splitter.areChunksReused ||= readIntoSharedBuffer(this.#socket, this.#onChunk);
   }
 
   /** The other side is a process of the same node, so frames need no checksum. */

@@ -10,7 +10,7 @@ import {
   dayOf,
   endMsOf,
   kindOf,
-  mistakeInOptions,
+  problemInOptions,
   realTime,
   splitLists,
   type DatedCertificate,
@@ -36,7 +36,7 @@ type Problems = readonly string[];
 
 /** Validates a node's `tls` option. The messages contain none of its values. */
 export function problemsInTls(tls: PeerTls): Problems {
-  const problem = mistakeInOptions(tls, TLS);
+  const problem = problemInOptions(tls, TLS);
   if (problem !== undefined) return [`tls: ${problem}`];
   const { checkNames = true, peerNames = [] } = tls;
   const areNames = Array.isArray(peerNames) && peerNames.every((name) => typeof name === 'string');
@@ -124,7 +124,7 @@ export function peerContext(
 }
 
 function problemsInMaterial(material: Given<KeyMaterial>, ciphers: string | undefined): Problems {
-  const problem = mistakeInOptions(material, MATERIAL);
+  const problem = problemInOptions(material, MATERIAL);
   if (problem !== undefined) return [`material: ${problem}`];
   const { key, cert, ca, crl } = material;
   const problems = [

@@ -3,8 +3,8 @@ import { connect, createSecureContext, type SecureContext, type TLSSocket } from
 import {
   describeDialFailure,
   certificateOf,
-  handshakeMistake,
-  listenForSpeech,
+  describeHandshakeFailure,
+  detectTls,
   refusalOfCertificate,
   TlsAcceptor,
   type Given,
@@ -104,7 +104,7 @@ export class PeerSecurity {
     // A caller that hangs up without sending anything is not reported.
     socket.on('error', () => undefined);
     // A plaintext peer starts with the length of a short frame, whose first byte is 0.
-    listenForSpeech(socket, (security) => this.#acceptAs(security, socket, then));
+    detectTls(socket, (security) => this.#acceptAs(security, socket, then));
   }
 
   #acceptAs(security: WireSecurity, socket: Socket, then: OnCalled): void {
@@ -125,7 +125,7 @@ export class PeerSecurity {
         else refuse(secure, refusal, then);
       },
       onFailed: (error) => {
-        const why = handshakeMistake(error);
+        const why = describeHandshakeFailure(error);
         if (why !== undefined) then.onRefused(why);
       },
     });

@@ -68,7 +68,10 @@ let sharedBuffer: Uint8Array | undefined;
  * @param onChunk replaces the 'data' event; the chunk is valid only until it returns
  * @returns false if that is not possible; the socket is then unchanged
  */
-export function readIntoLent(socket: object, onChunk: (chunk: Uint8Array) => void): boolean {
+export function readIntoSharedBuffer(
+  socket: object,
+  onChunk: (chunk: Uint8Array) => void,
+): boolean {
   if (!isPlain(socket) || socket.readableLength > 0) return false;
   const handle = (socket as SocketInternals)._handle;
   const [bufferKey, callbackKey] = ['kBuffer', 'kBufferCb'].map((name) =>

@@ -9,7 +9,7 @@ import { removeZnode } from './delete.ts';
  * proposal may be stale, so everything is checked again: it fails with noNode, notEmpty, or
  * badVersion if the znode has not expired.
  */
-export function deleteMortal(context: ApplyContext, reader: JuteReader): Outcome {
+export function deleteExpired(context: ApplyContext, reader: JuteReader): Outcome {
   const neverUsedMsMax = reader.readLong();
   const znode = context.tree.get(reader.readPresentString());
   if (znode === undefined) return failed(ErrorCode.noNode);

@@ -10,7 +10,7 @@ import type { RandomSource } from '../random.ts';
 /** The resources that a process's named groups share with its default group. */
 export interface ProcessParts {
   readonly options: DriverOptions;
-  readonly unnamed: ConnectingDriver;
+  readonly defaultGroup: ConnectingDriver;
   readonly logPlace: LogStoreOptions;
   readonly random: RandomSource;
   readonly connect: (handler: TransportHandler) => Transport;
@@ -33,7 +33,7 @@ export class ProcessGroups {
   readonly #parts: ProcessParts;
 
   constructor(parts: ProcessParts) {
-    const { options, unnamed, logPlace, connect, onFatal } = parts;
+    const { options, defaultGroup, logPlace, connect, onFatal } = parts;
     const directory = `${logPlace.directory}/groups`;
     this.#parts = parts;
     this.host = new GroupHost({
@@ -41,8 +41,8 @@ export class ProcessGroups {
       clock: options.clock,
       random: options.random,
       timing: { ...options.detection, heartbeatTicks: options.config.heartbeatTicks },
-      unnamed,
-      handler: unnamed,
+      defaultGroup,
+      handler: defaultGroup,
       connect,
       openLog: () => new SharedLog({ ...logPlace, directory, onFatal, onNotCompacted: onFatal }),
     });

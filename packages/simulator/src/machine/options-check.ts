@@ -1,4 +1,4 @@
-import { kindOf, mistakeInOptions, type KnownOptions } from '@bellwether/basics';
+import { kindOf, problemInOptions, type KnownOptions } from '@bellwether/basics';
 import { ClusterError, type StateMachine } from '@bellwether/cluster';
 import type { MachineRunOptions, MachineTest } from './machine-options.ts';
 
@@ -20,7 +20,7 @@ const OPTIONS: KnownOptions<Options> = {
 
 /** Throws ClusterError BAD_OPTIONS for options that would run forever or test nothing. */
 export function checkOptions(options: object): void {
-  const problem = mistakeInOptions(options, OPTIONS) ?? findInvalidValue(options);
+  const problem = problemInOptions(options, OPTIONS) ?? findInvalidValue(options);
   if (problem !== undefined) throw new ClusterError('BAD_OPTIONS', problem);
 }
 

@@ -3,7 +3,7 @@ import type { Consensus, MembersChange, ServicePort } from '@bellwether/cluster/
 import { DEFAULT_TIMING } from '@bellwether/cluster';
 import { commandIncarnation, ConsensusClient, PackedBatch } from '@bellwether/cluster/internal';
 import type { ConsensusDriver } from '@bellwether/cluster/internal';
-import { committedMessage, TravellingBuffers } from '@bellwether/cluster/testing';
+import { committedMessage, BufferPool } from '@bellwether/cluster/testing';
 import type { ToConsensus, ToService } from '@bellwether/cluster/testing';
 import type { Entry, LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';
 import type { Application, ServicePlace, SimulatedService } from '../application.ts';
@@ -40,7 +40,7 @@ export class ServiceHost implements Consensus {
   #leadership: Leadership | undefined;
   /** The incarnations of the entries in flight to the service, per batch. */
   readonly #incarnations: (readonly number[])[] = [];
-  readonly #buffers = new TravellingBuffers();
+  readonly #buffers = new BufferPool();
 
   constructor(options: HostOptions) {
     const { process, place, application } = options;

@@ -314,12 +314,12 @@ export class SimulatedNode {
         replaceDeadAfterMs: REPLACE_DEAD_MS,
       }),
       detection: { tickMs, ...silenceBoundsFor(config.heartbeatTicks * tickMs) },
-      connect: (unnamed) => {
-        if (application.hasGroups !== true) return connect(unnamed, unnamed);
+      connect: (defaultGroup) => {
+        if (application.hasGroups !== true) return connect(defaultGroup, defaultGroup);
         groups = new ProcessGroups({
           options,
-          unnamed,
-          connect: (handler) => connect(handler, unnamed),
+          defaultGroup,
+          connect: (handler) => connect(handler, defaultGroup),
           logPlace: this.#logPlace(),
           random: random.fork('groups'),
           createService: (ofGroup, judge) => this.#createHost(threads, ofGroup, judge),

@@ -4,7 +4,7 @@ import {
   endpointAt,
   reportedEndpoint,
 } from '../../remote/admin/admin-endpoint.ts';
-import { healthIn, whyDown } from '../../remote/cluster-check/cluster-health.ts';
+import { healthIn, describeOutage } from '../../remote/cluster-check/cluster-health.ts';
 import { observe } from '../../remote/cluster-check/observation.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';
 import type { ClusterOptions } from './admin-options.ts';
@@ -27,7 +27,7 @@ export async function findAdmin(
   const observation = await observe(server, Math.min(timeout, SURVEY_MS_MAX));
   const serving = observation.answers.filter(({ state }) => state === 'serving');
   if (serving.length === 0) {
-    throw new UserError(`${whyDown(await healthIn(observation))}${otherWay}`);
+    throw new UserError(`${describeOutage(await healthIn(observation))}${otherWay}`);
   }
   const endpoints = await Promise.all(
     serving.flatMap(({ view, server: node }) =>

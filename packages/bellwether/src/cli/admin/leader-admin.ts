@@ -3,7 +3,7 @@ import { type AdminEndpoint, reportedEndpoint } from '../../remote/admin/admin-e
 import {
   type ClusterHealth,
   healthIn,
-  whyDown,
+  describeOutage,
 } from '../../remote/cluster-check/cluster-health.ts';
 import { leaderAmong, observe } from '../../remote/cluster-check/observation.ts';
 import type { AdminOptions } from './admin-options.ts';
@@ -18,7 +18,7 @@ export interface LeaderAdmin {
 export async function findLeaderAdmin(options: AdminOptions): Promise<LeaderAdmin> {
   const observation = await observe(options.server, options.timeout);
   const health = await healthIn(observation);
-  if (health.status === 'down') throw new UserError(whyDown(health));
+  if (health.status === 'down') throw new UserError(describeOutage(health));
   const leader = leaderAmong(observation.answers);
   if (leader === undefined) {
     const who = health.leader?.node;

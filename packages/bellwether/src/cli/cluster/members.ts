@@ -1,14 +1,14 @@
 import { UserError } from '../../common/user-error.ts';
-import { type ClusterHealth, whyDown } from '../../remote/cluster-check/cluster-health.ts';
+import { type ClusterHealth, describeOutage } from '../../remote/cluster-check/cluster-health.ts';
 import { type MemberList, readMemberList } from '../../remote/cluster-check/configuration-text.ts';
 import { findMembers, membersText } from '../../remote/cluster-check/members-report.ts';
 import {
-  deciders,
+  currentMembers,
   type Joining,
   type MemberChange,
-  memberJoins,
-  membersLeave,
-  whyMembersStay,
+  planJoin,
+  planRemoval,
+  explainReconfigError,
 } from '../../remote/member-change.ts';
 import { type ClientOptions, withClient } from '../with-client.ts';
 
@@ -30,16 +30,16 @@ export async function listMembers(options: MembersOptions): Promise<number> {
 }
 
 function whyUnknown(health: ClusterHealth): string {
-  if (health.status === 'down') return whyDown(health);
+  if (health.status === 'down') return describeOutage(health);
   return 'this server is standalone: it has no members to show';
 }
 
 /** @throws UserError if the change is invalid or the cluster rejects it */
 export async function addMember(id: number, address: string, options: AddOptions): Promise<number> {
   // Report invalid arguments before contacting a server.
-  memberJoins(id, address, options, []);
-  const members = await deciders(options.server, options.timeout);
-  return await decide(memberJoins(id, address, options, members), options);
+  planJoin(id, address, options, []);
+  const members = await currentMembers(options.server, options.timeout);
+  return await decide(planJoin(id, address, options, members), options);
 }
 
 /** @throws UserError if the change is invalid or the cluster rejects it */
@@ -47,11 +47,18 @@ export async function removeMembers(
   ids: readonly number[],
   options: MembersOptions,
 ): Promise<number> {
-  return await decide(membersLeave(ids, await deciders(options.server, options.timeout)), options);
+  return await decide(
+    planRemoval(ids, await currentMembers(options.server, options.timeout)),
+    options,
+  );
 }
 
 async function decide({ change, notes }: MemberChange, options: MembersOptions): Promise<number> {
-  const { data } = await withClient(options, (client) => client.reconfig(change), whyMembersStay);
+  const { data } = await withClient(
+    options,
+    (client) => client.reconfig(change),
+    explainReconfigError,
+  );
   const { version, members } = readMemberList(Buffer.from(data ?? []).toString()) ?? NO_MEMBERS;
   const ids = members.map(({ id }) => id);
   const text = options.json

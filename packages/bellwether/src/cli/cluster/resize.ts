@@ -8,7 +8,7 @@ import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts
 import { findMembers, type FoundMembers } from '../../remote/cluster-check/members-report.ts';
 import { resizeObstacle, restartObstacle } from '../../remote/cluster-check/resize-verdict.ts';
 import type { Obstacle } from '../../remote/cluster-check/stop-verdict.ts';
-import { memberJoins, whyMembersStay } from '../../remote/member-change.ts';
+import { planJoin, explainReconfigError } from '../../remote/member-change.ts';
 import { withClient } from '../with-client.ts';
 import type { MembersOptions } from './members.ts';
 
@@ -79,7 +79,7 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
   const resized = { members, added: joining.map(({ id }) => id), removed };
   const lines = joining.map(({ id, address, client }) => {
     const how = { client: String(client), learner: false };
-    return memberJoins(id, address, how, report?.members ?? []).change.joining;
+    return planJoin(id, address, how, report?.members ?? []).change.joining;
   });
   if (options.dryRun) return resized;
   if (lines.length + removed.length > 0) {
@@ -90,7 +90,7 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
     await withClient(
       { ...options, ...login, server },
       (client) => client.reconfig(change),
-      whyMembersStay,
+      explainReconfigError,
     );
   }
   await waitFor(options, 'accepted, but not yet complete', (now) => stillVoting(now, members));

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { startConsensusAhead } from '@bellwether/cluster/internal';
 import { EXIT_DONE } from '../../common/exit-codes.ts';
 import { createLogger } from '../../common/log/logger.ts';
-import { onStopSignals, outliveReaders } from '../../common/stop-signals.ts';
+import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import { loadConfig } from '../../config/load-config.ts';
 import type { RunningServer } from '../../serve/start-server.ts';
 import { LeaderDialer } from '../../tools/takeover/dial-leader.ts';
@@ -33,7 +33,7 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   // The warning that ZooKeeper's data is not read applies only to `serve`.
   const warnings = loaded.warnings.filter(({ what }) => !what.startsWith('ZooKeeper data in'));
   logFindings({ ...loaded, warnings }, log);
-  outliveReaders();
+  ignoreClosedOutput();
   const peers = config.security?.peers;
   const dialer = new LeaderDialer(
     peers?.call === 'tls' && !options.plainQuorum ? peers : undefined,

@@ -8,7 +8,7 @@ import {
   type LogLevel,
 } from '../../common/log/logger.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
-import { onStopSignals, outliveReaders } from '../../common/stop-signals.ts';
+import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import { UserError } from '../../common/user-error.ts';
 import { ConfigFile, type LoadedConfig } from '../../config/config-file.ts';
 import { formatFinding } from '../../config/findings.ts';
@@ -52,7 +52,7 @@ export async function serve(file: string, options: ServeOptions): Promise<number
   const { logLevel: level, logFormat: format } = options;
   const config = { ...loaded.config, log: withDefaults(loaded.config.log, { level, format }) };
   logFindings(loaded, createLogger(config.log, 'serve'));
-  outliveReaders();
+  ignoreClosedOutput();
   return await runNode(config, options);
 }
 

@@ -38,8 +38,8 @@ function readMember(line: Property, findings: Findings): ZooMember | undefined {
     return undefined;
   }
   const server = readZooServer(line.value);
-  if ('mistake' in server) {
-    findings.error(line.valuePlace, `${line.key}=${line.value}`, server.mistake);
+  if ('error' in server) {
+    findings.error(line.valuePlace, `${line.key}=${line.value}`, server.error);
     return undefined;
   }
   reportOtherAddresses(line, server, findings);

@@ -37,7 +37,7 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     this.#keeper = new GroupKeeper({
       catalogue: catalogue.state,
       channels: parts.channels,
-      unnamed: parts.consensus,
+      defaultGroup: parts.consensus,
       membersOf: serversOfGroup,
       propose: (command) => void catalogue.propose(command),
       onChange: (before, after) => this.#onChange(before, after),

@@ -94,6 +94,6 @@ function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]
 }
 
 /** Lists the problems of a cluster that is down, with their remedies. */
-export function whyDown({ problems }: ClusterHealth): string {
+export function describeOutage({ problems }: ClusterHealth): string {
   return problems.map(({ what, advice }) => `${what}: ${advice}`).join('\n');
 }

@@ -49,7 +49,7 @@ export function memberListOf(view: NodeView): MemberList | undefined {
 function readMember(line: string): readonly ListedMember[] {
   const match = /^server\.(\d+)=(.*)$/.exec(line);
   const server = readZooServer(match?.[2] ?? '');
-  if (match === null || 'mistake' in server) return [];
+  if (match === null || 'error' in server) return [];
   const votes = server.role === 'voter';
   return [{ id: Number(match[1]), ...server, clients: clientsOf(server), votes, phase: 'member' }];
 }

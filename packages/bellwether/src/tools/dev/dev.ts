@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { onStopSignals, outliveReaders } from '../../common/stop-signals.ts';
+import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import type { NodeProgram } from './child-node.ts';
 import { numberOfNodes, prepareDirectory } from './data-directory.ts';
 import { DevCluster } from './dev-cluster.ts';
@@ -46,7 +46,7 @@ export async function dev(options: DevOptions, program: NodeProgram = SERVE): Pr
     whenChildEnds: options.restart ? 'restart' : 'report',
     screen,
   });
-  outliveReaders();
+  ignoreClosedOutput();
   const removeSignalHandlers = onStopSignals((signal) => {
     screen.line(`${signal}: stopping ${count === 1 ? 'the node' : `${count} nodes`}`);
     cluster.stop(0);

@@ -1,6 +1,6 @@
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { epochOf, logRangeBehind, LogReader, type Transaction } from '@bellwether/zookeeper-files';
+import { epochOf, logRangeAfter, LogReader, type Transaction } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { readSettingsFile } from '../../common/settings-file.ts';
 import { kindOfFile } from '../../zookeeper/backup-format/file-content.ts';
@@ -70,7 +70,7 @@ export function readAfter(
     try {
       const bytesAt = (offset: number, length = CHUNK_BYTES): Uint8Array =>
         chunk.subarray(0, readSync(file, chunk, 0, length, offset));
-      const { headerBytes, from, to } = logRangeBehind(zxid, bytesAt);
+      const { headerBytes, from, to } = logRangeAfter(zxid, bytesAt);
       const reader = new LogReader({
         file: `${path} from byte ${from}`,
         damage: 'refuse',

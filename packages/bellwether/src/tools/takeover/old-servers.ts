@@ -30,7 +30,7 @@ export function readOldServers(text: string): readonly OldServer[] {
   const servers = text.split(',').map((part) => {
     const one = part.trim();
     const server = readZooServer(/^(\[.*\]|[^:]*)$/.test(one) ? one + USUAL_PORTS : one);
-    if ('mistake' in server) {
+    if ('error' in server) {
       const form = `use HOST, or HOST${USUAL_PORTS} as in its server.N line, not its client port`;
       throw new DataError(`"${one}" is not a valid ZooKeeper server: ${form}`);
     }

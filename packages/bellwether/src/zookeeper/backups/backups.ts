@@ -2,7 +2,7 @@ import {
   abandonReplacement,
   type Coordinator,
   freeze,
-  isWhole,
+  isComplete,
   replacementOf,
   type StepResult,
 } from '@bellwether/coordination';
@@ -108,7 +108,7 @@ export class Backups {
     this.#isBusy = true;
     try {
       const hasApplied = this.#replica.readBarrier();
-      const isCurrent = (): boolean => isWhole(this.#coordinator) && hasApplied();
+      const isCurrent = (): boolean => isComplete(this.#coordinator) && hasApplied();
       await this.#replica.waits.until(isCurrent, BACKUP_LIMITS.leaderMsMax);
       if (!isCurrent()) throw new Refusal(503, 'no leader confirms that this node is up to date');
       return await work();

@@ -40,8 +40,8 @@ export class DigestMd5Exchange {
     this.#isUsed = true;
     if (response.length > RESPONSE_BYTES_MAX) return failed('the answer is too long');
     const fields = parseFields(response);
-    const mistake = this.#errorIn(fields);
-    if (mistake !== undefined) return failed(mistake);
+    const problem = this.#errorIn(fields);
+    if (problem !== undefined) return failed(problem);
     const user = fields.get('username') ?? '';
     const password = this.#users.get(user);
     // An unknown name takes the same work, so that timing does not reveal which names exist.

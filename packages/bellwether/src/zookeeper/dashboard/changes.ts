@@ -6,11 +6,11 @@ import { Refusal } from '../../common/refusal.ts';
 import { checkMayChange } from '../../node/admin/access.ts';
 import { transfer } from '../../node/admin/node-commands.ts';
 import {
-  deciders,
+  currentMembers,
   type MemberChange,
-  memberJoins,
-  membersLeave,
-  whyMembersStay,
+  planJoin,
+  planRemoval,
+  explainReconfigError,
 } from '../../remote/member-change.ts';
 import { ZookeeperServer } from '../zookeeper-server.ts';
 import { edit, readEdit } from './edits.ts';
@@ -54,11 +54,11 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     const { clientAddress } = server.replica;
     if (clientAddress === undefined) throw new Refusal(503, 'the node is starting');
     const wanted = parsed(MEMBERS, body);
-    const members = await deciders([{ ...clientAddress }], DASHBOARD_LIMITS.changeMsMax);
+    const members = await currentMembers([{ ...clientAddress }], DASHBOARD_LIMITS.changeMsMax);
     const { change, notes }: MemberChange =
       wanted.change === 'remove'
-        ? membersLeave(wanted.ids, members)
-        : memberJoins(wanted.id, wanted.address, wanted, members);
+        ? planRemoval(wanted.ids, members)
+        : planJoin(wanted.id, wanted.address, wanted, members);
     await asClientOf(server, visit.person, (client) => client.reconfig(change));
     return { notes };
   },
@@ -86,7 +86,7 @@ function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
 /** Converts the cluster's rejection of a change to a Refusal; returns any other error unchanged. */
 export function refusalOfChange(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
-  const why = whyMembersStay(error);
+  const why = explainReconfigError(error);
   if (why !== undefined) return new Refusal(409, why);
   if (isClientError(error, 'noAuth')) {
     return new Refusal(403, 'permission denied: log in as a user in the ACL');

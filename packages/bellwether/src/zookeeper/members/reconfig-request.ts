@@ -8,7 +8,7 @@ import { consensusMemberOf } from '../../node/members/member-note.ts';
 export type ReconfigReading =
   | { readonly members: readonly Member[] }
   /** What is wrong with the request. */
-  | { readonly mistake: string };
+  | { readonly error: string };
 
 /**
  * The membership that a reconfig requests: a full list, or `current` with some members joining and
@@ -29,7 +29,7 @@ export function membersAskedFor(
       !leaving.includes(id) && !joining.some((member) => member.id === id);
     return { members: [...current.filter(isStaying), ...joining] };
   } catch (error) {
-    if (error instanceof InvalidRequest) return { mistake: error.message };
+    if (error instanceof InvalidRequest) return { error: error.message };
     throw error;
   }
 }
@@ -68,7 +68,7 @@ function memberIn(line: string, current: readonly Member[]): Member {
   }
   const id = idIn(key.slice('server.'.length));
   const server = readZooServer(value);
-  if ('mistake' in server) throw new InvalidRequest(server.mistake);
+  if ('error' in server) throw new InvalidRequest(server.error);
   if (server.clientPort === undefined) throw new InvalidRequest(`"${line}" names no client port`);
   const { host, port, electionPort, role, clientAddress, clientPort } = server;
   const { priority = 1 } = current.find((member) => member.id === id) ?? {};

@@ -126,8 +126,8 @@ export class Reconfigurations {
       return this.#decide(waiting, ErrorCode.badVersion);
     }
     const reading = membersAskedFor(asked, members);
-    if ('mistake' in reading) {
-      this.#onRefused(reading.mistake);
+    if ('error' in reading) {
+      this.#onRefused(reading.error);
       return this.#decide(waiting, ErrorCode.badArguments);
     }
     // ZooKeeper checks this before the permissions.

@@ -1,6 +1,6 @@
 import type { Leadership } from '@bellwether/cluster';
 import type { Consensus } from '@bellwether/cluster/internal';
-import { type Coordinator, encodeDeleteMortal, type MortalScan } from '@bellwether/coordination';
+import { type Coordinator, encodeDeleteExpired, type ExpiryScan } from '@bellwether/coordination';
 import { JuteWriter } from '@bellwether/protocol';
 import { SERVER_LIMITS } from '../limits.ts';
 
@@ -19,7 +19,7 @@ export class ExpiringZnodes {
   readonly #command = new JuteWriter();
   #isLeading = false;
   #startedMs: number;
-  #scan: MortalScan | undefined;
+  #scan: ExpiryScan | undefined;
 
   constructor(
     coordinator: Coordinator,
@@ -59,12 +59,12 @@ export class ExpiringZnodes {
     if (this.#scan === undefined) {
       if (nowMs - this.#startedMs < this.#intervalMs) return;
       this.#startedMs = nowMs;
-      this.#scan = this.#coordinator.scanMortals();
+      this.#scan = this.#coordinator.scanExpirable();
     }
     const { expiryChecksPerTick } = SERVER_LIMITS;
     for (const path of this.#scan.next(expiryChecksPerTick, this.#timeMs(), this.#neverUsedMsMax)) {
       this.#command.reset();
-      encodeDeleteMortal(this.#command, path, this.#neverUsedMsMax);
+      encodeDeleteExpired(this.#command, path, this.#neverUsedMsMax);
       this.#consensus.propose(this.#command.view());
     }
     if (this.#scan.isDone) this.#scan = undefined;

@@ -1,6 +1,6 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import type { Coordinator } from '@bellwether/coordination';
-import { MoveWish } from '@bellwether/protocol';
+import { MoveRequest } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { Replica } from '../../node/replica.ts';
 import type { Connection } from '../connections/connection.ts';
@@ -70,7 +70,7 @@ export class ClientSpread {
     if (chosen.length === 0) return;
     for (const connection of chosen) {
       this.#departures.onSent(connection);
-      if (connection.traits.offersToMove) askToMove(connection, MoveWish.ifUnnoticed);
+      if (connection.traits.offersToMove) askToMove(connection, MoveRequest.ifUnnoticed);
       else connection.end();
     }
     const { stats, options } = this.#parts;

@@ -1,5 +1,5 @@
 import type { Coordinator } from '@bellwether/coordination';
-import { MOVE_XID, type MoveWish } from '@bellwether/protocol';
+import { MOVE_XID, type MoveRequest } from '@bellwether/protocol';
 import type { Connection } from '../connections/connection.ts';
 import { writeHeaderReply } from '../requests/header-reply.ts';
 
@@ -32,7 +32,7 @@ export function isAnswered({ waiting, isHolding }: Connection): boolean {
 }
 
 /** Only for a client that has opted in: any other would treat this as an out-of-order reply. */
-export function askToMove(connection: Connection, wish: MoveWish): void {
+export function askToMove(connection: Connection, wish: MoveRequest): void {
   writeHeaderReply(connection.output, MOVE_XID, 0, wish);
   connection.onReplyWritten();
   connection.flush();

@@ -1,4 +1,4 @@
-import { MoveWish } from '@bellwether/protocol';
+import { MoveRequest } from '@bellwether/protocol';
 import type { Connection } from '../connections/connection.ts';
 import type { SpreadParts } from './client-spread.ts';
 import { SPREAD_LIMITS } from './limits.ts';
@@ -46,7 +46,7 @@ export class Shedding {
         if (isAnswered(connection)) connection.end();
       } else if (nowMs >= leave.turnMs && !leave.isAsked) {
         leave.isAsked = true;
-        askToMove(connection, MoveWish.now);
+        askToMove(connection, MoveRequest.now);
       }
     }
   }

@@ -19,7 +19,7 @@ import { SharedTransport } from './shared-transport.ts';
 
 export interface GroupHostOptions extends Pick<SharedParts, 'id' | 'clock' | 'random' | 'timing'> {
   /** The driver of the default group, which is still under construction. */
-  readonly unnamed: {
+  readonly defaultGroup: {
     readonly health: NodeHealth;
     readonly core: RaftNode;
     readonly history?: History | undefined;
@@ -71,14 +71,14 @@ export class GroupHost implements SharedParts {
     this.clock = options.clock;
     this.random = options.random;
     this.timing = options.timing;
-    this.health = options.unnamed.health;
+    this.health = options.defaultGroup.health;
     this.vitals = this.health.vitals;
     this.#router = new GroupRouter(this, options.handler);
     this.transport = new SharedTransport(options.connect(this.#router));
   }
 
   isLegacy(peer: NodeId): boolean {
-    return this.#options.unnamed.history?.identity?.isLegacy(peer) === true;
+    return this.#options.defaultGroup.history?.identity?.isLegacy(peer) === true;
   }
 
   /** Opens the shared log if needed, which blocks and may throw. */
@@ -215,7 +215,7 @@ export class GroupHost implements SharedParts {
     const isJournalNewer = timer !== undefined && timer.ageMs <= vitals.flushAgeMs;
     const usualFlushMs = (isJournalNewer ? timer.usualMs : 0) || (vitals.usualFlushMs ?? 0);
     let fastestFlushMs = usualFlushMs;
-    for (const voter of this.#options.unnamed.core.membership.voters) {
+    for (const voter of this.#options.defaultGroup.core.membership.voters) {
       fastestFlushMs = fasterOf(fastestFlushMs, this.peers.get(voter)?.beat?.vitals.usualFlushMs);
     }
     return { ...vitals, flushPendingMs, usualFlushMs, fastestFlushMs };
@@ -224,6 +224,6 @@ export class GroupHost implements SharedParts {
   #balance(): void {
     this.#balancer.weigh(this.groups.values());
     if (this.placement === 'manual' || this.#isLeaving) return;
-    this.#balancer.spread(this.groups.values(), this.#options.unnamed.core.membership.voters);
+    this.#balancer.spread(this.groups.values(), this.#options.defaultGroup.core.membership.voters);
   }
 }

@@ -11,7 +11,7 @@ export interface CatalogueCluster {
   readonly cluster: Cluster<CatalogueCommand, GroupRecord | undefined>;
   readonly catalogue: Catalogue;
   readonly channels: GroupChannels;
-  readonly unnamed: ConsensusClient;
+  readonly defaultGroup: ConsensusClient;
 }
 
 /** Throws as `Cluster.start` does. */
@@ -19,7 +19,7 @@ export async function startCatalogue(
   node: Omit<ClusterOptions, 'stateMachine'>,
 ): Promise<CatalogueCluster> {
   const catalogue = new Catalogue();
-  let ends: Pick<CatalogueCluster, 'channels' | 'unnamed'> | undefined;
+  let ends: Pick<CatalogueCluster, 'channels' | 'defaultGroup'> | undefined;
   const options: ClusterOptions<CatalogueCommand, GroupRecord | undefined> = {
     ...node,
     // A different default, so that the directory of a plain Cluster is refused.
@@ -33,8 +33,8 @@ export async function startCatalogue(
   };
   const cluster = await Cluster.startWithConsensus(options, (settings, onEvent) => {
     const channels = new GroupChannels(new WorkerChannel(settings));
-    ends = { channels, unnamed: new ConsensusClient(settings, onEvent, channels) };
-    return ends.unnamed;
+    ends = { channels, defaultGroup: new ConsensusClient(settings, onEvent, channels) };
+    return ends.defaultGroup;
   });
   assert(ends !== undefined, 'a started cluster has a consensus');
   return { cluster, catalogue, ...ends };

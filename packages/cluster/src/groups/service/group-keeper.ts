@@ -16,7 +16,7 @@ import { GroupClient } from './group-client.ts';
 export interface GroupKeeperOptions {
   readonly catalogue: Catalogue;
   readonly channels: GroupChannels;
-  readonly unnamed: ConsensusClient;
+  readonly defaultGroup: ConsensusClient;
   /** Computes a group's target members from those of the cluster. */
   readonly membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[];
   readonly propose: (command: CatalogueCommand) => void;
@@ -119,7 +119,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     onEvent: OnEvent,
     onClosed: () => void,
   ): ConsensusClient {
-    const { channels, unnamed } = this.#options;
+    const { channels, defaultGroup } = this.#options;
     const { id, founders: members, left, isFounded } = group;
     const isInitialMember =
       members.some((it) => it.id === options.id) && !left.includes(options.id);
@@ -133,7 +133,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
       stateMachineVersion: options.stateMachineVersion,
     };
     const channel = channels.channelOf(id, settings, onClosed);
-    return new GroupClient({ ...options, ...settings }, onEvent, channel, unnamed);
+    return new GroupClient({ ...options, ...settings }, onEvent, channel, defaultGroup);
   }
 
   #planReconcile(): void {
@@ -144,7 +144,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   #reconcile(): void {
     if (this.#phase !== 'current' || !this.#isReconcilePlanned) return;
     this.#isReconcilePlanned = false;
-    const { catalogue, unnamed, onChange } = this.#options;
+    const { catalogue, defaultGroup, onChange } = this.#options;
     const before = this.#known;
     const founded = [...catalogue.groups.values()].filter(hasFounders);
     this.#known = new Map(founded.map((group) => [group.id, group]));
@@ -154,14 +154,14 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     for (const group of removed) onChange(group, undefined);
     for (const [id, group] of this.#known) {
       if (group === before.get(id)) continue;
-      if (!livesOn(group, unnamed.nodeId)) void this.#close(id);
+      if (!livesOn(group, defaultGroup.nodeId)) void this.#close(id);
       else if (before.has(id)) this.#place(group);
       onChange(before.get(id), group);
     }
   }
 
   #checkMembers(): void {
-    const { members, raft } = this.#options.unnamed.status;
+    const { members, raft } = this.#options.defaultGroup.status;
     if (members === undefined || members.version > raft.commitIndex) return;
     if (members.version === this.#membersVersion) return;
     this.#membersVersion = members.version;
@@ -170,8 +170,8 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   }
 
   #bootstrapRestored(): void {
-    const { catalogue, unnamed, membersOf, propose } = this.#options;
-    const members = unnamed.status.members?.members;
+    const { catalogue, defaultGroup, membersOf, propose } = this.#options;
+    const members = defaultGroup.status.members?.members;
     if (this.#phase !== 'current' || members === undefined) return;
     for (const group of catalogue.groups.values()) {
       if (!hasFounders(group)) propose(bootstrapCommand(group, members, membersOf));
@@ -179,9 +179,9 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   }
 
   #place(group: GroupRecord): void {
-    const { unnamed, channels, membersOf } = this.#options;
+    const { defaultGroup, channels, membersOf } = this.#options;
     if (!this.#replicas.has(group.id)) return;
-    const members = membersOf(group, unnamed.status.members?.members ?? []);
+    const members = membersOf(group, defaultGroup.status.members?.members ?? []);
     // All its voters were removed from the cluster: the group stays unchanged until it is moved.
     if (problemsInMembers(members).length > 0) return;
     channels.order({ type: 'place', group: group.id, place: { members, version: group.version } });

@@ -62,14 +62,14 @@ class MemoryHost {
   constructor(id: NodeId, time: VirtualTime) {
     const fileSystem = new MemoryFileSystem(time.later);
     const place = { fileSystem, directory: 'warm-up', clusterId: 'warm-up', nodeId: id };
-    this.node = new MemoryNode(id, membersOf(0), time, (unnamed, connect) => {
+    this.node = new MemoryNode(id, membersOf(0), time, (defaultGroup, connect) => {
       this.#groups = new RunningGroups({
         id,
         timing: TIMING,
         clock: time.clock,
         random: () => 0.5,
-        unnamed,
-        handler: unnamed,
+        defaultGroup,
+        handler: defaultGroup,
         connect,
         post: ignore,
         openLog: (events) => new SharedLog({ ...place, ...events, limits: LOG_BYTES }),

@@ -1,6 +1,6 @@
 import type { ConsensusDriver, PeerMessage } from '@bellwether/cluster/internal';
 import { LIMITS } from '@bellwether/cluster/internal';
-import { foundingMembership } from '@bellwether/cluster/testing';
+import { initialMembershipOf } from '@bellwether/cluster/testing';
 import type { NodeId } from '@bellwether/raft';
 import type { ProcessId } from '@bellwether/simulator/parts';
 import {
@@ -188,7 +188,7 @@ export class Cluster {
       network: this.#network,
       config: {
         id,
-        initialMembership: foundingMembership(ids.map(memberAt), 'founds'),
+        initialMembership: initialMembershipOf(ids.map(memberAt), 'founds'),
         electionTicksMin,
         electionTicksSpread,
         heartbeatTicks,
