@@ -323,7 +323,9 @@ describe('exactly once', () => {
     expect(() => commands.onCommitted(command(3), 11)).toThrow('command 2 of node 1/7 is lost');
     const other = { ...command(2), payload: Uint8Array.of(9) };
     expect(() => commands.onCommitted(other, 11)).toThrow('not what was proposed');
-    expect(() => commands.onCommitted({ ...command(2), incarnation: 8 }, 11)).toThrow('never started');
+    expect(() => commands.onCommitted({ ...command(2), incarnation: 8 }, 11)).toThrow(
+      'never started',
+    );
   });
 
   it('detects notifications to the service that are spurious, duplicated or late', () => {

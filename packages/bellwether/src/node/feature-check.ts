@@ -1,7 +1,8 @@
 import type { NodeId } from '@bellwether/raft';
 import { NODE_LIMITS } from './limits.ts';
-import { MessageKind, numbersIn, numbersMessage } from './peer-messages.ts';
-import { Replica } from './replica.ts';
+import type { MessageKind } from './peer-messages.ts';
+import { numbersIn, numbersMessage } from './peer-messages.ts';
+import type { Replica } from './replica.ts';
 
 /** A kind of log entry that older releases would skip, and so corrupt their state. */
 export interface Feature {

@@ -3,14 +3,14 @@
  * membership, named groups, discovery, TLS, probes, metrics and the admin server. The protocol
  * provides a state machine and its clients.
  */
-import { TlsListener } from '../tls/tls-listener.ts';
+import type { TlsListener } from '../tls/tls-listener.ts';
 import type { AdminPages } from './admin/admin-server.ts';
 import type { AdminCommand } from './admin/command.ts';
 import type { ViewExchange } from './discovery/startup-ports.ts';
-import { NodeGroups } from './groups/node-groups.ts';
+import type { NodeGroups } from './groups/node-groups.ts';
 import type { MetricsText } from './metrics/metrics-server.ts';
 import type { ProtocolService } from './protocol-service.ts';
-import { Replica } from './replica.ts';
+import type { Replica } from './replica.ts';
 
 /** A wire protocol, created for one node. */
 export interface Protocol<S extends ProtocolService> {

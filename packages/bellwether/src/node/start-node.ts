@@ -8,7 +8,7 @@ import { BackupSchedule } from './backups/backup-schedule.ts';
 import { withDiscovered } from './discovery/discover.ts';
 import { StartupPorts } from './discovery/startup-ports.ts';
 import { NodeGroups } from './groups/node-groups.ts';
-import { HttpListener } from './http/http-listener.ts';
+import type { HttpListener } from './http/http-listener.ts';
 import { listenWithRetry } from './listen-retry.ts';
 import { MetricsServer } from './metrics/metrics-server.ts';
 import type { NodeConfig } from './node-config.ts';

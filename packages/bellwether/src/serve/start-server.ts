@@ -3,11 +3,11 @@ import { isClusterError } from '@bellwether/cluster';
 import { EXIT_FATAL } from '../common/exit-codes.ts';
 import { createLogger } from '../common/log/logger.ts';
 import { logFatalError } from '../node/log/zookeeper-lines.ts';
-import { NodeCondition } from '../node/probes/node-condition.ts';
+import type { NodeCondition } from '../node/probes/node-condition.ts';
 import { type RunningNode, startNode } from '../node/start-node.ts';
 import type { ServerConfig } from '../zookeeper/server-config.ts';
 import { zookeeperProtocol } from '../zookeeper/zookeeper-protocol.ts';
-import { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
+import type { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
 
 /**
  * A service that has lost its consensus exits after this delay. Freeing a large heap keeps a core

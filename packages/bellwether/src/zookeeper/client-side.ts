@@ -5,7 +5,7 @@ import type { Identity } from '@bellwether/protocol';
 import { assert } from '../common/assert.ts';
 import type { Logger } from '../common/log/logger.ts';
 import { NODE_LIMITS } from '../node/limits.ts';
-import { Replica } from '../node/replica.ts';
+import type { Replica } from '../node/replica.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { ClientSocket } from './connections/client-socket.ts';
 import type { ConnectionEvents } from './connections/connection-events.ts';

@@ -1,7 +1,7 @@
 import { type CommittedBatch, membersInEntry } from '@bellwether/cluster/internal';
 import type { Coordinator } from '@bellwether/coordination';
 import { assert } from '../common/assert.ts';
-import { Replica } from '../node/replica.ts';
+import type { Replica } from '../node/replica.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { Connection } from './connections/connection.ts';

@@ -2,8 +2,9 @@ import { type Coordinator, ReplicaWatch } from '@bellwether/coordination';
 import type { NodeId } from '@bellwether/raft';
 import { serverIdOf } from '../common/server-id.ts';
 import { MessageKind } from '../node/peer-messages.ts';
-import { Replica, type ReplicaOptions } from '../node/replica.ts';
-import { ServerStats } from './connections/server-stats.ts';
+import type { Replica } from '../node/replica.ts';
+import { type ReplicaOptions } from '../node/replica.ts';
+import type { ServerStats } from './connections/server-stats.ts';
 import { SERVER_LIMITS } from './limits.ts';
 
 /**

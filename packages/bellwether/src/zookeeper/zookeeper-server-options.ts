@@ -1,6 +1,6 @@
 import type { ReplicaOptions } from '../node/replica.ts';
-import { TlsListener } from '../tls/tls-listener.ts';
-import { AuditLog } from './audit/audit-log.ts';
+import type { TlsListener } from '../tls/tls-listener.ts';
+import type { AuditLog } from './audit/audit-log.ts';
 import type { ServerConfig } from './server-config.ts';
 
 /** The environment of one group's ZooKeeper service. */

@@ -16,7 +16,7 @@ import type { AdminAccess, ClientLoad, ProtocolService } from '../node/protocol-
 import { Replica } from '../node/replica.ts';
 import type { NodeView } from '../remote/reports/node-view.ts';
 import { adminAccess } from './admin/admin-access.ts';
-import { Backups } from './backups/backups.ts';
+import type { Backups } from './backups/backups.ts';
 import { ClientSide } from './client-side.ts';
 import { ClientConnections } from './connections/client-connections.ts';
 import { ClientListener } from './connections/client-listener.ts';

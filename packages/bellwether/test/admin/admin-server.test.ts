@@ -3,10 +3,10 @@ import { request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import type { AdminServer } from '../../src/node/admin/admin-server.ts';
 import type { HandOver } from '../../src/node/members/hand-over.ts';
 import type { AdminConfig } from '../../src/node/node-config.ts';
-import { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
+import type { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
-import { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
+import type { AdminServer } from '../../src/node/admin/admin-server.ts';
+import type { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer } from '../server/support/test-server.ts';
 import { COMPARED, type RecordedShapes, type Shape, shapeOf } from './fields.ts';
 

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { type IncomingMessage, request, type RequestOptions } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { vi } from 'vitest';
-import { AdminServer } from '../../src/node/admin/admin-server.ts';
+import type { AdminServer } from '../../src/node/admin/admin-server.ts';
 import type { AdminConfig } from '../../src/node/node-config.ts';
 import { predictFor } from '../../src/tools/plan/predict.ts';
 import { Dashboard } from '../../src/zookeeper/dashboard/dashboard.ts';
-import { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
+import type { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer, type TestSettings } from '../server/support/test-server.ts';
 
 export interface Answer {

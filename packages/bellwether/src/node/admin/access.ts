@@ -10,7 +10,7 @@ import {
   isLoopback,
 } from '../http/origin-rule.ts';
 import { isSuperUser } from '../protocol-service.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 
 /**
  * The access rule of an admin command.

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Refusal } from '../../common/refusal.ts';
-import { TlsListener } from '../../tls/tls-listener.ts';
-import { NodeGroups } from '../groups/node-groups.ts';
+import type { TlsListener } from '../../tls/tls-listener.ts';
+import type { NodeGroups } from '../groups/node-groups.ts';
 import { send, sendJson } from '../http/bodies.ts';
 import {
   checkMethod,
@@ -15,7 +15,7 @@ import { type HostRule, isLoopback } from '../http/origin-rule.ts';
 import { ADMIN_LIMITS } from '../limits.ts';
 import type { AdminConfig } from '../node-config.ts';
 import type { ProtocolService } from '../protocol-service.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 import { ACCESS_RULES } from './access.ts';
 import { type AdminCall, type AdminCommand, type JsonFields, NOT_SERVING } from './command.ts';
 import { groupCommands } from './group-commands.ts';

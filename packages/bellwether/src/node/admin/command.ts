@@ -1,6 +1,6 @@
 import type { Exchange } from '../http/http-listener.ts';
 import type { Caller, ProtocolService } from '../protocol-service.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 import type { Access } from './access.ts';
 
 export type JsonFields = Readonly<Record<string, unknown>>;

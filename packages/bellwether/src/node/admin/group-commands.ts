@@ -2,7 +2,7 @@ import { isClusterError } from '@bellwether/cluster';
 import { PORT_MAX } from '../../common/addresses.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { nodeIdOf, serverIdOf, withServerIds } from '../../common/server-id.ts';
-import { NodeGroups } from '../groups/node-groups.ts';
+import type { NodeGroups } from '../groups/node-groups.ts';
 import type { GroupConfig } from '../node-config.ts';
 import { checkBackupAccess } from './access.ts';
 import type { AdminCall, AdminCommand, JsonFields } from './command.ts';

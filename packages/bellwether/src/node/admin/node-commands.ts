@@ -1,6 +1,6 @@
 import { nodeIdOf, noLeaderAmong } from '../../common/server-id.ts';
 import type { HandOver } from '../members/hand-over.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 import { failoversJson } from '../reports/failover-report.ts';
 import { healthJson } from '../reports/health-report.ts';
 import { leaderIdOf, nodeIdsOf, type NodeReport } from '../reports/node-report.ts';

@@ -6,10 +6,11 @@ import { serverIdOf } from '../../common/server-id.ts';
 import { nameOf } from '../../remote/ask-word.ts';
 import type { DiscoveryConfig, MemberConfig, NodeConfig } from '../node-config.ts';
 import { configuredAddress } from '../own-address.ts';
-import { NodeCondition } from '../probes/node-condition.ts';
+import type { NodeCondition } from '../probes/node-condition.ts';
 import { type InitialMembership, firstStart, type Inputs, type Waiting } from './bootstrap.ts';
 import { type NamedNode, namedNodes } from './named-nodes.ts';
-import { StartupPorts, type ViewAnswer, type ViewExchange } from './startup-ports.ts';
+import type { StartupPorts } from './startup-ports.ts';
+import { type ViewAnswer, type ViewExchange } from './startup-ports.ts';
 import { waitingView } from './waiting-view.ts';
 
 const AGAIN_MS = 500;

@@ -3,7 +3,7 @@ import type { Server } from '../../remote/ask-word.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import { NODE_LIMITS } from '../limits.ts';
 import { listenWithRetry } from '../listen-retry.ts';
-import { NodeCondition } from '../probes/node-condition.ts';
+import type { NodeCondition } from '../probes/node-condition.ts';
 
 /** The exchange of views over the client ports, by which discovery finds a cluster. */
 export interface ViewExchange {

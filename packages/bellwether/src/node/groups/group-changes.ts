@@ -10,10 +10,10 @@ import {
 } from '@bellwether/cluster/internal';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
-import { FeatureCheck } from '../feature-check.ts';
+import type { FeatureCheck } from '../feature-check.ts';
 import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import type { GroupConfig } from '../node-config.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 import { chooseOffset, endpointsOf, type MemberEndpoint, serversOfGroup } from './group-ports.ts';
 
 const { changeMsMax, featureCheckMsMax, retryMs } = SERVER_GROUP_LIMITS;

@@ -1,9 +1,6 @@
 import { isClusterError } from '@bellwether/cluster';
-import {
-  ConsensusClient,
-  type GroupRecord,
-  type MakeConsensus,
-} from '@bellwether/cluster/internal';
+import type { ConsensusClient } from '@bellwether/cluster/internal';
+import { type GroupRecord, type MakeConsensus } from '@bellwether/cluster/internal';
 import { serverIdOf } from '../../common/server-id.ts';
 import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import { consensusLines } from '../log/consensus-lines.ts';

@@ -4,7 +4,7 @@ import { type GroupRecord, livesOn } from '@bellwether/cluster/internal';
 import { FeatureCheck } from '../feature-check.ts';
 import { MessageKind } from '../peer-messages.ts';
 import type { ProtocolService } from '../protocol-service.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 import type { GroupFigures } from '../reports/node-report.ts';
 import { GroupChanges } from './group-changes.ts';
 import { serversOfGroup } from './group-ports.ts';

@@ -4,7 +4,7 @@ import { Refusal } from '../../common/refusal.ts';
 import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import { jsonInMessage, jsonMessage, MessageKind } from '../peer-messages.ts';
 import { isSuperUser } from '../protocol-service.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 
 interface Question {
   readonly id: string;

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer as createTcpServer, type Socket } from '
 import type { ListenConfig } from '../../common/addresses.ts';
 import { type Logger, onReportFailed } from '../../common/log/logger.ts';
 import { Refusal } from '../../common/refusal.ts';
-import { TlsListener } from '../../tls/tls-listener.ts';
+import type { TlsListener } from '../../tls/tls-listener.ts';
 import { send, sendJson, TEXT } from './bodies.ts';
 import { hasOtherOrigin, type HostRule, type NamedNode, refusalOfOrigin } from './origin-rule.ts';
 

@@ -4,7 +4,7 @@ import { send } from '../http/bodies.ts';
 import { HttpListener, notFound, type Route } from '../http/http-listener.ts';
 import { METRICS_LIMITS, NODE_LIMITS } from '../limits.ts';
 import type { MetricsConfig } from '../node-config.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 import type { NodeReport } from '../reports/node-report.ts';
 import { Collections } from './collections.ts';
 import { type Metric, secondsOf } from './metric.ts';

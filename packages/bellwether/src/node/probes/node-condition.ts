@@ -4,7 +4,7 @@ import { NO_NODE } from '@bellwether/raft';
 import { assert } from '../../common/assert.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
-import { Replica } from '../replica.ts';
+import type { Replica } from '../replica.ts';
 
 /**
  * - starting: waiting in discovery, or opening the log.

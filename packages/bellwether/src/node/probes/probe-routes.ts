@@ -14,7 +14,8 @@ import {
 } from '../http/http-listener.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
 import { peerViewOf } from '../reports/node-view.ts';
-import { NodeCondition, type Phase } from './node-condition.ts';
+import type { NodeCondition } from './node-condition.ts';
+import { type Phase } from './node-condition.ts';
 
 type Probe = (condition: NodeCondition) => boolean;
 

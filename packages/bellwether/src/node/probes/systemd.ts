@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Logger } from '../../common/log/logger.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
-import { NodeCondition } from './node-condition.ts';
+import type { NodeCondition } from './node-condition.ts';
 
 /*
  * systemd listens on a Unix datagram socket, which Node.js cannot open without native code, so the

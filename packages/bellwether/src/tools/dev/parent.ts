@@ -1,7 +1,7 @@
 import { lastZxid } from '@bellwether/coordination';
 import { leaderIdOf } from '../../node/reports/node-report.ts';
 import type { RunningNode } from '../../node/start-node.ts';
-import { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { ChildReport } from './node-report.ts';
 
 /** The polling interval for figures that change with every write. */

@@ -3,9 +3,9 @@ import { ownsRoot } from '@bellwether/coordination';
 import { Refusal } from '../../common/refusal.ts';
 import { NOT_SERVING } from '../../node/admin/command.ts';
 import type { AdminAccess } from '../../node/protocol-service.ts';
-import { AuditLog } from '../audit/audit-log.ts';
-import { Backups } from '../backups/backups.ts';
-import { Inspection } from '../reports/inspection.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import type { Backups } from '../backups/backups.ts';
+import type { Inspection } from '../reports/inspection.ts';
 import { callerOf, checkAccess } from './caller.ts';
 
 /** ZooKeeper's forms. A browser sends none of them on its own, nor across origins unasked. */

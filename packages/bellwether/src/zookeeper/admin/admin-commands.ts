@@ -8,8 +8,8 @@ import {
 import { jsonIn } from '../../node/http/bodies.ts';
 import { isSuperUser } from '../../node/protocol-service.ts';
 import { clusterHealth } from '../../remote/cluster-check/cluster-health.ts';
-import { ClusterBackups } from '../backups/cluster-backups.ts';
-import { ZookeeperServer } from '../zookeeper-server.ts';
+import type { ClusterBackups } from '../backups/cluster-backups.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { backupCommands } from './backup-commands.ts';
 import { readerOf } from './caller.ts';
 import { ENSEMBLE_COMMANDS } from './ensemble-commands.ts';

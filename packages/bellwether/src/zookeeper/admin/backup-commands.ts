@@ -14,7 +14,7 @@ import { backupPath, saveBackup } from '../backup-format/backup-file.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
 import type { ClusterBackups, TreeBackups } from '../backups/cluster-backups.ts';
 import type { RestoreOptions } from '../backups/running-restore.ts';
-import { ZookeeperServer } from '../zookeeper-server.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 
 type Call = AdminCall<ZookeeperServer>;
 

@@ -12,7 +12,7 @@ import { type ChangeQuery, searchHistory } from '../history/changes.ts';
 import { POINT_IN_TIME_LIMITS } from '../history/limits.ts';
 import { CHANGE_KINDS, parsePoint, type PointInTime, pointText } from '../history/point-in-time.ts';
 import { TreeHistory } from '../history/tree-history.ts';
-import { ZookeeperServer } from '../zookeeper-server.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { stream } from './backup-commands.ts';
 
 type Call = AdminCall<ZookeeperServer>;

@@ -10,7 +10,7 @@ import type { Identity } from '@bellwether/protocol';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { Refusal } from '../../common/refusal.ts';
 import { FeatureCheck } from '../../node/feature-check.ts';
-import { Replica } from '../../node/replica.ts';
+import type { Replica } from '../../node/replica.ts';
 import { type BackupContent, backupOf } from '../backup-format/backup-content.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
 import {

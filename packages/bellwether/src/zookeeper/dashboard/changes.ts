@@ -12,7 +12,7 @@ import {
   planRemoval,
   explainReconfigError,
 } from '../../remote/member-change.ts';
-import { ZookeeperServer } from '../zookeeper-server.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { edit, readEdit } from './edits.ts';
 import { asClientOf } from './inner-client.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';

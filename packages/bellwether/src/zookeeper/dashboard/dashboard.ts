@@ -6,7 +6,7 @@ import { jsonBody, sendJson } from '../../node/http/bodies.ts';
 import { checkMethod, type Exchange, type Route } from '../../node/http/http-listener.ts';
 import { checkIntended } from '../../node/http/origin-rule.ts';
 import { callerOf } from '../admin/caller.ts';
-import { ZookeeperServer } from '../zookeeper-server.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import { LiveStream } from './live-stream.ts';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
 import type { Client, Runtime } from '@bellwether/client';
 import type { Identity } from '@bellwether/protocol';
-import { ZookeeperServer } from '../zookeeper-server.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { InnerSocket } from './inner-socket.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 

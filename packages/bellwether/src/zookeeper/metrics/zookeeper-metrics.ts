@@ -1,7 +1,7 @@
 import { counter, type Metric } from '../../node/metrics/metric.ts';
 import type { MetricsText } from '../../node/metrics/metrics-server.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
-import { Inspection } from '../reports/inspection.ts';
+import type { Inspection } from '../reports/inspection.ts';
 import type { ServerReport } from '../reports/server-report.ts';
 import {
   monitoredCounter,

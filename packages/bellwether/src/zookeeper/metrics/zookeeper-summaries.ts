@@ -157,7 +157,7 @@ export const ZOOKEEPER_SUMMARIES: readonly MonitoredMetric[] = [
 ];
 
 /** Converts a histogram to a summary whose quantiles are accurate to one bucket. */
-export function measuredDurations(counts: DurationCounts): Measured {
+function measuredDurations(counts: DurationCounts): Measured {
   const { count, sumMs: sum, minMs: min, maxMs: max } = counts;
   const p = (share: number): number => quantileOf(counts, share);
   const quantiles = { p50: p(0.5), p90: p(0.9), p95: p(0.95), p99: p(0.99), p999: p(0.999) };

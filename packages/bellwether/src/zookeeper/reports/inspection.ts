@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import { type Coordinator, lastZxid } from '@bellwether/coordination';
 import type { MemberConfig } from '../../node/node-config.ts';
-import { Replica } from '../../node/replica.ts';
+import type { Replica } from '../../node/replica.ts';
 import type { NodeReport } from '../../node/reports/node-report.ts';
 import type { ServerMode } from '../../remote/reports/node-view.ts';
 import type { ClientConnections } from '../connections/client-connections.ts';

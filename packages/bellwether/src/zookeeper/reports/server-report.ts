@@ -3,8 +3,8 @@ import { type Coordinator, ephemeralCount, lastZxid } from '@bellwether/coordina
 import type { WatchEventType } from '@bellwether/protocol';
 import { isStandalone, type NodeReport } from '../../node/reports/node-report.ts';
 import { openFileCount, openFileLimit } from '../../node/reports/open-files.ts';
-import { ServerStats } from '../connections/server-stats.ts';
-import { SizeStats } from '../connections/size-stats.ts';
+import type { ServerStats } from '../connections/server-stats.ts';
+import type { SizeStats } from '../connections/size-stats.ts';
 
 /** The node's report, with the figures of the tree and its clients that `srvr` and `mntr` add. */
 export interface ServerReport extends NodeReport {

@@ -1,6 +1,6 @@
 import type { Consensus } from '@bellwether/cluster/internal';
 import { MessageKind, numbersIn, numbersMessage } from '../../node/peer-messages.ts';
-import { Replica } from '../../node/replica.ts';
+import type { Replica } from '../../node/replica.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 
 /**

@@ -1,5 +1,5 @@
-import { Replica } from '../../node/replica.ts';
-import { Connection } from '../connections/connection.ts';
+import type { Replica } from '../../node/replica.ts';
+import type { Connection } from '../connections/connection.ts';
 
 /**
  * ZooKeeper's readonlymode.enabled: an isolated node serves its local state to clients that accept

@@ -3,7 +3,7 @@ import { type Consensus, isFit } from '@bellwether/cluster/internal';
 import { JuteWriter } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { KIND_BYTES, MessageKind } from '../../node/peer-messages.ts';
-import { Replica } from '../../node/replica.ts';
+import type { Replica } from '../../node/replica.ts';
 import { SPREAD_LIMITS } from './limits.ts';
 
 /** Question and answer each carry an int32: the sender's number of clients. */

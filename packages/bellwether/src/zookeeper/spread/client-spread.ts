@@ -2,7 +2,7 @@ import type { NodeStatus } from '@bellwether/cluster';
 import type { Coordinator } from '@bellwether/coordination';
 import { MoveRequest } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
-import { Replica } from '../../node/replica.ts';
+import type { Replica } from '../../node/replica.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
 import type { LocalSessions } from '../sessions/local-sessions.ts';
@@ -120,7 +120,7 @@ export class ClientSpread {
 }
 
 /** The mean number of clients per server. */
-export function shareOf(own: number, others: readonly number[]): number {
+function shareOf(own: number, others: readonly number[]): number {
   return others.reduce((sum, count) => sum + count, own) / (others.length + 1);
 }
 

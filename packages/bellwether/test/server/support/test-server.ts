@@ -4,14 +4,15 @@ import { completeConfig, type GivenConfig } from '../../../src/config/complete-c
 import { type AdminPages, AdminServer } from '../../../src/node/admin/admin-server.ts';
 import { MetricsServer } from '../../../src/node/metrics/metrics-server.ts';
 import type { AdminConfig, MetricsConfig } from '../../../src/node/node-config.ts';
-import { Replica } from '../../../src/node/replica.ts';
+import type { Replica } from '../../../src/node/replica.ts';
 import { NodeSecurity } from '../../../src/tls/node-security.ts';
 import { zookeeperCommands } from '../../../src/zookeeper/admin/admin-commands.ts';
 import { AuditLog } from '../../../src/zookeeper/audit/audit-log.ts';
 import { zookeeperMetricsText } from '../../../src/zookeeper/metrics/zookeeper-metrics.ts';
 import { FOUR_LETTER_WORDS } from '../../../src/zookeeper/reports/four-letter-words.ts';
 import type { ServerConfig } from '../../../src/zookeeper/server-config.ts';
-import { zookeeperReplica, ZookeeperServer } from '../../../src/zookeeper/zookeeper-server.ts';
+import type { ZookeeperServer } from '../../../src/zookeeper/zookeeper-server.ts';
+import { zookeeperReplica } from '../../../src/zookeeper/zookeeper-server.ts';
 import { LoopbackConsensus } from './loopback-consensus.ts';
 import { TestClient } from './test-client.ts';
 
