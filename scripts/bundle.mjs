@@ -1,20 +1,26 @@
-// Makes a few files of the command, for those who install it: to find and read the 500 modules of a
-// server takes Node.js 0.6 s of processor time. A checkout runs the modules (bin/launch.cjs
-// decides). Plain JavaScript, as prepare.mjs.
+// Bundles the command into a few files for the installed package: resolving and reading a server's
+// 500 modules takes Node.js 0.6 s of CPU time. A checkout runs the unbundled modules (see
+// bin/launch.cjs). Plain JavaScript, like prepare.mjs.
 import { existsSync, rmSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 
-/** `new URL('./x.js', import.meta.url)`: a program that is started, or a file that is read. */
+/**
+ * Matches `new URL('./x.js', import.meta.url)`, which names a program to start or a file to read.
+ */
 const FILE_BESIDE = /new URL\('([^']+)', import\.meta\.url\)/g;
 
-/** What every node loads before it starts its consensus, and after: one file each, with their imports. */
+/**
+ * The modules that a node loads before and after it starts its consensus. Each becomes one file.
+ */
 const PARTS_OF_NODE = [
   { name: 'ahead', test: /[\\/]consensus-child\.js$/, priority: 1 },
   { name: 'server', test: /cli[\\/]serve[\\/]serve(-program)?\.js$/ },
 ];
 
-/** One character beyond Latin-1 has V8 keep the whole file in two bytes for each. */
+/**
+ * A single character outside Latin-1 makes V8 store the whole file with two bytes per character.
+ */
 const ONE_BYTE_TEXT = {
   name: 'one-byte text',
   generateBundle(_options, chunks) {
@@ -25,8 +31,8 @@ const ONE_BYTE_TEXT = {
 };
 
 /**
- * Each program is bundled by itself: what they share would be cut into a hundred small files, and
- * V8 inlines less across files.
+ * Bundles each program separately. Shared code would be split into a hundred small files, and V8
+ * inlines less across files.
  *
  * @param packages the directory of all packages
  */
@@ -42,7 +48,7 @@ export async function bundleCommand(packages) {
   for (const input of programs) {
     const plugins = [beside, ONE_BYTE_TEXT];
     const bundle = await rolldown({ input, platform: 'node', plugins, logLevel: 'warn' });
-    // V8 keeps the text in memory, comments too.
+    // V8 keeps the source text in memory, including comments.
     await bundle.write({
       comments: { legal: true, jsdoc: false, annotation: false },
       dir: directory,
@@ -52,7 +58,7 @@ export async function bundleCommand(packages) {
   }
 }
 
-/** A plugin that leads to other programs and to files from where the bundle is. */
+/** A plugin that rewrites the URLs of programs and files relative to the bundle. */
 export function filesBeside(programs, home, directory) {
   function placeOf(file) {
     if (programs.includes(file)) return `./${basename(file)}`;

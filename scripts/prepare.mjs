@@ -1,6 +1,5 @@
-// Makes a checkout ready to run: installs the dependencies when the lock file has changed since the
-// last install, then builds what is out of date. This one file is plain JavaScript, because nothing
-// that could compile it is there yet on a fresh machine.
+// Prepares a checkout: installs the dependencies if the lock file has changed, then builds what is
+// out of date. Plain JavaScript, because a fresh machine has no compiler yet.
 import { execFileSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -24,10 +23,7 @@ function build() {
   execFileSync(process.execPath, [tsc, '-b'], { cwd: root, stdio: ['ignore', 2, 2] });
 }
 
-/**
- * What tests start (BUILT_COMMAND of packages/testbed) is one piece: they start hundreds of
- * servers.
- */
+/** Tests start hundreds of servers, so they use the bundle (BUILT_COMMAND in packages/testbed). */
 async function makeOnePiece() {
   const { bundleCommand } = await import('./bundle.mjs');
   await bundleCommand(join(root, 'packages'));

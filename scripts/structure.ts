@@ -4,7 +4,7 @@ import { dirname, join, relative, resolve, sep } from 'node:path';
 import { directoriesIn, type ImportedModule, importsOf, readJson, sourcesBelow } from './files.ts';
 import { checkInstallation } from './installation.ts';
 
-/** Which packages each package may import; docs/ARCHITECTURE.md says why. */
+/** The packages that each package may import. See docs/ARCHITECTURE.md. */
 export const ARROWS: Readonly<Record<string, readonly string[]>> = {
   basics: [],
   raft: [],
@@ -58,13 +58,13 @@ const LAYERS: readonly string[] = [
 const PROTOCOL_NEUTRAL: ReadonlySet<string> = new Set(['common', 'tls', 'node']);
 const ZOOKEEPER_PACKAGES = ['protocol', 'coordination', 'client', 'zookeeper-files'];
 
-/** The tests of every package may import these, and the sources of none. */
+/** Any package's tests may import these, but no package's source may. */
 const FOR_TESTS: ReadonlySet<string> = new Set(['testbed']);
 
-/** What it uses becomes part of its build, and is not installed with it. */
+/** These packages bundle their dependencies, so users do not install those. */
 const BUILT_INTO_ONE: ReadonlySet<string> = new Set(['dashboard']);
 
-/** No I/O, no clock, no randomness: nothing but the language itself. */
+/** These packages use no I/O, clock or randomness. */
 const PURE: ReadonlySet<string> = new Set([
   'raft',
   'protocol',
@@ -81,11 +81,11 @@ interface Manifest {
 }
 
 interface Package {
-  /** The name of its directory. */
+  /** The directory name. */
   readonly id: string;
   readonly directory: string;
   readonly manifest: Manifest;
-  /** The manifest of the root, whose dependencies tests may use too. */
+  /** The root manifest, whose dependencies tests may use too. */
   readonly rootManifest: Manifest;
 }
 
@@ -95,10 +95,10 @@ interface Import extends ImportedModule {
 }
 
 /**
- * Looks for imports that break the order of the house.
+ * Checks every import against the package and layer rules.
  *
  * @param root the repository
- * @returns a sentence for each, beginning with `file:line`; none when all is well
+ * @returns one message per violation, starting with `file:line`
  */
 export function checkStructure(root: string): readonly string[] {
   const rootManifest = readJson(join(root, 'package.json')) as Manifest;
@@ -148,8 +148,7 @@ function checkImport(
   // Subpath imports stay within their package.
   if (specifier.startsWith('#')) return undefined;
   if (specifier.startsWith('node:')) return checkBuiltin(imported, checked);
-  if (builtinModules.includes(specifier))
-    return `is a module of Node.js: write "node:${specifier}"`;
+  if (builtinModules.includes(specifier)) return `is a Node.js module: write "node:${specifier}"`;
   const target = packages.find(({ manifest }) => isOf(specifier, manifest.name ?? ''));
   return target ? checkArrow(imported, checked, target) : checkThirdParty(imported, checked);
 }
@@ -184,24 +183,24 @@ function checkLayer({ file, part, specifier }: Import, checked: Package): string
 }
 
 function checkBuiltin({ part }: Import, { id }: Package): string | undefined {
-  return part === 'src' && PURE.has(id) ? `is not for the pure package ${id}` : undefined;
+  return part === 'src' && PURE.has(id) ? `is not allowed in the pure package ${id}` : undefined;
 }
 
 function checkArrow(imported: Import, checked: Package, target: Package): string | undefined {
   const { name = '' } = target.manifest;
   if (!isExported(imported.specifier, target)) return `reaches into the package: import "${name}"`;
   if (target.id === checked.id) {
-    // A test may use its package as everybody does: built, by its name.
+    // A test may import its own built package by name, as a user does.
     return imported.part === 'src' ? 'is the package itself: import the file' : undefined;
   }
   const isForTests = imported.part === 'test' && FOR_TESTS.has(target.id);
   if (!isForTests && !(ARROWS[checked.id] ?? []).includes(target.id)) {
-    return `goes against the arrows: ${checked.id} must not import ${target.id}`;
+    return `is not an allowed dependency: ${checked.id} must not import ${target.id}`;
   }
   return checkDeclared(name, imported, checked);
 }
 
-/** The package itself, or a part of it that its package.json offers by name. */
+/** Whether the specifier is the package or one of its declared exports. */
 function isExported(specifier: string, { manifest }: Package): boolean {
   const path = `.${specifier.slice(manifest.name?.length)}`;
   return path === '.' || manifest.exports?.[path] !== undefined;
@@ -209,7 +208,8 @@ function isExported(specifier: string, { manifest }: Package): boolean {
 
 function checkThirdParty(imported: Import, checked: Package): string | undefined {
   const { specifier, part } = imported;
-  if (part === 'src' && PURE.has(checked.id)) return `is not for the pure package ${checked.id}`;
+  if (part === 'src' && PURE.has(checked.id))
+    return `is not allowed in the pure package ${checked.id}`;
   const depth = specifier.startsWith('@') ? 2 : 1;
   return checkDeclared(specifier.split('/').slice(0, depth).join('/'), imported, checked);
 }
@@ -241,7 +241,7 @@ function checkReferences(
     .map(({ id }) => `${file}: "references" lacks ${id}, which src imports`);
 }
 
-/** The compiler keeps a package pure as long as nobody gives it more than the language. */
+/** The compiler keeps a package pure only while its tsconfig includes no Node.js or DOM types. */
 function checkPurity(checked: Package): readonly string[] {
   if (!PURE.has(checked.id)) return [];
   const file = join(checked.directory, 'src', 'tsconfig.json');

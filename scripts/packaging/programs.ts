@@ -124,7 +124,7 @@ export const withBellwetherAlone = (program: string): string =>
     .replaceAll('@bellwether/client/recipes', 'bellwether/recipes')
     .replaceAll('@bellwether/client', 'bellwether/client');
 
-/** All that a strict compiler has to say about our types, as somebody else sees them. */
+/** Type-checks the published declarations with a strict compiler, as a user would. */
 export const TYPED_WITHOUT_SIMULATOR = `
 import { Cluster, CommandRejected, isClusterError, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
 import type { CommandContext, LeaderTerm, RestoreSink, StateMachine } from 'bellwether';
@@ -158,7 +158,7 @@ export async function embedded(): Promise<number> {
     const sum: number = await term.propose({ add: 1 });
     return sum;
   });
-  // @ts-expect-error a command is no text
+  // @ts-expect-error a command is not a string
   await cluster.propose('add');
   // @ts-expect-error nor is a query a number
   await cluster.read(7);

@@ -64,24 +64,24 @@ describe('the structure', () => {
 
   test.each<[string, Files, string]>([
     [
-      'an import against the arrows',
+      'an import of a forbidden package',
       { 'packages/raft/src/index.ts': "\nimport { a } from '@b/storage';\n" },
-      'packages/raft/src/index.ts:2: "@b/storage" goes against the arrows: raft must not import storage',
+      'packages/raft/src/index.ts:2: "@b/storage" is not an allowed dependency: raft must not import storage',
     ],
     [
       'a test that imports the simulator',
       { 'packages/raft/test/a.test.ts': "import '@b/simulator';\n" },
-      'packages/raft/test/a.test.ts:1: "@b/simulator" goes against the arrows: raft must not import simulator',
+      'packages/raft/test/a.test.ts:1: "@b/simulator" is not an allowed dependency: raft must not import simulator',
     ],
     [
-      'a re-export against the arrows',
+      'a re-export of a forbidden package',
       { 'packages/raft/src/index.ts': "export type { A } from '@b/storage';\n" },
-      'packages/raft/src/index.ts:1: "@b/storage" goes against the arrows: raft must not import storage',
+      'packages/raft/src/index.ts:1: "@b/storage" is not an allowed dependency: raft must not import storage',
     ],
     [
-      'a dynamic import against the arrows',
+      'a dynamic import of a forbidden package',
       { 'packages/raft/src/index.ts': "const a = await import('@b/storage');\n" },
-      'packages/raft/src/index.ts:1: "@b/storage" goes against the arrows: raft must not import storage',
+      'packages/raft/src/index.ts:1: "@b/storage" is not an allowed dependency: raft must not import storage',
     ],
     [
       'an import that is not declared',
@@ -116,12 +116,12 @@ describe('the structure', () => {
     [
       'Node.js in a pure package',
       { 'packages/raft/src/index.ts': "import 'node:fs';\n" },
-      'packages/raft/src/index.ts:1: "node:fs" is not for the pure package raft',
+      'packages/raft/src/index.ts:1: "node:fs" is not allowed in the pure package raft',
     ],
     [
       'another project in a pure package',
       { 'packages/raft/src/index.ts': "import 'zod';\n" },
-      'packages/raft/src/index.ts:1: "zod" is not for the pure package raft',
+      'packages/raft/src/index.ts:1: "zod" is not allowed in the pure package raft',
     ],
     [
       'more types in a pure package',
@@ -131,7 +131,7 @@ describe('the structure', () => {
     [
       'a module of Node.js by its short name',
       { 'packages/storage/src/index.ts': "import 'fs';\n" },
-      'packages/storage/src/index.ts:1: "fs" is a module of Node.js: write "node:fs"',
+      'packages/storage/src/index.ts:1: "fs" is a Node.js module: write "node:fs"',
     ],
     [
       'an import of a package by itself',
@@ -173,7 +173,7 @@ describe('the structure', () => {
     expect(checkStructure(repositoryWith(files))).toEqual([]);
     const wrong = { ...files, 'packages/raft/src/index.ts': "import '@b/testbed';\n" };
     expect(checkStructure(repositoryWith(wrong))).toEqual([
-      'packages/raft/src/index.ts:1: "@b/testbed" goes against the arrows: raft must not import testbed',
+      'packages/raft/src/index.ts:1: "@b/testbed" is not an allowed dependency: raft must not import testbed',
     ]);
   });
 

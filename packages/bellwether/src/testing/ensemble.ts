@@ -8,13 +8,13 @@ import { createPartitionTable, type PartitionTable } from '@bellwether/cluster/i
 import { NO_NODE, type NodeId } from '@bellwether/raft';
 import { findFreePorts, LOOPBACK } from './ports.ts';
 
-/** Only ends a wait that would never end; test runners usually time out first. */
+/** A backstop; test runners usually time out first. */
 const WAIT_MS_MAX = 30_000;
 const POLL_MS = 2;
 /** Another process can take a port between the search and the start of its node. */
 const START_ATTEMPTS = 3;
 
-/** What the ensemble needs of a running node; a server and a `Cluster` both have it. */
+/** The interface that both a server and a `Cluster` offer to the ensemble. */
 export interface RunningNode {
   readonly id: NodeId;
   readonly leadership: Leadership;

@@ -14,7 +14,7 @@ import type { NodePlan, RunningNode } from './ensemble.ts';
 import { LOOPBACK } from './ports.ts';
 
 export interface ServerNodeOptions {
-  /** Of all nodes, in the order of their IDs. */
+  /** The client ports of all nodes, in ID order. */
   readonly ports: readonly ClientPort[];
   readonly onLog: ((line: string) => void) | undefined;
 }

@@ -219,7 +219,7 @@ class RunningTestServer extends BaseTestNodes<ServerNode, TestServerNode> implem
   }
 }
 
-/** By its members, because the ES module and the CommonJS build each have a class `Client`. */
+/** Duck-typed, because the ES module and the CommonJS build each have their own `Client` class. */
 function isClient(value: unknown): value is Client {
   return typeof value === 'object' && value !== null && 'sessionNumber' in value;
 }
