@@ -62,7 +62,8 @@ class Renewals {
 /** Resolves once the node has applied `count` renewals, for both clients and peers. */
 async function hasTaken(node: TestNode, count: number): Promise<void> {
   await poll(`node ${node.id} uses renewal ${count}`, USED_DEADLINE_MS, async () => {
-    const timesFor = (use: string): number => node.output.split(`are used for=${use} `).length - 1;
+    const timesFor = (use: string): number =>
+      node.output.split(`renewed certificates for=${use} `).length - 1;
     return Math.min(timesFor('clients'), timesFor('peers')) >= count ? true : undefined;
   });
 }
@@ -143,7 +144,7 @@ it.skipIf(noCertificates !== undefined)(
             `the machine held up this process for ${heldUpMs} ms at most`,
         );
         for (const { output } of cluster.nodes) {
-          expect(output).not.toMatch(/stays in use|Unsuccessful handshake/);
+          expect(output).not.toMatch(/stay in use|Unsuccessful handshake/);
         }
         // A machine that holds up this process for this long holds up a leader too, which hands over then.
         if (heldUpMs < HELD_UP_MS) {
