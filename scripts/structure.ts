@@ -37,7 +37,7 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'client',
   ],
   testbed: [],
-  dashboard: ['basics', 'raft', 'storage', 'cluster', 'simulator', 'client'],
+  dashboard: ['basics', 'raft', 'storage', 'cluster', 'bellwether', 'simulator', 'client'],
 };
 
 /** The folders of packages/bellwether/src, lowest first. Each imports only those before it. */

@@ -1,5 +1,6 @@
 /**
- * The service of a node without its sockets and timers, for the simulator.
+ * The service of a node without its sockets and timers, for the simulator, and the types of
+ * the JSON that it sends to the dashboard.
  *
  * @internal
  */
@@ -14,3 +15,14 @@ export { NODE_LIMITS } from './node/limits.ts';
 export type { Replica } from './node/replica.ts';
 export { zookeeperReplica, type ZookeeperServer } from './zookeeper/zookeeper-server.ts';
 export type { ZookeeperServerOptions } from './zookeeper/zookeeper-server-options.ts';
+
+export type { FailoversJson } from './node/reports/failover-report.ts';
+export type { NodeHealth } from './remote/cluster-check/node-health.ts';
+export type { ClusterSeen, NodeSeen } from './zookeeper/dashboard/cluster-watch.ts';
+export type { LiveNode } from './zookeeper/dashboard/live-stream.ts';
+export type { LoadReport } from './zookeeper/dashboard/load-history.ts';
+export type { OutlookReport } from './zookeeper/dashboard/outlook.ts';
+export type { Who } from './zookeeper/dashboard/questions.ts';
+export type { SearchResult } from './zookeeper/dashboard/search.ts';
+export type { SessionRow, SessionsPage } from './zookeeper/dashboard/sessions.ts';
+export type { ChildrenPage, ChildRow, ZnodeShown } from './zookeeper/dashboard/znodes.ts';

@@ -1,3 +1,4 @@
+import type { Failover } from '@bellwether/cluster/internal';
 import { timingFigures } from '../../node/admin/node-commands.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import { monitorJson } from '../admin/server-commands.ts';
@@ -6,7 +7,12 @@ import type { Inspection } from '../reports/inspection.ts';
 /** The predicted availability (as `bellwether plan --measured`) beside the measured one. */
 export interface OutlookReport {
   /** The failover time by kind of failure; empty for a cluster that cannot fail over. */
-  readonly failovers: readonly object[];
+  readonly failovers: readonly {
+    readonly kind: 'crash' | 'silence' | 'handover';
+    readonly phasesMs: Failover['phasesMs'];
+    readonly meanMs: number;
+    readonly p99Ms: number;
+  }[];
   /** The fraction of time in which writes are answered. */
   readonly plannedAvailability: number;
   readonly measuredAvailability: number;

@@ -18,10 +18,18 @@ export interface Sources {
 
 type Question = (sources: Sources, visit: Visit) => object | Promise<object>;
 
+/** The user's identity at this node, and the changes that the node allows. */
+export interface Who {
+  readonly identities: readonly { readonly scheme: string; readonly id: string }[];
+  readonly edits: boolean;
+  /** The reason why administrative changes are denied, or null if they are allowed. */
+  readonly changes: string | null;
+}
+
 const { rowsMax } = DASHBOARD_LIMITS;
 
 export const QUESTIONS: Readonly<Record<string, Question>> = {
-  who: ({ inspection }, visit) => ({
+  who: ({ inspection }, visit): Who => ({
     identities: visit.caller.identities.map(({ scheme, id }) => {
       // The rest is the hash of a password.
       return { scheme, id: scheme === 'digest' ? id.split(':', 1)[0]! : id };

@@ -11,7 +11,6 @@ import { healthLines } from '../../node/reports/health-report.ts';
 import { certificateDaysLeft } from '../../node/reports/node-report.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import { configuration, quorumConfiguration } from './configuration-report.ts';
-import { connectionLine } from './connection-line.ts';
 import { environment } from './environment.ts';
 import { byPath, type Inspection } from './inspection.ts';
 import { decimal, monitorText } from './monitor-value.ts';
@@ -19,6 +18,8 @@ import { monitorValues } from './monitor-values.ts';
 import type { ServerReport } from './server-report.ts';
 import { dumpLines } from './session-dump.ts';
 import { type Reader, visiblePaths } from './visible-paths.ts';
+import type { Connection } from '../connections/connection.ts';
+import { operationName } from '../requests/operation-names.ts';
 
 const hex = (value: number | bigint): string => `0x${value.toString(16)}`;
 const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join('');
@@ -223,4 +224,30 @@ function watchSummary({ coordinator: { watches } }: Inspection): string {
     `${watches.watchers().size} connections watching ${watches.pathCount} paths`,
     `Total watches:${watches.watchCount}`,
   ]);
+}
+
+/** A connection in the format of `cons` (full) or `stat` (brief). */
+function connectionLine(connection: Connection, form: 'full' | 'brief'): string {
+  const { remote, waiting, traffic, sessionId } = connection;
+  const counts = `queued=${waiting.size},recved=${traffic.received},sent=${traffic.sent}`;
+  const session = form === 'brief' || sessionId === 0 ? '' : sessionPart(connection);
+  return ` /${remote}[${connection.interestOps.toString(16)}](${counts}${session})`;
+}
+
+function sessionPart(connection: Connection): string {
+  const { clientSessionId, traffic, establishedMs, sessionTimeoutMs } = connection;
+  const { lastXid, lastOpCode, lastZxid, lastLatencyMs, latencyMsMin, latencyMsMax } = traffic;
+  return [
+    `,sid=${hex(clientSessionId)}`,
+    `,lop=${operationName(lastOpCode)}`,
+    `,est=${establishedMs}`,
+    `,to=${sessionTimeoutMs}`,
+    lastXid < 0 ? '' : `,lcxid=${hex(lastXid)}`,
+    `,lzxid=${lastZxid < 0 ? '0xffffffffffffffff' : hex(lastZxid)}`,
+    `,lresp=${Math.round(traffic.lastResponseMs)}`,
+    `,llat=${Math.round(lastLatencyMs)}`,
+    `,minlat=${Math.round(latencyMsMin)}`,
+    `,avglat=${Math.floor(traffic.latencyMsMean)}`,
+    `,maxlat=${Math.round(latencyMsMax)}`,
+  ].join('');
 }
