@@ -65,7 +65,6 @@ export class AclTable {
     return [...this.byKey.values()].map((shared) => shared.list);
   }
 
-  /** Counts the znodes that use this list. */
   znodeCount(list: AclList): number {
     const isPinned = list === this.open || list === this.readOnly;
     return this.shared(list).uses - (isPinned ? 1 : 0);

@@ -84,7 +84,6 @@ export function encodeAttachSession(
   writer.writeRaw(passwd);
 }
 
-/** Appends the command to `writer`. */
 export function encodeCloseSession(writer: JuteWriter, sessionId: number, cause: CloseCause): void {
   writer.writeByte(CommandType.closeSession);
   writer.writeLong(sessionId);

@@ -95,7 +95,6 @@ export class Coordinator {
     return this.tree.acls.lists().length;
   }
 
-  /** Paths of the session's ephemerals. */
   ephemeralsOf(sessionId: number): string[] {
     return this.tree.ephemeralsOf(sessionId).map((znode) => znode.path);
   }

@@ -50,7 +50,6 @@ for (const code of Object.values(ErrorCode)) {
   if (code !== ErrorCode.ok) failures.set(code, { kind: 'failed', code });
 }
 
-/** The outcome of a command that failed with `code`. */
 export function failed(code: FailureCode): Outcome {
   return failures.get(code)!;
 }

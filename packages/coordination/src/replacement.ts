@@ -5,7 +5,6 @@ import { SnapshotError } from './snapshot-error.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import type { Tree } from './tree.ts';
 
-/** The result of one step of a replacement. */
 export type StepResult =
   | { readonly kind: 'taken' }
   | { readonly kind: 'replaced'; readonly zxid: number; readonly sessionsEnded: number }

@@ -28,7 +28,6 @@ export class SessionTracker {
   /** The last bucket that has been processed. */
   private bucketDone = 0;
 
-  /** Number of tracked sessions. */
   get size(): number {
     return this.sessions.size;
   }

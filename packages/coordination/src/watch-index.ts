@@ -66,7 +66,6 @@ export class WatchIndex {
     return this.byPath.keys();
   }
 
-  /** Counts the paths that the watcher watches. */
   countOf(watcher: Watcher): number {
     return (this.once.get(watcher)?.size ?? 0) + (this.persistent.get(watcher)?.size ?? 0);
   }

@@ -81,7 +81,6 @@ export class WatchTable {
     return new Set([...this.data.pathsOf(watcher), ...this.child.pathsOf(watcher)]);
   }
 
-  /** Counts the watcher's watches. */
   countOf(watcher: Watcher): number {
     return this.data.countOf(watcher) + this.child.countOf(watcher);
   }
@@ -113,7 +112,6 @@ export class WatchTable {
     return this.child.remove(path, watcher, place.child) || wasInData;
   }
 
-  /** Returns the paths in one table. */
   paths(kind: WatchKind): IterableIterator<string> {
     return this[kind].paths();
   }

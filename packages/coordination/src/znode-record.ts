@@ -37,7 +37,6 @@ const At = {
   data: 72,
 } as const;
 
-/** Appends the znode's record. */
 export function writeZnode(chunks: SnapshotChunks, znode: Znode): void {
   const { bytesOfPath, dataCode, page, offset } = znode;
   const bytes = 1 + LENGTH_BYTES + bytesOfPath + At.data + Math.max(dataCode, 0);

@@ -101,7 +101,6 @@ export class Znode extends Row<Store> implements ZnodeView {
     return this.store.childLists.of(this);
   }
 
-  /** Returns a copy of the current Stat. */
   copyStat(): Stat {
     const stamps = stampsOf(this);
     const isEphemeral = stamps[Stamp.kind]! > 0;

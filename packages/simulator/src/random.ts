@@ -74,7 +74,6 @@ export class RandomSource {
     return items[this.below(items.length)] as T;
   }
 
-  /** The items in random order. */
   shuffled<T>(items: readonly T[]): T[] {
     const result = [...items];
     for (let i = result.length - 1; i > 0; i--) {

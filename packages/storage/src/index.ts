@@ -53,7 +53,7 @@ export {
   type ScrubProgress,
   type ScrubTarget,
 } from './upkeep/scrubber.ts';
-export { noUpkeep, type Damage, type LogUpkeep } from './upkeep/upkeep.ts';
+export type { Damage, LogUpkeep } from './upkeep/upkeep.ts';
 export { openLogForRepair, type DeferredRepair, type OpenedLog } from './deferred-log.ts';
 export { openJournalForRepair, type JournalRepair } from './journal/journal-repair.ts';
 export * from './user-paths.ts';

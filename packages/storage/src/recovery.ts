@@ -22,7 +22,6 @@ export interface RepairedTail {
 export interface RecoveredLog {
   readonly map: LogMap;
   readonly hardState: HardState;
-  /** The sequence number of the next batch. */
   readonly nextSequence: number;
   readonly firstSegment: number;
   /** The segment for the next batch; the newest in `map`. */

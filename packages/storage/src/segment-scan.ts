@@ -23,7 +23,6 @@ export interface SegmentScan {
   readonly laterHeaderAt: number | undefined;
 }
 
-/** The content of a segment file. */
 export interface SegmentContent {
   readonly bytes: Uint8Array;
   /** The prefix of `bytes` after which there are only zeros. */

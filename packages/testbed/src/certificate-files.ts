@@ -2,7 +2,6 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CertificateAuthority } from './certificate-authority.ts';
 
-/** The subject of the operator's certificate. */
 export const OPERATOR_SUBJECT = 'CN=operator';
 
 const VALID_MS = 90 * 86_400_000;

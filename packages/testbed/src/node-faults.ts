@@ -60,7 +60,6 @@ export class NodeFaults {
     rmSync(join(this.#of(id), fault), { force: true });
   }
 
-  /** Ends all faults of a node. */
   endAll(id: number): void {
     for (const fault of FAULTS) this.end(id, fault);
   }

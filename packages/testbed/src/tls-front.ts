@@ -22,7 +22,6 @@ export class TlsFront {
     this.#server = server;
   }
 
-  /** @param serverPort the port of the server */
   static async start(serverPort: number, options: TlsOptions): Promise<TlsFront> {
     const server = createServer(options);
     const front = new TlsFront(server);

@@ -32,7 +32,6 @@ export class Topology {
     this.router = `${this.#name}-r`;
   }
 
-  /** The namespace of a host. */
   namespaceOf(host: number): string {
     return `${this.#name}-${host}`;
   }

@@ -11,7 +11,6 @@ export function zxidOfText(text: string): number | undefined {
   return /^(0x[\da-f]+|\d+)$/i.test(text) && Number.isSafeInteger(zxid) ? zxid : undefined;
 }
 
-/** Returns the leader epoch of a zxid. */
 export function epochOf(zxid: number): number {
   return Math.floor(zxid / TWO_TO_32);
 }

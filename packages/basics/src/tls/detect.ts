@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 
-/** TLS or plaintext. */
 export type WireSecurity = 'tls' | 'plain';
 
 /** The first byte of every TLS connection: the type of a handshake record. */

@@ -7,7 +7,6 @@ import { ConfigError } from '../config/findings.ts';
 /** Commander's exit code for an invalid argument, unless the command sets its own. */
 const COMMANDER_FAILED = 1;
 
-/** The program without its commands. */
 export function bareProgram(): Command {
   return new Command('bellwether')
     .description("A highly available single-leader cluster that speaks ZooKeeper's protocol.")

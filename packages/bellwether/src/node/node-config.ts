@@ -50,7 +50,6 @@ export interface NodeConfig {
   readonly groupName?: string | undefined;
   readonly groupId?: GroupId | undefined;
   readonly admin: AdminConfig | undefined;
-  /** The health-check listener. */
   readonly health?: ListenConfig | undefined;
   readonly metrics?: MetricsConfig | undefined;
   readonly timing: TimingConfig;

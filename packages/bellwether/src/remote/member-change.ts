@@ -72,7 +72,6 @@ export function planRemoval(
 const leavingOf = (ids: readonly number[]): ReconfigChange =>
   ids.length === 0 ? {} : { leaving: ids.join(',') };
 
-/** A note for each id that is not a member. */
 function nonMemberNotes(
   ids: readonly number[],
   members: readonly ReportedMember[],
@@ -81,7 +80,6 @@ function nonMemberNotes(
   return unknown.map((id) => `there was no node ${id}`);
 }
 
-/** Explains the errors of a rejected membership change. */
 export function explainReconfigError(error: Error): string | undefined {
   if (isClientError(error, 'reconfigDisabled')) {
     return 'membership changes are disabled: enable them with "client: { reconfig: true }" (zoo.cfg: reconfigEnabled=true)';

@@ -55,7 +55,6 @@ export class EntryApplier {
     return this.#applying;
   }
 
-  /** Applies the batch's current entry. */
   apply(entry: CommittedBatch): void {
     const isOfNode = this.#replica.applyNodeEntry(entry);
     if (entry.kind === 'membership') return this.#applyMembership(entry);

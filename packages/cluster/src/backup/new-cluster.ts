@@ -19,7 +19,6 @@ export interface Replayer {
 /** The distance by which a new cluster jumps past the old one's terms and indexes. */
 export interface TermJump {
   readonly origin: 'restore' | 'recovery';
-  /** The number of terms. */
   readonly terms: number;
 }
 

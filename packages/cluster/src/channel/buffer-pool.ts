@@ -11,7 +11,6 @@ export class BufferPool {
   readonly #kept: ArrayBuffer[][] = [];
   #keptBytes = 0;
 
-  /** Bytes in the pool. */
   get keptBytes(): number {
     return this.#keptBytes;
   }
@@ -26,7 +25,6 @@ export class BufferPool {
     return new Uint8Array(kept, 0, size);
   }
 
-  /** Returns buffers to the pool. */
   giveBack(buffers: readonly ArrayBuffer[]): void {
     for (const buffer of buffers) {
       if (this.#keptBytes + buffer.byteLength > LIMITS.pooledBytesKept) continue;

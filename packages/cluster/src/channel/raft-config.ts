@@ -3,7 +3,6 @@ import { LIMITS } from '../limits.ts';
 import { initialMembershipOf } from '../membership/initial-membership.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 
-/** Builds the Raft configuration of a node. */
 export function raftConfig(
   options: Pick<ConsensusOptions, 'id' | 'members' | 'start' | 'timing' | 'leaseReads'>,
 ): RaftConfig {

@@ -17,7 +17,6 @@ import { PendingChanges } from './pending-changes.ts';
 import { SelfReports } from './self-reports.ts';
 import type { LocalNode } from './local-node.ts';
 
-/** A node's own settings for membership. */
 export interface MembershipSettings extends DeadVoterRules, SelfReport {}
 
 export interface MembershipDutiesOptions {

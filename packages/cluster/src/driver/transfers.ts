@@ -19,7 +19,6 @@ interface Pending {
 
 interface Owner {
   readonly core: RaftNode;
-  /** Transfers leadership from this node to `successor`. */
   handOverTo(successor: NodeId): void;
 }
 

@@ -10,7 +10,6 @@ export interface Divergence {
   readonly index: LogIndex;
   /** Whether the command's results differ, or the states after it. */
   readonly kind: Finding['kind'];
-  /** The nodes that differ from this one. */
   readonly differing: readonly NodeId[];
   /**
    * - outvoted: a majority of the voters agrees, and this node differs.

@@ -12,7 +12,6 @@ import type { SnapshotCheck } from './snapshot-check.ts';
 export interface ReplicaOptions<Query> {
   readonly comparison?: ReplicaComparison | undefined;
   readonly snapshotCheck?: SnapshotCheck<Query> | undefined;
-  /** Ids of entries to skip. */
   readonly skipEntries?: readonly string[] | undefined;
   readonly onEvent?: ((text: string) => void) | undefined;
   /** Receives errors of `snapshot` before the consensus reports them. */

@@ -16,7 +16,6 @@ export class CommandAdmission {
   readonly #origins = new Map<NodeId, Origin>();
   #term: Term = 0;
 
-  /** This node was elected in `term`. */
   onElected(term: Term): void {
     this.#term = term;
     this.#origins.clear();

@@ -69,7 +69,6 @@ export class PendingCommands {
     this.#send = send;
   }
 
-  /** Bytes of pending commands. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -3,7 +3,6 @@ import { LIMITS } from '../limits.ts';
 
 const MIB = 1024 * 1024;
 
-/** Limits of the groups on one node. */
 export const GROUP_LIMITS = {
   groupsMax: 10_000,
   nameCharactersMax: 64,

@@ -38,7 +38,6 @@ export interface Members {
   readonly leaving: readonly Member[];
 }
 
-/** A request to change the members. */
 export interface MembersChange {
   /** The change is refused unless this is the current version. */
   readonly ifVersion: LogIndex;
@@ -53,7 +52,6 @@ export interface MembersChange {
  */
 export type MembersRefusal = 'versionMismatch' | 'noQuorum' | 'badMembers';
 
-/** The outcome of a membership change. */
 export type MembersOutcome =
   | { readonly outcome: 'changed'; readonly members: Members }
   | {

@@ -1,7 +1,6 @@
 import type { ScrubPace } from '@bellwether/storage';
 import { assert } from '../assert.ts';
 
-/** Limits of the repairs of a running node. */
 export const REPAIR_LIMITS = {
   /** Interval between attempts to write to a full disk, or to start on one. */
   spaceRetryMs: 500,

@@ -7,7 +7,6 @@ export interface PeerAddress {
   readonly port: number;
 }
 
-/** A node's listen address for peers. */
 export interface ListenAddress {
   /** Undefined means all interfaces. */
   readonly host: string | undefined;

@@ -49,7 +49,6 @@ interface Watched {
   campaignTerm: number;
   /** Its membership at the previous check. */
   membership: Membership | undefined;
-  /** The index of its newest snapshot. */
   snapshotIndex: LogIndex;
   /** Committed entries up to here have been compared. */
   comparedIndex: LogIndex;

@@ -8,7 +8,6 @@ export function chunksOf(machine: Snapshots): readonly Uint8Array[] {
   return Array.from(machine.snapshot(), (chunk) => chunk.slice());
 }
 
-/** Restores a snapshot into a machine. */
 export function restoreInto(machine: Snapshots, chunks: readonly Uint8Array[]): void {
   const sink = machine.restore();
   for (const chunk of chunks) sink.write(chunk.slice());

@@ -1,7 +1,6 @@
 import type { SimulatedThread } from '../thread.ts';
 import type { Pipe } from './pipe.ts';
 
-/** One process's end of a connection. */
 export class ConnectionEnd {
   readonly peerId: number;
   readonly thread: SimulatedThread;

@@ -102,7 +102,6 @@ export class SimulatedDisk {
     this.#trigger = { kind, callback };
   }
 
-  /** Cancels a pending `onNextOperation`. */
   cancelOnNextOperation(): void {
     this.#trigger = undefined;
   }

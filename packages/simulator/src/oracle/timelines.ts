@@ -18,7 +18,6 @@ export class Timeline {
   /** True if a client's delete may have succeeded. */
   mayBeDeleted = false;
   isEphemeral = false;
-  /** Number of attempts to create it. */
   #createAttempts = 0;
   #isSorted = true;
 

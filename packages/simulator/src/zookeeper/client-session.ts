@@ -34,7 +34,6 @@ export function timeoutMarginMs(conditions: Conditions): number {
   return Math.floor(4 * commitMsOf(conditions));
 }
 
-/** One client request. */
 export interface Request {
   readonly opCode: number;
   write(writer: JuteWriter): void;

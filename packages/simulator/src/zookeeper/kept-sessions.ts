@@ -68,7 +68,6 @@ export class KeptSessions {
   /** The time at which each leader began to serve, on its machine's clock. */
   readonly #begins = new Map<string, number>();
   readonly #judged = new Set<number>();
-  /** Number of expired sessions. */
   expired = 0;
 
   constructor(place: {

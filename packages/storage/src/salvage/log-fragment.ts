@@ -8,7 +8,6 @@ export interface Piece extends Extent {
   readonly term: Term;
 }
 
-/** Reads the entries in an extent. */
 export type ReadExtent = (extent: Extent) => readonly Entry[];
 
 const PIECE_BYTES_MAX = 1024 * 1024;

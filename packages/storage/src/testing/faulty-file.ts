@@ -4,7 +4,6 @@ import type { File, OnDone, OpenMode } from '../file-system.ts';
 import { Inode, systemError } from './faulty-disk.ts';
 import type { FaultyFileSystem } from './faulty-file-system.ts';
 
-/** An open file of a FaultyFileSystem. */
 export class FaultyFile implements File {
   readonly #disk: FaultyFileSystem;
   readonly #inode: Inode;

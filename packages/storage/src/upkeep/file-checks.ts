@@ -102,7 +102,6 @@ function* checkRecords(cursor: Cursor, end: number, damaged: Damaged): FileCheck
   }
 }
 
-/** @param size the size of the file */
 export function* checkSnapshot(path: string, clusterId: string, size: number): FileCheck {
   const damaged: Damaged = (offset, what) => corruptSnapshotError(path, offset, what);
   const cursor = new Cursor(damaged);

@@ -30,18 +30,3 @@ export interface LogUpkeep {
   stopWaiting(): void;
   scrubTargets(): readonly ScrubTarget[];
 }
-
-const nothing = (): void => {};
-
-/** For a log that has no files. */
-export const noUpkeep = (): LogUpkeep => ({
-  fullDisk: undefined,
-  damage: undefined,
-  onDamage: nothing,
-  onSharedDamage: nothing,
-  report: nothing,
-  dropDamaged: nothing,
-  retry: nothing,
-  stopWaiting: nothing,
-  scrubTargets: () => [],
-});

@@ -11,7 +11,6 @@ export interface AdminCommand<S extends ProtocolService = ProtocolService> {
   readonly names: readonly [string, ...string[]];
   /** The row applies only to requests with this query parameter. The first matching row wins. */
   readonly parameter?: string;
-  /** See access.ts. */
   readonly access: Access;
   /** While the replica is not serving, it answers 200 with an error, as ZooKeeper does. */
   readonly needsServing?: boolean;

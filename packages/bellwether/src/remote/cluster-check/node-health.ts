@@ -16,7 +16,6 @@ export type NodeState = 'serving' | 'waiting' | 'heard' | 'silent' | 'unknown';
 export interface NodeHealth {
   /** null if the server does not report its id. */
   readonly node: number | null;
-  /** null if it has no zone. */
   readonly zone: string | null;
   /** Its client address; null if unknown. */
   readonly clients: string | null;

@@ -13,7 +13,6 @@ export type Copy = LiveReplay<ImportedState>;
 
 export interface FollowerOptions {
   readonly servers: readonly OldServer[];
-  /** This node's server id. */
   readonly serverId: number;
   readonly dialer: LeaderDialer;
   readonly log: Logger;
@@ -32,7 +31,6 @@ export class Follower {
   /** The epoch of the last leader that brought the copy up to date. */
   epoch = 0;
   members: OldMembers | undefined;
-  /** The leader that is being followed. */
   leader: string | undefined;
   /** The last connection to a leader timed out instead of being closed. */
   isCutOff = false;

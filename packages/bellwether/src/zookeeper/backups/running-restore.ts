@@ -21,7 +21,6 @@ import { BACKUP_LIMITS } from '../backup-format/limits.ts';
 import { missingMemory } from './room.ts';
 import { checkMayDestroyAll } from './tree-rights.ts';
 
-/** The caller and the options of a restore. */
 export interface RestoreOptions {
   readonly caller: readonly Identity[];
   /** Zxids after the restore also exceed this one. */

@@ -1,6 +1,5 @@
 import { type JuteWriter, writeReplyHeader } from '@bellwether/protocol';
 
-/** Writes a header-only reply. */
 export function writeHeaderReply(
   output: JuteWriter,
   xid: number,

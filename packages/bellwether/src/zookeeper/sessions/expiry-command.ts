@@ -15,7 +15,6 @@ const CLOSE_SESSION_TYPE = sample.view()[0];
 const CLOSE_SESSION_BYTES = sample.length;
 const EXPIRY_BYTES = CLOSE_SESSION_BYTES + 8;
 
-/** Appends the command to `writer`. */
 export function encodeExpiry(writer: JuteWriter, sessionId: number, term: Term): void {
   encodeCloseSession(writer, sessionId, 'expired');
   writer.writeLong(term);

@@ -50,7 +50,6 @@ export class GroupTransport implements Transport {
     return claimant;
   }
 
-  /** Announces the group to a peer. */
   introduceTo(peer: PeerNode): void {
     if (this.#isClosed) return;
     peer.notify({ kind: 'open', group: this.#group, ledTerm: this.#announcedTerm ?? 0 });

@@ -16,7 +16,6 @@ const BYTES_MAX = 100_000;
 
 /** The last entries of a node's log. */
 export class LogTail {
-  /** The commit index known to this node. */
   commitIndex: LogIndex = 0;
   #cells: readonly Cell[] = [];
 
