@@ -102,7 +102,7 @@ describe('docs/reference/commands.md', () => {
     const settings = { ...(await resolveConfig(PAGE)), parser: 'markdown' };
     const written = await format(`${head}\n${sections}\n`, settings);
     if (process.env['REWRITE'] === '1') writeFileSync(PAGE, written);
-    else expect(text, 'REWRITE=1 writes it anew').toBe(written);
+    else expect(text, 'REWRITE=1 regenerates it').toBe(written);
   });
 
   test.each(commands.map(({ name }) => name))('%s has an example that parses', async (name) => {
