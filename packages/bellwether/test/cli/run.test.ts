@@ -48,7 +48,7 @@ describe('the command line', () => {
     const file = join(scratchDirectory({ 'n.yaml': 'nodeId: 1\ndataDir: x\n' }), 'n.yaml');
     expect(await outcomeOf('serve', '--check', file)).toEqual({
       code: 0,
-      out: 'the configuration is valid: node 1 of 1 member\n',
+      out: 'the configuration is fine: node 1 of 1 member\n',
       err: '',
     });
   });

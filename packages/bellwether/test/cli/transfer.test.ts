@@ -45,7 +45,7 @@ describe('transfer explains why it is impossible, and what to do', () => {
   test('but succeeds for the node that is already the leader', async () => {
     expect(await transfer(PLACE, 1)).toMatchObject({
       code: 0,
-      out: 'node 1 is already the leader\n',
+      out: 'node 1 leads already\n',
     });
   });
 });

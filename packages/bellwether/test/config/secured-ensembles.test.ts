@@ -70,7 +70,7 @@ test.each(Object.entries(ENSEMBLES))(
     expect(err).not.toContain('warning');
     expect({ code, out }).toMatchObject({
       code: 0,
-      out: expect.stringMatching(/^the configuration is valid: node 1 of [13] member/) as string,
+      out: expect.stringMatching(/^the configuration is fine: node 1 of [13] member/) as string,
     });
   },
 );

@@ -34,7 +34,7 @@ async function handOver(dev: DevProcess): Promise<void> {
   const { leader } = await healthOf(dev);
   const next = ((leader?.node ?? 0) % 3) + 1;
   const done = await on(dev, 'transfer', '--to', String(next));
-  expect(done).toMatchObject({ code: 0, out: `node ${next} is the leader\n` });
+  expect(done).toMatchObject({ code: 0, out: `node ${next} leads\n` });
   const refused = await on(dev, 'transfer', '--to', '9');
   expect(refused.code).toBe(1);
   expect(refused.err).toBe('bellwether: there is no node 9: the members are 1, 2, 3\n');

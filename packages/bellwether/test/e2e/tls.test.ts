@@ -58,7 +58,7 @@ async function everyCommand({ fronts, directory }: Secured): Promise<void> {
   expect((await ask('members', '--timeout', '10000')).out).toMatch(/^3 .* serving$/m);
   // Its admin servers know only HTTP.
   // It may have been elected at the start.
-  expect((await ask('transfer', '--to', '2')).out).toMatch(/^node 2 is (already )?the leader\n$/);
+  expect((await ask('transfer', '--to', '2')).out).toMatch(/^node 2 leads( already)?\n$/);
   expect((await ask('measure', '--for', '500ms', '--json')).out).toContain('"');
 }
 

@@ -29,7 +29,7 @@ async function haveNode0Lead(cluster: TestCluster, admin: readonly string[]): Pr
   const leader = await cluster.waitForLeader();
   if (leader.id === 0) return;
   const done = await outcomeOf('transfer', '--to', '0', '--admin', admin.join(','));
-  expect(done).toEqual({ code: 0, out: 'node 0 is the leader\n', err: '' });
+  expect(done).toEqual({ code: 0, out: 'node 0 leads\n', err: '' });
 }
 
 /** Node 0 leaves and joins; resolves with what /zookeeper/config said before. */

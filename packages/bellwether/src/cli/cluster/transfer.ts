@@ -44,7 +44,8 @@ export async function transfer(options: TransferOptions): Promise<number> {
   const { leader, already = false } = await (admin === undefined
     ? transferByLeader(options)
     : transferByAny(admin, options));
-  const words = `node ${leader} is ${already ? 'already ' : ''}the leader`;
+  // Released output: scripts compare this line exactly.
+  const words = `node ${leader} leads${already ? ' already' : ''}`;
   const text = options.json ? JSON.stringify({ leader }, undefined, 2) : words;
   process.stdout.write(`${text}\n`);
   return 0;

@@ -39,7 +39,7 @@ function printText({ config, warnings, notes }: LoadedConfig): number {
   const count = config.members.length === 1 ? '1 member' : `${config.members.length} members`;
   const members = config.discovery?.name ?? count;
   process.stdout.write(
-    `the configuration is valid: node ${serverIdOf(config.nodeId)} of ${members}\n`,
+    `the configuration is fine: node ${serverIdOf(config.nodeId)} of ${members}\n`,
   );
   return EXIT_DONE;
 }
