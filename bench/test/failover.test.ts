@@ -131,9 +131,9 @@ describe('the options of the failover benchmark', () => {
 
   it.each([
     [['--minutes', '0'], '--minutes must be a whole number from 1 to 1440'],
-    [['--only', 'kil'], '--only doesn\'t know "kil"'],
+    [['--only', 'kil'], '--only: unknown value "kil"'],
     [['--rounds', '0'], '--rounds must be a whole number from 1 to 10000'],
-    [['--system', 'consul'], '--system doesn\'t know "consul"'],
+    [['--system', 'consul'], '--system: unknown value "consul"'],
   ])('refuses %j', (args, message) => {
     expect(() => parseFailoverOptions(args)).toThrow(message);
   });

@@ -31,9 +31,9 @@ describe('the options of the benchmark', () => {
   it.each([
     [['--seconds', '0'], '--seconds must be a whole number from 1 to 3600, not "0"'],
     [['--rounds', 'two'], '--rounds must be a whole number from 1 to 100, not "two"'],
-    [['--only', 'fast'], '--only doesn\'t know "fast"'],
-    [['--only', ''], '--only doesn\'t know ""'],
-    [['--system', 'etcd'], '--system doesn\'t know "etcd"'],
+    [['--only', 'fast'], '--only: unknown value "fast"'],
+    [['--only', ''], '--only: unknown value ""'],
+    [['--system', 'etcd'], '--system: unknown value "etcd"'],
     [['--hosts', 'a'], '--hosts must be host:port,host:port,..., not "a"'],
     [['--floor'], '--floor needs --only set-1x1'],
     [['--pids', '7'], '--pids needs --hosts'],

@@ -99,7 +99,7 @@ describe('the dashboard of a node', () => {
     expect((await visitor.change('edit', change, BOB)).status).toBe(403);
     expect((await visitor.change('edit', change, ANN)).status).toBe(200);
     const late = await visitor.change('edit', change, ANN);
-    expect(late.body['error']).toMatch(/somebody else has changed it/);
+    expect(late.body['error']).toMatch(/has changed since you read it/);
     expect((await visitor.ask('children?path=/')).body['children']).toContainEqual({
       name: 'mine',
       children: 0,
@@ -164,7 +164,7 @@ describe('the dashboard of a node', () => {
 
   it('explains an invalid query', async () => {
     await start();
-    expect((await visitor.ask('znode?path=a')).body['error']).toMatch(/begins with a slash/);
+    expect((await visitor.ask('znode?path=a')).body['error']).toMatch(/must begin with a slash/);
     expect((await visitor.ask('znode?path=/none')).body['error']).toBe('there is no znode /none');
     expect((await visitor.ask('nothing')).status).toBe(404);
     expect((await visitor.ask('constructor')).status).toBe(404);

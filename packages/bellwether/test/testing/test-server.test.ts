@@ -134,7 +134,7 @@ describe('a test server', { timeout: 30_000 }, () => {
   });
 
   it('explains invalid options', async () => {
-    await expect(start({ node: 3 } as never)).rejects.toThrow(/no option "node".*"nodes"/);
+    await expect(start({ node: 3 } as never)).rejects.toThrow(/unknown option "node".*"nodes"/);
     await expect(start({ nodes: 2 as never })).rejects.toThrow('must be 1, 3 or 5');
     await expect(start({ onLog: true as never })).rejects.toThrow('onLog must be a function');
   });

@@ -96,7 +96,7 @@ export interface Heartbeat {
 function heartbeatOf({ phase, isAlive, replica }: NodeCondition, nodeId: NodeId): Heartbeat {
   const report = replica?.report();
   const { leaderId = NO_NODE, term = 0, role = 'follower' } = report?.leadership ?? {};
-  const status = report?.status;
+  const status = phase === 'starting' ? undefined : report?.status;
   const isLearner = status?.raft.membership.learners.includes(nodeId) === true;
   const voterRole = role === 'preCandidate' ? 'candidate' : role;
   return {
