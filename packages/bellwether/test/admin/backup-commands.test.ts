@@ -55,6 +55,16 @@ describe('the admin command snapshot', () => {
     expect(readdirSync(join(dataDir, 'backup'))).toEqual(['snapshot.2']);
   });
 
+  it('works as soon as the node serves, before its status says so', async () => {
+    const { server, url } = await startWithAdmin();
+    const { status } = server.consensus;
+    const stale = { ...status, leadership: { ...status.leadership, isServing: false } };
+    vi.spyOn(server.consensus, 'status', 'get').mockReturnValue(stale);
+    const response = await get(`${url}/snapshot`);
+    await response.arrayBuffer();
+    expect(response.status).toBe(200);
+  });
+
   it('returns no state that a leader has not confirmed', async () => {
     const { server, url } = await startWithAdmin();
     server.consensus.hold();

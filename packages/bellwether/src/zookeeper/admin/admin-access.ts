@@ -42,9 +42,10 @@ function checkOperator(request: IncomingMessage, inspection: Inspection): void {
     throw new Refusal(401, 'x509 needs HTTPS and a certificate');
   }
   checkAccess(caller, settings);
-  const { mode, isRestoring } = replica;
-  if (mode === undefined || mode === 'read-only' || isRestoring)
-    throw new Refusal(503, NOT_SERVING);
+  const { mode, leadership, isRestoring } = replica;
+  // The mode comes from a periodic status, which lags when a group has just started to serve.
+  const isServing = mode !== undefined || leadership.isServing;
+  if (!isServing || mode === 'read-only' || isRestoring) throw new Refusal(503, NOT_SERVING);
   if (!ownsRoot(coordinator, identities)) {
     throw new Refusal(403, 'this needs a user with all five permissions on /, or the super user');
   }
