@@ -44,7 +44,7 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
     expect(await output(command, ['--version'], directory)).toMatch(/^0\.3\.0/);
     const port = String(await freePort());
     const args = ['dev', '--nodes', '1', '--port', port, '--data', 'data'];
-    const [, pages = ''] = await serve(command, args, directory, /^see it: (\S+) /m);
+    const [, pages = ''] = await serve(command, args, directory, /^dashboard: (\S+) /m);
     project.write('client.mjs', withBellwetherAlone(PROGRAMS['client.mjs']));
     const printed = await output(process.execPath, ['client.mjs'], directory, {
       CLIENT_PORT: port,

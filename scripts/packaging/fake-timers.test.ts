@@ -30,7 +30,7 @@ it.each(Object.entries(COMMANDS))(
   async (_tool, command) => {
     const CLIENT_PORT = String(await freePort());
     const dev = ['dev', '--nodes', '1', '--port', CLIENT_PORT, '--data', `data-${CLIENT_PORT}`];
-    await serve(join(directory, 'node_modules/.bin/bellwether'), dev, directory, /^see it: /m);
+    await serve(join(directory, 'node_modules/.bin/bellwether'), dev, directory, /^dashboard: /m);
     for (const FAKE_FROM of ['import', 'start']) {
       const env = { CLIENT_PORT, FAKE_FROM, FREE_PORT: String(await freePort()), NO_COLOR: '1' };
       const printed = await output(process.execPath, command, directory, env);
