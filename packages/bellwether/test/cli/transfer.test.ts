@@ -9,13 +9,10 @@ import { serverThat, summaryOf } from '../support/word-server.ts';
 const PLACE = { admin: { host: '127.0.0.1', port: 1, path: '/commands' } };
 
 /** Asks the leader, node 1 of two, for a transfer. Node 2 is a learner that is not running. */
-async function transfer(
-  change: Partial<NodeView> | 'tells nothing',
-  to?: number,
-): Promise<Outcome> {
+async function transfer(change: Partial<NodeView> | 'view refused', to?: number): Promise<Outcome> {
   const leader = await serverThat((word) => {
     if (word === 'srvr') return summaryOf('leader', 9);
-    if (change === 'tells nothing') return `${word} is not executed`;
+    if (change === 'view refused') return `${word} is not executed`;
     const own = `server.1=127.0.0.1:1:1:participant;127.0.0.1:${leader.port}`;
     const configuration = [own, 'server.2=127.0.0.1:2:2:observer;127.0.0.1:1', 'version=0'];
     const cluster = { configuration: configuration.join('\n'), voters: [1], peers: [] };
@@ -33,8 +30,8 @@ describe('transfer explains why it is impossible, and what to do', () => {
       undefined,
       /the leader, node 1, has no admin server/,
     ],
-    ['where nobody names one', 'tells nothing', undefined, /specify it with --admin/],
-    ['to nobody', PLACE, 9, /there is no node 9: the members are 1, 2/],
+    ['when no node reports one', 'view refused', undefined, /specify it with --admin/],
+    ['to an unknown node', PLACE, 9, /there is no node 9: the members are 1, 2/],
     ['to a learner', PLACE, 2, /node 2 can't lead: it is a learner/],
   ] as const)('%s', async (_, change, to, message) => {
     const { code, err } = await transfer(change, to);
