@@ -1,4 +1,4 @@
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { AddressBook, lookupIn, names, type Lookup } from '@bellwether/basics';
 import type { InstallSnapshot } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
@@ -49,22 +49,40 @@ export interface DiallerOptions {
 export class Dialler {
   readonly #options: DiallerOptions;
   readonly #names: AddressBook;
+  readonly #series = new WeakMap<PeerLink, symbol>();
 
   constructor(options: DiallerOptions) {
     this.#options = options;
     this.#names = options.lookup === undefined ? names : new AddressBook(options.lookup);
   }
 
-  /** Maintains a connection, with backoff between attempts. */
-  dial(link: PeerLink, pauseMs: number = LIMITS.reconnectMsMin): void {
-    if (!this.#options.isCurrent(link)) return;
+  /**
+   * Maintains a connection, with backoff between attempts. A further call starts over at once, and
+   * ends the earlier series of attempts.
+   */
+  dial(link: PeerLink): void {
+    const series = Symbol('series');
+    this.#series.set(link, series);
+    this.#attempt(link, series, LIMITS.reconnectMsMin);
+  }
+
+  #attempt(link: PeerLink, series: symbol, pauseMs: number): void {
+    const isWanted = (): boolean =>
+      this.#options.isCurrent(link) && this.#series.get(link) === series;
+    if (!isWanted()) return;
+    // The peer has dialled this node. Dialling resumes when that connection is lost.
+    if (link.isConnected) {
+      link.isDialled = false;
+      return;
+    }
     const retry = (thisPauseMs: number, growth = 2): void => {
       const nextPauseMs = Math.min(thisPauseMs * growth, LIMITS.reconnectMsMax);
-      setTimeout(() => this.dial(link, nextPauseMs), thisPauseMs * (0.5 + Math.random() / 2));
+      const again = (): void => this.#attempt(link, series, nextPauseMs);
+      setTimeout(again, thisPauseMs * (0.5 + Math.random() / 2));
     };
     this.open(link, undefined, {
       onReady: (socket, remote) => {
-        if (!this.#options.isCurrent(link)) return socket.destroy();
+        if (!isWanted()) return socket.destroy();
         this.#onConnected(link);
         link.attach(socket, remote, (error) => {
           this.#options.onLost(link, error);
@@ -72,6 +90,7 @@ export class Dialler {
         });
       },
       onFailed: (error) => {
+        if (!isWanted()) return;
         // A restart normally ends before the backoff reaches its maximum.
         this.#onFailed(link, error, pauseMs < LIMITS.reconnectMsMax ? 'briefly' : 'lastingly');
         // Its host answers, so it may be restarting, and it cannot serve until it is dialled.
@@ -102,13 +121,11 @@ export class Dialler {
     const { id: from, clusterId, protocol, run } = self;
     const history = self.histories?.claim();
     const hello: Hello = { protocol, run, history, clusterId, from, to: link.id, offer };
-    const introduce = (): void => this.#introduce(socket, hello, () => onIntroduced(), then);
-    const isSecure = security.calls === 'tls';
-    const socket: Socket = isSecure
-      ? security.connect(to, { onReady: introduce, onFailed: then.onFailed })
-      : connect(to);
-    const onIntroduced = sockets.addOutgoing(socket, host);
-    if (!isSecure) introduce();
+    const dialled = security.connect(to, {
+      onReady: (socket) => this.#introduce(socket, hello, onIntroduced, then),
+      onFailed: then.onFailed,
+    });
+    const onIntroduced = sockets.addOutgoing(dialled, host);
   }
 
   #introduce(socket: Socket, hello: Hello, onIntroduced: () => void, then: OnOpened): void {
@@ -146,6 +163,8 @@ export class Dialler {
       return this.#options.onEvent(text, { event: 'peerRefused', peer });
     }
     if (tried === undefined || away === 'briefly' || !this.#options.isCurrent(link)) return;
+    // The peer has dialled this node from an address that is not known here.
+    if (link.isConnected) return;
     const address = `${tried.host}:${tried.port}`;
     const reason = error.message;
     const text = `${name} can't be reached at ${address}: ${reason}`;

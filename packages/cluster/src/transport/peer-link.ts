@@ -71,7 +71,7 @@ export class PeerLink {
 
   /** True for a plaintext connection. */
   get isPlaintext(): boolean {
-    return this.isConnected && this.#remote?.certificate === undefined;
+    return this.isConnected && this.#remote?.isEncrypted !== true;
   }
 
   /** True for a node that was accepted without being a known member, so its address is unknown. */

@@ -1,11 +1,11 @@
-import type { Socket, TcpNetConnectOpts } from 'node:net';
+import { connect as connectPlain, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import {
   describeDialFailure,
   certificateOf,
   describeHandshakeFailure,
-  detectTls,
   refusalOfCertificate,
+  TLS_FIRST_BYTE,
   TlsAcceptor,
   type Given,
   type KeyMaterial,
@@ -13,18 +13,34 @@ import {
 } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
-import { ownCertificate, peerContext } from './key-material.ts';
+import { checkMaterial, ownCertificate, peerContext } from './key-material.ts';
 import { refusalAsPeer, type KnownHosts, type PeerRules } from './peer-identity.ts';
 import type { PeerTls } from './peer-tls.ts';
 import type { RemotePeer } from './remote-peer.ts';
+import { readBytes } from './read-bytes.ts';
+import {
+  declineSecret,
+  problemsInSecrets,
+  SECRET_FIRST_BYTE,
+  SharedSecrets,
+} from './shared-secret.ts';
 import { ByteWriter } from '../wire/bytes.ts';
 import { writeFrame } from '../wire/frame.ts';
 import { writeRefusal } from '../wire/handshake.ts';
 
+/** At most one of the two may be given. Default: plaintext. */
+export interface SecurityOptions {
+  readonly tls?: PeerTls | undefined;
+  /** Two nodes connect if their lists have a secret in common. */
+  readonly secrets?: readonly string[] | undefined;
+}
+
+type Destination = TcpNetConnectOpts & { readonly host: string };
+
 /** Callbacks for an outgoing connection. Exactly one is called. */
 export interface OnCalling {
-  /** The dialled node's certificate is valid. */
-  readonly onReady: () => void;
+  /** The dialled node has a valid certificate or the secret, if this node requires that. */
+  readonly onReady: (socket: Socket) => void;
   readonly onFailed: (error: Error) => void;
 }
 
@@ -44,22 +60,36 @@ interface InUse {
 }
 
 /**
- * Optional TLS between this node and its peers. Node.js is configured to accept every certificate.
- * They are verified here instead, before any data is read, so that the other side can be sent the
- * reason for a refusal.
+ * Optional TLS between this node and its peers, with certificates or a shared secret. Node.js is
+ * configured to accept every certificate. They are verified here instead, before any data is read,
+ * so that the other side can be sent the reason for a refusal.
  */
 export class PeerSecurity {
   readonly #tls: PeerTls | undefined;
+  readonly #secrets: readonly string[] | undefined;
   #inUse: InUse | undefined;
+  #shared: SharedSecrets | undefined;
 
-  /** @param tls undefined for plaintext. Otherwise call `use` first. */
-  constructor(tls: PeerTls | undefined) {
+  constructor({ tls, secrets }: SecurityOptions) {
     this.#tls = tls;
+    this.#secrets = secrets;
   }
 
-  /** The protocol of outgoing connections. */
-  get calls(): 'tls' | 'plain' {
-    return this.#tls === undefined ? 'plain' : (this.#tls.call ?? 'tls');
+  /**
+   * Call this before any connection.
+   *
+   * @throws ClusterError BAD_OPTIONS if the certificates or secrets are unusable
+   */
+  load(): void {
+    if (this.#secrets !== undefined) {
+      const problems = [...problemsInSecrets(this.#secrets)];
+      if (this.#tls !== undefined) problems.push('secret and tls are alternatives: give only one');
+      if (problems.length > 0) throw new ClusterError('BAD_OPTIONS', problems.join('; '));
+      this.#shared = new SharedSecrets(this.#secrets);
+    } else if (this.#tls !== undefined) {
+      checkMaterial(this.#tls.material, this.#tls.ciphers);
+      this.use(this.#tls.material);
+    }
   }
 
   /**
@@ -77,8 +107,34 @@ export class PeerSecurity {
     this.#inUse = { context, acceptor, rules: { own, checkNames, peerNames } };
   }
 
-  /** Dials a peer over TLS, and verifies that its certificate covers `host`. */
-  connect(to: TcpNetConnectOpts & { readonly host: string }, then: OnCalling): TLSSocket {
+  /**
+   * Dials a peer. The callbacks are called later.
+   *
+   * @returns the underlying socket; destroying it ends the attempt, or the connection
+   */
+  connect(to: Destination, then: OnCalling): Socket {
+    if (this.#tls !== undefined && this.#tls.call !== 'plain') return this.#connectTls(to, then);
+    const socket = connectPlain(to);
+    let failure: Error | undefined;
+    const onClose = (): void => then.onFailed(failure ?? new Error('connection closed'));
+    const onReady = (ready: Socket): void => {
+      socket.off('close', onClose);
+      then.onReady(ready);
+    };
+    const onRefused = (reason: string): void => {
+      failure ??= new ClusterError('PEER_PROTOCOL', reason);
+      socket.destroy();
+    };
+    socket.on('error', (error) => (failure ??= error)).once('close', onClose);
+    socket.once('connect', () => {
+      if (this.#secrets === undefined) onReady(socket);
+      else this.#sharedSecrets.call(socket, { onReady, onRefused });
+    });
+    return socket;
+  }
+
+  /** Verifies that the peer's certificate covers `host`. */
+  #connectTls(to: Destination, then: OnCalling): TLSSocket {
     assert(this.#inUse !== undefined, 'certificates are loaded before dialling');
     const secureContext = this.#inUse.context;
     const judgedHere = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
@@ -91,7 +147,7 @@ export class PeerSecurity {
       const refusal = this.#refusalOfCalled(socket, to.host);
       if (refusal === undefined) {
         socket.off('close', onClose);
-        return then.onReady();
+        return then.onReady(socket);
       }
       failure = new ClusterError('PEER_PROTOCOL', `this node refuses it: ${refusal}`);
       rejectConnection(socket, refusal);
@@ -99,12 +155,22 @@ export class PeerSecurity {
     return socket;
   }
 
-  /** Detects whether an incoming connection uses TLS, and checks that this is allowed. */
+  /** Detects the protocol of an incoming connection, and checks that this is allowed. */
   accept(socket: Socket, then: OnCalled): void {
     // A caller that hangs up without sending anything is not reported.
     socket.on('error', () => undefined);
     // A plaintext peer starts with the length of a short frame, whose first byte is 0.
-    detectTls(socket, (security) => this.#acceptAs(security, socket, then));
+    readBytes(socket, 1, (first) => {
+      socket.unshift(first);
+      if (first[0] === SECRET_FIRST_BYTE) this.#acceptSecret(socket, then);
+      else this.#acceptAs(first[0] === TLS_FIRST_BYTE ? 'tls' : 'plain', socket, then);
+    });
+  }
+
+  #acceptSecret(socket: Socket, then: OnCalled): void {
+    if (this.#secrets !== undefined) return this.#sharedSecrets.accept(socket, then);
+    declineSecret(socket);
+    then.onRefused('the caller uses a secret, but this node has none');
   }
 
   #acceptAs(security: WireSecurity, socket: Socket, then: OnCalled): void {
@@ -132,6 +198,10 @@ export class PeerSecurity {
   }
 
   #refusalOfProtocol(security: WireSecurity): string | undefined {
+    if (this.#secrets !== undefined) {
+      const used = security === 'tls' ? 'certificates' : 'no secret';
+      return `the caller uses ${used}, but this node requires the cluster's secret`;
+    }
     const accepted = this.#tls === undefined ? 'plain' : (this.#tls.accept ?? 'tls');
     if (accepted === 'both' || accepted === security) return undefined;
     return security === 'tls'
@@ -150,6 +220,11 @@ export class PeerSecurity {
     if (untrusted !== undefined || certificate === undefined) return untrusted;
     const hosts = { claimed: [host], members: [host] };
     return refusalAsPeer(certificate, 'the called node', hosts, this.#rules);
+  }
+
+  get #sharedSecrets(): SharedSecrets {
+    assert(this.#shared !== undefined, 'secrets are loaded before any connection');
+    return this.#shared;
   }
 
   get #rules(): PeerRules {
@@ -171,7 +246,7 @@ function withExplanation(error: Error): Error {
 }
 
 /** Sends the reason for a refusal and closes, discarding all input. */
-function rejectConnection(socket: Socket, reason: string): void {
+export function rejectConnection(socket: Socket, reason: string): void {
   const writer = new ByteWriter();
   writeFrame(writer, (body) => writeRefusal(body, reason));
   socket.on('error', () => undefined);

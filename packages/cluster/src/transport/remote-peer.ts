@@ -14,7 +14,8 @@ export interface RemotePeer {
   readonly history?: string | undefined;
   /** Its listen address as `host:port`, for messages. */
   readonly address: string;
-  /** Its verified certificate; undefined for plaintext. */
+  readonly isEncrypted?: boolean;
+  /** Its verified certificate; undefined for plaintext, and with a shared secret. */
   readonly certificate?: X509Certificate | undefined;
 }
 
@@ -41,8 +42,9 @@ export function remotePeerOf(socket: Socket, { run, history }: Introduction): Re
   const seen = callerAddress(socket);
   const announced = run?.split(' ')[1] ?? '';
   const address = announced === '' || announced.startsWith(':') ? `${seen}${announced}` : announced;
-  const isSecure = socket instanceof TLSSocket;
-  return { run, history, address, certificate: isSecure ? certificateOf(socket) : undefined };
+  const isEncrypted = socket instanceof TLSSocket;
+  const certificate = isEncrypted ? certificateOf(socket) : undefined;
+  return { run, history, address, isEncrypted, certificate };
 }
 
 /** Formats the remote address for messages. */

@@ -9,14 +9,13 @@ import { PeerFrames } from '../wire/peer-frames.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import { Dialler } from './dialler.ts';
 import type { FrameSocket } from './frame-socket.ts';
-import { checkMaterial, describeTls } from './key-material.ts';
+import { describeTls } from './key-material.ts';
 import { OpenSockets } from './open-sockets.ts';
 import type { KnownHosts } from './peer-identity.ts';
 import { areSeparated, type PartitionTable } from './partition-table.ts';
 import { PeerLink } from './peer-link.ts';
 import { PeerPort, type Refusal } from './peer-port.ts';
-import { PeerSecurity } from './peer-security.ts';
-import type { PeerTls } from './peer-tls.ts';
+import { PeerSecurity, type SecurityOptions } from './peer-security.ts';
 import { sendSnapshot, type SnapshotOutcome } from './snapshot-stream.ts';
 import { nameRun, type Self, type RemotePeer } from './remote-peer.ts';
 import type {
@@ -30,13 +29,11 @@ import type {
 
 const PARTITIONED = 'the test has partitioned the network';
 
-export interface TcpTransportOptions {
+export interface TcpTransportOptions extends SecurityOptions {
   readonly id: NodeId;
   readonly clusterId: string;
   /** The listen address; undefined for a node without peers. */
   readonly listenOn: ListenAddress | undefined;
-  /** Default: plaintext. */
-  readonly tls?: PeerTls | undefined;
   /** The supported versions. Default: this build's. */
   readonly protocol?: PeerProtocol;
   /** Resolves names. Default: the system's configuration. */
@@ -62,6 +59,9 @@ export class TcpTransport implements Transport {
   readonly #security: PeerSecurity;
   readonly #port: PeerPort;
   readonly #dialler: Dialler;
+  /** As given to `setPeers`. */
+  #peers: readonly PeerAddress[] = [];
+  #overrides: ReadonlyMap<NodeId, PeerAddress> = new Map();
   #linkChecker: NodeJS.Timeout | undefined;
   #hasQueued = false;
   #isListening = false;
@@ -72,7 +72,7 @@ export class TcpTransport implements Transport {
     this.#handler = handler;
     const { id, clusterId, protocol = PEER_PROTOCOL, histories, onEvent } = options;
     const self: Self = { id, clusterId, protocol, histories, run: nameRun(options.listenOn) };
-    this.#security = new PeerSecurity(options.tls);
+    this.#security = new PeerSecurity(options);
     const shared = { self, sockets: this.#sockets, security: this.#security, onEvent };
     this.#port = new PeerPort({
       ...shared,
@@ -91,15 +91,13 @@ export class TcpTransport implements Transport {
 
   /**
    * Listens, then dials. Rejects with LISTEN_FAILED if the address cannot be bound, or BAD_OPTIONS
-   * if the certificates are unusable.
+   * if the certificates or secrets are unusable.
    */
   async listen(): Promise<void> {
-    const { listenOn, tls } = this.#options;
-    if (tls !== undefined) {
-      checkMaterial(tls.material, tls.ciphers);
-      this.#security.use(tls.material);
-      this.#options.onEvent(describeTls(tls), { event: 'peerTls' });
-    }
+    const { listenOn, tls, secrets, onEvent } = this.#options;
+    this.#security.load();
+    if (tls !== undefined) onEvent(describeTls(tls), { event: 'peerTls' });
+    if (secrets !== undefined) onEvent('TLS between nodes: shared secret', { event: 'peerTls' });
     if (listenOn !== undefined) {
       await this.#port
         .listen(listenOn)
@@ -119,18 +117,35 @@ export class TcpTransport implements Transport {
     this.#security.use(material);
   }
 
+  /**
+   * Dials these nodes here, whatever `setPeers` says. Replaces the previous list. It makes no node
+   * a peer, and closes no connection.
+   */
+  setAddresses(addresses: readonly PeerAddress[]): void {
+    this.#overrides = new Map(addresses.map((address) => [address.id, address]));
+    for (const link of this.#links.values()) {
+      const before = describeAddresses(link.addresses);
+      link.addresses = this.#addressesOf(link.id);
+      const hasMoved = describeAddresses(link.addresses) !== before;
+      if (!hasMoved || link.isConnected || !this.#isListening || this.#isClosed) continue;
+      // The peer may not know this node's address yet, so the lower id dials too.
+      if (link.isDialled) this.#dialler.dial(link);
+      else this.#dialler.dialOnce(link);
+    }
+  }
+
   setPeers(peers: readonly PeerAddress[]): void {
+    this.#peers = peers;
     for (const link of this.#links.values()) {
       const wasGuest = link.isGuest;
-      link.addresses = peers.filter(({ id }) => id === link.id);
+      link.addresses = this.#addressesOf(link.id);
       if (link.isGuest && !wasGuest) this.#drop(link);
       else if (wasGuest && !link.isGuest && this.#isListening) this.#onAdopted(link);
     }
     for (const { id } of peers) {
       if (id === this.#options.id || this.#links.has(id)) continue;
-      const addresses = peers.filter((peer) => peer.id === id);
-      const link = this.#addLink(id, addresses);
-      if (this.#isListening) this.#dialIfOurs(link);
+      const link = this.#addLink(id, this.#addressesOf(id));
+      if (this.#isListening) this.#dialNew(link);
     }
   }
 
@@ -163,7 +178,7 @@ export class TcpTransport implements Transport {
 
   /** The peers connected in plaintext; undefined if this node has no TLS. */
   peersInClear(): readonly NodeId[] | undefined {
-    if (this.#options.tls === undefined) return undefined;
+    if ((this.#options.tls ?? this.#options.secrets) === undefined) return undefined;
     return [...this.#links.values()].filter((link) => link.isPlaintext).map(({ id }) => id);
   }
 
@@ -212,6 +227,12 @@ export class TcpTransport implements Transport {
 
   // --- links ---
 
+  #addressesOf(id: NodeId): readonly PeerAddress[] {
+    const stored = this.#peers.filter((peer) => peer.id === id);
+    const override = this.#overrides.get(id);
+    return stored.length > 0 && override !== undefined ? [override] : stored;
+  }
+
   #addLink(id: NodeId, addresses: readonly PeerAddress[]): PeerLink {
     const { id: ownId, histories } = this.#options;
     const link = new PeerLink(id, addresses, ownId, this.#handler, this.#frames, histories);
@@ -240,6 +261,15 @@ export class TcpTransport implements Transport {
     if (link.id > this.#options.id || link.isDialled || link.isGuest) return;
     link.isDialled = true;
     this.#dialler.dial(link);
+  }
+
+  /** A new member with a higher id may be far behind, and know only nodes that have left. */
+  #dialNew(link: PeerLink): void {
+    if (link.id < this.#options.id) return this.#dialIfOurs(link);
+    const dialIfSilent = (): void => {
+      if (this.#isCurrent(link) && !link.isConnected) this.#dialler.dialOnce(link);
+    };
+    setTimeout(dialIfSilent, LIMITS.newPeerDialMs).unref();
   }
 
   #isCurrent(link: PeerLink): boolean {
@@ -314,3 +344,6 @@ export class TcpTransport implements Transport {
     });
   }
 }
+
+const describeAddresses = (addresses: readonly PeerAddress[]): string =>
+  addresses.map(({ host, port }) => `${host}:${port}`).join();
