@@ -25,6 +25,14 @@ import { transferTo } from './embedding/transfer.ts';
 import { lowestVersion } from './embedding/version-gate.ts';
 import { ClusterError } from './errors.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
+import type { DiscoveredNode } from './formation/discovered-node.ts';
+import {
+  checkManualMembers,
+  managedNodeOf,
+  startDiscovered,
+  usesDiscovery,
+  type WithDiscovery,
+} from './formation/library-start.ts';
 import { memberOf } from './membership/initial-membership.ts';
 import type { Member } from './membership/members.ts';
 import type { ClusterOptions } from './options.ts';
@@ -59,6 +67,7 @@ export class Cluster<
   readonly #expiry: MaterialWatch | undefined;
   readonly #notifier: Notifier;
   readonly #backups: ReplicaBackups;
+  #discovered: DiscoveredNode | undefined;
 
   private constructor(
     options: ClusterOptions<Command, Result, Query, Answer>,
@@ -80,16 +89,32 @@ export class Cluster<
 
   /**
    * Starts this node: opens its data, restores the state machine, replays the log, and starts
-   * connecting to the peers. Does not wait for the peers.
+   * connecting to the peers. With `peers`, it does not wait for them. With `discovery`, it waits
+   * until this node is a member.
    *
    * @throws ClusterError BAD_OPTIONS; LISTEN_FAILED; DATA_DIR_FAILED or a storage code (`locked`,
-   *   `wrongCluster`, `corruptSegment`, ...) if the data is unusable; STATE_MACHINE_FAILED
+   *   `wrongCluster`, `corruptSegment`, ...) if the data is unusable; STATE_MACHINE_FAILED; with
+   *   `discovery` also WRONG_SECRET and ABORTED
    */
   static async start<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     given:
-      ClusterOptions<Command, Result, Query, Answer> | NodeOptions<Command, Result, Query, Answer>,
+      | ClusterOptions<Command, Result, Query, Answer>
+      | NodeOptions<Command, Result, Query, Answer>
+      | WithDiscovery<ClusterOptions<Command, Result, Query, Answer>>,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
-    return Cluster.startWithConsensus(asClusterOptions(given), ownConsensus);
+    type Options = ClusterOptions<Command, Result, Query, Answer>;
+    if (!usesDiscovery<Options>(given)) {
+      return Cluster.startWithConsensus(asClusterOptions(given), ownConsensus);
+    }
+    return startDiscovered<Options, Cluster<Command, Result, Query, Answer>>(given, {
+      defaultName: 'bellwether',
+      check: checkOptions,
+      start: async (options, discovered) => {
+        const cluster = await Cluster.startWithConsensus(options, ownConsensus);
+        cluster.#discovered = discovered;
+        return [cluster, managedNodeOf(cluster.#parts.consensus)];
+      },
+    });
   }
 
   /**
@@ -264,6 +289,7 @@ export class Cluster<
     node: ConsensusMember,
     options: CallOptions = NO_OPTIONS,
   ): Promise<ReportedMembers> {
+    checkManualMembers(this.#discovered, 'addNode');
     checkMember(node);
     const decided = await this.#parts.members.change(options, (members) => [
       ...members.filter(({ id }) => id !== node.id),
@@ -279,6 +305,7 @@ export class Cluster<
    * @throws ClusterError as `addNode`
    */
   async removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
+    checkManualMembers(this.#discovered, 'removeNode');
     checkId(id);
     const without = (members: readonly Member[]) => members.filter((member) => member.id !== id);
     return reported(await this.#parts.members.change(options, without));
@@ -292,6 +319,7 @@ export class Cluster<
    */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#parts.consensus.renewCertificates(material);
+    this.#discovered?.renewCertificates(material);
     this.#expiry?.renew(material);
   }
 
@@ -304,8 +332,12 @@ export class Cluster<
     return this.#backups.write(file, options);
   }
 
-  /** Stops this node. It remains a member and keeps its data. */
+  /**
+   * Stops this node. It remains a member and keeps its data. With `discovery`, it first hands its
+   * vote to another node, if there is one.
+   */
   async stop(): Promise<void> {
+    if (this.#discovered !== undefined) await this.#discovered.leave();
     const { consensus, service } = this.#parts;
     const stopped = new ClusterError('STOPPED', `node ${this.id} was stopped`);
     this.#end(stopped);
@@ -357,6 +389,7 @@ export class Cluster<
 
   /** Stops everything: no result or snapshot may come from a failed state machine. */
   #onFatal(error: ClusterError): void {
+    this.#discovered?.fail(error);
     void this.#parts.consensus.stop();
     this.#end(error);
     this.#notifier.onFatal(error);

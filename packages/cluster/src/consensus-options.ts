@@ -27,8 +27,18 @@ export interface ConsensusOptions {
   readonly listenOn: ListenAddress | undefined;
   /** TLS for peer connections. Default: plaintext. */
   readonly tls?: PeerTls | undefined;
+  /**
+   * An alternative to `tls`: TLS with a key derived from a shared secret. Two nodes connect if
+   * their lists have a secret in common.
+   */
+  readonly secrets?: readonly string[] | undefined;
   /** Lets `bellwether/testing` partition nodes. */
   readonly partitionTable?: PartitionTable | undefined;
+  /**
+   * With 'memory' the node uses no files, and `dataDirectory` is only a label in messages. It
+   * forgets its votes when it stops, so its id must never be used again. Default: 'disk'.
+   */
+  readonly storage?: 'disk' | 'memory' | undefined;
   readonly dataDirectory: string;
   /** A separate directory for the log, for example on its own disk. Default: `dataDirectory`. */
   readonly logDirectory?: string | undefined;
@@ -45,6 +55,8 @@ export interface ConsensusOptions {
   readonly removeDeadAfterMs?: number | undefined;
   /** Swaps the roles of a voter that is down this long and a learner in its zone. */
   readonly replaceDeadAfterMs?: number | undefined;
+  /** Checks, 100 ms apart, at which a new voter must keep up. Default: LIMITS.promotionChecks. */
+  readonly promotionChecks?: number | undefined;
   /** If false, the node stops or refuses to start instead of repairing itself. Default: true. */
   readonly selfRepair?: boolean | undefined;
   /** Defaults to DEFAULT_SCRUB, field by field. */

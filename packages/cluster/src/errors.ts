@@ -30,6 +30,9 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - BAD_BACKUP: the file is not a backup, is damaged, or is the wrong kind of backup.
  * - BACKUP_FAILED: a backup could not be taken, written or read; an existing file is unchanged.
  * - RECOVERY_REFUSED: the directories hold no usable data, or data from several histories.
+ * - WRONG_SECRET: a discovered replica has another secret, or does not trust this one's certificate.
+ * - NO_MAJORITY: a cluster formed by discovery has lost a majority of its voters.
+ * - SPLIT_CLUSTER: discovery has found a second cluster of the same application.
  * - `locked`, `wrongCluster`, `wrongNode`, `corruptSegment` and the other storage codes: this node
  *   cannot use the data directory. The message gives the remedy, and `cause` the file and offset.
  */
@@ -60,6 +63,9 @@ export type ClusterErrorCode =
   | 'BAD_BACKUP'
   | 'BACKUP_FAILED'
   | 'RECOVERY_REFUSED'
+  | 'WRONG_SECRET'
+  | 'NO_MAJORITY'
+  | 'SPLIT_CLUSTER'
   | StorageErrorCode;
 
 /** Maps the client's error codes to their equivalents here. */

@@ -32,6 +32,7 @@ export type {
   CommonErrorCode,
   ConsensusMember,
   ConsensusTiming,
+  DiscoveryOptions,
   Divergence,
   EmbeddingLimits,
   FailedEntry,
@@ -66,5 +67,6 @@ export type {
   StoppedNodesOptions,
   SurvivingGroup,
   SurvivorReport,
+  WithDiscovery,
 } from './internal.ts';
 export type { ForeignPeer, HistoryStatus, RepairStatus } from './history/history-status.ts';

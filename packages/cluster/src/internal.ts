@@ -79,6 +79,13 @@ export { exitWithoutTerminal } from './channel/lost-terminal.ts';
 export type { KeyMaterial } from '@bellwether/basics';
 export type { PeerTls } from './transport/peer-tls.ts';
 export { createPartitionTable, type PartitionTable } from './transport/partition-table.ts';
+export {
+  SecureSocketError,
+  SecureSockets,
+  type SecureSocketFailure,
+} from './transport/secure-socket.ts';
+export type { SecurityOptions } from './transport/peer-security.ts';
+export { problemsInSecrets } from './transport/shared-secret.ts';
 export { asInput } from './transport/input.ts';
 export { DirectOutput, readDirectly, readIntoSharedBuffer } from './transport/shortcuts.ts';
 export type { ListenAddress } from './transport/transport.ts';
@@ -91,3 +98,17 @@ export type { HistoryOptions } from './history/history.ts';
 export type { PeerHistories } from './transport/transport.ts';
 export { statusOf } from './driver/status.ts';
 export * from './backup/index.ts';
+export type { Address, Announcement, ProbeResult } from './formation/announcement.ts';
+export { DiscoveredNode, type NodeSetup, type RunningNode } from './formation/discovered-node.ts';
+export {
+  DISCOVERY_OPTIONS,
+  problemsInDiscovery,
+  replicaTlsOf,
+  secretsOf,
+  type DiscoveryOptions,
+} from './formation/discovery-options.ts';
+export { isOneOfSeveral } from './formation/discovery.ts';
+export type * from './formation/environment.ts';
+export { Formation } from './formation/formation.ts';
+export { managedNodeOf, type WithDiscovery } from './formation/library-start.ts';
+export { FORMATION_LIMITS } from './formation/limits.ts';

@@ -43,6 +43,8 @@ export const LIMITS = {
   flusherIdleMs: 10_000,
   /** Size of a consensus thread's young generation. `YoungCollector` has to fill a third of it. */
   threadYoungMibMax: 48,
+  /** The same with a log in memory, whose node shares a small container with an application. */
+  memoryThreadYoungMibMax: 6,
   /**
    * Largest peer frame: the largest proposal plus the rest of its batch. Older builds accept 16
    * MiB, but they also reject the requests that would need more.
@@ -74,6 +76,11 @@ export const LIMITS = {
   quietSnapshotShareMin: 1 / 16,
   /** Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot. */
   entriesKeptBeforeSnapshot: 20_000,
+  /** The retention of a log in memory. It also grows with the state: see SnapshotTaker. */
+  memorySnapshotAfterBytes: 4 * MIB,
+  memorySegmentBytes: 1 * MIB,
+  /** The entry cache of a log in memory, which only saves decoding. */
+  memoryCacheBytesMax: 4 * MIB,
   /** Limit on commands sent to a new leader before its first entry is committed here. */
   earlyCommandBytesMax: 256 * KIB,
   /** Limit on commands that a candidate receives with votes: enough for a few voters. */
@@ -119,6 +126,9 @@ export const LIMITS = {
   reconnectMsMin: 10,
   reconnectMsMax: 500,
   handshakeMsMax: 2_000,
+  /** Anyone who sees a handshake can test guesses offline, so a secret must not be a password. */
+  secretCharactersMin: 16,
+  secretsMax: 8,
   /** A starting node retries resolving its own name for this long while DNS fails. */
   ownLookupMsMax: 30_000,
   /** Interval between checks for silent connections. */
@@ -132,6 +142,8 @@ export const LIMITS = {
    * this node dials instead: the peer may not know it yet.
    */
   linkChecksUndialledMax: 3,
+  /** The same wait for a peer that has just been added. */
+  newPeerDialMs: 250,
   /** After this much silence a peer may be dead, so a new connection with its id replaces it. */
   duplicateSilentMsMax: 500,
   /** Limit on a connection's first frame, which may offer a snapshot. */
@@ -168,6 +180,8 @@ export const LIMITS = {
   failoversKept: 100,
   /** Interval at which the leader checks members' progress and pending changes are resent. */
   membershipCheckTicks: 10,
+  /** With long ticks, the members are checked after fewer of them. */
+  membershipCheckMsMax: 100,
   /** Consecutive checks at which a new member must keep up before promotion: two seconds. */
   promotionChecks: 20,
   /** A node with an empty disk repeats its inquiry after this many ticks. */

@@ -4,6 +4,7 @@ import type { Failover } from './failover/failover.ts';
 import type { LogNote } from './log-note.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
 import type { Leadership, NodeStatus, Outage, Recovered, TransferOutcome } from './service.ts';
+import type { PeerAddress } from './transport/transport.ts';
 import { isError, traitsOf, type ErrorTraits } from './traits.ts';
 
 /*
@@ -81,6 +82,8 @@ export type ToConsensus =
   | ServiceRequest
   /** Applies to new peer connections. */
   | { readonly type: 'renewCertificates'; readonly material: Given<KeyMaterial> }
+  /** See `ConsensusClient.setAddresses`. */
+  | { readonly type: 'setAddresses'; readonly addresses: readonly PeerAddress[] }
   /** The service reads the snapshot at `index` directly: see EarlyRestore. */
   | {
       readonly type: 'earlyRestore';

@@ -12,13 +12,13 @@ import type { LogRetention } from './driver/snapshot-taker.ts';
 import { EMBEDDING_LIMITS } from './embedding/limits.ts';
 import { ENTRY_ID } from './embedding/machine-failure.ts';
 import { ClusterError } from './errors.ts';
+import { problemsInSecurity } from './formation/discovery-options.ts';
 import { LIMITS } from './limits.ts';
 import { memberOf } from './membership/initial-membership.ts';
 import { problemsInMembers } from './membership/members-check.ts';
 import { isZone, ZONE_RULE } from './membership/zones.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
 import type { StateMachine } from './state-machine.ts';
-import { problemsInTls } from './transport/key-material.ts';
 
 const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   id: true,
@@ -29,6 +29,7 @@ const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   stateMachine: true,
   clusterId: true,
   tls: true,
+  secret: true,
   timing: true,
   leaseReads: true,
   compareReplicas: ['off', 'results', 'state'],
@@ -121,7 +122,7 @@ function byName(
 function problemsInValues<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): Problems {
-  const { dataDir, dataLogDir = dataDir, clusterId, tls, timing, limits, retention } = options;
+  const { dataDir, dataLogDir = dataDir, clusterId, timing, limits, retention } = options;
   return [
     ...problemsInPeers(options),
     ...(isPath(dataDir) ? [] : ['dataDir: must be a path']),
@@ -135,7 +136,7 @@ function problemsInValues<Command, Result, Query, Answer>(
       : ["skipEntries: must be an array of entry ids from errors, like ['42-9f3c2a1b']"]),
     ...(isClusterId(clusterId) ? [] : ['clusterId: must be a string of 1 to 255 bytes']),
     ...(options.zone === undefined || isZone(options.zone) ? [] : [`zone: must be ${ZONE_RULE}`]),
-    ...(tls === undefined ? [] : problemsInTls(tls)),
+    ...problemsInSecurity(options),
     ...byName('limits: ', limits ?? {}, EMBEDDING),
     ...byName('scrub: ', options.scrub ?? {}, SCRUB),
     ...problemsInTiming(timing),
@@ -158,7 +159,7 @@ function problemsInPeers({ id, peers }: Pick<ClusterOptions, 'id' | 'peers'>): P
 
 const isPath = (value: unknown): boolean => typeof value === 'string' && value !== '';
 
-const isClusterId = (id: unknown): boolean =>
+export const isClusterId = (id: unknown): boolean =>
   id === undefined ||
   (typeof id === 'string' && id !== '' && Buffer.byteLength(id) <= CLUSTER_ID_BYTES_MAX);
 

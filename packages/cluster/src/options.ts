@@ -41,6 +41,11 @@ export interface ClusterOptions<
   readonly clusterId?: string;
   /** TLS between the nodes. Default: plaintext. */
   readonly tls?: PeerTls | undefined;
+  /**
+   * Instead of `tls`: a random string of at least 16 characters, which authenticates the nodes and
+   * encrypts their traffic. To rotate it, restart the nodes with `[old, new]`, and then with `new`.
+   */
+  readonly secret?: string | readonly string[] | undefined;
   /** Heartbeat and failure detection timing. The same on all nodes. Default: DEFAULT_TIMING. */
   readonly timing?: Partial<ConsensusTiming>;
   /**

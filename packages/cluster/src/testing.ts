@@ -20,3 +20,4 @@ export { EMBEDDING_LIMITS } from './embedding/limits.ts';
 export { StateMachineService } from './state-machine-service.ts';
 export { GroupHost } from './groups/consensus/group-host.ts';
 export type { HostedGroup } from './groups/consensus/hosted-group.ts';
+export { raftConfig } from './channel/raft-config.ts';

@@ -23,3 +23,15 @@ it('is not a member once it is dismissed, though its log ends with the joint ent
   view.poll();
   expect(view.isMember).toBe(true);
 });
+
+it('keeps its seeds while it replays memberships from before it joined', () => {
+  const core = { membership: membershipOf(1, [1, 2], []) };
+  const node = { id: 9, core, transport: { setPeers: () => undefined } } as unknown as LocalNode;
+  const seeds = [7, 8, 9].map((id) => ({ id, host: 'localhost', port: id }));
+  const view = new MembershipView(node, seeds, new Map(), () => undefined);
+  view.poll();
+  expect(view.peers.map(({ id }) => id)).toEqual([1, 2, 7, 8]);
+  core.membership = membershipOf(5, [7, 9], []);
+  view.poll();
+  expect(view.peers.map(({ id }) => id)).not.toContain(8);
+});

@@ -71,6 +71,9 @@ export const SCRUB_PIECE_BYTES = 64 * 1024;
 export const DAMAGED_FOLDERS_MAX = 10;
 export const DAMAGED_BYTES_MAX = 1024 * 1024 * 1024;
 
+/** The unit in which a file in memory is allocated. */
+export const MEMORY_PAGE_BYTES = 64 * 1024;
+
 /** Longest cluster id, in bytes of UTF-8. */
 export const CLUSTER_ID_BYTES_MAX = 255;
 

@@ -1,5 +1,6 @@
 import { assert } from './assert.ts';
 import { lockedError } from './errors.ts';
+import { MEMORY_PAGE_BYTES } from './limits.ts';
 import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
 
 /** An in-memory file system, for a log that need not survive. The owner schedules its callbacks. */
@@ -26,7 +27,6 @@ export class MemoryFileSystem implements FileSystem {
   open(path: string, mode: OpenMode): File {
     const content = mode === 'create' ? new Content() : this.#files.get(path);
     if (content === undefined) throw notFound(path);
-    content.bytes = mode === 'create' ? new Uint8Array() : content.bytes;
     this.#files.set(path, content);
     return new MemoryFile(content, this.#later);
   }
@@ -53,9 +53,48 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
-/** The bytes of one file, independent of its name. */
+/** The bytes of one file, independent of its name. A page is allocated when it is first written. */
 class Content {
-  bytes = new Uint8Array();
+  size = 0;
+  readonly #pages: (Uint8Array | undefined)[] = [];
+
+  read(buffer: Uint8Array, position: number): number {
+    const count = Math.max(0, Math.min(buffer.length, this.size - position));
+    forEachPage(position, count, (page, offset, done, length) => {
+      const bytes = this.#pages[page];
+      if (bytes === undefined) buffer.fill(0, done, done + length);
+      else buffer.set(bytes.subarray(offset, offset + length), done);
+    });
+    return count;
+  }
+
+  write(bytes: Uint8Array, position: number): void {
+    this.size = Math.max(this.size, position + bytes.length);
+    forEachPage(position, bytes.length, (page, offset, done, length) => {
+      const into = (this.#pages[page] ??= new Uint8Array(MEMORY_PAGE_BYTES));
+      into.set(bytes.subarray(done, done + length), offset);
+    });
+  }
+
+  truncate(size: number): void {
+    this.size = size;
+    this.#pages.splice(Math.ceil(size / MEMORY_PAGE_BYTES));
+    this.#pages[Math.floor(size / MEMORY_PAGE_BYTES)]?.fill(0, size % MEMORY_PAGE_BYTES);
+  }
+}
+
+/** Splits a range at page boundaries. `done` counts the bytes before each piece. */
+function forEachPage(
+  position: number,
+  count: number,
+  visit: (page: number, offset: number, done: number, length: number) => void,
+): void {
+  for (let done = 0; done < count;) {
+    const offset = (position + done) % MEMORY_PAGE_BYTES;
+    const length = Math.min(count - done, MEMORY_PAGE_BYTES - offset);
+    visit(Math.floor((position + done) / MEMORY_PAGE_BYTES), offset, done, length);
+    done += length;
+  }
 }
 
 class MemoryFile implements File {
@@ -69,19 +108,15 @@ class MemoryFile implements File {
   }
 
   size(): number {
-    return this.#content.bytes.length;
+    return this.#content.size;
   }
 
   read(buffer: Uint8Array, position: number): number {
-    const part = this.#content.bytes.subarray(position, position + buffer.length);
-    buffer.set(part);
-    return part.length;
+    return this.#content.read(buffer, position);
   }
 
   write(bytes: Uint8Array, position: number): void {
-    const end = position + bytes.length;
-    if (end > this.size()) this.truncate(end);
-    this.#content.bytes.set(bytes, position);
+    this.#content.write(bytes, position);
   }
 
   writeThrough(bytes: Uint8Array, position: number, onDone: OnDone): void {
@@ -93,10 +128,7 @@ class MemoryFile implements File {
   }
 
   truncate(size: number): void {
-    const { bytes } = this.#content;
-    const resized = new Uint8Array(size);
-    resized.set(bytes.subarray(0, size));
-    this.#content.bytes = resized;
+    this.#content.truncate(size);
   }
 
   sync(): void {

@@ -14,6 +14,7 @@ import type { HoldRequest, ToConsensus, ToService } from '../messages.ts';
 import type { ConsensusChannel } from './consensus-channel.ts';
 import { startError, withTraits } from '../traits.ts';
 import { checkRenewal } from '../transport/key-material.ts';
+import type { PeerAddress } from '../transport/transport.ts';
 import { SnapshotSteps } from './snapshot-steps.ts';
 import { isPooled } from './buffer-pool.ts';
 import { WorkerChannel } from './worker-channel.ts';
@@ -26,6 +27,8 @@ const ITEM_OVERHEAD_BYTES = BATCH_ITEM_HEADER_BYTES + COMMAND_HEADER_BYTES;
  */
 export class ConsensusClient implements Consensus {
   readonly nodeId: NodeId;
+  /** Called after each new `status`, besides the service. */
+  onStatus: (() => void) | undefined;
   /** The last leadership event, which may be newer than the status. */
   protected reportedLeadership: Leadership | undefined;
   readonly #options: ConsensusOptions;
@@ -50,6 +53,8 @@ export class ConsensusClient implements Consensus {
   readonly #divergences = new DivergenceBudget();
   #status: NodeStatus | undefined;
   readonly #failovers = new FailoverHistory();
+  /** Addresses that wait for `start`; undefined once it was called. */
+  #earlyAddresses: readonly PeerAddress[] | undefined = [];
   #isStopping = false;
   readonly #flush = (): void => this.#flushCommands();
 
@@ -87,6 +92,9 @@ export class ConsensusClient implements Consensus {
         onError: (error) => this.#onFatal(service, error),
         onExit: () => this.#onExit(),
       });
+      const addresses = this.#earlyAddresses ?? [];
+      this.#earlyAddresses = undefined;
+      if (addresses.length > 0) this.setAddresses(addresses);
       const { statusIntervalMs } = LIMITS;
       this.#stopReporting = this.#channel.every(statusIntervalMs, () => this.#reportApplied());
     });
@@ -173,6 +181,17 @@ export class ConsensusClient implements Consensus {
   renewCertificates(material: Given<KeyMaterial>): void {
     checkRenewal(this.#options.tls, material);
     this.#post({ type: 'renewCertificates', material });
+  }
+
+  /**
+   * Dials these nodes at these addresses, instead of those in the membership, which stays as it is.
+   * Each call replaces the previous list, and applies to all groups. A node that is not connected
+   * and has moved is dialled at once. May be called before `start`.
+   */
+  setAddresses(given: readonly PeerAddress[]): void {
+    const addresses = given.map(({ id, host, port }) => ({ id, host, port }));
+    if (this.#earlyAddresses === undefined) this.#post({ type: 'setAddresses', addresses });
+    else this.#earlyAddresses = addresses;
   }
 
   /** Asks the consensus to renew a hold while this node leads; undefined stops the renewal. */
@@ -265,7 +284,8 @@ export class ConsensusClient implements Consensus {
         return this.#post({ type: 'answer' });
       case 'status':
         this.#status = message.status;
-        return service.onStatus?.();
+        service.onStatus?.();
+        return this.onStatus?.();
       case 'failover':
         this.#failovers.add(message.failover);
         return service.onFailover?.(message.failover);

@@ -7,6 +7,7 @@ import {
   HistoryKeeper,
   type LogStore,
   type LogStoreOptions,
+  MemoryFileSystem,
   openJournalForRepair,
   openLogForRepair,
   RealFileSystem,
@@ -15,11 +16,12 @@ import {
   type SharedLogOptions,
   type StorageError,
 } from '@bellwether/storage';
-import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
+import { retentionFor } from '../driver/snapshot-taker.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { ClusterError } from '../errors.ts';
 import type { HistoryOptions } from '../history/history.ts';
 import { historyOptionsOf, identityStoreOf, mayRepair } from '../history/node-history.ts';
+import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { asInput } from '../transport/input.ts';
 import { DedicatedIo } from './io-thread.ts';
@@ -67,15 +69,16 @@ export function openSharedLog(
 }
 
 /** True if the node has ever had a named group. */
-export const hasSharedLog = ({ dataDirectory }: ConsensusOptions): boolean =>
-  existsSync(dataDirectory + GROUPS_FOLDER);
+export const hasSharedLog = ({ storage, dataDirectory }: ConsensusOptions): boolean =>
+  storage !== 'memory' && existsSync(dataDirectory + GROUPS_FOLDER);
 
 function openIn<Opened>(
   options: ConsensusOptions,
   folder: string,
   open: (place: LogStoreOptions) => Opened,
 ): Opened {
-  const { dataDirectory, logDirectory = dataDirectory, retention = DEFAULT_RETENTION } = options;
+  if (options.storage === 'memory') return open(placeInMemory(options, folder));
+  const { dataDirectory, logDirectory = dataDirectory } = options;
   if (!isMainThread) io ??= new DedicatedIo();
   try {
     return open({
@@ -85,7 +88,7 @@ function openIn<Opened>(
       clusterId: options.clusterId,
       nodeId: options.id,
       whenFull: options.selfRepair === false ? 'fail' : 'wait',
-      limits: { segmentBytes: retention.segmentBytes },
+      limits: { segmentBytes: retentionFor('disk', options.retention).segmentBytes },
     });
   } catch (error) {
     if (!isFromSystem(error)) throw error;
@@ -93,6 +96,17 @@ function openIn<Opened>(
     const message = `the data directory ${directories} can't be used: ${error.message}`;
     throw new ClusterError('DATA_DIR_FAILED', message, { cause: error });
   }
+}
+
+function placeInMemory(options: ConsensusOptions, folder: string): LogStoreOptions {
+  const { segmentBytes } = retentionFor('memory', options.retention);
+  return {
+    fileSystem: new MemoryFileSystem((action) => void setImmediate(asInput, action, undefined)),
+    directory: options.dataDirectory + folder,
+    clusterId: options.clusterId,
+    nodeId: options.id,
+    limits: { segmentBytes, cacheBytesMax: LIMITS.memoryCacheBytesMax },
+  };
 }
 
 function fileSystemOf(options: ConsensusOptions): RealFileSystem {

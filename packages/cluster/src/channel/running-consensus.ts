@@ -5,6 +5,7 @@ import type { LogStore } from '@bellwether/storage';
 import { systemClock } from '../clock.ts';
 import { ConsensusDriver } from '../driver/driver.ts';
 import type { ServicePort } from '../driver/service-port.ts';
+import { retentionFor } from '../driver/snapshot-taker.ts';
 import { statusOf } from '../driver/status.ts';
 import { RunningGroups } from '../groups/consensus/running-groups.ts';
 import { GROUP_LIMITS } from '../groups/limits.ts';
@@ -127,6 +128,7 @@ export class RunningConsensus {
     else if (message.type === 'earlyRestore') this.#driver.restorer.onEarly(message);
     else if (message.type === 'renewCertificates')
       this.#transport?.renewCertificates(message.material);
+    else if (message.type === 'setAddresses') this.#transport?.setAddresses(message.addresses);
     else if (message.type === 'renewHold' && message.group !== undefined)
       this.#groups.host.groups.get(message.group)?.driver.onRequest(message);
     else this.#driver.onRequest(message);
@@ -199,10 +201,11 @@ export class RunningConsensus {
       planWork: (work) => this.#planWork(work),
       random: Math.random,
       incarnation: options.incarnation,
-      retention: options.retention,
+      retention: retentionFor(options.storage, options.retention),
       selfRepair: options.selfRepair,
       removeDeadAfterMs: options.removeDeadAfterMs,
       replaceDeadAfterMs: options.replaceDeadAfterMs,
+      promotionChecks: options.promotionChecks,
       zone: options.zone ?? options.members.find((member) => member.id === options.id)?.zone,
       stateMachineVersion: options.stateMachineVersion,
       seeds: options.members.filter(({ port: peerPort }) => peerPort > 0),
@@ -215,6 +218,7 @@ export class RunningConsensus {
           timing: options.timing,
           selfRepair: options.selfRepair,
           emptyVoter: options.emptyVoter,
+          storage: options.storage,
           clock: systemClock,
           random: Math.random,
           openLog: (events) => openSharedLog(options, events, onEvent),

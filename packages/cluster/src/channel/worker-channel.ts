@@ -38,6 +38,8 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
 
 function startWorker(options: ConsensusOptions): Worker {
   const name = `consensus-${options.id}`;
-  const resourceLimits = { maxYoungGenerationSizeMb: LIMITS.threadYoungMibMax };
+  const { threadYoungMibMax, memoryThreadYoungMibMax } = LIMITS;
+  const youngMib = options.storage === 'memory' ? memoryThreadYoungMibMax : threadYoungMibMax;
+  const resourceLimits = { maxYoungGenerationSizeMb: youngMib };
   return startThread({ ...threadOptions(), workerData: options, name, resourceLimits });
 }

@@ -36,6 +36,7 @@ export function membershipDutiesOf(
     priorities,
     incarnation,
     clock,
+    tickMs: options.detection.tickMs,
     logTimeMs: (newestMs) => owner.health.logTimeMs(newestMs),
     commitAllowanceMs: () => commitAllowanceMs(owner.health.vitals),
     onEvent: (text, note) => options.onEvent?.(text, note),

@@ -3,6 +3,7 @@ import { NO_NODE } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
+import type { PromotionRule } from '../membership/catch-up-watch.ts';
 import type { DeadVoterRules } from '../membership/dead-voter-watch.ts';
 import { decodeMembersMessage, encodeMembersMessage } from '../membership/members-message.ts';
 import { problemsInMembers } from '../membership/members-check.ts';
@@ -17,7 +18,7 @@ import { PendingChanges } from './pending-changes.ts';
 import { SelfReports } from './self-reports.ts';
 import type { LocalNode } from './local-node.ts';
 
-export interface MembershipSettings extends DeadVoterRules, SelfReport {}
+export interface MembershipSettings extends DeadVoterRules, PromotionRule, SelfReport {}
 
 export interface MembershipDutiesOptions {
   readonly seeds: readonly PeerAddress[];
@@ -25,6 +26,7 @@ export interface MembershipDutiesOptions {
   readonly priorities: Map<NodeId, number>;
   readonly incarnation: number;
   readonly clock: Clock;
+  readonly tickMs: number;
   /** Returns the log time, given the latest timestamp in the log. */
   readonly logTimeMs: (newestMs: number) => number;
   /** The time to add to a timeout that spans a commit. */
@@ -45,11 +47,18 @@ export class MembershipDuties {
   readonly #view: MembershipView;
   readonly #pending: PendingChanges;
   readonly #leader: MembershipLeader;
-  #ticksToCheck: number = LIMITS.membershipCheckTicks;
+  readonly #checkTicks: number;
+  #ticksToCheck: number;
 
   constructor(owner: LocalNode, options: MembershipDutiesOptions) {
     const { seeds, priorities, incarnation, onOutcome, onEvent } = options;
     const send = (to: NodeId, message: MembersMessage): void => this.#send(to, message);
+    const { membershipCheckTicks, membershipCheckMsMax } = LIMITS;
+    this.#checkTicks = Math.min(
+      membershipCheckTicks,
+      Math.ceil(membershipCheckMsMax / options.tickMs),
+    );
+    this.#ticksToCheck = this.#checkTicks;
     this.#owner = owner;
     this.#onEvent = onEvent;
     this.#onOutcome = onOutcome;
@@ -105,7 +114,7 @@ export class MembershipDuties {
   tick(): void {
     this.#pending.tick();
     if (--this.#ticksToCheck > 0) return;
-    this.#ticksToCheck = LIMITS.membershipCheckTicks;
+    this.#ticksToCheck = this.#checkTicks;
     this.#view.prune();
     this.#leader.tick();
     this.reports.check(this.members);

@@ -2,7 +2,7 @@ import type { LogIndex, NodeId, RequestId, Term } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
-import { CatchUpWatch } from '../membership/catch-up-watch.ts';
+import { CatchUpWatch, type PromotionRule } from '../membership/catch-up-watch.ts';
 import {
   type DeadVoterRules,
   DeadVoterWatch,
@@ -41,7 +41,7 @@ export class MembershipLeader {
   readonly #logTimeMs: (newestMs: number) => number;
   readonly #onEvent: OnEvent;
   readonly #deadVoters: DeadVoterWatch;
-  readonly #catchUp = new CatchUpWatch();
+  readonly #catchUp: CatchUpWatch;
   #waiters: Waiter[] = [];
   /** True once the last change decided here is complete and has been logged. */
   #isComplete = true;
@@ -54,7 +54,7 @@ export class MembershipLeader {
       readonly clock: Clock;
       readonly logTimeMs: (newestMs: number) => number;
       readonly commitAllowanceMs: () => number;
-      readonly settings: DeadVoterRules;
+      readonly settings: DeadVoterRules & PromotionRule;
       readonly onEvent: OnEvent;
     },
   ) {
@@ -65,6 +65,7 @@ export class MembershipLeader {
     this.#logTimeMs = options.logTimeMs;
     this.#commitAllowanceMs = options.commitAllowanceMs;
     this.#deadVoters = new DeadVoterWatch(options.settings);
+    this.#catchUp = new CatchUpWatch(options.settings);
     this.#onEvent = options.onEvent;
   }
 

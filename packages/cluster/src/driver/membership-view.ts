@@ -19,6 +19,7 @@ export class MembershipView {
   #membership: Membership | undefined;
   #members: Members | undefined;
   #dismissedVersion: LogIndex = -1;
+  #hasJoined = false;
   #linked: ReadonlySet<NodeId> = new Set();
 
   /**
@@ -57,7 +58,7 @@ export class MembershipView {
     const members = this.#members;
     if (members === undefined) return this.#seeds.filter(({ id }) => id !== ownId);
     const ids = [...this.#linked].filter((id) => id !== ownId).sort((a, b) => a - b);
-    return ids.flatMap((id) => {
+    const linked = ids.flatMap((id) => {
       const seeds = this.#seeds.filter((seed) => seed.id === id);
       const member = findMember(members, id);
       if (member === undefined) return seeds;
@@ -65,6 +66,9 @@ export class MembershipView {
       const others = seeds.filter((seed) => seed.host !== host || seed.port !== port);
       return [{ id, host, port }, ...others];
     });
+    if (this.#hasJoined) return linked;
+    // The log that a joining node replays begins with members that may all be gone.
+    return [...linked, ...this.#seeds.filter(({ id }) => id !== ownId && !ids.includes(id))];
   }
 
   /** Applies a change of the effective membership. */
@@ -74,6 +78,7 @@ export class MembershipView {
     this.#membership = membership;
     this.#members = decodeMembers(membership.context);
     this.#linked = new Set([...this.#linked, ...participants(membership)]);
+    this.#hasJoined ||= this.#linked.has(this.#owner.id);
     this.#owner.transport.setPeers(this.peers);
     if (this.#members === undefined) return;
     this.#priorities.clear();

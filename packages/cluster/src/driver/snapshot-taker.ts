@@ -24,6 +24,29 @@ export const DEFAULT_RETENTION: LogRetention = {
   segmentBytes: STORAGE_LIMITS.segmentBytes,
 };
 
+/** A retention, and where it applies. */
+export interface Retention extends LogRetention {
+  /**
+   * The log is bounded by bytes: no entries are kept from before the previous snapshot. To bound
+   * the cost too, snapshots are at least as many bytes apart as the last one was long.
+   */
+  readonly isInMemory?: boolean;
+}
+
+/** Lowers the retention of a log in memory. */
+export function retentionFor(
+  storage: 'disk' | 'memory' | undefined,
+  given: LogRetention = DEFAULT_RETENTION,
+): Retention {
+  if (storage !== 'memory') return given;
+  return {
+    snapshotAfterBytes: Math.min(given.snapshotAfterBytes, LIMITS.memorySnapshotAfterBytes),
+    entriesKept: given.entriesKept,
+    segmentBytes: Math.min(given.segmentBytes, LIMITS.memorySegmentBytes),
+    isInMemory: true,
+  };
+}
+
 type MakeWriter = (metadata: SnapshotMetadata) => SnapshotWriter;
 
 interface Owner {
@@ -42,7 +65,7 @@ export class SnapshotTaker {
   readonly #owner: Owner;
   readonly #core: RaftNode;
   readonly #log: Log;
-  readonly #retention: LogRetention;
+  readonly #retention: Retention;
   readonly #service: ServicePort;
   readonly #onFailed: (error: Error) => void;
   #isAsked = false;
@@ -50,10 +73,13 @@ export class SnapshotTaker {
   /** Set while the snapshot in progress is not for the log. */
   #elsewhere: MakeWriter | undefined;
   #bytes = 0;
+  /** The size of the snapshot in progress, or of the last one. */
+  #snapshotBytes = 0;
+  #previousIndex: LogIndex = 0;
 
   constructor(
     owner: Owner,
-    retention: LogRetention,
+    retention: Retention,
     service: ServicePort,
     onFailed: (error: Error) => void,
   ) {
@@ -80,7 +106,9 @@ export class SnapshotTaker {
 
   /** Called as entries are applied. */
   onProgress(): void {
-    if (!this.#isAsked && this.#bytes >= this.#retention.snapshotAfterBytes) this.begin();
+    const { snapshotAfterBytes, isInMemory } = this.#retention;
+    if (this.#isAsked || this.#bytes < snapshotAfterBytes) return;
+    if (isInMemory !== true || this.#bytes >= this.#snapshotBytes) this.begin();
   }
 
   /**
@@ -107,6 +135,8 @@ export class SnapshotTaker {
     const mayRepeat = this.#elsewhere !== undefined || this.#log.upkeep.damage?.isOfSnapshot;
     const indexMin = Math.max(1, this.#log.snapshot().index + (mayRepeat === true ? 0 : 1));
     if (!this.#isAsked || index < indexMin) return this.#giveUp();
+    this.#previousIndex = this.#log.snapshot().index;
+    this.#snapshotBytes = 0;
     const metadata = {
       index,
       term: this.#log.term(index),
@@ -121,6 +151,7 @@ export class SnapshotTaker {
   onChunk(chunk: Uint8Array | undefined): void {
     const writer = this.#writer;
     if (writer === undefined) return;
+    this.#snapshotBytes += chunk?.length ?? 0;
     if (chunk !== undefined) return this.#attempt(() => writer.write(chunk));
     writer.commit((error) => {
       if (this.#writer !== writer) return;
@@ -165,7 +196,9 @@ export class SnapshotTaker {
     if (!isForLog) return;
     this.#owner.work.onSnapshotEnd();
     assert(snapshotIndex <= this.#log.lastIndex(), 'a snapshot lies within the log');
-    const index = snapshotIndex - this.#retention.entriesKept;
+    const { entriesKept, isInMemory } = this.#retention;
+    const oldest = isInMemory === true ? Math.min(this.#previousIndex, snapshotIndex) : 0;
+    const index = Math.max(snapshotIndex - entriesKept, oldest);
     if (index >= this.#log.firstIndex()) this.#log.truncatePrefix(index);
   }
 }

@@ -3,6 +3,7 @@ import { withDefaults } from '@bellwether/basics';
 import { completeTiming, DEFAULT_LIMITS, type ClusterOptions } from '../options.ts';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
 import type { ClusterError } from '../errors.ts';
+import { secretsOf } from '../formation/discovery-options.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { Leadership, NodeStatus } from '../service.ts';
 import { StateMachineService } from '../state-machine-service.ts';
@@ -117,6 +118,7 @@ function consensusOptions<Command, Result, Query, Answer>(
   return {
     id,
     tls,
+    secrets: secretsOf(options.secret),
     leaseReads,
     removeDeadAfterMs,
     replaceDeadAfterMs,

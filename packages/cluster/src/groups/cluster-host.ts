@@ -9,6 +9,14 @@ import type { MakeConsensus } from '../embedding/assembly.ts';
 import { checkCall, withTimeout, type CallOptions } from '../embedding/call-timeout.ts';
 import type { ReportedMembers } from '../embedding/server-names.ts';
 import { ClusterError, isClusterError } from '../errors.ts';
+import type { DiscoveredNode } from '../formation/discovered-node.ts';
+import {
+  checkManualMembers,
+  managedNodeOf,
+  startDiscovered,
+  usesDiscovery,
+  type WithDiscovery,
+} from '../formation/library-start.ts';
 import { LIMITS } from '../limits.ts';
 import { participants, type Member } from '../membership/members.ts';
 import { checkOptions } from '../options-check.ts';
@@ -51,6 +59,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #open = new Map<string, AnyGroup>();
   readonly #machines = new WeakMap<AnyGroup, AnyMachine>();
   readonly #backups: HostBackups;
+  #discovered: DiscoveredNode | undefined;
   #stopped: Promise<void> | undefined;
 
   private constructor(options: HostOptions, node: NodeSettings, parts: CatalogueCluster) {
@@ -72,18 +81,30 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   }
 
   /**
-   * Starts this node: opens its data, and connects to the peers.
+   * Starts this node: opens its data, and connects to the peers. With `discovery`, it waits until
+   * this node is a member.
    *
    * @throws ClusterError as `Cluster.start`
    */
-  static async start(options: HostOptions): Promise<ClusterHost> {
-    checkCall(options, HOST_OPTIONS);
-    const { stateMachineFor, placement: _placement, onFatal: _onFatal, ...node } = options;
-    checkOptions({ ...node, stateMachine: new Catalogue() });
-    if (stateMachineFor !== undefined && typeof stateMachineFor !== 'function') {
-      throw new ClusterError('BAD_OPTIONS', 'stateMachineFor: must be a function');
+  static async start(given: HostOptions | WithDiscovery<HostOptions>): Promise<ClusterHost> {
+    if (!usesDiscovery<HostOptions>(given)) {
+      const node = checkedNodeSettings(given);
+      return new ClusterHost(given, node, await startCatalogue(node));
     }
-    return new ClusterHost(options, node, await startCatalogue(node));
+    return startDiscovered<HostOptions, ClusterHost>(given, {
+      defaultName: 'bellwether-host',
+      check: checkedNodeSettings,
+      start: async (options, discovered) => {
+        const node = checkedNodeSettings(options);
+        const parts = await startCatalogue(node);
+        const host = new ClusterHost(options, node, parts);
+        host.#discovered = discovered;
+        return [
+          host,
+          managedNodeOf(parts.defaultGroup, { votesElsewhere: () => host.#votesInGroup() }),
+        ];
+      },
+    });
   }
 
   /** The id of this node. */
@@ -199,7 +220,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   /** Like `Cluster.addNode`. Groups placed on all nodes add the new node automatically. */
   addNode(node: ConsensusMember, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
-    const add: Steps<ReportedMembers> = (signal) => this.#cluster.addNode(node, { signal });
+    const add: Steps<ReportedMembers> = async (signal) => {
+      checkManualMembers(this.#discovered, 'addNode');
+      return this.#cluster.addNode(node, { signal });
+    };
     return this.#inSteps('the membership change', options, add);
   }
 
@@ -211,6 +235,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     const isIn = ({ status, failure }: AnyGroup): boolean =>
       failure === undefined && participants(status.raft.membership).has(id);
     return this.#inSteps(`the removal of node ${id}`, options, async (signal) => {
+      checkManualMembers(this.#discovered, 'removeNode');
       checkNoneStranded(this.#catalogue.groups.values(), await this.#currentMembers(signal), id);
       const members = await this.#cluster.removeNode(id, { signal });
       await this.#until(() => id === this.id || ![...this.#open.values()].some(isIn), signal);
@@ -221,6 +246,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   /** Like `Cluster.renewCertificates`. */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#cluster.renewCertificates(material);
+    this.#discovered?.renewCertificates(material);
   }
 
   /** Like `Cluster.backup`, for all groups, including those placed on other nodes. */
@@ -238,6 +264,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   }
 
   async #stop(): Promise<void> {
+    if (this.#discovered !== undefined) await this.#discovered.leave();
     if (this.#cluster.failure === undefined) await this.#keeper.leave();
     await this.#keeper.stop();
     await this.#cluster.stop();
@@ -245,6 +272,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   async #change<T>(name: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
     checkGroupName(name);
+    if (options?.nodes !== undefined) checkManualMembers(this.#discovered, 'the `nodes` option');
     return this.#inSteps(`group ${name}`, options, steps);
   }
 
@@ -290,13 +318,28 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       const { onEvent: log } = this.#node;
       const onEvent = log && ((text: string): void => log(`group ${name}: ${text}`));
       const onFatal = (error: ClusterError): void => this.#onFatal(error, name);
-      const options = { ...this.#node, tls: undefined, stateMachine, onEvent, onFatal };
+      const options = {
+        ...this.#node,
+        tls: undefined,
+        secret: undefined,
+        stateMachine,
+        onEvent,
+        onFatal,
+      };
       const replica = await Cluster.startWithConsensus(options, consensusOf);
       this.#machines.set(replica, stateMachine);
       if (this.#catalogue.groups.get(name)?.id === group.id) this.#open.set(name, replica);
       return replica;
     };
     return this.#keeper.replicaOf(group) ?? this.#keeper.open(group, start);
+  }
+
+  #votesInGroup(): boolean {
+    return [...this.#open.values()].some(({ status, failure }) => {
+      const { voters, votersOutgoing } = status.raft.membership;
+      const votes = [...voters, ...votersOutgoing].includes(this.id);
+      return failure === undefined && (votes || status.raft.role === 'leader');
+    });
   }
 
   #recordOf(name: string): GroupRecord {
@@ -331,8 +374,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   /** A node failure fails all its groups, but is reported only once. */
   #onFatal(error: ClusterError, name: string | undefined): void {
-    if (name === undefined) void this.#keeper.stop();
-    else if (this.#cluster.failure !== undefined) return;
+    if (name === undefined) {
+      this.#discovered?.fail(error);
+      void this.#keeper.stop();
+    } else if (this.#cluster.failure !== undefined) return;
     const { onFatal } = this.#options;
     onFatal?.(error, name);
     if (this.listenerCount('error') > 0) return void this.emit('error', error, name);
@@ -350,6 +395,17 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       signal.throwIfAborted();
     }
   }
+}
+
+/** Returns the options that the groups share. @throws ClusterError BAD_OPTIONS */
+function checkedNodeSettings(options: HostOptions): NodeSettings {
+  checkCall(options, HOST_OPTIONS);
+  const { stateMachineFor, placement: _placement, onFatal: _onFatal, ...node } = options;
+  checkOptions({ ...node, stateMachine: new Catalogue() });
+  if (stateMachineFor !== undefined && typeof stateMachineFor !== 'function') {
+    throw new ClusterError('BAD_OPTIONS', 'stateMachineFor: must be a function');
+  }
+  return node;
 }
 
 type Steps<T> = (signal: AbortSignal) => Promise<T>;

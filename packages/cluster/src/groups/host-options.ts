@@ -60,6 +60,7 @@ export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   dataLogDir: true,
   clusterId: true,
   tls: true,
+  secret: true,
   timing: true,
   compareReplicas: true,
   checkSnapshots: true,

@@ -1,14 +1,24 @@
 import type { LogIndex, NodeId, ProgressStatus } from '@bellwether/raft';
 import { LIMITS } from '../limits.ts';
 
+export interface PromotionRule {
+  /** Consecutive checks at which a new voter must keep up. */
+  readonly promotionChecks?: number | undefined;
+}
+
 /**
  * The leader's view of which members keep up: at consecutive checks, they have everything that was
  * committed a round trip and a few flushes earlier.
  */
 export class CatchUpWatch {
+  readonly #checksMin: number;
   readonly #checksInStep = new Map<NodeId, number>();
   /** The commit index at recent checks, oldest first. */
   #commits: { readonly atMs: number; readonly index: LogIndex }[] = [];
+
+  constructor({ promotionChecks = LIMITS.promotionChecks }: PromotionRule = {}) {
+    this.#checksMin = promotionChecks;
+  }
 
   /**
    * Called every `LIMITS.membershipCheckTicks`.
@@ -31,7 +41,7 @@ export class CatchUpWatch {
 
   /** True if the member has kept up for the whole stabilisation period. */
   hasKeptUp(nodeId: NodeId): boolean {
-    return (this.#checksInStep.get(nodeId) ?? 0) >= LIMITS.promotionChecks;
+    return (this.#checksInStep.get(nodeId) ?? 0) >= this.#checksMin;
   }
 
   /** Discards observations from an earlier term. */

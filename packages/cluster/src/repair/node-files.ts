@@ -9,13 +9,16 @@ import { DEFAULT_SCRUB, REPAIR_LIMITS } from './limits.ts';
 
 /** Maintains a node's files in production, for all its groups: scrubbing and pruning. */
 export class NodeFiles {
-  readonly damagedFiles: DamagedFiles;
+  /** Undefined for a log in memory, which needs no maintenance. */
+  readonly damagedFiles: DamagedFiles | undefined;
   readonly #groups: () => GroupHost;
   readonly #scrubber: Scrubber | undefined;
   #pruneMs = 0;
 
   /** @param log the default group's log */
   constructor(options: ConsensusOptions, log: Log, groups: () => GroupHost) {
+    this.#groups = groups;
+    if (options.storage === 'memory') return;
     const { dataDirectory: directory, logDirectory, clusterId, scrub = {} } = options;
     const wallMs = (): number => systemClock.wallMs();
     const fileSystem = new RealFileSystem();
@@ -26,7 +29,6 @@ export class NodeFiles {
       clusterId,
       wallMs,
     });
-    this.#groups = groups;
     if (options.selfRepair === false) return;
     const targets = () => [...log.upkeep.scrubTargets(), ...groups().scrubTargets()];
     this.#scrubber = new Scrubber(targets, withDefaults(DEFAULT_SCRUB, scrub), systemClock.nowMs());
@@ -38,7 +40,7 @@ export class NodeFiles {
     this.#scrubber.tick(nowMs);
     if (nowMs < this.#pruneMs || this.#isRejoining(core)) return;
     this.#pruneMs = nowMs + REPAIR_LIMITS.pruneMs;
-    void this.damagedFiles.prune();
+    void this.damagedFiles?.prune();
   }
 
   /** Until the peers have replaced what was set aside, a recovery may need those files. */

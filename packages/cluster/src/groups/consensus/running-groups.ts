@@ -7,7 +7,8 @@ import {
 } from '@bellwether/storage';
 import { readToConsensus, writeCommitted, writeToService } from '../../channel/channel-frames.ts';
 import { raftConfig } from '../../channel/raft-config.ts';
-import type { ConsensusTiming } from '../../consensus-options.ts';
+import type { ConsensusOptions, ConsensusTiming } from '../../consensus-options.ts';
+import { retentionFor } from '../../driver/snapshot-taker.ts';
 import { fatalMessage, type ServiceRequest, type ToService } from '../../messages.ts';
 import { REPAIR_LIMITS } from '../../repair/limits.ts';
 import { Bundle, forEachItem, THE_NODE } from '../bundle.ts';
@@ -25,6 +26,7 @@ interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTur
   readonly timing: ConsensusTiming;
   readonly selfRepair?: boolean | undefined;
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
+  readonly storage?: ConsensusOptions['storage'];
   readonly openLog: (events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>) => SharedLog;
   /** Sends to the service. */
   readonly post: (message: ToService) => void;
@@ -36,6 +38,7 @@ export class RunningGroups {
   readonly #timing: ConsensusTiming;
   readonly #selfRepair: boolean | undefined;
   readonly #emptyVoter: RunningGroupsOptions['emptyVoter'];
+  readonly #storage: ConsensusOptions['storage'];
   readonly #damagedFiles: DamagedFiles | undefined;
   readonly #outgoing: Bundle;
   readonly #reports: GroupReports;
@@ -45,7 +48,14 @@ export class RunningGroups {
   readonly #deferred = new Map<GroupId, GroupSettings>();
   #retryMs = 0;
 
-  constructor({ post, openLog, selfRepair, emptyVoter, ...options }: RunningGroupsOptions) {
+  constructor({
+    post,
+    openLog,
+    selfRepair,
+    emptyVoter,
+    storage,
+    ...options
+  }: RunningGroupsOptions) {
     const onFatal = (error: Error): void => post(fatalMessage(error));
     const onNotCompacted = (error: unknown): void => {
       const text = `cannot compact the groups' log: ${String(error)}`;
@@ -54,6 +64,7 @@ export class RunningGroups {
     this.#timing = options.timing;
     this.#selfRepair = selfRepair;
     this.#emptyVoter = emptyVoter;
+    this.#storage = storage;
     this.#damagedFiles = options.repairLog?.damagedFiles;
     this.host = new GroupHost({
       ...options,
@@ -135,7 +146,7 @@ export class RunningGroups {
         group: id,
         config: raftConfig({ id: this.host.id, timing: this.#timing, members, start }),
         incarnation,
-        retention,
+        retention: retentionFor(this.#storage, retention),
         selfRepair: this.#selfRepair,
         damagedFiles: this.#damagedFiles,
         stateMachineVersion,

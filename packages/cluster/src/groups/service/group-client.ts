@@ -5,6 +5,7 @@ import type { ConsensusOptions } from '../../consensus-options.ts';
 import { ClusterError } from '../../errors.ts';
 import type { OnEvent } from '../../log-note.ts';
 import type { NodeStatus, PeerStatus } from '../../service.ts';
+import type { PeerAddress } from '../../transport/transport.ts';
 
 /** The service's end of a named group's consensus. */
 export class GroupClient extends ConsensusClient {
@@ -43,5 +44,9 @@ export class GroupClient extends ConsensusClient {
   /** Applies to the whole node, because its groups share the connections. */
   override renewCertificates(material: Given<KeyMaterial>): void {
     this.#defaultGroup.renewCertificates(material);
+  }
+
+  override setAddresses(addresses: readonly PeerAddress[]): void {
+    this.#defaultGroup.setAddresses(addresses);
   }
 }

@@ -1,0 +1,269 @@
+import { randomBytes, randomInt } from 'node:crypto';
+import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
+import { assert } from '../assert.ts';
+import { ClusterError } from '../errors.ts';
+import { SecureSockets } from '../transport/secure-socket.ts';
+import type { PeerAddress } from '../transport/transport.ts';
+import type { Address } from './announcement.ts';
+import { replicaTlsOf, secretsOf, type DiscoveryOptions } from './discovery-options.ts';
+import { DiscoveryPort } from './discovery-port.ts';
+import { lookUpDiscovery, parseDiscovery, sharesHost, type Discovery } from './discovery.ts';
+import type { FormationEnvironment, ManagedNode, NodePlan } from './environment.ts';
+import { Formation } from './formation.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+import { listenOnOwnAddress } from './own-address.ts';
+import {
+  directoryOfPort,
+  portsByLastUse,
+  readReplicaFile,
+  writeReplicaFile,
+} from './replica-file.ts';
+
+/** The settings that discovery has chosen for a node. */
+export interface NodeSetup {
+  readonly id: NodeId;
+  readonly clusterId: string;
+  /** This node comes first. Port 0 means that it has no network. */
+  readonly peers: readonly PeerAddress[];
+  readonly start: 'founds' | 'joins';
+  /** Undefined for a log in memory. */
+  readonly dataDir: string | undefined;
+}
+
+export interface RunningNode extends ManagedNode {
+  /** Sets the listener that is called after each new `status`. */
+  watchStatus(listener: () => void): void;
+}
+
+export interface DiscoveredNodeOptions {
+  /** Replicas with different names ignore each other. */
+  readonly name: string;
+  /** Must have passed `problemsInDiscovery`. Without `discovery`, the replica runs alone. */
+  readonly options: DiscoveryOptions;
+  readonly dataDir: string | undefined;
+  readonly recoverAfterMs?: number | undefined;
+  /** See `FormationEnvironment.startNode`. The caller stops the last node that it has started. */
+  readonly startNode: (setup: NodeSetup) => Promise<RunningNode>;
+  /** Called only without `dataDir`. */
+  readonly stopNode?: () => void;
+  readonly onEvent: FormationEnvironment['onEvent'];
+  /** Receives the problems that arise after the start. */
+  readonly onError: (error: ClusterError) => void;
+}
+
+const ALONE: Address = { host: '127.0.0.1', port: 0 };
+
+/** Runs a `Formation` with the real network, clock and disk. */
+export class DiscoveredNode {
+  readonly #options: DiscoveredNodeOptions;
+  readonly #discovery: Discovery | undefined;
+  readonly #port: DiscoveryPort;
+  /** Checked on every tick. */
+  readonly #waits = new Set<() => void>();
+  #formation: Formation | undefined;
+  #dataDir: string | undefined;
+  #hasRecord = false;
+  #timer: NodeJS.Timeout | undefined;
+  #starting: Promise<void> | undefined;
+  #failure: Error | undefined;
+  #isStarted = false;
+  #isClosed = false;
+
+  /** @throws ClusterError BAD_OPTIONS if the certificates are unusable */
+  constructor(options: DiscoveredNodeOptions) {
+    const { discovery, port, secret, tls } = options.options;
+    const parsed = discovery === undefined ? undefined : parseDiscovery(discovery, port);
+    assert(typeof parsed !== 'string', 'the options have been checked');
+    this.#options = options;
+    this.#discovery = parsed;
+    this.#port = new DiscoveryPort(
+      new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) }),
+    );
+  }
+
+  /** The error after which this replica cannot continue. */
+  get failure(): Error | undefined {
+    return this.#failure;
+  }
+
+  /** Why this replica is not ready to serve; undefined if it is. */
+  get problem(): string | undefined {
+    if (this.#failure !== undefined) return this.#failure.message;
+    return this.#formation === undefined ? 'this replica is starting' : this.#formation.problem;
+  }
+
+  /**
+   * Resolves when this replica is a member, and has caught up if it is to vote.
+   *
+   * @throws ClusterError WRONG_SECRET, LISTEN_FAILED, DATA_DIR_FAILED, BAD_OPTIONS, ABORTED; the
+   *   errors of `startNode` and `fail`
+   */
+  async start(): Promise<void> {
+    const { signal } = this.#options.options;
+    try {
+      await this.#begin();
+      await this.#until(() => this.problem === undefined || signal?.aborted === true);
+      if (this.#failure !== undefined) throw this.#failure;
+      signal?.throwIfAborted();
+      this.#isStarted = true;
+    } catch (error) {
+      const { problem = 'the start was aborted' } = this;
+      await this.leave();
+      if (signal?.aborted !== true || error !== signal.reason) throw error;
+      throw new ClusterError('ABORTED', `aborted; ${problem}`, { cause: error });
+    }
+  }
+
+  /** Moves this replica's vote to another, if there is one. Stop the node afterwards. */
+  async leave(): Promise<void> {
+    const formation = this.#formation;
+    if (formation !== undefined && this.#discovery !== undefined && !this.#isClosed) {
+      formation.leave();
+      this.#tick();
+      await this.#until(() => formation.hasLeft);
+    }
+    this.#close();
+    await this.#starting;
+  }
+
+  /** The node has stopped with an error. */
+  fail(error: Error): void {
+    this.#failure ??= error;
+    this.#close();
+  }
+
+  /** @param material must have passed `checkRenewal` */
+  renewCertificates(material: Given<KeyMaterial>): void {
+    this.#port.renewCertificates(material);
+  }
+
+  async #begin(): Promise<void> {
+    const { name, options, dataDir, recoverAfterMs } = this.#options;
+    const discovery = this.#discovery;
+    const address = discovery === undefined ? ALONE : await this.#listen(discovery);
+    const isShared = discovery !== undefined && sharesHost(discovery) && dataDir !== undefined;
+    this.#dataDir = isShared ? directoryOfPort(dataDir, address.port) : dataDir;
+    const stored =
+      this.#dataDir === undefined ? undefined : await readReplicaFile(this.#dataDir, name);
+    this.#hasRecord = stored !== undefined;
+    const listed = discovery?.kind === 'list' ? discovery.entries.length : 1;
+    const settings = {
+      name,
+      address,
+      isDynamic: discovery?.kind === 'name',
+      expectedReplicas: discovery === undefined ? 1 : (options.expectedReplicas ?? listed),
+      maxVoters: options.maxVoters ?? 5,
+      isDurable: dataDir !== undefined,
+      recoverAfterMs,
+    };
+    const formation = new Formation(settings, this.#environment(), stored);
+    this.#formation = formation;
+    this.#port.onProbe = (request) => {
+      this.#planTick();
+      return formation.onProbe(request);
+    };
+    this.#tick();
+  }
+
+  async #listen(discovery: Discovery): Promise<Address> {
+    const { options, dataDir, onEvent } = this.#options;
+    const preferredPorts = dataDir === undefined ? [] : await portsByLastUse(dataDir);
+    let dueMs = realTime.nowMs() + FORMATION_LIMITS.settleMs;
+    const onWaiting = (reason: string): void => {
+      if (realTime.nowMs() < dueMs) return;
+      dueMs = realTime.nowMs() + FORMATION_LIMITS.reportMs;
+      onEvent(`waiting for a cluster: ${reason}`, 'warn');
+    };
+    return listenOnOwnAddress({
+      discovery,
+      options,
+      preferredPorts,
+      listener: this.#port,
+      onWaiting,
+    });
+  }
+
+  #environment(): FormationEnvironment {
+    const discovery = this.#discovery;
+    const { onEvent, onError } = this.#options;
+    return {
+      nowMs: () => realTime.nowMs(),
+      newNodeId: () => randomInt(1, 2 ** 31),
+      newClusterId: () => randomBytes(8).toString('hex'),
+      lookUp: (onDone) =>
+        discovery ? void lookUpDiscovery(discovery).then(onDone) : onDone([ALONE]),
+      probe: (address, request, onDone) => {
+        if (discovery === undefined) onDone('silent');
+        else void this.#port.probe(address, request).then(onDone);
+      },
+      startNode: (plan, onDone) => {
+        this.#starting = this.#startNode(plan).then(onDone, (error: ClusterError) => {
+          this.fail(error);
+          if (this.#isStarted) onError(error);
+        });
+      },
+      stopNode: () => this.#options.stopNode?.(),
+      onEvent,
+      onError: (error) => {
+        if (this.#isStarted || error.code !== 'WRONG_SECRET') onError(error);
+        else this.fail(error);
+      },
+    };
+  }
+
+  /** The record is written first, so that no vote is ever cast under an id that can be lost. */
+  async #startNode(plan: NodePlan): Promise<ManagedNode> {
+    const { name, startNode } = this.#options;
+    const { id, cluster, members: peers, start } = plan;
+    const dataDir = this.#dataDir;
+    if (dataDir !== undefined && !this.#hasRecord) {
+      await writeReplicaFile(dataDir, name, plan, 'create');
+    }
+    const clusterId = `${name}.${cluster.id}`;
+    const node = await startNode({ id, clusterId, peers, start, dataDir });
+    node.watchStatus(() => this.#tick());
+    if (dataDir === undefined || start === 'joins') return node;
+    // Once others may have joined, a lost log must not lead to a second bootstrap.
+    await this.#until(() => node.status.raft.commitIndex > 0 && node.status.leadership.isServing);
+    if (!this.#isClosed)
+      await writeReplicaFile(dataDir, name, { ...plan, start: 'joins' }, 'replace');
+    return node;
+  }
+
+  #tick(): void {
+    if (this.#isClosed) return;
+    this.#formation?.tick();
+    for (const check of this.#waits) check();
+    // Waking up is most of what an idle replica costs, so at rest only a new status does it.
+    if (this.#formation?.isAtRest !== true) this.#planTick();
+  }
+
+  #planTick(): void {
+    if (this.#isClosed) return;
+    this.#timer ??= realTime.setTimeout(() => {
+      this.#timer = undefined;
+      this.#tick();
+    }, FORMATION_LIMITS.tickMs);
+  }
+
+  /** Also resolves when this object closes. */
+  #until(isOver: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const check = (): void => {
+        if (!this.#isClosed && !isOver()) return;
+        this.#waits.delete(check);
+        resolve();
+      };
+      this.#waits.add(check);
+      check();
+    });
+  }
+
+  #close(): void {
+    this.#isClosed = true;
+    realTime.clearTimeout(this.#timer);
+    this.#port.close();
+    for (const check of this.#waits) check();
+  }
+}

@@ -1,0 +1,69 @@
+import type { NodeId } from '@bellwether/raft';
+import type { ClusterError } from '../errors.ts';
+import type { MembersChange } from '../membership/members.ts';
+import type { NodeStatus } from '../service.ts';
+import type { PeerAddress } from '../transport/transport.ts';
+import type { Address, Announcement, ClusterName, ProbeResult } from './announcement.ts';
+
+/** The settings of one replica's formation. */
+export interface FormationSettings {
+  readonly name: string;
+  readonly address: Address;
+  /** True if the addresses come from DNS, whose answers may lag. */
+  readonly isDynamic: boolean;
+  /** A bootstrap needs a majority of this many replicas. */
+  readonly expectedReplicas: number;
+  readonly maxVoters: 3 | 5;
+  /** True if replicas keep their log, and with it their id, over a restart. */
+  readonly isDurable: boolean;
+  readonly recoverAfterMs?: number | undefined;
+}
+
+/** A replica's place in its cluster. A durable replica stores it beside its log. */
+export interface ReplicaRecord {
+  readonly id: NodeId;
+  readonly cluster: ClusterName;
+  readonly start: 'founds' | 'joins';
+}
+
+/** How to start a node. */
+export interface NodePlan extends ReplicaRecord {
+  /** The consensus addresses of this node and of the members that it knows. */
+  readonly members: readonly PeerAddress[];
+}
+
+/** A running node, as the formation controls it. */
+export interface ManagedNode {
+  readonly status: NodeStatus;
+  /** Requests a change. Its outcome shows in `status`. */
+  changeMembers(change: MembersChange): void;
+  setAddresses(addresses: readonly PeerAddress[]): void;
+  /** True while the node votes in a group other than the one that `status` describes. */
+  votesElsewhere?(): boolean;
+  /** Called on the leader, repeatedly, for a member whose process has ended. */
+  onCrashed?(id: NodeId): void;
+  /** This node has lost its connections in a way that others may take for its crash. */
+  onCutOff?(): void;
+}
+
+/** Everything that a formation needs from outside. The simulator supplies its own. */
+export interface FormationEnvironment {
+  /** Monotonic. */
+  nowMs(): number;
+  /** Returns an id that no replica has ever had. */
+  newNodeId(): NodeId;
+  newClusterId(): string;
+  /** Resolves the discovery setting to addresses, or to the reason why that failed. */
+  lookUp(done: (result: readonly Address[] | string) => void): void;
+  probe(address: Address, request: Announcement, done: (result: ProbeResult) => void): void;
+  /**
+   * Starts a node in place of the current one, if any. A node that bootstraps a cluster which
+   * replaces another starts with the state of the current node.
+   */
+  startNode(plan: NodePlan, done: (node: ManagedNode) => void): void;
+  /** Stops the current node, whose state is no longer needed. */
+  stopNode(): void;
+  onEvent(text: string, level: 'info' | 'warn'): void;
+  /** WRONG_SECRET, NO_MAJORITY or SPLIT_CLUSTER. The formation continues. */
+  onError(error: ClusterError): void;
+}

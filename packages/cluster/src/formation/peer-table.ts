@@ -1,0 +1,177 @@
+import {
+  addressText,
+  isSameAddress,
+  type Address,
+  type Announcement,
+  type ProbeResult,
+} from './announcement.ts';
+import type { FormationEnvironment, FormationSettings } from './environment.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+
+/** What is known about one address. */
+export interface Sighting {
+  readonly address: Address;
+  /** True if the latest lookup returned it. */
+  isListed: boolean;
+  /** The outcome of this replica's latest probe; undefined before the first. */
+  outcome: 'answered' | Exclude<ProbeResult, Announcement> | undefined;
+  /** Since when probes have had that outcome. */
+  outcomeSinceMs: number;
+  /** When the probe with that outcome was sent. */
+  outcomeAskedMs: number;
+  /** The latest announcement from there, whether it was an answer or a probe. */
+  announcement: Announcement | undefined;
+  heardMs: number;
+  /** When it was last listed, heard from, or named by another replica. */
+  mentionedMs: number;
+  probedMs: number;
+  isProbing: boolean;
+}
+
+interface PeerTableOptions {
+  readonly settings: Pick<FormationSettings, 'name' | 'address'>;
+  readonly environment: Pick<FormationEnvironment, 'lookUp' | 'probe'>;
+  readonly nowMs: () => number;
+  readonly announce: () => Announcement;
+}
+
+/** The addresses that a replica knows, from lookups and from its peers, and what runs there. */
+export class PeerTable {
+  readonly #options: PeerTableOptions;
+  readonly #sightings = new Map<string, Sighting>();
+  #lookedUpMs = -Infinity;
+  #isLookingUp = false;
+  /** Why the latest lookup failed; undefined if it succeeded. */
+  lookupProblem: string | undefined = 'the first lookup has not finished';
+  /** Since when lookups have returned this replica's own address. */
+  listedSinceMs: number | undefined;
+  /** When a replica that belongs to a cluster was last heard. */
+  clusterHeardMs = -Infinity;
+
+  constructor(options: PeerTableOptions) {
+    this.#options = options;
+  }
+
+  get sightings(): readonly Sighting[] {
+    return [...this.#sightings.values()];
+  }
+
+  /** The announcements that are recent enough to act on. */
+  get announcements(): readonly Announcement[] {
+    const oldestMs = this.#options.nowMs() - FORMATION_LIMITS.announcementMs;
+    return this.sightings.flatMap(({ announcement, heardMs }) =>
+      announcement !== undefined && heardMs >= oldestMs ? [announcement] : [],
+    );
+  }
+
+  at(address: Address): Sighting | undefined {
+    return this.#sightings.get(addressText(address));
+  }
+
+  /** Starts a lookup, unless one was started in the last `intervalMs`. */
+  lookUp(intervalMs: number): void {
+    const { environment, nowMs } = this.#options;
+    if (this.#isLookingUp || nowMs() - this.#lookedUpMs < intervalMs) return;
+    this.#isLookingUp = true;
+    this.#lookedUpMs = nowMs();
+    environment.lookUp((result) => {
+      this.#isLookingUp = false;
+      this.lookupProblem = typeof result === 'string' ? result : undefined;
+      if (typeof result !== 'string') this.#onListed(result);
+    });
+  }
+
+  /** Probes `address`, unless that was done in the last `intervalMs`. */
+  probe(address: Address, intervalMs: number): void {
+    const { environment, nowMs, announce } = this.#options;
+    const sighting = this.at(address) ?? this.mention(address);
+    if (sighting === undefined || sighting.isProbing) return;
+    if (nowMs() - sighting.probedMs < intervalMs) return;
+    sighting.isProbing = true;
+    sighting.probedMs = nowMs();
+    environment.probe(sighting.address, announce(), (result) => this.#onResult(sighting, result));
+  }
+
+  /** Records what a replica has said about itself and its peers. */
+  hear(announcement: Announcement): void {
+    if (announcement.name !== this.#options.settings.name) return;
+    const sighting = this.mention(announcement);
+    if (sighting === undefined) return;
+    // The latest probe reached an earlier process, or none.
+    if (sighting.announcement?.id !== announcement.id) sighting.outcome = undefined;
+    sighting.announcement = announcement;
+    sighting.heardMs = this.#options.nowMs();
+    if (announcement.cluster !== undefined) this.clusterHeardMs = sighting.heardMs;
+    for (const peer of announcement.peers) this.mention(peer);
+  }
+
+  /** Adds an address. Returns undefined for this replica's own, and if the table is full. */
+  mention({ host, port }: Address): Sighting | undefined {
+    const address = { host, port };
+    if (port === 0 || isSameAddress(address, this.#options.settings.address)) return undefined;
+    const known = this.at(address);
+    if (known === undefined && this.#sightings.size >= FORMATION_LIMITS.addressesMax) {
+      return undefined;
+    }
+    const sighting = known ?? newSighting(address);
+    sighting.mentionedMs = this.#options.nowMs();
+    this.#sightings.set(addressText(address), sighting);
+    return sighting;
+  }
+
+  /** Drops the addresses that nothing has referred to for a while. */
+  prune(): void {
+    const oldestMs = this.#options.nowMs() - FORMATION_LIMITS.unreachableMs;
+    for (const [key, { mentionedMs }] of this.#sightings) {
+      if (mentionedMs < oldestMs) this.#sightings.delete(key);
+    }
+  }
+
+  #onListed(addresses: readonly Address[]): void {
+    const { settings, nowMs } = this.#options;
+    for (const sighting of this.#sightings.values()) sighting.isListed = false;
+    for (const address of addresses) {
+      const sighting = this.mention(address);
+      if (sighting !== undefined) sighting.isListed = true;
+    }
+    // One DNS server of several may still give an older answer.
+    if (addresses.some((address) => isSameAddress(address, settings.address))) {
+      this.listedSinceMs ??= nowMs();
+    }
+  }
+
+  #onResult(sighting: Sighting, result: ProbeResult): void {
+    const { settings, nowMs } = this.#options;
+    sighting.isProbing = false;
+    let outcome: Sighting['outcome'] = 'refused';
+    if (typeof result === 'string') outcome = result;
+    else if (result.name === settings.name) {
+      this.hear(result);
+      // A replica that has several addresses counts once, at the one that it announces.
+      if (isSameAddress(result, sighting.address)) outcome = 'answered';
+    }
+    if (outcome === 'refused') {
+      // A replica has started there since this probe was sent.
+      if (sighting.heardMs >= sighting.probedMs) return;
+      sighting.announcement = undefined;
+    }
+    if (sighting.outcome !== outcome) sighting.outcomeSinceMs = nowMs();
+    sighting.outcome = outcome;
+    sighting.outcomeAskedMs = sighting.probedMs;
+  }
+}
+
+function newSighting(address: Address): Sighting {
+  return {
+    address,
+    isListed: false,
+    outcome: undefined,
+    outcomeSinceMs: 0,
+    outcomeAskedMs: 0,
+    announcement: undefined,
+    heardMs: -Infinity,
+    mentionedMs: 0,
+    probedMs: -Infinity,
+    isProbing: false,
+  };
+}

@@ -1,0 +1,86 @@
+import { NO_NODE, type LogIndex } from '@bellwether/raft';
+import { isQuorum } from '../driver/succession.ts';
+import { findMember } from '../membership/members.ts';
+import type { NodeStatus } from '../service.ts';
+import { discoveryAddress, isSameAddress, type Address, type Located } from './announcement.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+import { LEAVING_NOTE } from './member-plan.ts';
+
+/* Questions about a node's own place in its cluster, answered from its status. */
+
+export function leaderOf({ members, leadership }: NodeStatus): Located | undefined {
+  if (members === undefined || leadership.leaderId === NO_NODE) return undefined;
+  const leader = findMember(members, leadership.leaderId);
+  return leader && discoveryAddress(leader);
+}
+
+/** True if the target membership has this node, at its present address, and not as leaving. */
+export function isRegistered({ members, isMember, raft }: NodeStatus, address: Address): boolean {
+  const own = members?.members.find(({ id }) => id === raft.id);
+  if (!isMember || own === undefined) return false;
+  return own.note !== LEAVING_NOTE && isSameAddress(discoveryAddress(own), address);
+}
+
+/** True unless this node is meant to vote and is still catching up. */
+export function hasItsRole({ members, raft }: NodeStatus): boolean {
+  const role = members?.members.find(({ id }) => id === raft.id)?.role;
+  return role === 'learner' || raft.membership.voters.includes(raft.id);
+}
+
+/** True if this node neither votes nor will be made a voter, according to its latest entry. */
+export function isReleased({ members, raft }: NodeStatus): boolean {
+  const { voters, votersOutgoing } = raft.membership;
+  if (raft.role === 'leader' || [...voters, ...votersOutgoing].includes(raft.id)) return false;
+  return members?.members.find(({ id }) => id === raft.id)?.note === LEAVING_NOTE;
+}
+
+/** The voters to which this node has no connection. */
+function unreachableVoters({ peers, raft }: NodeStatus): readonly string[] {
+  const { voters, votersOutgoing } = raft.membership;
+  return peers
+    .filter(
+      ({ nodeId, connected }) => !connected && [...voters, ...votersOutgoing].includes(nodeId),
+    )
+    .map(({ nodeId, address }) => `${nodeId} at ${address}`);
+}
+
+/** True if closed connections, as opposed to silent ones, separate this node from a leader. */
+export function isCutOff(status: NodeStatus): boolean {
+  const { leadership, peers, raft } = status;
+  if (unreachableVoters(status).length === 0) return false;
+  if (leadership.leaderId === NO_NODE) return true;
+  const reachable = [raft.id, ...peers.filter((it) => it.connected).map((it) => it.nodeId)];
+  if (!reachable.includes(leadership.leaderId)) return true;
+  return leadership.role === 'leader' && !isQuorum(reachable, raft.membership.voters);
+}
+
+/** Explains why a node is not a member of a cluster that has a leader. */
+export function unreachedText({ port }: Address): string {
+  return (
+    `waiting for the leader, which must reach port ${port + 1} here, and admits at most ` +
+    `${FORMATION_LIMITS.replicasMax} replicas`
+  );
+}
+
+/** Explains why there is no leader, and what an operator can do. */
+export function lostMajorityText(status: NodeStatus, isDurable: boolean): string {
+  const missing = unreachableVoters(status);
+  const { voters } = status.raft.membership;
+  if (missing.length === 0) return 'this replica cannot reach a leader';
+  const remedy = isDurable
+    ? 'Start them again with their data directories'
+    : 'Unless they are only cut off, restart all replicas, which discards the state, or set ' +
+      '`recoverAfterMs` to continue from the survivors';
+  const counts = `${missing.length} of its ${voters.length} voters`;
+  return `the cluster has no leader: ${counts} cannot be reached (${missing.join(', ')}). ${remedy}`;
+}
+
+/** Waits until a condition on the latest membership entry holds, and that entry is committed. */
+export class CommittedCondition {
+  #index: LogIndex | undefined;
+
+  isMet(holds: boolean, { raft }: NodeStatus): boolean {
+    this.#index = holds ? (this.#index ?? raft.lastIndex) : undefined;
+    return this.#index !== undefined && raft.commitIndex >= this.#index;
+  }
+}

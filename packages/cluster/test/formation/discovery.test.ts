@@ -1,0 +1,112 @@
+import { join } from 'node:path';
+import { Cluster, ClusterHost, type DiscoveryOptions } from '@bellwether/cluster';
+import { CertificateAuthority, findFreePortBlock, whyNoCertificates } from '@bellwether/testbed';
+import { describe, expect, it } from 'vitest';
+import { Accounts, deposit, type Bank } from '../embedding/accounts.ts';
+import { temporaryDirectory, type AtEnd } from '../support.ts';
+
+const SECRET = 'a secret of enough characters';
+
+/** A host list with room for `count` nodes. */
+async function hosts(count: number): Promise<string[]> {
+  const first = await findFreePortBlock(2 * count);
+  return Array.from({ length: count }, (_, i) => `localhost:${first + 2 * i}`);
+}
+
+function starter(atEnd: AtEnd) {
+  const directory = temporaryDirectory(atEnd);
+  return async (name: string, options: DiscoveryOptions): Promise<Bank> => {
+    const dataDir = join(directory, name);
+    const { discovery } = options;
+    const cluster = await Cluster.start({
+      ...options,
+      discovery,
+      dataDir,
+      stateMachine: new Accounts(),
+    });
+    atEnd(() => cluster.stop());
+    return cluster;
+  };
+}
+
+describe.concurrent('with discovery', { timeout: 60_000 }, () => {
+  it('a Cluster keeps its ids and state over a restart at new addresses', async (test) => {
+    const start = starter(test.onTestFinished);
+    const startAll = async (secret: string[]): Promise<Bank[]> => {
+      const discovery = await hosts(3);
+      return Promise.all(['a', 'b', 'c'].map((name) => start(name, { discovery, secret })));
+    };
+    const before = await startAll([SECRET]);
+    await before[0]!.propose(deposit('ann', 5));
+    await expect(before[0]!.removeNode(before[1]!.id)).rejects.toThrow('with `discovery`, nodes');
+    await Promise.all(before.map((node) => node.stop()));
+
+    const after = await startAll([`new ${SECRET}`, SECRET]);
+    expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id));
+    expect(await Promise.all(after.map((it) => it.read({ account: 'ann' })))).toEqual([5, 5, 5]);
+  });
+
+  it.skipIf(whyNoCertificates())('nodes may share one certificate', async (test) => {
+    const start = starter(test.onTestFinished);
+    const authority = new CertificateAuthority();
+    const material = { ...authority.issue(['shop.internal']), ca: [authority.certificate] };
+    const options = { discovery: await hosts(2), expectedReplicas: 1 };
+    const tls = { material, peerNames: ['shop.internal'] };
+    const first = await start('a', { ...options, tls });
+    await first.propose(deposit('ann', 5));
+    const foreign = { ...tls, material: { ...material, ...authority.issue(['blog.internal']) } };
+    await expect(start('x', { ...options, tls: foreign })).rejects.toMatchObject({
+      code: 'WRONG_SECRET',
+    });
+    const second = await start('b', { ...options, tls });
+    await first.stop();
+    expect(await second.propose(deposit('ann'))).toBe(6);
+  });
+
+  it('the groups of a ClusterHost move to the node that replaces it', async (test) => {
+    const directory = temporaryDirectory(test.onTestFinished);
+    const options = { discovery: await hosts(2), expectedReplicas: 1, secret: SECRET };
+    const start = async (name: string): Promise<ClusterHost> => {
+      const dataDir = join(directory, name);
+      const host = await ClusterHost.start({
+        ...options,
+        dataDir,
+        stateMachineFor: () => new Accounts(),
+      });
+      test.onTestFinished(() => host.stop());
+      return host;
+    };
+    const old = await start('old');
+    await (await old.group<unknown>('bank')).propose(deposit('ann', 5));
+    await expect(old.createGroup('pinned', { nodes: [old.id] })).rejects.toThrow('`nodes` option');
+    const next = await start('new');
+    await old.stop();
+    expect(await (await next.group<unknown>('bank')).propose(deposit('ann'))).toBe(6);
+  });
+
+  it('an abort ends the wait for a cluster', async (test) => {
+    const stop = new AbortController();
+    const waiting = starter(test.onTestFinished)('a', {
+      discovery: await hosts(3),
+      signal: stop.signal,
+    });
+    stop.abort();
+    await expect(waiting).rejects.toMatchObject({ code: 'ABORTED' });
+  });
+
+  it.for<[object, string]>([
+    [{ id: 1 }, 'id: cannot be used with discovery'],
+    [{ secret: 'short' }, 'secret: must have at least 16 characters'],
+    [{ maxVoters: 4 }, 'maxVoters: must be 3 or 5'],
+    [{ port: 1.5 }, 'port: must be an integer'],
+    [{ secrets: [SECRET] }, 'secret'],
+    [{ discovery: '192.0.2.1', host: '192.0.2.1' }, 'would accept anyone on the network'],
+  ])('refuses %j', async ([options, message], test) => {
+    await expect(
+      starter(test.onTestFinished)('a', { discovery: 'local', ...options }),
+    ).rejects.toMatchObject({
+      code: 'BAD_OPTIONS',
+      message: expect.stringContaining(message) as string,
+    });
+  });
+});

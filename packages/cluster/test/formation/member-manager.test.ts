@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import type { Announcement } from '../../src/formation/announcement.ts';
+import { MemberManager } from '../../src/formation/member-manager.ts';
+import { PeerTable } from '../../src/formation/peer-table.ts';
+import type { Member, NodeStatus } from '../../src/index.ts';
+import { memberOf } from '../../src/membership/initial-membership.ts';
+
+function announcement(id: number): Announcement {
+  const flags = { isRunning: true, isLeaving: false, isClosing: false };
+  const place = { id, host: `10.0.0.${id}`, port: 7400, cluster: { id: 'c', replaces: [] } };
+  return { ...place, name: 'app', peers: [], appliedIndex: 0, ...flags };
+}
+
+/** The only voter, node 1, to which node 2 never connects. Its changes take effect at once. */
+function leader() {
+  const address = announcement(1);
+  const settings = { name: 'app', address, isDynamic: true, expectedReplicas: 1, isDurable: false };
+  let nowMs = 0;
+  let members: readonly Member[] = [memberOf({ ...address, port: 7401 })];
+  let leaving: readonly Member[] = [];
+  const history: string[] = [];
+  const table = new PeerTable({
+    settings,
+    nowMs: () => nowMs,
+    announce: () => address,
+    environment: { lookUp: () => undefined, probe: (_to, _request, onDone) => onDone('silent') },
+  });
+  const manager = new MemberManager(
+    {
+      get status() {
+        const raft = { id: 1, membership: { voters: [1] } };
+        const status = { members: { version: history.length, members, leaving }, peers: [], raft };
+        return status as unknown as NodeStatus;
+      },
+      changeMembers: (change) => {
+        leaving = members.filter(({ id }) => change.members.every((it) => it.id !== id));
+        members = change.members;
+        history.push(members.map(({ id, role }) => `${id}${role[0]}`).join());
+      },
+      setAddresses: () => undefined,
+    },
+    table,
+    { ...settings, maxVoters: 5 },
+  );
+  const run = (durationMs: number, heard?: Announcement): void => {
+    for (const endMs = nowMs + durationMs; nowMs < endMs; nowMs += 50) {
+      if (heard !== undefined) table.hear(heard);
+      manager.tick(address, nowMs);
+    }
+  };
+  return { run, history };
+}
+
+it('keeps a replica that announces itself but cannot connect, as a learner', () => {
+  const { run, history } = leader();
+  run(60_000, announcement(2));
+  expect(history).toEqual(['1v,2v', '1v,2l']);
+});
+
+it('gives a replica that is added again its time to connect again', () => {
+  const { run, history } = leader();
+  run(100, announcement(2));
+  run(10_000);
+  expect(history.splice(1).at(-1)).toBe('1v');
+  run(4_000, announcement(2));
+  expect(history).toEqual(['1v,2v', '1v,2v']);
+});

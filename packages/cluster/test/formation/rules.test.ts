@@ -1,0 +1,213 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { parseAnnouncement, type Announcement } from '../../src/formation/announcement.ts';
+import { firstStep } from '../../src/formation/bootstrap.ts';
+import { parseDiscovery } from '../../src/formation/discovery.ts';
+import type { FormationSettings } from '../../src/formation/environment.ts';
+import { planMembers, type Candidate } from '../../src/formation/member-plan.ts';
+import { PeerTable } from '../../src/formation/peer-table.ts';
+import { readReplicaFile, writeReplicaFile } from '../../src/formation/replica-file.ts';
+import type { ProbeResult } from '../../src/internal.ts';
+import { temporaryDirectory } from '../support.ts';
+
+const at = (id: number) => ({ id, host: `10.0.0.${id}`, port: 7400 });
+
+function announcement(id: number, more: Partial<Announcement> = {}): Announcement {
+  const flags = { isRunning: false, isLeaving: false, isClosing: false };
+  return { ...at(id), name: 'app', peers: [], appliedIndex: 0, ...flags, ...more };
+}
+
+describe('the discovery option', () => {
+  it.each([
+    ['shop.default.svc', 'name', ['shop.default.svc:7400']],
+    ['Shop:9000\n', 'name', ['shop:9000']],
+    ['a, b:7500,,a', 'list', ['a:7400', 'b:7500']],
+    [
+      ['10.0.0.1', '[fd00::1]:7402', 'fd00::2'],
+      'list',
+      ['10.0.0.1:7400', 'fd00::1:7402', 'fd00::2:7400'],
+    ],
+  ])('reads %j', (given, kind, addresses) => {
+    const parsed = parseDiscovery(given);
+    if (typeof parsed === 'string') expect.fail(parsed);
+    expect([parsed.kind, parsed.entries.map((it) => `${it.host}:${it.port}`)]).toEqual([
+      kind,
+      addresses,
+    ]);
+  });
+
+  it.each([
+    ['', 'must be a DNS name'],
+    [7, 'must be a DNS name'],
+    ['http://shop', '"http://shop" is not host or host:port'],
+    ['a:65535', 'is not host or host:port'],
+    ['a:7400,a:7401', 'the replica at a:7400 also needs port 7401'],
+    [Array.from({ length: 65 }, (_, i) => `h${i}`), 'has more than 64 entries'],
+  ])('refuses %j', (given, message) => {
+    expect(parseDiscovery(given)).toContain(message);
+  });
+});
+
+describe('announcements', () => {
+  it('keep fields of later releases out of the way', () => {
+    const text = JSON.stringify({ ...announcement(1), later: [1] });
+    expect(parseAnnouncement(text)).toMatchObject(announcement(1));
+  });
+
+  it('are refused, without an exception, if a field has another type', () => {
+    const wrong = fc.oneof(fc.constant(null), fc.constant(-1), fc.constant([[]]), fc.constant(''));
+    const keys = [...Object.keys(announcement(1)), 'cluster', 'leader'];
+    fc.assert(
+      fc.property(fc.constantFrom(...keys), wrong, fc.json(), (key, value, other) => {
+        expect(
+          parseAnnouncement(JSON.stringify({ ...announcement(1), [key]: value })),
+        ).toBeUndefined();
+        expect(parseAnnouncement(other)).toBeUndefined();
+      }),
+    );
+  });
+});
+
+describe('a replica without a cluster', () => {
+  /** Replica 5 has probed each of `peers`, which DNS lists, and has waited for `waitedMs`. */
+  function stepWith(
+    peers: Readonly<Record<number, ProbeResult>>,
+    { waitedMs = 3_000, isListed = true, expectedReplicas = 1 } = {},
+  ): string {
+    const settings: FormationSettings = {
+      name: 'app',
+      address: at(5),
+      isDynamic: true,
+      expectedReplicas,
+      maxVoters: 5,
+      isDurable: false,
+    };
+    let nowMs = 0;
+    const listed = [...Object.keys(peers).map(Number), ...(isListed ? [5] : [])].map(at);
+    const table = new PeerTable({
+      settings,
+      nowMs: () => nowMs,
+      announce: () => announcement(5),
+      environment: {
+        lookUp: (onDone) => onDone(listed),
+        probe: ({ host }, _request, onDone) => onDone(peers[Number(host.split('.')[3])]!),
+      },
+    });
+    table.lookUp(0);
+    for (const { address } of table.sightings) table.probe(address, 0);
+    nowMs = waitedMs;
+    const step = firstStep({ id: 5, settings, table, nowMs });
+    return step.kind === 'wait' ? step.reason : step.kind;
+  }
+  const cluster = { id: 'c', replaces: [] };
+
+  it.each<[string, ...Parameters<typeof stepWith>]>([
+    ['bootstrap', { 6: announcement(6), 7: 'refused' }],
+    ['bootstrap', { 4: announcement(4, { name: 'another application' }) }],
+    ['may not be in DNS yet', {}, { waitedMs: 2_900 }],
+    ['publishNotReadyAddresses', {}, { isListed: false }],
+    ['bootstrap', { 6: announcement(6) }, { isListed: false }],
+    ['10.0.0.4:7400 is next to bootstrap', { 4: announcement(4) }],
+    ['10.0.0.9:7400 does not answer', { 6: announcement(6, { peers: [at(9)] }), 9: 'silent' }],
+    ['10.0.0.9:7400 does not answer', { 6: announcement(6, { peers: [at(9)] }) }],
+    ['does not answer', { 6: 'silent' }, { waitedMs: 60_000 }],
+    ['1 of 3 expected', { 6: 'silent' }, { waitedMs: 60_000, expectedReplicas: 3 }],
+    ['bootstrap', { 6: 'silent', 7: announcement(7) }, { waitedMs: 10_000, expectedReplicas: 3 }],
+    ['has no leader', { 6: announcement(6, { cluster }) }],
+    ['join', { 6: announcement(6, { cluster, leader: at(6) }), 7: 'denied' }],
+    ['denied', { 6: 'denied' }],
+  ])('decides "%s" (%#)', (expected, peers, situation) => {
+    const step = stepWith(peers, situation);
+    expect(expected === 'bootstrap' ? step === expected : step.includes(expected), step).toBe(true);
+  });
+});
+
+describe('the plan of members', () => {
+  /** v: votes, l: does not; a capital letter is down; x: a voter that is leaving. */
+  function rolesOf(states: string, maxVoters: 3 | 5 = 5): string | undefined {
+    const candidates = Array.from(states, (state, i): Candidate => ({
+      ...at(i + 1),
+      member: undefined,
+      isVoting: 'vVx'.includes(state),
+      isUp: state === state.toLowerCase(),
+      isLeaving: state === 'x',
+    }));
+    return planMembers(candidates, maxVoters)
+      ?.map(({ role }) => role[0])
+      .join('');
+  }
+
+  it.each([
+    ['vl', 'vv'],
+    ['lvvv', 'lvvv'],
+    ['vvvlll', 'vvvvvl'],
+    ['vvvvV', 'vvvll'],
+    ['vvV', 'vvv'],
+    ['vvVl', 'vvlv'],
+    ['vvL', 'vvl'],
+    ['xxxll', 'lllvv'],
+    ['xxL', undefined],
+  ])('turns %s into %s', (states, roles) => {
+    expect(rolesOf(states)).toBe(roles);
+  });
+
+  it('has at most three voters on request', () => {
+    expect(rolesOf('vvvvvl', 3)).toBe('vvvlll');
+  });
+
+  it('drops a member that is down when another has its address', () => {
+    const flags = { member: undefined, isLeaving: false };
+    const plan = planMembers(
+      [
+        { ...at(1), ...flags, isVoting: true, isUp: false },
+        { ...at(1), id: 2, ...flags, isVoting: false, isUp: true },
+      ],
+      5,
+    );
+    expect(plan?.map(({ id }) => id)).toEqual([2]);
+  });
+});
+
+describe('the replica file', () => {
+  const record = {
+    id: 7,
+    cluster: { id: '3f2a9c01d4e7b655', replaces: [] },
+    start: 'joins',
+  } as const;
+  const VERSION_1 =
+    '{"version":1,"name":"shop","id":7,"cluster":{"id":"3f2a9c01d4e7b655","replaces":[]},"start":"joins"}\n';
+
+  function directoryWith(name: string, text: string): string {
+    const directory = temporaryDirectory(onTestFinished);
+    writeFileSync(join(directory, name), text);
+    return directory;
+  }
+
+  it('is written in format 1, and only by one replica', async () => {
+    const directory = temporaryDirectory(onTestFinished);
+    await writeReplicaFile(directory, 'shop', record, 'create');
+    await expect(
+      writeReplicaFile(directory, 'shop', { ...record, id: 8 }, 'create'),
+    ).rejects.toThrow('another replica uses this directory');
+    expect(readFileSync(join(directory, 'replica.json'), 'utf8')).toBe(VERSION_1);
+  });
+
+  it.each([VERSION_1, `\uFEFF${VERSION_1.replace('\n', '\r\n')}`])('is read (%#)', async (text) => {
+    expect(await readReplicaFile(directoryWith('replica.json', text), 'shop')).toEqual(record);
+  });
+
+  it.each([
+    ['replica.json', VERSION_1.slice(0, 40), 'is damaged'],
+    ['replica.json', 'null', 'is damaged'],
+    ['replica.json', VERSION_1.replace('shop', 'blog'), 'belongs to "blog", not to "shop"'],
+    ['replica.json', '{"version":2}', 'needs a newer release'],
+    ['log-0000000000000001.seg', '', 'has a log but no replica.json'],
+  ])('refuses %s (%#)', async (name, text, message) => {
+    await expect(readReplicaFile(directoryWith(name, text), 'shop')).rejects.toMatchObject({
+      code: 'DATA_DIR_FAILED',
+      message: expect.stringContaining(message) as string,
+    });
+  });
+});
