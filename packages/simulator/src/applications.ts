@@ -1,3 +1,4 @@
+import { formationApplication } from './formation/simulate-formation.ts';
 import { groupsApplication } from './groups/groups-application.ts';
 import { registerApplication } from './services/register-application.ts';
 import {
@@ -13,6 +14,7 @@ export const APPLICATIONS = {
   register: registerApplication,
   groups: groupsApplication,
   disasters: disastersApplication,
+  formation: formationApplication,
 } as const;
 
 export type ApplicationName = keyof typeof APPLICATIONS;

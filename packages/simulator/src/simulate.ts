@@ -20,6 +20,11 @@ const DEFAULT_SAFETY_MS = 5_000;
 /** Virtual time between full checks of all logs. */
 const FULL_CHECK_MS = 1_000;
 
+/** An application that may replace the standard run, whose set of nodes is fixed. */
+export interface RunnableApplication extends Application {
+  run?(options: SimulationOptions): SimulationResult;
+}
+
 /** The options of one simulated run. */
 export interface SimulationOptions {
   /** An integer from 0 to 2^53 - 1 that determines the whole run. */
@@ -29,7 +34,7 @@ export interface SimulationOptions {
   /** Length of the fault phase, in ms of virtual time. */
   readonly safetyMs?: number | undefined;
   /** The service and its workload. Default: an append-only register. */
-  readonly application?: Application;
+  readonly application?: RunnableApplication;
   /** The enabled kinds of fault. Default: all. */
   readonly faults?: readonly Fault[] | undefined;
   /** The numbers, from 1, of the fault injections to perform. Default: all. */
@@ -88,7 +93,7 @@ export interface SimulationResult {
  * liveness phase without faults, in which the cluster must recover.
  */
 export function simulate(options: SimulationOptions): SimulationResult {
-  return new Simulation(options).run();
+  return options.application?.run?.(options) ?? new Simulation(options).run();
 }
 
 class Simulation {

@@ -23,6 +23,8 @@ export type InvariantName =
   | 'oneLeaseHolder'
   | 'groupsRest'
   | 'oneHistory'
+  | 'oneCluster'
+  | 'crashesAreReal'
   | 'convergence'
   /** An invariant of a user's state machine: see machine/. */
   | `stateMachine.${string}`;

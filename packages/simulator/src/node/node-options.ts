@@ -19,6 +19,8 @@ export interface NodeOptions {
   readonly world: World;
   readonly network: Network;
   readonly config: RaftConfig;
+  /** The node waits to be added to a running cluster. */
+  readonly isJoining?: boolean;
   /** The initial build. */
   readonly edition: Edition;
   readonly tickMs: number;

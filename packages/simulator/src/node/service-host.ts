@@ -175,6 +175,7 @@ export class ServiceHost implements Consensus {
     assert(this.#driver !== undefined, 'the driver is there before the service asks');
     assert(message.type !== 'stop', 'a simulated node is stopped by its world');
     assert(message.type !== 'renewCertificates', 'a simulated network has no TLS');
+    assert(message.type !== 'setAddresses', 'a simulated network has no addresses');
     assert(message.type !== 'earlyRestore', 'a simulated service has no files');
     assert(message.type !== 'groups', 'each simulated group has a channel of its own');
     if (message.type === 'applied') this.#buffers.giveBack(message.buffers);

@@ -286,6 +286,7 @@ export class SimulatedNode {
   ): Pick<SimulatedProcess, 'driver' | 'groups'> & { readonly listen: () => void } {
     const { id, consensus: thread } = threads;
     const { network, config, tickMs, observer, experiments, application } = this.#options;
+    const { firstElection, isJoining } = this.#options;
     const random = this.#random.fork(`driver ${id.incarnation}`);
     let groups: ProcessGroups | undefined;
     let transport: SimulatedTransport | undefined;
@@ -303,7 +304,7 @@ export class SimulatedNode {
     const options: DriverOptions = {
       config,
       log,
-      history: { bootstrap: this.#options.firstElection?.() ?? 'majority', identity, damage },
+      history: { bootstrap: firstElection?.() ?? 'majority', isJoining, identity, damage },
       service: host.port(),
       clock: new ProcessClock(thread, this.clock, random.fork('clock')),
       random: () => random.next(),
