@@ -58,4 +58,9 @@ export interface Runtime {
   dial(target: DialTarget, handlers: TransportHandlers): Transport;
   /** Resolves a name to one or more servers. If omitted, each name is treated as one server. */
   discover?(target: DialTarget): Promise<readonly FoundServer[]>;
+  /**
+   * True if every connection reaches the same server. The client then stays with it while the
+   * quorum is slow, since leaving would only fail the requests in flight.
+   */
+  readonly hasOneServer?: boolean;
 }

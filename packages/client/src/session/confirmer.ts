@@ -83,6 +83,7 @@ export class SessionConfirmer {
     // This process was stalled, so the reply may be waiting unread.
     if (nowMs - dueMs > STALL_MS) return this.#schedule(RECHECK_MS);
     this.#schedule();
+    if (this.#runtime.hasOneServer) return;
     const reason = new Error(`no quorum has answered for ${Math.round(waitedMs)} ms`);
     this.#session.leaveServer(reason);
   }

@@ -154,6 +154,20 @@ describe("the session's safe deadline", () => {
     end();
   });
 
+  it('runs out on the only server, which the client does not leave', async () => {
+    Object.assign(world, { hasOneServer: true });
+    const client = await connectForLong();
+    const states = statesOf(client);
+    const end = client.keepSessionConfirmed();
+    one.react = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
+    const safeUntilMs = client.sessionSafeUntilMs;
+    await world.advance(6_000);
+    expect(one.opCodes).toContain(OpCode.multi);
+    expect(states).toEqual([]);
+    expect(client.sessionSafeUntilMs).toBe(safeUntilMs);
+    end();
+  });
+
   it('does not blame the server when this process was paused', async () => {
     const client = await connectForLong();
     const states = statesOf(client);
