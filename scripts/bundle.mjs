@@ -21,7 +21,7 @@ const PARTS_OF_NODE = [
 /**
  * A single character outside Latin-1 makes V8 store the whole file with two bytes per character.
  */
-const ONE_BYTE_TEXT = {
+export const ONE_BYTE_TEXT = {
   name: 'one-byte text',
   generateBundle(_options, chunks) {
     const escaped = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;

@@ -4,6 +4,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rolldown } from 'rolldown';
+import { appModuleIn } from './app-module.mjs';
 import { filesBeside } from './bundle.mjs';
 import { threadModuleIn } from './thread-source.mjs';
 
@@ -24,7 +25,9 @@ export async function buildCommonJs(home, exports) {
     input: Object.fromEntries(entries.map(inputOf)),
     platform: 'node',
     external: /^(?:@|[\w-]+(?:\/|$)|node:)/,
-    resolve: { alias: { '#start-thread': threadModuleIn(join(home, '..')) } },
+    resolve: {
+      alias: { '#start-thread': threadModuleIn(join(home, '..')), '#app': appModuleIn(home) },
+    },
     plugins: [filesBeside([], home, directory)],
     logLevel: 'warn',
   });
@@ -46,6 +49,6 @@ export async function buildCommonJs(home, exports) {
 /** A second copy of the declarations would be incompatible with the first: classes are nominal. */
 function typesOf(entry) {
   return `// @ts-ignore With "module": "node16", TypeScript objects to the import but resolves it.
-export * from '.${entry.default}';
+export * from '.${entry.types.replace(/\.d\.ts$/, '.js')}';
 `;
 }

@@ -1,6 +1,6 @@
 // Prepares a package for packing: installs the tools if they are missing, builds, removes the
 // output of deleted sources, adds the license, links the bundled dependencies, and generates the
-// thread's source, the CommonJS build and the command's bundle.
+// thread's source, the command's bundle, the application layer's module and the CommonJS build.
 //
 // Run by `npm pack` and `npm publish`, and by `npm install`: to install a git URL, npm clones the
 // repository, runs `npm install` there, and packs the result. The script is "postprepare" in
@@ -85,15 +85,17 @@ function packedDirectories() {
 
 /** The scripts are imported late, because they need the installed tools. */
 async function generate(directories) {
+  const { writeAppModule } = await import('./app-module.mjs');
   const { bundleCommand } = await import('./bundle.mjs');
   const { buildCommonJs } = await import('./commonjs.mjs');
   const { writeThreadModule } = await import('./thread-source.mjs');
   if (directories.includes(join(packages, 'cluster'))) await writeThreadModule(packages);
-  for (const home of directories) await buildCommonJs(home, manifestOf(home).exports);
   if (directories.includes(join(packages, 'bellwether'))) {
     buildPages();
     await bundleCommand(packages);
+    await writeAppModule(join(packages, 'bellwether'));
   }
+  for (const home of directories) await buildCommonJs(home, manifestOf(home).exports);
 }
 
 if (onlyInstalls()) process.exit();

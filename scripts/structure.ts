@@ -50,6 +50,7 @@ const LAYERS: readonly string[] = [
   'config',
   'tools',
   'serve',
+  'app',
   'testing',
   'cli',
 ];

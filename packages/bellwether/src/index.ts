@@ -1,2 +1,3 @@
-/** The library, which makes a Node.js program a cluster: the same as `@bellwether/cluster`. */
+/** `joinCluster`, which replicates an application, and the library: all of `@bellwether/cluster`. */
 export * from '@bellwether/cluster';
+export * from './app/index.ts';

@@ -22,6 +22,8 @@ export const MessageKind = {
   /** The format is defined in the package `cluster`. */
   backupStream: -50,
   backupRecord: -70,
+  viewQuestion: -80,
+  viewAnswer: -81,
 } as const;
 export type MessageKind = (typeof MessageKind)[keyof typeof MessageKind];
 

@@ -110,7 +110,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     return this.options.settings;
   }
 
-  /** Undefined until `listen` is called. */
+  /** Undefined until `onConsensusStarted` or `listen` is called. */
   get status(): NodeStatus | undefined {
     return this.#isStarted ? this.options.consensus.status : undefined;
   }
@@ -142,9 +142,14 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     return this.#clientAddress;
   }
 
+  /** Makes `status` available. */
+  onConsensusStarted(): void {
+    this.#isStarted = true;
+  }
+
   /** Opens the client port. The consensus must have started. @throws the system's error */
   async listen(): Promise<AddressInfo> {
-    this.#isStarted = true;
+    this.onConsensusStarted();
     const address = await this.service.listen();
     this.#clientAddress = ownAddress(address, this.settings);
     return address;

@@ -57,7 +57,7 @@ export async function askServer(server: Server, timeUntilMs: number): Promise<Se
       error instanceof NoAnswer
         ? error
         : new NoAnswer(String(error), 'check that this is a client port');
-    return { ...nothing(server), state: 'silent', failure };
+    return { ...silentAnswer(server), state: 'silent', failure };
   }
 }
 
@@ -69,7 +69,7 @@ export function leftMs(untilMs: number): number {
 function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswer {
   if (/not in the whitelist/.test(summary) && view === undefined) {
     const failure = new NoAnswer('srvr is not whitelisted', 'enable it in fourLetterWords');
-    return { ...nothing(server), failure };
+    return { ...silentAnswer(server), failure };
   }
   // The view is fetched after the summary, and the node's role may have changed in between.
   const mode = view === undefined ? /^Mode: (\S+)/m.exec(summary)?.[1] : (view.mode ?? undefined);
@@ -88,7 +88,12 @@ function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswe
   };
 }
 
-function nothing(server: Server): ServerAnswer {
+/** The answer of a node that has sent only its view. */
+export function answerFromView(server: Server, view: NodeView): ServerAnswer {
+  return answerIn(server, '', view);
+}
+
+export function silentAnswer(server: Server): ServerAnswer {
   const unknown = { mode: undefined, progress: undefined, view: undefined, id: undefined };
   return { server, state: 'silent', failure: undefined, ...unknown, leadingSinceMs: undefined };
 }

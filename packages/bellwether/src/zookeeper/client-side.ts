@@ -33,6 +33,8 @@ import type { SessionHandshake } from './sessions/session-handshake.ts';
 import type { SessionManager } from './sessions/session-tracker.ts';
 
 export interface ClientSideParts {
+  /** See ZookeeperServerOptions. */
+  readonly isOnlyServer?: boolean | undefined;
   readonly settings: ServerConfig;
   readonly log: Logger;
   /** Monotonic. */
@@ -271,14 +273,15 @@ export class ClientSide implements ConnectionEvents {
    * failover may take.
    */
   #disconnectOutOfTouch(): void {
-    const { connections, contact, log } = this.#parts;
+    const { connections, contact, log, isOnlyServer = false } = this.#parts;
     const lostMs = contact.lostForMs(0);
     if (lostMs < SERVER_LIMITS.contactLostMsMin) return;
     const outOfTouch = connections.all().filter((connection) => {
       const { state, isReadOnly, sessionTimeoutMs } = connection;
       if (state === 'handshake') return lostMs >= NODE_LIMITS.isolatedAfterMs;
       if (state !== 'open' || isReadOnly) return false;
-      const allowedMs = Math.max(SERVER_LIMITS.contactLostMsMin, sessionTimeoutMs / 2);
+      const shareMs = isOnlyServer ? sessionTimeoutMs : sessionTimeoutMs / 2;
+      const allowedMs = Math.max(SERVER_LIMITS.contactLostMsMin, shareMs);
       return contact.lostForMs(connection.openedMs) >= allowedMs;
     });
     for (const connection of outOfTouch) connection.end();

@@ -24,7 +24,7 @@ export class Maintenance {
     const { options, replica, coordinator, stats } = parts;
     const { consensus, settings, log, nowMs, wallMs } = options;
     this.sessions = new SessionManager(coordinator, consensus, nowMs, log);
-    this.contact = new LeaderContact(replica, () => this.sessions.isLeader);
+    this.contact = new LeaderContact(replica, () => this.sessions.isLeader, options.contactAskMs);
     this.backups = new Backups(replica, coordinator);
     this.shedding = new Shedding(parts);
     this.#spread = new ClientSpread(parts);

@@ -7,6 +7,7 @@ import { AuditLog } from './audit/audit-log.ts';
 import { ClusterBackups } from './backups/cluster-backups.ts';
 import { Dashboard } from './dashboard/dashboard.ts';
 import type { Predict } from './dashboard/outlook.ts';
+import { serverHosting } from './dashboard/server-hosting.ts';
 import { zookeeperMetricsText } from './metrics/zookeeper-metrics.ts';
 import type { ServerConfig } from './server-config.ts';
 import { viewExchange } from './view-exchange.ts';
@@ -36,7 +37,7 @@ export function zookeeperProtocol(
       const backups = new ClusterBackups(groups);
       return {
         commands: zookeeperCommands(backups),
-        createPages: () => new Dashboard(service, predict),
+        createPages: () => new Dashboard(service, predict, serverHosting(defaultGroup)),
         metricsText: zookeeperMetricsText(service.inspection),
         saveBackup: (file) => backups.save(file),
         onStarted: (result) => audit?.onStarted(result),

@@ -7,6 +7,10 @@ import type { ServerConfig } from './server-config.ts';
 export interface ZookeeperServerOptions extends ReplicaOptions {
   readonly settings: ServerConfig;
   readonly audit?: AuditLog | undefined;
+  /** Its clients have no other server to move to, so they keep waiting for a leader for longer. */
+  readonly isOnlyServer?: boolean | undefined;
+  /** Replaces `SERVER_LIMITS.contactAskMs`. It must be well below every client's session timeout. */
+  readonly contactAskMs?: number | undefined;
   /** Accepts clients over TLS. */
   readonly tls?: TlsListener | undefined;
 }

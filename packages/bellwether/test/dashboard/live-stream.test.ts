@@ -5,6 +5,7 @@ import { ClusterWatch } from '../../src/zookeeper/dashboard/cluster-watch.ts';
 import { DASHBOARD_LIMITS } from '../../src/zookeeper/dashboard/limits.ts';
 import { type LiveNode, LiveStream } from '../../src/zookeeper/dashboard/live-stream.ts';
 import { LoadHistory } from '../../src/zookeeper/dashboard/load-history.ts';
+import { serverHosting } from '../../src/zookeeper/dashboard/server-hosting.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
 /** A page, and the leaders that were reported to it. */
@@ -32,7 +33,11 @@ describe('a leader change that the status reports a moment later', () => {
     const { inspection } = server.server;
     vi.useFakeTimers();
     load = new LoadHistory(inspection, () => 0);
-    live = new LiveStream(inspection, load, new ClusterWatch(inspection));
+    live = new LiveStream(
+      inspection,
+      load,
+      new ClusterWatch(serverHosting(inspection.replica).observe),
+    );
     const status = inspection.status!;
     const former = { ...status, leadership: { ...status.leadership, leaderId: 3 } };
     const told = vi.spyOn(server.replica, 'status', 'get').mockReturnValue(former);

@@ -6,6 +6,7 @@ import type { AdminServer } from '../../src/node/admin/admin-server.ts';
 import type { AdminConfig } from '../../src/node/node-config.ts';
 import { predictFor } from '../../src/tools/plan/predict.ts';
 import { Dashboard } from '../../src/zookeeper/dashboard/dashboard.ts';
+import { serverHosting } from '../../src/zookeeper/dashboard/server-hosting.ts';
 import type { ZookeeperServer } from '../../src/zookeeper/zookeeper-server.ts';
 import { TestServer, type TestSettings } from '../server/support/test-server.ts';
 
@@ -30,7 +31,11 @@ export class Visitor {
       this.handedTo.push(to);
       return Promise.resolve('handed over');
     });
-    const dashboard = new Dashboard(server.server, (node) => Promise.resolve(predictFor(node)));
+    const dashboard = new Dashboard(
+      server.server,
+      (node) => Promise.resolve(predictFor(node)),
+      serverHosting(server.server.replica),
+    );
     this.#admin = server.admin(config, dashboard);
   }
 

@@ -21,6 +21,9 @@ const SETTINGS = {
   include: ['*/*.ts'],
 };
 
+/** Packages that the reader of a page about an adapter has installed. */
+const THIRD_PARTY_PACKAGES = ['express', 'express-rate-limit', 'keyv'];
+
 const projectOf = ({ page }: Block): string => (isOfSeparatePackage(page) ? 'separate' : 'user');
 
 /**
@@ -43,6 +46,10 @@ export class Programs {
     mkdirSync(this.#directory);
     this.#names = new Map(blocks.map((block, i) => [block, `${projectOf(block)}/block${i}`]));
     installBellwether(join(this.#directory, 'user'));
+    for (const name of THIRD_PARTY_PACKAGES) {
+      const link = join(this.#directory, 'user', 'node_modules', name);
+      symlinkSync(join(ROOT, 'node_modules', name), link);
+    }
     mkdirSync(join(this.#directory, 'separate'));
     symlinkSync(join(ROOT, 'node_modules'), join(this.#directory, 'separate', 'node_modules'));
     this.#write('package.json', '{ "type": "module" }');

@@ -15,6 +15,9 @@ import { ZnodesTab } from './znodes/znodes-tab.tsx';
 export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   const state = useStore(link.state);
   const route = useRoute();
+  // An application has its own login, and its replicas manage their members themselves.
+  const isEmbedded = useStore(api.who)?.embedded === true;
+  const tabs = TABS.filter(([tab]) => !isEmbedded || tab !== 'operate');
   const { address } = state;
   useEffect(() => {
     // The user may have a different identity on another node.
@@ -25,9 +28,9 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
     <>
       <Top page="dashboard">
         <ViewFrom link={link} state={state} />
-        <Login api={api} />
+        {!isEmbedded && <Login api={api} />}
       </Top>
-      <Tabs current={route.tab} />
+      <Tabs tabs={tabs} current={route.tab} />
       <main class="page" tabIndex={-1}>
         {state.phase === 'searching' && (
           <Notice tone="bad" live>
@@ -41,7 +44,12 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   );
 }
 
-function Tabs({ current }: { readonly current: Tab }) {
+interface TabsProps {
+  readonly tabs: readonly (readonly [Tab, string])[];
+  readonly current: Tab;
+}
+
+function Tabs({ tabs, current }: TabsProps) {
   const links = useRef<HTMLElement>(null);
   useEffect(() => {
     // On a phone, the current tab may be scrolled out of view.
@@ -50,7 +58,7 @@ function Tabs({ current }: { readonly current: Tab }) {
   }, [current]);
   return (
     <nav ref={links} class="tabs" aria-label="Views">
-      {TABS.map(([tab, text]) => (
+      {tabs.map(([tab, text]) => (
         <a key={tab} href={hrefOf(tab)} aria-current={tab === current ? 'page' : undefined}>
           {text}
         </a>

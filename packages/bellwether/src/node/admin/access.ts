@@ -60,7 +60,7 @@ export const ACCESS_RULES: Readonly<Record<Access, Rule>> = {
  * @param isIntended the request proves its intent in another way
  * @throws Refusal
  */
-export function checkMayChange(request: IncomingMessage, replica: Replica, isIntended = false) {
+function checkMayChange(request: IncomingMessage, replica: Replica, isIntended = false) {
   const hasIntent = isIntended || request.headers[CHANGE_HEADER] !== undefined;
   const reason =
     hasIntent || replica.settings.admin?.changes === 'nowhere'

@@ -31,6 +31,8 @@ export async function jsonBody(request: IncomingMessage, bytesMax: number): Prom
 
 /** Reads a body as JSON, whatever its type. The caller must rule out forms. @throws Refusal */
 export async function jsonIn(request: IncomingMessage, bytesMax: number): Promise<unknown> {
+  // Inside an application, its framework may have parsed the body already.
+  if (request.readableEnded && 'body' in request) return request.body;
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {

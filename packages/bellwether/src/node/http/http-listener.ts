@@ -185,7 +185,7 @@ function limitBody(request: IncomingMessage, timeoutMs: number): void {
   request.once('end', () => clearTimeout(timer));
 }
 
-function targetOf({ url = '/' }: IncomingMessage): Pick<Exchange, 'path' | 'query'> {
+export function targetOf({ url = '/' }: IncomingMessage): Pick<Exchange, 'path' | 'query'> {
   const at = url.indexOf('?');
   const path = at < 0 ? url : url.slice(0, at);
   return { path, query: new URLSearchParams(at < 0 ? '' : url.slice(at + 1)) };

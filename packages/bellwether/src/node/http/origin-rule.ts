@@ -74,7 +74,7 @@ export function hasOtherOrigin({ headers: { host, origin } }: IncomingMessage): 
   return origin !== undefined && origin.replace(/^https?:\/\//, '') !== host;
 }
 
-function isFromOtherSite({ headers }: IncomingMessage): boolean {
+export function isFromOtherSite({ headers }: IncomingMessage): boolean {
   return ['cross-site', 'same-site'].includes(String(headers['sec-fetch-site']));
 }
 

@@ -50,6 +50,20 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
   return { list: newestList(answers) ?? list, answers };
 }
 
+type Ask = (server: Server, untilMs: number) => Promise<ServerAnswer>;
+
+/** Queries exactly these servers, by other means than their client ports. */
+export async function observeWith(
+  servers: readonly Server[],
+  ask: Ask,
+  timeoutMs: number,
+): Promise<Observation> {
+  const untilMs = performance.now() + Math.min(timeoutMs, SETTLE_MS_MAX);
+  const first = await Promise.all(servers.map((server) => ask(server, untilMs)));
+  const answers = await settle(first, newestList(first), untilMs, ask);
+  return { list: newestList(answers), answers };
+}
+
 /**
  * Peers may still hear from a node that is silent here. Refetches their view, since the earlier one
  * is stale.
@@ -162,6 +176,7 @@ async function settle(
   first: readonly ServerAnswer[],
   list: MemberList | undefined,
   untilMs: number,
+  ask: Ask = askServer,
 ): Promise<readonly ServerAnswer[]> {
   let answers = first;
   let leader = leaderAmong(answers);
@@ -176,7 +191,7 @@ async function settle(
     await sleep(POLL_MS);
     answers = await Promise.all(
       answers.map(async (answer) =>
-        isUnsettled(answer) ? await askAgain(answer, untilMs) : answer,
+        isUnsettled(answer) ? await askAgain(answer, untilMs, ask) : answer,
       ),
     );
     leader ??= leaderAmong(answers);
@@ -185,8 +200,12 @@ async function settle(
 }
 
 /** Keeps the previous answer if the new query fails or times out. */
-async function askAgain(answer: ServerAnswer, untilMs: number): Promise<ServerAnswer> {
-  const newer = await askServer(answer.server, untilMs);
+async function askAgain(
+  answer: ServerAnswer,
+  untilMs: number,
+  ask: Ask = askServer,
+): Promise<ServerAnswer> {
+  const newer = await ask(answer.server, untilMs);
   return newer.state === 'silent' ? answer : newer;
 }
 

@@ -25,6 +25,8 @@ export interface RestoreOptions {
   readonly caller: readonly Identity[];
   /** Zxids after the restore also exceed this one. */
   readonly aboveZxid: number;
+  /** Chooses the first zxid above both arguments. Default: one of a much later epoch. */
+  readonly zxidAfter?: (backupZxid: number, currentZxid: number) => number;
   /** Members that are down, and that the operator confirms to support restores. */
   readonly absent: readonly NodeId[];
 }
@@ -99,7 +101,7 @@ export class RunningRestore {
   /** @throws Refusal; ZookeeperFileError; DataError; what `backup` throws */
   async run(
     backup: AsyncIterable<Uint8Array>,
-    { caller, aboveZxid, absent }: RestoreOptions,
+    { caller, aboveZxid, absent, zxidAfter = zxidAfterRestore }: RestoreOptions,
   ): Promise<Restored> {
     const { replica, coordinator, support } = this.#parts;
     try {
@@ -109,7 +111,7 @@ export class RunningRestore {
       await checkRestoreSupport(support, absent);
       // Clients may have protected znodes while the file arrived.
       checkMayDestroyAll(coordinator, caller);
-      const zxidMin = zxidAfterRestore(backupZxid, Math.max(lastZxid(coordinator), aboveZxid));
+      const zxidMin = zxidAfter(backupZxid, Math.max(lastZxid(coordinator), aboveZxid));
       return { backupZxid, ...(await this.#commit(zxidMin)) };
     } catch (error) {
       if (this.#hasBegun) replica.options.consensus.propose(abandonReplacement(this.id));

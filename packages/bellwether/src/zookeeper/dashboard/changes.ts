@@ -3,7 +3,6 @@ import { isClientError } from '@bellwether/client';
 import { mayDelete } from '@bellwether/coordination';
 import { z } from 'zod';
 import { Refusal } from '../../common/refusal.ts';
-import { checkMayChange } from '../../node/admin/access.ts';
 import { transfer } from '../../node/admin/node-commands.ts';
 import {
   currentMembers,
@@ -36,21 +35,20 @@ const MEMBERS = z.discriminatedUnion('change', [
 
 export const CHANGES: Readonly<Record<string, Change>> = {
   edit: async (server, visit, body) => {
-    if (visit.settings.admin?.edits !== 'allowed') {
-      throw new Refusal(403, 'znodes are read-only: set admin.edits to change them here');
-    }
+    refuseIf(visit.whyNoEdits);
     const wanted = readEdit(body);
     const path = await asClientOf(server, visit.person, (client) => edit(client, wanted));
     return { path };
   },
   transfer: async ({ replica }, visit, body) => {
-    checkMayChange(visit.request, replica);
+    refuseIf(visit.whyNoChanges(replica));
     const { to } = parsed(TRANSFER, body);
     const { httpStatus, fields } = await transfer(replica, to);
     if (fields.error !== null) throw new Refusal(httpStatus, fields.error);
     return fields;
   },
   members: async (server, visit, body) => {
+    refuseIf(visit.embedding && 'replicas manage their members themselves');
     const { clientAddress } = server.replica;
     if (clientAddress === undefined) throw new Refusal(503, 'the node is starting');
     const wanted = parsed(MEMBERS, body);
@@ -63,7 +61,7 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     return { notes };
   },
   session: async ({ inspection, replica }, visit, body) => {
-    checkMayChange(visit.request, replica);
+    refuseIf(visit.whyNoChanges(replica));
     const { id } = parsed(SESSION, body);
     const { coordinator } = inspection;
     const ephemerals = coordinator.sessions.has(id) ? coordinator.ephemeralsOf(id) : [];
@@ -75,6 +73,10 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     return { id };
   },
 };
+
+function refuseIf(reason: string | undefined): void {
+  if (reason !== undefined) throw new Refusal(403, reason);
+}
 
 function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
   const result = schema.safeParse(body);

@@ -1,8 +1,7 @@
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
-import { observe } from '../../remote/cluster-check/observation.ts';
+import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';
-import type { Inspection } from '../reports/inspection.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
 /** A node's own answer to this node's query. */
@@ -27,9 +26,12 @@ export interface ClusterSeen {
   readonly nodes: readonly NodeSeen[];
 }
 
+/** Asks all nodes. Resolves with undefined while this node is starting. */
+export type Observe = (timeoutMs: number) => Promise<Observation | undefined>;
+
 /** Queries the whole cluster. Concurrent callers share one query. */
 export class ClusterWatch {
-  readonly #inspection: Inspection;
+  readonly #observe: Observe;
   #asking: Promise<ClusterSeen | undefined> | undefined;
   /**
    * By node. The entry of a node that is down stays, because its page may still be open and call
@@ -37,8 +39,8 @@ export class ClusterWatch {
    */
   readonly #pages = new Map<number, PagesAddress>();
 
-  constructor(inspection: Inspection) {
-    this.#inspection = inspection;
+  constructor(observe: Observe) {
+    this.#observe = observe;
   }
 
   /** Undefined while this node is starting, or cannot query. */
@@ -53,11 +55,9 @@ export class ClusterWatch {
   }
 
   async #ask(): Promise<ClusterSeen | undefined> {
-    const { clientAddress } = this.#inspection.replica;
-    if (clientAddress === undefined) return undefined;
     try {
-      // The copy reads the TLS keys once.
-      const observation = await observe([{ ...clientAddress }], DASHBOARD_LIMITS.clusterMsMax);
+      const observation = await this.#observe(DASHBOARD_LIMITS.clusterMsMax);
+      if (observation === undefined) return undefined;
       const health = await healthIn(observation);
       const nodes = observation.answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);

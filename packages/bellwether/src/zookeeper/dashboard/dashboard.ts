@@ -7,7 +7,7 @@ import { checkMethod, type Exchange, type Route } from '../../node/http/http-lis
 import { checkIntended } from '../../node/http/origin-rule.ts';
 import { callerOf } from '../admin/caller.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
-import { ClusterWatch } from './cluster-watch.ts';
+import { ClusterWatch, type Observe } from './cluster-watch.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import { LiveStream } from './live-stream.ts';
 import { LoadHistory } from './load-history.ts';
@@ -15,7 +15,7 @@ import { Outlook, type Predict } from './outlook.ts';
 import { answerPreflight, OwnPages } from './own-pages.ts';
 import { Pages } from './pages.ts';
 import { QUESTIONS } from './questions.ts';
-import { Visit } from './visit.ts';
+import { type Embedding, Visit } from './visit.ts';
 import { dataOf } from './znodes.ts';
 
 const API = '/api/';
@@ -23,18 +23,28 @@ const API = '/api/';
 /** Loaded on first use, so that a node starts without the schemas and the client. */
 const loadChanges = () => import('./changes.ts');
 
+/** What differs between a server's dashboard and that of an application's replica. */
+export interface Hosting {
+  readonly pagesDirectory: string;
+  readonly observe: Observe;
+  readonly embedding?: Embedding;
+}
+
 /** The dashboard's pages and their API; see docs/operating/dashboard.md. */
 export class Dashboard implements AdminPages {
   readonly #server: ZookeeperServer;
-  readonly #pages = new Pages();
+  readonly #pages: Pages;
+  readonly #embedding: Embedding | undefined;
   readonly #load: LoadHistory;
   readonly #outlook: Outlook;
   readonly #live: LiveStream;
   readonly #ownPages: OwnPages;
 
-  constructor(server: ZookeeperServer, predict: Predict) {
+  constructor(server: ZookeeperServer, predict: Predict, hosting: Hosting) {
     const { inspection } = server;
-    const cluster = new ClusterWatch(inspection);
+    const cluster = new ClusterWatch(hosting.observe);
+    this.#pages = new Pages(hosting.pagesDirectory);
+    this.#embedding = hosting.embedding;
     this.#server = server;
     this.#load = new LoadHistory(inspection, () => performance.now());
     this.#outlook = new Outlook(inspection, predict);
@@ -48,7 +58,7 @@ export class Dashboard implements AdminPages {
       path === '/'
         ? (request.headers.accept ?? '').includes('text/html')
         : path.startsWith(API) || this.#pages.has(path);
-    return isOwn ? { hosts: 'known', serve: (exchange) => this.#serve(exchange) } : undefined;
+    return isOwn ? { hosts: 'known', serve: (exchange) => this.serve(exchange) } : undefined;
   }
 
   /** Whether the Origin of a request is the dashboard of a node of this cluster. */
@@ -61,7 +71,8 @@ export class Dashboard implements AdminPages {
     this.#load.close();
   }
 
-  async #serve(exchange: Exchange): Promise<void> {
+  /** Serves a request that has passed the Host and Origin rule. @throws Refusal */
+  async serve(exchange: Exchange): Promise<void> {
     const { path, request, response } = exchange;
     try {
       if (path.startsWith(API)) return await this.#answer(path.slice(API.length), exchange);
@@ -82,7 +93,7 @@ export class Dashboard implements AdminPages {
     if (request.headers['sec-fetch-mode'] === 'navigate') checkIntended(request);
     if (request.method === 'OPTIONS') return answerPreflight(response);
     const { inspection } = this.#server;
-    const visit = new Visit(request, query, inspection.settings);
+    const visit = new Visit(request, query, inspection.settings, this.#embedding);
     const { CHANGES } = await loadChanges();
     const isChange = Object.hasOwn(CHANGES, name);
     checkMethod(exchange, [isChange ? 'POST' : 'GET']);

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
-import type { Client, Runtime } from '@bellwether/client';
+import { clearTimer, realTime, setTimer, type Timer } from '@bellwether/basics';
+import type { Client, Runtime, Transport, TransportHandlers } from '@bellwether/client';
 import type { Identity } from '@bellwether/protocol';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { InnerSocket } from './inner-socket.ts';
@@ -24,7 +24,7 @@ export async function asClientOf<T>(
   // Loaded on demand, because edits are rare and the client takes a moment to load.
   const { Client } = await import('@bellwether/client');
   const client = new Client('this.node:2181', {
-    runtime: runtimeFor(server, person),
+    runtime: innerRuntime((handlers) => connectInProcess(server, person, handlers)),
     requestTimeoutMs: DASHBOARD_LIMITS.changeMsMax,
   });
   try {
@@ -34,25 +34,34 @@ export async function asClientOf<T>(
   }
 }
 
-function runtimeFor(server: ZookeeperServer, { address, identities }: User): Runtime {
+/** A client runtime with real time, whose connections `dial` makes. */
+export function innerRuntime(dial: (handlers: TransportHandlers) => Transport): Runtime {
   return {
-    nowMs: () => performance.now(),
-    wallMs: () => Date.now(),
+    nowMs: realTime.nowMs,
+    wallMs: realTime.wallMs,
     setTimer: (onTime, delayMs) => setTimer(onTime, delayMs),
     clearTimer: (timer) => clearTimer(timer as Timer),
-    defer: (work) => process.nextTick(work),
+    defer: (work) => realTime.nextTick(work),
     random: () => Math.random(),
     uuid: () => randomUUID(),
-    dial: (_target, handlers) => {
-      const socket = new InnerSocket(address, handlers);
-      setImmediate(() => {
-        server.accept(socket, identities);
-        if (socket.writable) handlers.onConnected();
-      });
-      return {
-        write: (bytes, onWritten) => socket.receive(bytes, onWritten),
-        destroy: () => socket.destroy(),
-      };
-    },
+    dial: (_target, handlers) => dial(handlers),
+    hasOneServer: true,
+  };
+}
+
+/** Connects a client to `server` without a network. */
+export function connectInProcess(
+  server: ZookeeperServer,
+  { address, identities }: User,
+  handlers: TransportHandlers,
+): Transport {
+  const socket = new InnerSocket(address, handlers);
+  realTime.setImmediate(() => {
+    server.accept(socket, identities);
+    if (socket.writable) handlers.onConnected();
+  });
+  return {
+    write: (bytes, onWritten) => socket.receive(bytes, onWritten),
+    destroy: () => socket.destroy(),
   };
 }

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import { realTime } from '@bellwether/basics';
 import type { TransportHandlers } from '@bellwether/client';
 import type { ClientSocket } from '../connections/client-socket.ts';
 
@@ -25,7 +26,7 @@ export class InnerSocket extends EventEmitter implements ClientSocket {
   /** From the node to the client. */
   write(bytes: Uint8Array, onTaken?: () => void): void {
     const copy = Buffer.from(bytes);
-    setImmediate(() => {
+    realTime.setImmediate(() => {
       onTaken?.();
       if (this.writable) this.#client.onData(copy);
     });
@@ -34,7 +35,7 @@ export class InnerSocket extends EventEmitter implements ClientSocket {
   /** From the client to the node. */
   receive(bytes: Uint8Array, onWritten: () => void): void {
     this.#unread.push(Buffer.from(bytes));
-    setImmediate(() => {
+    realTime.setImmediate(() => {
       onWritten();
       this.#read();
     });
@@ -46,19 +47,19 @@ export class InnerSocket extends EventEmitter implements ClientSocket {
 
   resume(): void {
     this.#isPaused = false;
-    setImmediate(() => this.#read());
+    realTime.setImmediate(() => this.#read());
   }
 
   end(text?: string): void {
     if (text !== undefined && text !== '') this.write(Buffer.from(text));
-    setImmediate(() => this.destroy());
+    realTime.setImmediate(() => this.destroy());
   }
 
   destroy(): void {
     if (!this.writable) return;
     this.writable = false;
     this.#unread = [];
-    setImmediate(() => {
+    realTime.setImmediate(() => {
       this.emit('close');
       this.#client.onClosed(new Error('the connection closed'));
     });

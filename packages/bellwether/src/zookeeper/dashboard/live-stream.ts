@@ -37,7 +37,8 @@ export class LiveStream {
     }
     response.writeHead(200, {
       'Content-Type': 'text/event-stream',
-      'Cache-Control': 'no-store',
+      // Compression middleware would hold events back otherwise.
+      'Cache-Control': 'no-store, no-transform',
       'X-Content-Type-Options': 'nosniff',
       // Some proxies would buffer the stream otherwise.
       'X-Accel-Buffering': 'no',

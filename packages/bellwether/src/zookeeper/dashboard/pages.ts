@@ -2,13 +2,10 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { extname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { send, TEXT } from '../../node/http/bodies.ts';
 
-/** The output of `npm run build`, which is part of the package. */
-const DIRECTORY = fileURLToPath(new URL('../../../pages/', import.meta.url));
 const INDEX = 'index.html';
 const NOT_BUILT = 'the pages are not built: run "npm run build"\n';
 
@@ -29,8 +26,13 @@ interface Page {
 
 /** The dashboard's static files, read on first use and again after a rebuild. */
 export class Pages {
+  readonly #directory: string;
   #pages: ReadonlyMap<string, Page> = new Map();
   #builtMs = 0;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
 
   /** A request path is only looked up in the map, and never opened. */
   has(path: string): boolean {
@@ -45,7 +47,9 @@ export class Pages {
   ): Promise<void> {
     const name = nameOf(path);
     const page = this.#current.get(name);
-    if (page === undefined) return send(response, 404, TEXT, NOT_BUILT);
+    if (page === undefined) {
+      return send(response, 404, TEXT, this.#pages.size === 0 ? NOT_BUILT : 'not found\n');
+    }
     const { type, bytes, etag } = page;
     // The content of a file with a hash in its name never changes.
     const isLasting = name.startsWith('assets/');
@@ -73,9 +77,10 @@ export class Pages {
   }
 
   get #current(): ReadonlyMap<string, Page> {
-    const builtMs = statSync(join(DIRECTORY, INDEX), { throwIfNoEntry: false })?.mtimeMs;
+    const builtMs = statSync(join(this.#directory, INDEX), { throwIfNoEntry: false })?.mtimeMs;
     if (builtMs !== undefined && builtMs !== this.#builtMs) {
-      this.#pages = new Map(filesBelow('').map((name) => [name, readPage(name)]));
+      const names = filesBelow(this.#directory, '');
+      this.#pages = new Map(names.map((name) => [name, readPage(join(this.#directory, name))]));
       this.#builtMs = builtMs;
     }
     return this.#pages;
@@ -84,17 +89,17 @@ export class Pages {
 
 const nameOf = (path: string): string => (path === '/' ? INDEX : path.slice(1));
 
-function filesBelow(directory: string): readonly string[] {
-  const entries = readdirSync(join(DIRECTORY, directory), { withFileTypes: true });
+function filesBelow(root: string, directory: string): readonly string[] {
+  const entries = readdirSync(join(root, directory), { withFileTypes: true });
   return entries.flatMap((entry) => {
     const name = directory === '' ? entry.name : `${directory}/${entry.name}`;
-    return entry.isDirectory() ? filesBelow(name) : [name];
+    return entry.isDirectory() ? filesBelow(root, name) : [name];
   });
 }
 
-function readPage(name: string): Page {
-  const bytes = readFileSync(join(DIRECTORY, name));
+function readPage(file: string): Page {
+  const bytes = readFileSync(file);
   const hash = createHash('sha256').update(bytes).digest('base64url').slice(0, 16);
-  const type = TYPES[extname(name)] ?? 'application/octet-stream';
+  const type = TYPES[extname(file)] ?? 'application/octet-stream';
   return { type, bytes, etag: `"${hash}"`, packed: undefined };
 }

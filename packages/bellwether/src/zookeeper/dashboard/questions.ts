@@ -1,5 +1,4 @@
 /* The dashboard's read-only API. */
-import { whyNoChanges } from '../../node/admin/access.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
@@ -24,6 +23,8 @@ export interface Who {
   readonly edits: boolean;
   /** The reason why administrative changes are denied, or null if they are allowed. */
   readonly changes: string | null;
+  /** Present in an application's replica, which has no logins and manages its own members. */
+  readonly embedded?: true;
 }
 
 const { rowsMax } = DASHBOARD_LIMITS;
@@ -34,8 +35,9 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       // The rest is the hash of a password.
       return { scheme, id: scheme === 'digest' ? id.split(':', 1)[0]! : id };
     }),
-    edits: inspection.settings.admin?.edits === 'allowed',
-    changes: whyNoChanges(visit.request, inspection.replica) ?? null,
+    edits: visit.whyNoEdits === undefined,
+    changes: visit.whyNoChanges(inspection.replica) ?? null,
+    ...(visit.embedding && { embedded: true }),
   }),
   load: ({ load }) => load.report(),
   failovers: ({ inspection }) => failoversJson(inspection.replica.report()),

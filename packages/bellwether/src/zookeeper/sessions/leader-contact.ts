@@ -16,6 +16,7 @@ import { SERVER_LIMITS } from '../limits.ts';
 export class LeaderContact {
   readonly #consensus: Consensus;
   readonly #nowMs: () => number;
+  readonly #askMs: number;
   #tickedMs: number;
   #askedMs: number;
   #number = 0;
@@ -24,8 +25,16 @@ export class LeaderContact {
   #contactMs: number;
   #isAsking = false;
 
-  /** @param isLeader whether this node is the one that expires sessions */
-  constructor({ options: { consensus, nowMs }, messages }: Replica, isLeader: () => boolean) {
+  /**
+   * @param isLeader whether this node is the one that expires sessions
+   * @param askMs the interval between questions
+   */
+  constructor(
+    { options: { consensus, nowMs }, messages }: Replica,
+    isLeader: () => boolean,
+    askMs: number = SERVER_LIMITS.contactAskMs,
+  ) {
+    this.#askMs = askMs;
     this.#consensus = consensus;
     this.#nowMs = nowMs;
     this.#tickedMs = nowMs();
@@ -62,7 +71,7 @@ export class LeaderContact {
     this.#tickedMs = nowMs;
     this.#isAsking = dependants > 0;
     if (!this.#isAsking) return;
-    if (nowMs - this.#askedMs < SERVER_LIMITS.contactAskMs) return;
+    if (nowMs - this.#askedMs < this.#askMs) return;
     this.#askedMs = nowMs;
     this.#number += 1;
     this.#questionsMs.push(nowMs);

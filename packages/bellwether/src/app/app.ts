@@ -1,0 +1,291 @@
+import { EventEmitter } from 'node:events';
+import { NO_OPTIONS, realTime } from '@bellwether/basics';
+import type { Client } from '@bellwether/client';
+import { retry } from '@bellwether/client/internal';
+import { ClusterError } from '@bellwether/cluster';
+import type { Logger } from '../common/log/logger.ts';
+import type { Backend, BackupFiles } from './backend.ts';
+import { openContext, type OpenContext, type ReplicaIdentity } from './context.ts';
+import { createHandler, type AppHandler } from './handler/handler.ts';
+import type { DashboardOptions } from './handler/options.ts';
+import type { CronFunction } from './jobs/cron-scheduler.ts';
+import { CronJob, type CronOptions } from './jobs/cron.ts';
+import { Roles } from './jobs/roles.ts';
+import { Singleton, type SingletonFunction, type SingletonOptions } from './jobs/singleton.ts';
+import { Counters, type SharedCounter } from './data/counters.ts';
+import { type Maps, openMaps } from './data/maps.ts';
+import { type RateLimit, type RateLimitOptions, RateLimits } from './data/rate-limits.ts';
+import type { MapOptions, SharedMap } from './data/shared-map.ts';
+import { messageOf } from './json.ts';
+import { Activity } from './locks/activity.ts';
+import { openLock, openSemaphore, type AppLock } from './locks/lock.ts';
+import { AppQueue } from './locks/queue.ts';
+import { AppMembers } from './members.ts';
+import { DRAIN_MS } from './limits.ts';
+import { checkName, encodeName } from './object-path.ts';
+import { keepSessionMargin } from './session-margin.ts';
+
+/** Events of an application. */
+export interface AppEvents {
+  /**
+   * A background failure, such as an error thrown by a singleton. `source` names the object, such
+   * as `singleton "mailer"`. Without a listener the error is logged; it never ends the process.
+   */
+  error: [error: Error, source: string];
+  /** `close` has finished. */
+  close: [];
+}
+
+export interface OpenAppOptions {
+  readonly name: string;
+  readonly metadata?: unknown;
+  readonly dashboard?: DashboardOptions | undefined;
+  readonly log: Logger;
+}
+
+/** What `openApp` has prepared. */
+interface AppParts<Metadata> {
+  readonly backend: Backend;
+  readonly context: OpenContext;
+  readonly options: OpenAppOptions;
+  readonly countErrors: () => number;
+  readonly members: AppMembers<Metadata>;
+  readonly maps: Maps;
+}
+
+/**
+ * One replica's view of a replicated application, from `joinCluster`. Objects with the same name
+ * are the same object on every replica.
+ */
+export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
+  /** The application's name. */
+  readonly name: string;
+  /** The znode that holds the application's data, such as `/apps/shop`. */
+  readonly root: string;
+  /** This replica. */
+  readonly replica: ReplicaIdentity;
+  /** The client that the objects use, for znodes and other recipes. `close` closes it. */
+  readonly client: Client;
+  /** The replicas that are running, with their metadata and change events. */
+  readonly members: AppMembers<Metadata>;
+  /**
+   * Serves the probes `live` and `ready`, Prometheus `metrics`, and `dashboard/` if that is enabled.
+   * In Express: `server.use('/ops', app.handler)`. In Fastify: `server.all('/ops/*', app.handler)`.
+   */
+  readonly handler: AppHandler;
+  readonly #backend: Backend;
+  readonly #context: OpenContext;
+  readonly #log: Logger;
+  readonly #singletons: Roles;
+  readonly #crons: Roles;
+  readonly #activity = new Activity();
+  readonly #queues = new Map<string, AppQueue>();
+  readonly #maps: Maps;
+  readonly #counters: Counters;
+  readonly #rateLimits: RateLimits;
+  #closing: Promise<void> | undefined;
+
+  /** @internal Use `joinCluster`. */
+  constructor({ backend, context, options, members, maps, countErrors }: AppParts<Metadata>) {
+    super();
+    this.name = options.name;
+    this.root = context.root;
+    this.replica = backend.replica;
+    this.client = backend.client;
+    this.members = members;
+    this.handler = createHandler({
+      backend,
+      dashboard: options.dashboard,
+      isClosing: () => this.#closing !== undefined,
+      counts: () => ({ members: members.size, errors: countErrors() }),
+      reportError: (error, source) => context.reportError(error, source),
+    });
+    this.#backend = backend;
+    this.#context = context;
+    this.#log = options.log;
+    this.#maps = maps;
+    this.#counters = new Counters(context);
+    this.#rateLimits = new RateLimits(context);
+    this.#singletons = new Roles(context, 'singleton');
+    this.#crons = new Roles(context, 'cron');
+    keepSessionMargin(
+      context,
+      () => this.#singletons.isAnyHeld || this.#crons.isAnyHeld || !this.#activity.isIdle,
+    );
+  }
+
+  /**
+   * Runs `work` on exactly one of the replicas that declare this name, and on another when that one
+   * leaves. Singletons are spread evenly over the replicas. `work` must stop when its signal aborts.
+   */
+  singleton(
+    name: string,
+    work: SingletonFunction,
+    options: SingletonOptions = NO_OPTIONS,
+  ): Singleton {
+    return new Singleton(this.#singletons, name, work, options);
+  }
+
+  /**
+   * Runs `work` on a schedule. Each tick is claimed by at most one replica.
+   *
+   * @param expression five cron fields, six with seconds first, or a nickname such as `@daily`
+   */
+  cron(
+    name: string,
+    expression: string,
+    work: CronFunction,
+    options: CronOptions = NO_OPTIONS,
+  ): CronJob {
+    return new CronJob(this.#crons, { name, expression, work, options });
+  }
+
+  /** Returns the lock with this name. Names are cheap: use one per invoice or per user. */
+  lock(name: string): AppLock {
+    return openLock(this.#context, this.#activity, name);
+  }
+
+  /** Returns a lock that admits `leases` holders at once. Use the same number on every replica. */
+  semaphore(name: string, leases: number): AppLock {
+    return openSemaphore(this.#context, this.#activity, name, leases);
+  }
+
+  /** Returns the work queue with this name. */
+  queue<T = unknown>(name: string): AppQueue<T> {
+    const queue = this.#queues.get(name) ?? new AppQueue(this.#context, this.#activity, name);
+    this.#queues.set(name, queue);
+    return queue as AppQueue<T>;
+  }
+
+  /** Returns the map with this name. It is already loaded, so reads are correct at once. */
+  map<Value = unknown>(name: string, options?: MapOptions<Value>): SharedMap<Value> {
+    return this.#maps.get(name, options);
+  }
+
+  /** Returns the counter with this name. */
+  counter(name: string): SharedCounter {
+    return this.#counters.get(name);
+  }
+
+  /** Returns a limit of `limit` hits per key and window, counted across all replicas. */
+  rateLimit(name: string, options: RateLimitOptions): RateLimit {
+    return this.#rateLimits.get(name, options);
+  }
+
+  /**
+   * Writes the whole state to a file, with every write that was acknowledged before the call.
+   * `restore` reads it, and so does `bellwether restore` for servers.
+   *
+   * @throws ClusterError BACKUP_FAILED; an existing file is then unchanged
+   */
+  async backup(file: string): Promise<void> {
+    await this.#backupsFor(file).write(file);
+  }
+
+  /**
+   * Replaces the whole state, on all replicas, with that of a backup. Every replica loses its
+   * singletons and locks and competes again. Fencing tokens keep rising.
+   *
+   * @throws ClusterError BAD_BACKUP or BACKUP_FAILED; nothing has changed unless `indeterminate`
+   */
+  async restore(file: string): Promise<void> {
+    await this.#backupsFor(file).restore(file);
+    await this.#maps.reload();
+  }
+
+  /**
+   * Leaves the cluster. Singletons stop first, and start on other replicas. Running cron jobs, held
+   * locks and taken queue items get 10 seconds to finish. Safe to call more than once.
+   */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #backupsFor(file: unknown): BackupFiles {
+    if (typeof file !== 'string' || file === '') {
+      throw new ClusterError('BAD_OPTIONS', 'the file of a backup must be a path');
+    }
+    const { backups, problem } = this.#backend;
+    if (backups !== undefined) return backups;
+    const reason = problem ?? 'with `servers`, use `bellwether backup` and `bellwether restore`';
+    throw new ClusterError('BACKUP_FAILED', reason);
+  }
+
+  async #close(): Promise<void> {
+    const deadlineMs = realTime.nowMs() + DRAIN_MS;
+    // Jobs may still use locks and queues while they finish.
+    await Promise.all([this.#singletons.close(), this.#crons.close()]);
+    if (!(await this.#activity.drain(Math.max(0, deadlineMs - realTime.nowMs())))) {
+      const message = `locks or queue items were still in use after ${DRAIN_MS} ms, and are released`;
+      this.#context.reportError(new ClusterError('TIMED_OUT', message), 'close');
+    }
+    await this.#context.close();
+    await this.#backend.close();
+    notify(this.#log, this, 'close', []);
+  }
+}
+
+/** Opens the application on a backend. If that fails, the caller must close the backend. */
+export async function openApp<Metadata = unknown>(
+  backend: Backend,
+  options: OpenAppOptions,
+): Promise<App<Metadata>> {
+  const { client, replica } = backend;
+  const { name, metadata, log } = options;
+  checkName(name, 'name');
+  const root = `/apps/${encodeName(name)}`;
+  let app: App<Metadata> | undefined;
+  let errors = 0;
+  const reportError = (thrown: unknown, source: string): void => {
+    errors += 1;
+    if (app === undefined || app.listenerCount('error') === 0) {
+      return log.error(`${source} failed`, { error: thrown });
+    }
+    notify(log, app, 'error', [toError(thrown), source]);
+  };
+  backend.onError = (error) => reportError(error, 'cluster');
+  logSessionEvents(client, log);
+  const context = openContext({ client, root, replica, reportError });
+  try {
+    for (const kind of ['members', 'locks', 'semaphores']) {
+      await retry(client, () => client.ensurePath(`${root}/${kind}`));
+    }
+    const maps = await openMaps(context);
+    const members = await AppMembers.join<Metadata>(context, metadata);
+    app = new App({ backend, context, options, members, maps, countErrors: () => errors });
+    return app;
+  } catch (error) {
+    await context.close();
+    throw error;
+  }
+}
+
+function logSessionEvents(client: Client, log: Logger): void {
+  const why = (reason: Error | undefined): string => (reason ? `: ${reason.message}` : '');
+  client.on('suspended', (reason) => log.info(`the session is disconnected${why(reason)}`));
+  client.on('lost', (reason) => log.warn(`the session has ended, with its locks${why(reason)}`));
+}
+
+/** Emits an event. A listener that throws or rejects is logged, and does not affect the others. */
+function notify<Metadata, Event extends keyof AppEvents>(
+  log: Logger,
+  app: App<Metadata>,
+  event: Event,
+  values: AppEvents[Event],
+): void {
+  for (const listener of app.rawListeners(event)) {
+    const call = async (): Promise<unknown> => Reflect.apply(listener, app, values);
+    call().catch((error: unknown) => log.error(`a listener of "${event}" failed`, { error }));
+  }
+}
+
+function toError(thrown: unknown): Error {
+  // Not `instanceof Error`, which fails for errors of another realm.
+  const isError = typeof (thrown as Error | null | undefined)?.stack === 'string';
+  return isError ? (thrown as Error) : new Error(messageOf(thrown), { cause: thrown });
+}

@@ -1,0 +1,27 @@
+import type { Client } from '@bellwether/client';
+import type { ReplicaIdentity } from './context.ts';
+import type { ServerRoutes } from './handler/server-routes.ts';
+
+/** The backups of an embedded server. Both methods reject with a ClusterError. */
+export interface BackupFiles {
+  write(file: string): Promise<void>;
+  restore(file: string): Promise<void>;
+}
+
+/** Connects an application to its cluster: an embedded server, or external servers. */
+export interface Backend {
+  readonly client: Client;
+  readonly replica: ReplicaIdentity;
+  /** Why this replica cannot serve requests, or undefined if it can. */
+  readonly problem: string | undefined;
+  /** An error after which this replica never serves again, so that its process should restart. */
+  readonly failure?: Error | undefined;
+  /** The metrics and the dashboard of the embedded server, while one runs. */
+  readonly routes?: ServerRoutes | undefined;
+  /** Its backups, likewise. */
+  readonly backups?: BackupFiles | undefined;
+  /** Receives background failures. The application sets it once. */
+  onError: ((error: Error) => void) | undefined;
+  /** Closes the client, then leaves the cluster. */
+  close(): Promise<void>;
+}

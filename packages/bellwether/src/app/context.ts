@@ -1,0 +1,59 @@
+import type { Client } from '@bellwether/client';
+
+/** Identifies one running replica. A restarted process is a new replica. */
+export interface ReplicaIdentity {
+  /** Random, and unique to this process. */
+  readonly id: string;
+  /** A label for logs and dashboards. Default: the host name. */
+  readonly name: string;
+}
+
+/** What singletons, maps and the other objects of an application are built on. */
+export interface AppContext {
+  /**
+   * Connected to the embedded server, or to external servers. It starts a new session when one
+   * expires, and when an embedded cluster restarts from its survivors.
+   */
+  readonly client: Client;
+  /** The znode that holds all of this application's data, such as `/apps/shop`. It exists. */
+  readonly root: string;
+  readonly replica: ReplicaIdentity;
+  /** Reports a background failure. `source` names the object, such as `singleton "mailer"`. */
+  reportError(error: unknown, source: string): void;
+  /**
+   * Registers work for `app.close()`. All hooks run concurrently, while the client is still usable.
+   * Returns a function that removes the hook.
+   */
+  onClose(hook: () => Promise<void> | void): () => void;
+}
+
+export type ContextOptions = Omit<AppContext, 'onClose'>;
+
+/** A context, and the function that runs its close hooks. */
+export interface OpenContext extends AppContext {
+  /** Runs the close hooks. Their failures are reported, not thrown. */
+  close(): Promise<void>;
+}
+
+export function openContext(options: ContextOptions): OpenContext {
+  const hooks = new Set<() => Promise<void> | void>();
+  const run = async (hook: () => Promise<void> | void): Promise<void> => {
+    try {
+      await hook();
+    } catch (error) {
+      options.reportError(error, 'close');
+    }
+  };
+  return {
+    ...options,
+    onClose(hook) {
+      hooks.add(hook);
+      return () => void hooks.delete(hook);
+    },
+    async close() {
+      const running = [...hooks];
+      hooks.clear();
+      await Promise.all(running.map(run));
+    },
+  };
+}

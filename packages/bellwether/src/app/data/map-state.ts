@@ -1,0 +1,87 @@
+import { realTime } from '@bellwether/basics';
+import type { AppContext } from '../context.ts';
+import { inAnySession } from './calls.ts';
+import { DATA_LIMITS } from './limits.ts';
+import { MapCopy, type OnChange, take } from './map-copy.ts';
+import { type Entry, unexpired } from './map-entry.ts';
+import type { Write } from './map-transaction.ts';
+import { MapWriter } from './map-writer.ts';
+import { Sweeper } from './sweeper.ts';
+
+/** Everything that this replica keeps for one map. All of the map's handles share it. */
+export class MapState {
+  readonly copy: MapCopy;
+  readonly writer: MapWriter;
+  readonly sweeper: Sweeper;
+  /** By the function that the application passed. */
+  readonly listeners = new Map<unknown, (...change: Parameters<OnChange>) => unknown>();
+  readonly #context: AppContext;
+  /** The keys of the copy that have an expiry. */
+  readonly #expiring = new Set<string>();
+
+  constructor(context: AppContext, name: string) {
+    this.#context = context;
+    this.copy = new MapCopy(context, name, (...change) => this.#onChange(...change));
+    this.writer = new MapWriter(context, this.copy);
+    this.sweeper = new Sweeper(context, this.copy.source, () => this.#sweep());
+  }
+
+  /** The number of unexpired entries. */
+  get size(): number {
+    const { entries } = this.copy;
+    let { size } = entries;
+    for (const key of this.#expiring) if (unexpired(entries.get(key)) === undefined) size--;
+    return size;
+  }
+
+  /** Reads one entry linearizably. */
+  async read(key: string): Promise<Entry | undefined> {
+    const { client } = this.#context;
+    const [, [found]] = await inAnySession(() =>
+      Promise.all([client.sync(this.copy.path), this.copy.read([key])]),
+    );
+    if (found?.error !== undefined) throw found.error;
+    return unexpired(found?.entry);
+  }
+
+  /** Brings the copy up to date with all writes that were acknowledged before the call. */
+  async sync(): Promise<void> {
+    const { client } = this.#context;
+    await inAnySession(() => Promise.all([client.sync(this.copy.path), this.copy.reload()]));
+  }
+
+  /** Applies one write to many keys, a batch at a time. */
+  async writeAll(keys: Set<string>, kind: Write['kind'], apply: Write['apply']): Promise<void> {
+    while (keys.size > 0) {
+      const batch = take(keys, DATA_LIMITS.batchKeysMax);
+      await Promise.all(batch.map((key) => this.writer.submit(key, kind, apply)));
+    }
+  }
+
+  #onChange(key: string, after: Entry | undefined, before: Entry | undefined): void {
+    if (after === undefined || after.expiresAtMs === Infinity) {
+      this.#expiring.delete(key);
+    } else {
+      this.#expiring.add(key);
+      this.sweeper.schedule(after.expiresAtMs);
+    }
+    if (this.listeners.size === 0) return;
+    // A listener may add listeners; they receive the next change.
+    for (const listener of Array.from(this.listeners.values())) {
+      const notify = async (): Promise<unknown> => listener(key, after, before);
+      notify().catch((error: unknown) => this.#context.reportError(error, this.copy.source));
+    }
+  }
+
+  /** An update that changes nothing deletes its entry if, and only if, that is still expired. */
+  async #sweep(): Promise<void> {
+    const nowMs = realTime.wallMs();
+    const expired = new Set<string>();
+    for (const key of this.#expiring) {
+      const { expiresAtMs } = this.copy.entries.get(key)!;
+      if (expiresAtMs <= nowMs) expired.add(key);
+      else this.sweeper.schedule(expiresAtMs);
+    }
+    await this.writeAll(expired, 'update', (current) => current);
+  }
+}

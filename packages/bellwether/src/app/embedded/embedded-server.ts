@@ -1,0 +1,183 @@
+import { ClusterError } from '@bellwether/cluster';
+import {
+  ConsensusClient,
+  type NodeSetup,
+  replicaTlsOf,
+  secretsOf,
+} from '@bellwether/cluster/internal';
+import { lastZxid } from '@bellwether/coordination';
+import type { NodeId } from '@bellwether/raft';
+import type { LogEvent } from '../../common/log/log-events.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import { completeConfig } from '../../config/complete-config.ts';
+import { consensusOptionsOf } from '../../node/node-consensus.ts';
+import type { Replica } from '../../node/replica.ts';
+import { SYSTEM } from '../../node/system.ts';
+import type { ServerConfig } from '../../zookeeper/server-config.ts';
+import { zookeeperReplica, type ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import { ServerRoutes } from '../handler/server-routes.ts';
+import type { AppSettings } from '../options.ts';
+import { firstStateOf } from './first-state.ts';
+
+/** Longer ticks than a server's, because waking up is most of what an idle replica does. */
+const TIMING = {
+  tickMs: 50,
+  heartbeatTicks: 2,
+  electionTicksMin: 20,
+  electionTicksSpread: 10,
+  silenceMsMax: 800,
+};
+
+/** A replica is ready only once it votes, so it has to keep up for half a second, not for two. */
+const PROMOTION_CHECKS = 5;
+
+/** Empty lock directories are deleted this often. */
+const CONTAINER_CHECK_MS = 10_000;
+
+/** A first state is applied by its own node alone, so only a failure of that node takes this long. */
+const FIRST_STATE_MS_MAX = 60_000;
+
+/** Replicas come and go with every deploy, so these events are no cause for a warning. */
+const ROUTINE_EVENTS: ReadonlySet<string> = new Set([
+  'leaderSuspected',
+  'notAMember',
+  'peerLost',
+  'peerRefused',
+  'peerUnreachable',
+]);
+
+/** Replaces advice that names a server's commands or settings. */
+const ADVICE: Readonly<Partial<Record<LogEvent, string>>> = {
+  leaderOutOfReach: 'check the other replicas, and the network between them',
+  slowFlush: 'give the process more CPU time, or put dataDir on a faster disk',
+};
+
+export interface EmbeddedServerOptions {
+  readonly setup: NodeSetup;
+  readonly settings: AppSettings;
+  readonly log: Logger;
+  readonly onFatal: (error: Error) => void;
+}
+
+/** The server inside one replica: its tree on this thread, and its consensus in a worker. */
+export class EmbeddedServer {
+  readonly consensus: ConsensusClient;
+  readonly replica: Replica<ZookeeperServer>;
+  readonly routes: ServerRoutes;
+  readonly #clientPort: number | undefined;
+  /** The sessions of crashed members whose end this server has proposed. */
+  readonly #closing = new Set<number>();
+
+  constructor({ setup, settings, onFatal, log: given }: EmbeddedServerOptions) {
+    const log = forReplica(given);
+    const config = configOf(setup, settings);
+    const options = consensusOptionsOf(config, replicaTlsOf(settings.tls));
+    this.#clientPort = settings.clientPort;
+    this.consensus = new ConsensusClient(
+      {
+        ...options,
+        secrets: secretsOf(settings.secret),
+        storage: setup.dataDir === undefined ? 'memory' : 'disk',
+        history: undefined,
+        promotionChecks: PROMOTION_CHECKS,
+        // The leader's event loop renews all sessions, so it must not stay blocked for long.
+        timing: { ...options.timing, blockMsMax: Math.ceil(settings.sessionTimeoutMs / 2) },
+      },
+      (text, { event, peer }) => log.event(event, text, { peer }),
+    );
+    this.replica = zookeeperReplica({
+      ...SYSTEM,
+      consensus: this.consensus,
+      settings: config,
+      isOnlyServer: true,
+      // A client that connects to the port may have any timeout.
+      contactAskMs: settings.clientPort === undefined ? settings.sessionTimeoutMs / 5 : undefined,
+      log,
+      onFatal,
+    });
+    const allowChanges = settings.dashboard?.allowChanges === true;
+    this.routes = new ServerRoutes(this.replica, { allowChanges });
+  }
+
+  /** @throws ClusterError as `Cluster.start` */
+  async start(): Promise<void> {
+    await this.consensus.start(this.replica);
+    this.replica.onConsensusStarted();
+  }
+
+  /** Opens the client port, if there is one. @throws ClusterError LISTEN_FAILED */
+  async listen(): Promise<void> {
+    if (this.#clientPort === undefined) return;
+    try {
+      await this.replica.listen();
+    } catch (cause) {
+      const message = `cannot listen on clientPort ${this.#clientPort}: ${(cause as Error).message}`;
+      throw new ClusterError('LISTEN_FAILED', message, { cause });
+    }
+  }
+
+  /**
+   * Gives the cluster that this server has bootstrapped its first state.
+   *
+   * @param predecessor the stopped server whose tree to continue from
+   */
+  async seed(predecessor: EmbeddedServer | undefined): Promise<void> {
+    const { replica } = this;
+    const { coordinator } = replica.service;
+    const until = async (isDone: () => boolean): Promise<void> => {
+      if (await replica.waits.until(isDone, FIRST_STATE_MS_MAX)) return;
+      throw new ClusterError('TIMED_OUT', 'the new cluster did not accept its first state');
+    };
+    await until(() => replica.leadership.isServing);
+    const source = predecessor?.replica.service.coordinator ?? coordinator;
+    const { commands, zxid } = firstStateOf(source);
+    for (const command of commands) this.consensus.propose(command);
+    await until(() => lastZxid(coordinator) >= zxid);
+  }
+
+  /** Ends the sessions of a member whose process has ended, without waiting for their timeout. */
+  closeSessionsOf(member: NodeId): void {
+    const { coordinator, inspection } = this.replica.service;
+    for (const id of this.#closing) if (!coordinator.sessions.has(id)) this.#closing.delete(id);
+    for (const { id, owner } of coordinator.sessions.values()) {
+      if (owner !== member || this.#closing.has(id)) continue;
+      this.#closing.add(id);
+      inspection.closeSession(id);
+    }
+  }
+
+  stop(): Promise<void> {
+    this.routes.close();
+    this.replica.abandon();
+    return this.consensus.stop();
+  }
+}
+
+function configOf(setup: NodeSetup, { clientPort }: AppSettings): ServerConfig {
+  const { id, clusterId, peers, start, dataDir } = setup;
+  const { host, port } = peers[0]!;
+  return completeConfig({
+    nodeId: id,
+    clusterId,
+    start,
+    dataDir: dataDir ?? 'memory',
+    members: peers.map((peer) => ({ ...peer, role: 'voter', clientPort: undefined })),
+    peerListen: port === 0 ? undefined : { address: host, port },
+    client: { address: '127.0.0.1', port: clientPort },
+    timing: TIMING,
+    limits: { containerCheckMs: CONTAINER_CHECK_MS },
+  });
+}
+
+/** Adapts a server's log events to a replica. */
+function forReplica(log: Logger): Logger {
+  return {
+    ...log,
+    event(event, message, fields) {
+      // The first state of a cluster arrives the way a backup does.
+      if (event === 'backupRestored' && fields?.['sessionsEnded'] === 0) return;
+      if (ROUTINE_EVENTS.has(event)) log.info(message, { ...fields, event });
+      else log.event(event, message, { ...fields, advice: ADVICE[event] ?? fields?.['advice'] });
+    },
+  };
+}

@@ -1,0 +1,47 @@
+import { realTime } from '@bellwether/basics';
+import {
+  type Coordinator,
+  freeze,
+  ReplacementSteps,
+  type StoredZnode,
+  lastZxid,
+} from '@bellwether/coordination';
+import { isContainer, ttlOf } from '@bellwether/protocol';
+
+/** No cluster orders this many entries per ms, so zxids never overtake the clock. */
+const ZXIDS_PER_MS = 1_000;
+
+/** Returns a zxid above `zxids` that follows the clock, as those of all later clusters will. */
+export function zxidByClock(...zxids: readonly number[]): number {
+  return Math.max(realTime.wallMs() * ZXIDS_PER_MS, ...zxids.map((zxid) => zxid + 1));
+}
+
+/** The commands that give a new cluster its first state, and the zxid that they result in. */
+export interface FirstState {
+  readonly commands: readonly Uint8Array[];
+  readonly zxid: number;
+}
+
+/**
+ * Copies the tree of `source`, without its sessions, and starts the zxids from the clock. Fencing
+ * tokens are zxids, so they exceed those of every earlier cluster, even one that left no trace.
+ */
+export function firstStateOf(source: Coordinator): FirstState {
+  const zxid = zxidByClock(lastZxid(source));
+  const steps = new ReplacementSteps(zxid);
+  const commands = [steps.begin()];
+  const state = freeze(source);
+  for (const znode of state.znodes({} as StoredZnode)) {
+    if (!isEphemeral(znode)) steps.add(znode);
+    commands.push(...steps.pieces());
+  }
+  state.release();
+  steps.end();
+  commands.push(...steps.pieces(), steps.commit(zxid));
+  return { commands, zxid };
+}
+
+function isEphemeral(znode: StoredZnode): boolean {
+  const hasOwner = znode.ephemeralOwnerHigh !== 0 || znode.ephemeralOwnerLow !== 0;
+  return hasOwner && !isContainer(znode) && ttlOf(znode) === 0;
+}

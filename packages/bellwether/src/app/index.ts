@@ -1,0 +1,38 @@
+/** The public names of the application layer. */
+export { joinCluster } from './join-cluster.ts';
+export type { AppLogger } from './log.ts';
+export type { JoinOptions } from './options.ts';
+export type { App, AppEvents } from './app.ts';
+export type { ReplicaIdentity } from './context.ts';
+export type { AppLock } from './locks/lock.ts';
+export type { AppQueue, AppQueueItem } from './locks/queue.ts';
+export type { AppMember, AppMembers, AppMembersEvents } from './members.ts';
+export { nodeCronCoordinator, type NodeCronCoordinator } from './adapters/node-cron.ts';
+export type { CronContext, CronFunction } from './jobs/cron-scheduler.ts';
+export type { CronOutcome } from './jobs/cron-state.ts';
+export type { CronJob, CronOptions, CronRun, CronStatus } from './jobs/cron.ts';
+export type { RoleState as SingletonState } from './jobs/role.ts';
+export type {
+  Singleton,
+  SingletonContext,
+  SingletonFunction,
+  SingletonOptions,
+} from './jobs/singleton.ts';
+export type { SharedCounter } from './data/counters.ts';
+export type { RateLimit, RateLimitOptions, RateLimitResult } from './data/rate-limits.ts';
+export type {
+  MapChange,
+  MapCodec,
+  MapOptions,
+  MapWriteOptions,
+  SharedMap,
+} from './data/shared-map.ts';
+export { rateLimitStore } from './adapters/express-rate-limit.ts';
+export type {
+  RateLimitStore,
+  RateLimitStoreHits,
+  RateLimitStoreOptions,
+} from './adapters/express-rate-limit.ts';
+export { keyvStore, type KeyvStore } from './adapters/keyv.ts';
+export type { AppHandler } from './handler/handler.ts';
+export type { DashboardOptions } from './handler/options.ts';

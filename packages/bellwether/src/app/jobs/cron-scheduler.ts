@@ -1,0 +1,138 @@
+import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
+import { Alarm, isStop } from '@bellwether/client/internal';
+import type { Hold } from '@bellwether/client/recipes';
+import type { AppContext } from '../context.ts';
+import { messageOf } from '../json.ts';
+import { CRON_ERROR_LENGTH_MAX, CRON_SLEEP_MS_MAX } from '../limits.ts';
+import { claim, dropMissed, finish, hasRoom, takeOver } from './cron-state.ts';
+import type { CronRules, CronState, StoredRun } from './cron-state.ts';
+import { CronStore } from './cron-store.ts';
+
+/** What a cron job's function receives for each run. */
+export interface CronContext {
+  /** The tick that this run is for. A late run keeps the time at which it was due. */
+  readonly scheduledAt: Date;
+  /** 1, or more when `interrupted: 'rerun'` repeats a tick. */
+  readonly attempt: number;
+  /** Aborts before the session may expire, and when `stopTimeoutMs` has run out after a stop. */
+  readonly signal: AbortSignal;
+  /** Higher than that of every earlier run of this job. */
+  readonly fencingToken: number;
+  /** True if no other replica can have started a run of this job since this one began. */
+  readonly isHeld: () => boolean;
+}
+
+/** A cron job's work. An error is reported and recorded; the tick is not repeated. */
+export type CronFunction = (context: CronContext) => unknown;
+
+export interface CronDefinition {
+  readonly source: string;
+  readonly rules: CronRules;
+  readonly work: CronFunction;
+  /** When this replica declared the job. */
+  readonly declaredMs: number;
+  readonly wallMs: () => number;
+}
+
+/** Claims and runs a job's ticks for as long as this replica holds the job's lock. */
+export class CronScheduler {
+  readonly #context: AppContext;
+  readonly #job: CronDefinition;
+  readonly #hold: Hold;
+  readonly #store: CronStore;
+  readonly #alarm = new Alarm();
+  readonly #runs = new Set<Promise<void>>();
+  /** Runs whose end is not stored yet. */
+  readonly #finished: (StoredRun & { readonly finishedMs: number })[] = [];
+  #isIdle = false;
+
+  constructor(context: AppContext, job: CronDefinition, hold: Hold) {
+    this.#context = context;
+    this.#job = job;
+    this.#hold = hold;
+    this.#store = new CronStore(context.client, hold);
+  }
+
+  /** True while no run is in progress or being claimed. */
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
+  /** After `stopping` aborts, claims no more ticks, and returns when its runs have ended. */
+  async run(stopping: AbortSignal): Promise<void> {
+    const { rules, declaredMs, wallMs } = this.#job;
+    // A hand-over takes at most about one session timeout.
+    const sinceMs = Math.max(declaredMs, wallMs() - 2 * this.#context.client.sessionTimeoutMs);
+    const stopListening = onceAborted(stopping, this.#alarm.ring);
+    try {
+      let state = takeOver(await this.#store.read(), rules, sinceMs);
+      await this.#store.write(state);
+      while (!stopping.aborted || state.running.length > 0) {
+        state = await this.#step(state, stopping);
+      }
+    } finally {
+      stopListening();
+      await Promise.all(this.#runs);
+    }
+  }
+
+  /** Stores one change, or waits until there may be one. */
+  async #step(state: CronState, stopping: AbortSignal): Promise<CronState> {
+    const { rules, wallMs } = this.#job;
+    const finished = this.#finished.shift();
+    if (finished !== undefined) return this.#save(finish(state, rules, finished));
+    if (stopping.aborted || !hasRoom(state, rules)) return this.#wait(state, Infinity);
+    const nowMs = wallMs();
+    const current = dropMissed(state, rules, nowMs);
+    const claimed = claim(current, rules, nowMs, this.#context.replica);
+    if (claimed === undefined) {
+      if (current !== state) return this.#save(current);
+      return this.#wait(state, Math.min(state.nextMs - nowMs, CRON_SLEEP_MS_MAX));
+    }
+    const fencingToken = await this.#store.write(claimed);
+    // After a freeze, another replica may already have recorded this run as interrupted.
+    if (!this.#hold.isHeld) this.#hold.lose('the session may have expired');
+    this.#hold.signal.throwIfAborted();
+    const run = this.#perform(claimed.lastRun, fencingToken).finally(() => {
+      this.#runs.delete(run);
+      this.#alarm.ring();
+    });
+    this.#runs.add(run);
+    return claimed;
+  }
+
+  async #save(state: CronState): Promise<CronState> {
+    await this.#store.write(state);
+    return state;
+  }
+
+  async #wait(state: CronState, delayMs: number): Promise<CronState> {
+    const timer = setTimer(this.#alarm.ring, delayMs);
+    this.#isIdle = state.running.length === 0;
+    await this.#alarm.wait();
+    this.#isIdle = false;
+    clearTimer(timer);
+    return state;
+  }
+
+  async #perform(run: StoredRun, fencingToken: number): Promise<void> {
+    const { work, source, wallMs } = this.#job;
+    // A signal per run, so that the listeners of past runs do not pile up on the hold's.
+    const controller = new AbortController();
+    const { signal } = controller;
+    const holdSignal = this.#hold.signal;
+    const stopListening = onceAborted(holdSignal, () => controller.abort(holdSignal.reason));
+    const scheduledAt = new Date(run.scheduledMs);
+    const isHeld = (): boolean => this.#hold.isHeld;
+    try {
+      await work({ scheduledAt, attempt: run.attempt, signal, fencingToken, isHeld });
+      this.#finished.push({ ...run, finishedMs: wallMs(), outcome: 'succeeded' });
+    } catch (thrown) {
+      if (!isStop(thrown, signal)) this.#context.reportError(thrown, source);
+      const error = messageOf(thrown).slice(0, CRON_ERROR_LENGTH_MAX);
+      this.#finished.push({ ...run, finishedMs: wallMs(), outcome: 'failed', error });
+    } finally {
+      stopListening();
+    }
+  }
+}

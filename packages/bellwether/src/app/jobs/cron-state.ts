@@ -1,0 +1,133 @@
+import type { ReplicaIdentity } from '../context.ts';
+import { CRON_ATTEMPTS_MAX, CRON_RUNS_MAX } from '../limits.ts';
+import type { Schedule } from './schedule.ts';
+
+/** How a run ended. `interrupted`: its replica died or lost the job before it recorded an end. */
+export type CronOutcome = 'running' | 'succeeded' | 'failed' | 'interrupted';
+
+/** A tick that is to be run. All times in this file are in ms since 1970. */
+export interface Tick {
+  readonly scheduledMs: number;
+  /** 1, unless an interrupted run is repeated. */
+  readonly attempt: number;
+}
+
+export interface StoredRun extends Tick {
+  readonly startedMs: number;
+  readonly finishedMs?: number;
+  readonly outcome: CronOutcome;
+  readonly replica: ReplicaIdentity;
+  readonly error?: string;
+}
+
+/** The JSON in a job's znode. Only the holder of the job's lock writes it. */
+export interface CronState {
+  readonly expression: string;
+  readonly timeZone: string;
+  /** Ticks up to this time are claimed, skipped or in `owed`. It never decreases. */
+  readonly cursorMs: number;
+  /** The first tick after the cursor. */
+  readonly nextMs: number;
+  /** Ticks that are run however late it is, oldest first. */
+  readonly owed: readonly Tick[];
+  readonly running: readonly StoredRun[];
+  /** The run that started last. */
+  readonly lastRun?: StoredRun;
+}
+
+/** A job's schedule and options. */
+export interface CronRules {
+  readonly schedule: Schedule;
+  readonly overlap: 'skip' | 'wait' | 'allow';
+  readonly missed: 'skip' | 'runOnce';
+  readonly interrupted: 'skip' | 'rerun';
+  readonly catchUpMs: number;
+}
+
+/**
+ * The state with which a replica takes over a job.
+ *
+ * @param sinceMs ticks up to this time are not due if the job or its schedule is new
+ */
+export function takeOver(
+  stored: CronState | undefined,
+  rules: CronRules,
+  sinceMs: number,
+): CronState {
+  const { expression, timeZone } = rules.schedule;
+  if (stored === undefined) {
+    const empty = { expression, timeZone, cursorMs: sinceMs, nextMs: 0, owed: [], running: [] };
+    return advance(empty, rules, sinceMs);
+  }
+  const reruns = stored.running
+    .filter(({ attempt }) => rules.interrupted === 'rerun' && attempt < CRON_ATTEMPTS_MAX)
+    .map(({ scheduledMs, attempt }) => ({ scheduledMs, attempt: attempt + 1 }));
+  const owed = [...reruns, ...stored.owed];
+  let state: CronState = { ...stored, expression, timeZone, owed, running: [] };
+  if (stored.lastRun?.outcome === 'running') {
+    state = { ...state, lastRun: { ...stored.lastRun, outcome: 'interrupted' } };
+  }
+  // A new schedule has missed nothing while the old one was being followed.
+  const isSame = stored.expression === expression && stored.timeZone === timeZone;
+  return advance(state, rules, isSame ? 0 : Math.min(sinceMs, stored.nextMs - 1));
+}
+
+/** Applies the `missed` rule to ticks that are more than `catchUpMs` late. */
+export function dropMissed(state: CronState, rules: CronRules, nowMs: number): CronState {
+  const limitMs = nowMs - rules.catchUpMs;
+  if (state.nextMs > limitMs) return state;
+  const next = advance(state, rules, limitMs);
+  const isCovered = next.nextMs <= nowMs || state.owed.length > 0;
+  return rules.missed === 'skip' || isCovered ? next : oweLatest(state, rules, limitMs);
+}
+
+/** True if the `overlap` rule allows another run to start. */
+export function hasRoom({ running }: CronState, { overlap }: CronRules): boolean {
+  return running.length < (overlap === 'allow' ? CRON_RUNS_MAX : 1);
+}
+
+/** Claims the oldest tick that is due, as `lastRun`. Returns undefined if none is due. */
+export function claim(
+  state: CronState,
+  rules: CronRules,
+  nowMs: number,
+  replica: ReplicaIdentity,
+): (CronState & { readonly lastRun: StoredRun }) | undefined {
+  const [owed, ...others] = state.owed;
+  if (owed === undefined && state.nextMs > nowMs) return undefined;
+  const tick = owed ?? { scheduledMs: state.nextMs, attempt: 1 };
+  const run: StoredRun = { ...tick, startedMs: nowMs, outcome: 'running', replica };
+  const running = [...state.running, run];
+  return { ...advance(state, rules, tick.scheduledMs), owed: others, running, lastRun: run };
+}
+
+/** Records the end of a run, and applies the `overlap` rule to the ticks that it ran into. */
+export function finish(
+  state: CronState,
+  rules: CronRules,
+  run: StoredRun & { readonly finishedMs: number },
+): CronState {
+  const { scheduledMs, startedMs, finishedMs } = run;
+  const running = state.running.filter((other) => other.scheduledMs !== scheduledMs);
+  const isLast = state.lastRun?.scheduledMs === scheduledMs;
+  const next = isLast ? { ...state, running, lastRun: run } : { ...state, running };
+  // Judged as if it had started on time: a short run that starts late costs no tick.
+  const hasOverrun = finishedMs - startedMs > rules.schedule.after(scheduledMs) - scheduledMs;
+  if (rules.overlap === 'allow') return next;
+  if (rules.overlap === 'skip') return hasOverrun ? advance(next, rules, finishedMs) : next;
+  const wouldBeMissed = next.nextMs > startedMs && next.nextMs <= finishedMs;
+  return hasOverrun || wouldBeMissed ? oweLatest(next, rules, finishedMs) : next;
+}
+
+/** Replaces the ticks up to `toMs` with one run for the latest of them. */
+function oweLatest(state: CronState, rules: CronRules, toMs: number): CronState {
+  const scheduledMs = rules.schedule.latest(state.cursorMs, toMs);
+  if (scheduledMs === undefined) return state;
+  const reruns = state.owed.filter(({ attempt }) => attempt > 1);
+  return { ...advance(state, rules, toMs), owed: [...reruns, { scheduledMs, attempt: 1 }] };
+}
+
+function advance(state: CronState, { schedule }: CronRules, toMs: number): CronState {
+  const cursorMs = Math.max(state.cursorMs, toMs);
+  return { ...state, cursorMs, nextMs: schedule.after(cursorMs) };
+}

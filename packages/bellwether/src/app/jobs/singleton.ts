@@ -1,0 +1,93 @@
+import { withDefaults, type KnownOptions } from '@bellwether/basics';
+import { checkFunction, checkOptions } from '../arguments.ts';
+import type { ReplicaIdentity } from '../context.ts';
+import type { Role, RoleState } from './role.ts';
+import type { Roles } from './roles.ts';
+
+/** What a singleton's function receives each time it starts. */
+export interface SingletonContext {
+  /** Aborts when the function must stop: on a move, on close, or before the session may expire. */
+  readonly signal: AbortSignal;
+  /** Higher than that of every earlier start. Let the protected resource refuse lower tokens. */
+  readonly fencingToken: number;
+  /**
+   * True if no other replica can be running the singleton at this moment. It reads the clock, so it
+   * is right even in a process that was frozen and has not seen the signal yet.
+   */
+  readonly isHeld: () => boolean;
+}
+
+/**
+ * A singleton's work. If it throws, it starts again after a delay, possibly on another replica. If
+ * it returns, the singleton stays on this replica and is not started again until it moves. So it
+ * may also start timers or listeners, return, and end them when the signal aborts.
+ */
+export type SingletonFunction = (context: SingletonContext) => unknown;
+
+/** The options of `app.singleton`. */
+export interface SingletonOptions {
+  /** The wait after an error. It doubles with each further error. Default: 250. */
+  readonly restartDelayMs?: number | undefined;
+  /** The longest wait. A run that lasts longer than this resets the wait. Default: 30,000. */
+  readonly restartDelayMaxMs?: number | undefined;
+  /**
+   * Time that the function has to return after its signal aborts. Then `isHeld` becomes false, an
+   * error is reported, and another replica takes over. Default: 5,000.
+   */
+  readonly stopTimeoutMs?: number | undefined;
+}
+const OPTIONS: KnownOptions<SingletonOptions> = {
+  restartDelayMs: 'positive',
+  restartDelayMaxMs: 'positive',
+  stopTimeoutMs: 'positive',
+};
+export const SINGLETON_DEFAULTS = {
+  restartDelayMs: 250,
+  restartDelayMaxMs: 30_000,
+  stopTimeoutMs: 5_000,
+};
+
+/** A function that runs on one replica at a time, from `app.singleton`. */
+export class Singleton {
+  readonly name: string;
+  readonly #roles: Roles;
+  readonly #role: Role;
+
+  /** @internal Use `app.singleton`. */
+  constructor(roles: Roles, name: string, work: SingletonFunction, options: SingletonOptions) {
+    checkFunction(work, `singleton "${name}"`);
+    checkOptions(options, OPTIONS, `singleton "${name}"`);
+    this.name = name;
+    this.#roles = roles;
+    this.#role = roles.add({
+      ...withDefaults(SINGLETON_DEFAULTS, options),
+      name,
+      work: (hold, signal) =>
+        work({ signal, fencingToken: hold.fencingToken, isHeld: () => hold.isHeld }),
+    });
+  }
+
+  /** What it is doing on this replica. */
+  get state(): RoleState {
+    return this.#role.state;
+  }
+
+  /** The replica that runs it, as far as this replica knows. For display, not for exclusion. */
+  get runsOn(): ReplicaIdentity | undefined {
+    return this.#role.holder;
+  }
+
+  /** True if this replica has it, and no other can have it at this moment. */
+  isHeld(): boolean {
+    return this.#role.isHeld;
+  }
+
+  /** Stops it on this replica for good. Resolves when another replica can take over. */
+  stop(): Promise<void> {
+    return this.#roles.stop(this.#role);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+}

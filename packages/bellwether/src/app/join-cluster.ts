@@ -1,0 +1,74 @@
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { NO_OPTIONS } from '@bellwether/basics';
+import type { Logger } from '../common/log/logger.ts';
+import { openApp, type App } from './app.ts';
+import type { Backend } from './backend.ts';
+import { connectToServers } from './external-backend.ts';
+import { loggerFor } from './log.ts';
+import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
+import { closeOnStopSignals } from './stop-signals.ts';
+
+/**
+ * Makes this process a replica of a highly available application, and resolves when it is ready.
+ *
+ * Without options or environment variables it runs alone, with no network and no files. With
+ * `discovery` and `secret`, the replicas form a cluster among themselves. With `servers`, they use
+ * Bellwether or ZooKeeper servers.
+ *
+ * It waits for as long as there is no cluster to join, and logs why. Pass a `signal` to limit that.
+ *
+ * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, LISTEN_FAILED, DATA_DIR_FAILED or ABORTED
+ * @throws ClientError `cannotConnect`, with `servers`
+ */
+export async function joinCluster<Metadata = unknown>(
+  options: JoinOptions<Metadata> = NO_OPTIONS,
+): Promise<App<Metadata>> {
+  const settings = settingsOf(options);
+  const stopping = new AbortController();
+  const signal = AbortSignal.any([stopping.signal, ...(settings.signal ? [settings.signal] : [])]);
+  const close = async (): Promise<void> => {
+    stopping.abort();
+    await (await joining).close();
+  };
+  const ignoreSignals = settings.closeOnSignals === false ? undefined : closeOnStopSignals(close);
+  const joining = join({ ...settings, signal }, () => ignoreSignals?.());
+  try {
+    return await joining;
+  } catch (error) {
+    ignoreSignals?.();
+    // The process is about to end. An unhandled rejection would only get in the way of that.
+    if (stopping.signal.aborted) await new Promise(() => undefined);
+    throw error;
+  }
+}
+
+async function join<Metadata>(
+  settings: AppSettings<Metadata>,
+  onClosed: () => void,
+): Promise<App<Metadata>> {
+  const { name, metadata, dashboard } = settings;
+  const log = loggerFor(settings.log);
+  const backend = await openBackend(settings, log);
+  try {
+    const app = await openApp<Metadata>(backend, { name, metadata, dashboard, log });
+    return app.once('close', onClosed);
+  } catch (error) {
+    await backend.close();
+    throw error;
+  }
+}
+
+async function openBackend(settings: AppSettings, log: Logger): Promise<Backend> {
+  const replica = { id: randomBytes(8).toString('hex'), name: settings.replicaName ?? hostname() };
+  if (settings.servers !== undefined) return connectToServers(settings.servers, settings, replica);
+  if (settings.discovery === undefined && process.env['NODE_ENV'] === 'production') {
+    log.warn(
+      'BELLWETHER_DISCOVERY is not set, so this replica runs alone: any other replica has its ' +
+        'own singletons, locks and maps',
+    );
+  }
+  // Loaded on demand: programs that use only `Cluster`, or `servers`, do not need the server.
+  const { EmbeddedBackend } = await import('./embedded/embedded-backend.ts');
+  return EmbeddedBackend.start(settings, replica, log);
+}

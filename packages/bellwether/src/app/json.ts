@@ -1,0 +1,42 @@
+import { inspect } from 'node:util';
+import { kindOf } from '@bellwether/basics';
+import { ClusterError } from '@bellwether/cluster';
+
+/**
+ * Encodes a user's value. Throws BAD_OPTIONS if JSON cannot represent it, and PROPOSAL_TOO_LARGE if
+ * it exceeds `bytesMax`. `what` names the value in the message.
+ */
+export function encodeJson(value: unknown, what: string, bytesMax: number): Buffer {
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(value);
+  } catch (cause) {
+    const message = `${what} cannot be stored as JSON: ${messageOf(cause)}`;
+    throw new ClusterError('BAD_OPTIONS', message, { cause });
+  }
+  if (text === undefined) {
+    throw new ClusterError('BAD_OPTIONS', `${what} is ${kindOf(value)}, which JSON cannot store`);
+  }
+  const bytes = Buffer.from(text);
+  if (bytes.length <= bytesMax) return bytes;
+  const message = `${what} has ${bytes.length} bytes as JSON, but the limit is ${bytesMax}`;
+  throw new ClusterError('PROPOSAL_TOO_LARGE', message);
+}
+
+/** Decodes a record of our own. Returns undefined unless the znode holds a JSON object. */
+export function decodeRecord<Fields>(data: Buffer | undefined): Partial<Fields> | undefined {
+  if (data === undefined || data.length === 0) return undefined;
+  try {
+    const value: unknown = JSON.parse(data.toString());
+    return typeof value === 'object' && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The message of anything that was thrown. */
+export function messageOf(error: unknown): string {
+  const message = (error as Error | null | undefined)?.message;
+  if (typeof message === 'string') return message;
+  return typeof error === 'string' ? error : inspect(error);
+}

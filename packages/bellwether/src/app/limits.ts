@@ -1,0 +1,24 @@
+/** Time that `close` waits for held locks, and by default for a running cron job. */
+export const DRAIN_MS = 10_000;
+/** Time that a release may take while closing. Without a quorum, the session's end releases it. */
+export const RELEASE_MS_MAX = 1_000;
+/** Time that `close` waits for other replicas to take over singletons and cron jobs. */
+export const HAND_OVER_MS_MAX = 250;
+/** Size of a member's metadata as JSON. Every replica keeps that of all members. */
+export const METADATA_BYTES_MAX = 64 * 1024;
+/** Size of a queue item as JSON. It leaves room for the path within ZooKeeper's request limit. */
+export const QUEUE_ITEM_BYTES_MAX = 1_000_000;
+/** Singletons per replica, and cron jobs per replica. */
+export const ROLES_MAX = 1_000;
+/** Length of their names. One znode lists them all, with up to 6 bytes of JSON per character. */
+export const ROLE_NAME_LENGTH_MAX = 128;
+/** Time for which an imbalance must last before a singleton or a cron job moves. */
+export const REBALANCE_DELAY_MS = 500;
+/** Concurrent runs of one cron job with `overlap: 'allow'`. */
+export const CRON_RUNS_MAX = 32;
+/** Starts of one tick with `interrupted: 'rerun'`, in case the job itself crashes its replica. */
+export const CRON_ATTEMPTS_MAX = 3;
+/** Length of the error message that is stored with a failed run. */
+export const CRON_ERROR_LENGTH_MAX = 500;
+/** A scheduler reads the wall clock at least this often, because the clock may be set. */
+export const CRON_SLEEP_MS_MAX = 5_000;

@@ -1,0 +1,70 @@
+import { onceAborted, type CallOptions } from '@bellwether/basics';
+import type { Client } from '@bellwether/client';
+import { pause } from '@bellwether/client/internal';
+import { ClusterError } from '@bellwether/cluster';
+import { settlesWithin } from '../within.ts';
+
+/** A lock, a lease or a queue item. */
+interface Held {
+  readonly signal: AbortSignal;
+  readonly isHeld: boolean;
+  release(): Promise<void>;
+}
+
+/** Tracks the locks, leases and queue items in use, so that `close` can wait for them. */
+export class Activity {
+  readonly #draining = new AbortController();
+  #count = 0;
+  #onIdle: (() => void) | undefined;
+
+  get isIdle(): boolean {
+    return this.#count === 0;
+  }
+
+  /** Counts `work` as in use until it settles. */
+  async track<T>(work: Promise<T>): Promise<T> {
+    this.#count++;
+    try {
+      return await work;
+    } finally {
+      if (--this.#count === 0) this.#onIdle?.();
+    }
+  }
+
+  /** Runs a wait that `drain` cancels with STOPPED. */
+  async untilDrain<T>(
+    options: CallOptions,
+    wait: (options: CallOptions) => Promise<T>,
+  ): Promise<T> {
+    const draining = this.#draining.signal;
+    const controller = new AbortController();
+    const removers = [draining, options.signal].map((signal) => {
+      if (signal?.aborted === true) controller.abort(signal.reason);
+      return signal && onceAborted(signal, () => controller.abort(signal.reason));
+    });
+    try {
+      return await wait({ ...options, signal: controller.signal });
+    } catch (error) {
+      throw draining.aborted ? (draining.reason as Error) : error;
+    } finally {
+      for (const remove of removers) remove?.();
+    }
+  }
+
+  /** Waits until nothing is in use. Returns false if the time ran out. */
+  async drain(timeoutMs: number): Promise<boolean> {
+    this.#draining.abort(new ClusterError('STOPPED', 'the application is closing'));
+    if (this.#count === 0) return true;
+    return settlesWithin(new Promise<void>((resolve) => (this.#onIdle = resolve)), timeoutMs);
+  }
+}
+
+/** Resolves when the owner has released `held`, or has lost it. Never rejects. */
+export async function untilReleased(client: Client, held: Held): Promise<void> {
+  if (!held.signal.aborted) {
+    await new Promise<void>((resolve) => void onceAborted(held.signal, resolve));
+  }
+  // Before a session may expire, the signal gives notice. The end of that period has no event.
+  while (held.isHeld) await pause(client);
+  await held.release().catch(() => undefined);
+}

@@ -1,0 +1,104 @@
+import { kindOf, NO_OPTIONS, type CallOptions } from '@bellwether/basics';
+import { workWith } from '@bellwether/client/internal';
+import { Lock, Semaphore, type Hold } from '@bellwether/client/recipes';
+import { ClusterError } from '@bellwether/cluster';
+import { checkFunction } from '../arguments.ts';
+import type { AppContext } from '../context.ts';
+import { objectPath } from '../object-path.ts';
+import { untilReleased, type Activity } from './activity.ts';
+
+/**
+ * A fair lock or semaphore that all replicas share. It is not reentrant: calls in one process wait
+ * for each other like calls in different ones. It stores nothing while it is not in use.
+ */
+export interface AppLock {
+  /**
+   * Runs `work` while holding it, and always releases it. `work` must stop when the hold's signal
+   * aborts. Rejects with `lost` if the hold was lost before `work` ended. The options limit only
+   * the wait.
+   */
+  use<T>(work: (hold: Hold) => Promise<T> | T, options?: CallOptions): Promise<T>;
+  /** Waits for a hold, which the caller must release. */
+  acquire(options?: CallOptions): Promise<Hold>;
+  /** Resolves with undefined instead of waiting for another holder. */
+  tryAcquire(options?: CallOptions): Promise<Hold | undefined>;
+}
+
+export function openLock(context: AppContext, activity: Activity, name: string): AppLock {
+  const path = objectPath(context, 'lock', name);
+  const recipe = new Lock(context.client, path, { id: context.replica.name });
+  return new TransientLock(context, activity, recipe, [path]);
+}
+
+export function openSemaphore(
+  context: AppContext,
+  activity: Activity,
+  name: string,
+  leases: number,
+): AppLock {
+  const path = objectPath(context, 'semaphore', name);
+  if (!Number.isSafeInteger(leases) || leases < 1) {
+    const found = typeof leases === 'number' ? leases : kindOf(leases);
+    const message = `semaphore "${name}": leases is ${found}: it must be an integer above 0`;
+    throw new ClusterError('BAD_OPTIONS', message);
+  }
+  const recipe = new Semaphore(context.client, path, leases, { id: context.replica.name });
+  return new TransientLock(context, activity, recipe, [path, `${path}/locks`, `${path}/leases`]);
+}
+
+/**
+ * Deletes a recipe's parent znodes after each use; the servers refuse that while it has other
+ * contenders. They are containers, so the servers delete them if their last user crashes.
+ */
+class TransientLock implements AppLock {
+  readonly #context: AppContext;
+  readonly #activity: Activity;
+  readonly #recipe: Lock | Semaphore;
+  readonly #parents: readonly string[];
+
+  /** @param parents topmost first */
+  constructor(
+    context: AppContext,
+    activity: Activity,
+    recipe: Lock | Semaphore,
+    parents: readonly string[],
+  ) {
+    this.#context = context;
+    this.#activity = activity;
+    this.#recipe = recipe;
+    this.#parents = parents;
+  }
+
+  async use<T>(work: (hold: Hold) => Promise<T> | T, options?: CallOptions): Promise<T> {
+    checkFunction(work, 'use()');
+    return this.#activity.track(this.acquire(options).then((hold) => workWith(hold, work)));
+  }
+
+  acquire(options: CallOptions = NO_OPTIONS): Promise<Hold> {
+    return this.#take(() => this.#recipe.acquire(options));
+  }
+
+  tryAcquire(options: CallOptions = NO_OPTIONS): Promise<Hold | undefined> {
+    return this.#take(() => this.#recipe.tryAcquire(options));
+  }
+
+  async #take<Taken extends Hold | undefined>(take: () => Promise<Taken>): Promise<Taken> {
+    const { client } = this.#context;
+    // Pipelined before the recipe's requests. If one fails, the recipe creates the parent itself.
+    for (const path of this.#parents) client.create(path, '', { kind: 'container' }).catch(ignore);
+    let hold: Taken | undefined;
+    try {
+      hold = await take();
+      return hold;
+    } finally {
+      if (hold === undefined) this.#deleteParents();
+      else void this.#activity.track(untilReleased(client, hold).then(() => this.#deleteParents()));
+    }
+  }
+
+  #deleteParents(): void {
+    for (const path of this.#parents.toReversed()) this.#context.client.delete(path).catch(ignore);
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,207 @@
+import { problemInOptions, type KnownOptions } from '@bellwether/basics';
+import type { ClientOptions, Servers } from '@bellwether/client';
+import { ClusterError, type DiscoveryOptions } from '@bellwether/cluster';
+import {
+  DISCOVERY_OPTIONS,
+  FORMATION_LIMITS,
+  isOneOfSeveral,
+  problemsInDiscovery,
+} from '@bellwether/cluster/internal';
+import { SESSION_DEFAULT } from '../config/defaults.ts';
+import { problemsInDashboard, type DashboardOptions } from './handler/options.ts';
+import { problemInLog, type LogOption } from './log.ts';
+
+/**
+ * Options of `joinCluster`. Those that differ between deployments default to environment variables,
+ * such as `BELLWETHER_DISCOVERY` for `discovery`.
+ */
+export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions {
+  /** Names the application. Replicas with different names share nothing. Default: 'app'. */
+  readonly name?: string | undefined;
+  /** A label for this replica in logs and in `app.members`. Default: the host name. */
+  readonly replicaName?: string | undefined;
+  /** A JSON value that the other replicas see in `app.members`. */
+  readonly metadata?: Metadata | undefined;
+  /**
+   * Keeps the state on disk, so that it survives a restart of all replicas. Each replica needs its
+   * own directory. Default: the state is in memory, and lasts as long as a majority of the voters.
+   */
+  readonly dataDir?: string | undefined;
+  /**
+   * After this long without a majority, the survivors start a new cluster from the newest state
+   * among them. The latest writes may be lost, and a network partition that lasts this long results
+   * in two clusters. Not available with `dataDir`. At least 5,000. Default: never.
+   */
+  readonly recoverAfterMs?: number | undefined;
+  /** Also serves ZooKeeper's protocol on this port of 127.0.0.1, for `bellwether shell`. */
+  readonly clientPort?: number | undefined;
+  /** Uses these Bellwether or ZooKeeper servers, instead of a cluster inside the replicas. */
+  readonly servers?: Servers | undefined;
+  /** Options of the client, such as `tls` and `auth` for `servers`. */
+  readonly client?: Omit<ClientOptions, 'sessionTimeoutMs' | 'runtime'> | undefined;
+  /**
+   * A replica that is frozen or cut off for this long loses its singletons and locks. An event loop
+   * may be blocked for 40 % of it. Default: 5,000.
+   */
+  readonly sessionTimeoutMs?: number | undefined;
+  /** Adds the dashboard to `app.handler`. With `servers`, use theirs instead. Default: none. */
+  readonly dashboard?: DashboardOptions | undefined;
+  /** A log level, `false` for no log, or a logger such as pino or `console`. Default: 'warn'. */
+  readonly log?: LogOption | undefined;
+  /**
+   * On SIGTERM or SIGINT, leaves the cluster and then ends the process, unless the program has its
+   * own listener for the signal. That listener should call `app.close()`. Default: true.
+   */
+  readonly closeOnSignals?: boolean | undefined;
+}
+
+/** The options with the environment and the defaults applied. */
+export type AppSettings<Metadata = unknown> = JoinOptions<Metadata> & {
+  readonly name: string;
+  readonly sessionTimeoutMs: number;
+};
+
+const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
+  ...DISCOVERY_OPTIONS,
+  name: 'text',
+  replicaName: 'text',
+  metadata: true,
+  dataDir: 'text',
+  recoverAfterMs: 'positive',
+  clientPort: 'positive',
+  servers: true,
+  client: true,
+  sessionTimeoutMs: 'positive',
+  dashboard: true,
+  log: true,
+  closeOnSignals: 'flag',
+};
+
+const SESSION_TIMEOUT_MS = 5_000;
+const REPLICA_NAME_CHARACTERS_MAX = 255;
+
+/** The options that apply only to a cluster inside the replicas. */
+const EMBEDDED_ONLY = [
+  'discovery',
+  'port',
+  'host',
+  'secret',
+  'tls',
+  'allowPlaintext',
+  'expectedReplicas',
+  'maxVoters',
+  'dataDir',
+  'recoverAfterMs',
+  'clientPort',
+] as const;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+type Parse = (text: string, variable: string) => unknown;
+
+const refusal = (message: string): ClusterError => new ClusterError('BAD_OPTIONS', message);
+
+const asText: Parse = (text) => text;
+const asList: Parse = (text) => text.split(',').map((item) => item.trim());
+const asInteger: Parse = (text, variable) => {
+  if (/^\d+$/.test(text)) return Number(text);
+  throw refusal(`${variable}: must be a whole number, but is ${JSON.stringify(text.slice(0, 40))}`);
+};
+/** Kubernetes sets BELLWETHER_PORT to a URL in a namespace that has a Service of that name. */
+const asPort: Parse = (text, variable) =>
+  text.startsWith('tcp://') ? undefined : asInteger(text, variable);
+const asFlag: Parse = (text, variable) => {
+  if (/^(true|1|false|0)$/i.test(text)) return /^(true|1)$/i.test(text);
+  throw refusal(`${variable}: must be true or false`);
+};
+
+const VARIABLES: readonly (readonly [keyof JoinOptions, string, Parse])[] = [
+  ['discovery', 'BELLWETHER_DISCOVERY', asText],
+  ['secret', 'BELLWETHER_SECRET', asList],
+  ['port', 'BELLWETHER_PORT', asPort],
+  ['host', 'BELLWETHER_HOST', asText],
+  ['allowPlaintext', 'BELLWETHER_ALLOW_PLAINTEXT', asFlag],
+  ['expectedReplicas', 'BELLWETHER_EXPECTED_REPLICAS', asInteger],
+  ['dataDir', 'BELLWETHER_DATA_DIR', asText],
+  ['recoverAfterMs', 'BELLWETHER_RECOVER_AFTER_MS', asInteger],
+  ['servers', 'BELLWETHER_SERVERS', asText],
+];
+
+/** @throws ClusterError BAD_OPTIONS, naming every invalid option */
+export function settingsOf<Metadata>(
+  given: JoinOptions<Metadata>,
+  environment: Environment = process.env,
+): AppSettings<Metadata> {
+  const wrongKind = problemInOptions(given, JOIN_OPTIONS);
+  if (wrongKind !== undefined) throw refusal(wrongKind);
+  const own = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+  const merged: JoinOptions<Metadata> = { ...fromEnvironment(given, environment), ...own };
+  const settings = {
+    name: 'app',
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    // Each of several processes would otherwise run every singleton.
+    ...(merged.servers === undefined && isOneOfSeveral(environment) && { discovery: 'local' }),
+    ...merged,
+  } as AppSettings<Metadata>;
+  const problems = problemsIn(settings);
+  if (problems.length > 0) throw refusal(problems.join('; '));
+  return settings;
+}
+
+/** A variable is ignored if it is empty, or if the program has chosen the other kind of cluster. */
+function fromEnvironment(given: JoinOptions, environment: Environment): object {
+  const textOf = (variable: string): string => environment[variable]?.trim() ?? '';
+  const hasServers =
+    given.servers !== undefined ||
+    (given.discovery === undefined && textOf('BELLWETHER_SERVERS') !== '');
+  if (given.servers === undefined && hasServers && textOf('BELLWETHER_DISCOVERY') !== '') {
+    throw refusal('set either BELLWETHER_SERVERS or BELLWETHER_DISCOVERY, not both');
+  }
+  const applicable = VARIABLES.filter(([option, variable]) => {
+    if (textOf(variable) === '' || given[option] !== undefined) return false;
+    if (option === 'secret' && given.tls !== undefined) return false;
+    return (option === 'servers') === hasServers;
+  });
+  return Object.fromEntries(
+    applicable.map(([option, variable, parse]) => [option, parse(textOf(variable), variable)]),
+  );
+}
+
+function problemsIn(settings: AppSettings): readonly string[] {
+  const { name, replicaName = '', sessionTimeoutMs, servers, client } = settings;
+  const problems = [...problemsInDashboard(settings.dashboard)];
+  if (!/^[a-z\d][\w.-]{0,99}$/i.test(name)) {
+    problems.push("name: must be 1 to 100 letters, digits, '.', '_' and '-'");
+  }
+  if (replicaName.length > REPLICA_NAME_CHARACTERS_MAX) {
+    problems.push(`replicaName: must have at most ${REPLICA_NAME_CHARACTERS_MAX} characters`);
+  }
+  const { timeoutMsMin, timeoutMsMax } = SESSION_DEFAULT;
+  if (sessionTimeoutMs < timeoutMsMin || sessionTimeoutMs > timeoutMsMax) {
+    problems.push(`sessionTimeoutMs: must be from ${timeoutMsMin} to ${timeoutMsMax}`);
+  }
+  if (client !== undefined && (typeof client !== 'object' || client === null)) {
+    problems.push('client: must be an object');
+  }
+  const logProblem = problemInLog(settings.log);
+  if (logProblem !== undefined) problems.push(logProblem);
+  if (servers === undefined) return [...problems, ...problemsInEmbedded(settings)];
+  const misplaced = EMBEDDED_ONLY.filter((option) => settings[option] !== undefined);
+  return [...problems, ...misplaced.map((option) => `${option}: cannot be used with servers`)];
+}
+
+function problemsInEmbedded(settings: AppSettings): readonly string[] {
+  const { dataDir, recoverAfterMs, clientPort } = settings;
+  const { recoverAfterMsMin } = FORMATION_LIMITS;
+  const problems = [...problemsInDiscovery(settings)];
+  if (dataDir === '') problems.push('dataDir: must be a path');
+  if (recoverAfterMs !== undefined && dataDir !== undefined) {
+    problems.push('recoverAfterMs: cannot be used with dataDir, whose state outlasts an outage');
+  }
+  if (recoverAfterMs !== undefined && recoverAfterMs < recoverAfterMsMin) {
+    problems.push(`recoverAfterMs: must be at least ${recoverAfterMsMin}`);
+  }
+  if (clientPort !== undefined && (!Number.isInteger(clientPort) || clientPort > 65_535)) {
+    problems.push('clientPort: must be an integer from 1 to 65535');
+  }
+  return problems;
+}

@@ -1,0 +1,37 @@
+import { realTime } from '@bellwether/basics';
+import type { AppContext } from './context.ts';
+
+/** Interval between requests, as a share of the session timeout. */
+const INTERVAL_SHARE = 1 / 20;
+/** A holder confirms its session when less than this share of the timeout is certain to remain. */
+const MARGIN_SHARE = 0.6;
+
+/**
+ * Lets holds outlast an event loop that is blocked for 40 % of the session timeout: 2 s of 5 s.
+ *
+ * A write proves the session alive as of an earlier request, and an idle client sends too few of
+ * those for that margin. Reads supply them at no cost to the other replicas. The margin, less one
+ * interval and the notice that holders get (a twelfth), is the time for which the loop may block.
+ */
+export function keepSessionMargin(context: AppContext, isHolding: () => boolean): void {
+  const { client, root } = context;
+  let timer: NodeJS.Timeout | undefined;
+  let isConfirming = false;
+  const onConfirmed = (): void => void (isConfirming = false);
+  const send = (): void => {
+    const safeMs = client.sessionSafeUntilMs - client.runtime.nowMs();
+    if (!isConfirming && safeMs < client.sessionTimeoutMs * MARGIN_SHARE && isHolding()) {
+      isConfirming = true;
+      client.confirmSession().then(onConfirmed, onConfirmed);
+    } else {
+      client.exists(root).catch(() => undefined);
+    }
+  };
+  const onTime = (): void => {
+    if (client.state === 'connected') send();
+    if (client.state === 'closed') return;
+    timer = realTime.setTimeout(onTime, client.sessionTimeoutMs * INTERVAL_SHARE).unref();
+  };
+  onTime();
+  context.onClose(() => realTime.clearTimeout(timer));
+}

@@ -1,0 +1,104 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { findFreePortBlock } from '@bellwether/testbed';
+import { describe, expect, it, vi, type TestContext } from 'vitest';
+import type { App } from '../../src/app/app.ts';
+import { joinCluster } from '../../src/app/join-cluster.ts';
+import type { JoinOptions } from '../../src/app/options.ts';
+
+const ENTRY = new URL('../../dist/index.js', import.meta.url).href;
+const SLOW = { timeout: 40_000 };
+
+interface Child {
+  readonly process: ChildProcess;
+  nextLine(): Promise<string>;
+}
+
+/** Runs `program` in a process of its own, after it has joined as `app`. */
+function startChild(test: TestContext, options: JoinOptions, program: string): Child {
+  const source = `
+    const { joinCluster } = await import(${JSON.stringify(ENTRY)});
+    const app = await joinCluster(${JSON.stringify({ ...options, log: false })});
+    ${program}`;
+  const child = spawn(process.execPath, ['--input-type=module', '--eval', source], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  test.onTestFinished(() => void child.kill('SIGKILL'));
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  return { process: child, nextLine: async () => String((await lines.next()).value) };
+}
+
+async function startHere(test: TestContext, options: JoinOptions): Promise<App> {
+  const app = await joinCluster({ ...options, closeOnSignals: false, log: false });
+  test.onTestFinished(() => app.close());
+  return app;
+}
+
+async function hostList(count: number): Promise<JoinOptions> {
+  const first = await findFreePortBlock(2 * count);
+  const discovery = Array.from({ length: count }, (_, i) => `127.0.0.1:${first + 2 * i}`);
+  return { discovery, expectedReplicas: 1, secret: 'a secret of enough characters' };
+}
+
+const HOLD_LOCK = `console.log((await app.lock('l').acquire()).fencingToken);`;
+const tokenOf = (app: App): Promise<number> => app.lock('l').use((hold) => hold.fencingToken);
+
+describe.concurrent('replicas in separate processes', { timeout: 60_000 }, () => {
+  it("release a crashed leader's lock without waiting for its session", async (test) => {
+    // The session alone would outlast the test.
+    const options = { ...(await hostList(3)), sessionTimeoutMs: 60_000 };
+    const leader = startChild(test, options, HOLD_LOCK);
+    const token = Number(await leader.nextLine());
+    const [app] = await Promise.all([startHere(test, options), startHere(test, options)]);
+    leader.process.kill('SIGKILL');
+    expect(await tokenOf(app)).toBeGreaterThan(token);
+  });
+
+  it('report a lost majority, and restart from the survivor on request', async (test) => {
+    const options = { ...(await hostList(2)), recoverAfterMs: 5_000, sessionTimeoutMs: 60_000 };
+    const other = startChild(test, options, `console.log('ready');`);
+    await other.nextLine();
+    const app = await startHere(test, options);
+    await app.map('flags').set('beta', true);
+    const hold = await app.lock('l').acquire();
+    const errors: Error[] = [];
+    app.on('error', (error) => errors.push(error));
+    const isLost = once(hold.signal, 'abort');
+    other.process.kill('SIGKILL');
+
+    // Closed connections look like a crash from the other side too.
+    await isLost;
+    expect(errors).toEqual([]);
+    await vi.waitUntil(() => errors.length > 0, SLOW);
+    expect(errors[0]).toMatchObject({ code: 'NO_MAJORITY' });
+    expect(errors[0]!.message).toContain('1 of its 2 voters cannot be reached');
+    expect(await tokenOf(app)).toBeGreaterThan(hold.fencingToken + 1_000_000);
+    expect(await app.map('flags').read('beta')).toBe(true);
+  });
+
+  it('hand over on SIGTERM, and then end by that signal', async (test) => {
+    const options = await hostList(2);
+    const old = startChild(test, options, `await app.map('m').set('k', 1); console.log('ready');`);
+    await old.nextLine();
+    const app = await startHere(test, options);
+    old.process.kill('SIGTERM');
+    expect(await once(old.process, 'exit')).toEqual([null, 'SIGTERM']);
+    await app.map('m').set('other', 2);
+    expect(app.map('m').get('k')).toBe(1);
+  });
+
+  it('leave SIGTERM to a listener of the program, and keep nothing alive', async (test) => {
+    const program = `
+      process.once('SIGTERM', async () => {
+        console.log(await app.counter('c').add(7));
+        await app.close();
+      });
+      console.log('ready');`;
+    const child = startChild(test, await hostList(1), program);
+    await child.nextLine();
+    const exit = once(child.process, 'exit');
+    child.process.kill('SIGTERM');
+    expect([await child.nextLine(), await exit]).toEqual(['7', [0, null]]);
+  });
+});

@@ -1,0 +1,153 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { claim, dropMissed, finish, hasRoom, takeOver } from '../../src/app/jobs/cron-state.ts';
+import type { CronRules, CronState } from '../../src/app/jobs/cron-state.ts';
+import { Schedule } from '../../src/app/jobs/schedule.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const REPLICA = { id: '1', name: 'a' };
+
+function rulesOf(expression: string, options: Partial<CronRules> = {}): CronRules {
+  const schedule = new Schedule(expression, 'UTC', 'cron');
+  const defaults = { overlap: 'skip', missed: 'skip', interrupted: 'skip' } as const;
+  return { schedule, catchUpMs: MINUTE, ...defaults, ...options };
+}
+
+/** Runs all ticks that are due at `nowMs`, each in no time. */
+function dueAt(first: CronState, rules: CronRules, nowMs: number): number[] {
+  const ticks = [];
+  for (let state = first; ;) {
+    const claimed = claim(dropMissed(state, rules, nowMs), rules, nowMs, REPLICA);
+    if (claimed === undefined) return ticks;
+    ticks.push(claimed.lastRun.scheduledMs);
+    state = finish(claimed, rules, { ...claimed.lastRun, finishedMs: nowMs });
+  }
+}
+
+function ticksOf(expression: string, timeZone: string, from: string, count: number): string[] {
+  const schedule = new Schedule(expression, timeZone, 'cron');
+  let timeMs = Date.parse(from);
+  const next = (): string => new Date((timeMs = schedule.after(timeMs))).toISOString().slice(5, 16);
+  return Array.from({ length: count }, next);
+}
+
+describe('a schedule', () => {
+  it.each([
+    ['a skipped time after the gap', '30 2 * * *', '03-28T12', ['03-29T01:00', '03-30T00:30']],
+    ['a repeated time once', '30 2 * * *', '10-24T12', ['10-25T00:30', '10-26T01:30']],
+    ['a repeated time of a list once', '30 2,14 * * *', '10-24T13', ['10-25T00:30', '10-25T13:30']],
+    [
+      'an interval through the repeated hour',
+      '30 * * * *',
+      '10-25T00',
+      ['10-25T00:30', '10-25T01:30'],
+    ],
+  ])('runs %s', (_, expression, from, expected) => {
+    expect(ticksOf(expression, 'Europe/Berlin', `2026-${from}:00Z`, 2)).toEqual(expected);
+  });
+
+  it('does not repeat a fixed time when asked from within the repeated hour', () => {
+    expect(ticksOf('30 2 * * *', 'Europe/Berlin', '2026-10-25T01:10Z', 1)).toEqual(['10-26T01:30']);
+  });
+
+  it('finds the same latest tick as a walk through all ticks', () => {
+    const expressions = fc.constantFrom('*/7 * * * * *', '* * * * * *', '*/5 * * * *', '@hourly');
+    fc.assert(
+      fc.property(expressions, fc.nat(2 * HOUR), fc.nat(2 * MINUTE), (text, fromMs, spanMs) => {
+        const { schedule } = rulesOf(text);
+        let last: number | undefined;
+        for (let at = schedule.after(fromMs); at <= fromMs + spanMs; at = schedule.after(at))
+          last = at;
+        expect(schedule.latest(fromMs, fromMs + spanMs)).toBe(last);
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  it.each([
+    ['61 * * * *', 'UTC', /invalid expression "61/],
+    ['0 0 30 2 *', 'UTC', /no date matches/],
+    ['2030-01-01T00:00:00', 'UTC', /expected fields/],
+    ['', 'UTC', /invalid expression/],
+    ['* * * * *', 'Mars/Olympus', /unknown timeZone/],
+  ])('refuses "%s" in %s', (expression, timeZone, message) => {
+    expect(() => new Schedule(expression, timeZone, 'cron')).toThrow(message);
+  });
+});
+
+describe('the rules of a cron job', () => {
+  it('run every tick that is less late than catchUpMs, in order', () => {
+    const rules = rulesOf('*/20 * * * * *');
+    expect(dueAt(takeOver(undefined, rules, 0), rules, 90_000)).toEqual([40_000, 60_000, 80_000]);
+  });
+
+  it.each([
+    ['skip', 5.5, []],
+    ['runOnce', 5.5, [5 * HOUR]],
+    ['runOnce', 6, [6 * HOUR]],
+  ] as const)('with missed: %s, after an outage of %d hours', (missed, hours, expected) => {
+    const rules = rulesOf('@hourly', { missed });
+    expect(dueAt(takeOver(undefined, rules, 0), rules, hours * HOUR)).toEqual(expected);
+  });
+
+  it.each([
+    ['skip', false, []],
+    ['wait', false, [3 * HOUR]],
+    ['allow', true, []],
+  ] as const)('with overlap: %s, for a run that spans two ticks', (overlap, isRoom, expected) => {
+    const rules = rulesOf('@hourly', { overlap });
+    const state = claim(takeOver(undefined, rules, 0), rules, HOUR, REPLICA)!;
+    expect(hasRoom(state, rules)).toBe(isRoom);
+    const finished = finish(state, rules, { ...state.lastRun, finishedMs: 3.5 * HOUR });
+    expect(dueAt(finished, rules, 3.5 * HOUR)).toEqual(expected);
+  });
+
+  it.each([
+    ['skip', [1]],
+    ['rerun', [1, 2, 3]],
+  ] as const)('with interrupted: %s, for a runner that always dies', (interrupted, expected) => {
+    const rules = rulesOf('@hourly', { interrupted });
+    const attempts = [];
+    let state = takeOver(undefined, rules, 0);
+    for (let next; (next = claim(state, rules, HOUR, REPLICA)); state = takeOver(next, rules, 0)) {
+      attempts.push(next.lastRun.attempt);
+    }
+    expect([attempts, state.lastRun?.outcome]).toEqual([expected, 'interrupted']);
+  });
+
+  it('invent no missed tick for a new expression, and keep one that both have', () => {
+    const daily = takeOver(undefined, rulesOf('@daily'), 0);
+    const hourly = rulesOf('@hourly', { missed: 'runOnce' });
+    expect(dueAt(takeOver(daily, hourly, 5.5 * HOUR), hourly, 5.5 * HOUR)).toEqual([]);
+    const lateMs = 24 * HOUR + 500;
+    expect(dueAt(takeOver(daily, hourly, lateMs), hourly, lateMs)).toEqual([24 * HOUR]);
+  });
+
+  it('never claim a tick twice, whatever the clocks, expressions and options of the replicas', () => {
+    const turn = fc.record({
+      expression: fc.constantFrom('* * * * * *', '*/2 * * * * *', '*/15 * * * * *'),
+      overlap: fc.constantFrom('skip', 'wait', 'allow'),
+      missed: fc.constantFrom('skip', 'runOnce'),
+      nowMs: fc.nat(3 * MINUTE),
+      durationMs: fc.option(fc.nat(5_000)),
+    });
+    fc.assert(
+      fc.property(fc.array(turn, { size: 'medium' }), (turns) => {
+        let state: CronState | undefined;
+        let lastMs = -Infinity;
+        for (const { expression, nowMs, durationMs, ...options } of turns) {
+          const rules = rulesOf(expression, options);
+          state = dropMissed(takeOver(state, rules, nowMs - 10_000), rules, nowMs);
+          const claimed = claim(state, rules, nowMs, REPLICA);
+          if (claimed === undefined) continue;
+          expect(claimed.lastRun.scheduledMs).toBeGreaterThan(lastMs);
+          lastMs = claimed.lastRun.scheduledMs;
+          const run = { ...claimed.lastRun, finishedMs: nowMs + (durationMs ?? 0) };
+          state = durationMs === null ? claimed : finish(claimed, rules, run);
+        }
+      }),
+      { numRuns: 30 },
+    );
+  });
+});

@@ -1,0 +1,164 @@
+import { createTask } from 'node-cron';
+import { describe, expect, it } from 'vitest';
+import { nodeCronCoordinator } from '../../src/app/adapters/node-cron.ts';
+import type { App } from '../../src/app/app.ts';
+import { openContext } from '../../src/app/context.ts';
+import type { CronContext, CronFunction } from '../../src/app/jobs/cron-scheduler.ts';
+import { CronJob, type CronOptions } from '../../src/app/jobs/cron.ts';
+import { Roles } from '../../src/app/jobs/roles.ts';
+import { errorsOf, gate, loseReply, untilAborted, useReplicas } from './replicas.ts';
+
+const replicas = useReplicas();
+const SECONDLY = '* * * * * *';
+const HOUR = 3_600_000;
+
+/**
+ * Declares an hourly job on a replica whose clock shows 00:00 at that moment, and `nowMs` from then
+ * on. So the ticks up to `nowMs` are due at once.
+ */
+function declareAt(app: App, nowMs: number, work: CronFunction, given: CronOptions = {}) {
+  const errors: unknown[] = [];
+  const { client, root, replica } = app;
+  const context = openContext({ client, root, replica, reportError: (e) => errors.push(e) });
+  const roles = new Roles(context, 'cron');
+  const options = { catchUpMs: Infinity, ...given };
+  let timeMs = 0;
+  const job = new CronJob(
+    roles,
+    { name: 'job', expression: '@hourly', work, options },
+    () => timeMs,
+  );
+  timeMs = nowMs;
+  return { job, errors, close: () => roles.close() };
+}
+
+/** Stores the state of an hourly job that has been scheduled since 00:00. */
+async function joinWithHistory(name: string): Promise<App> {
+  const app = await replicas.join(name);
+  const { job, close } = declareAt(app, 0, () => undefined);
+  const read = (): Promise<number | undefined> =>
+    app.client.exists(`${app.root}/crons/job`).then((stat) => stat?.version);
+  await expect.poll(read).toBe(1);
+  expect(await job.status()).toMatchObject({ lastRun: undefined, nextRunAt: new Date(HOUR) });
+  await close();
+  return app;
+}
+
+const hourOf = ({ scheduledAt }: CronContext): number => scheduledAt.getTime() / HOUR;
+
+describe('a cron job', () => {
+  it('runs each tick once across a close, which waits for the run, and shows its status', async () => {
+    const [a, b] = [await replicas.join('a'), await replicas.join('b')];
+    const runs: CronContext[] = [];
+    const done = gate();
+    a.cron('job', SECONDLY, (run) => (runs.push(run), done.opened), { overlap: 'wait' });
+    await expect.poll(() => runs.length).toBe(1);
+    const errors = errorsOf(b);
+    const job = b.cron('job', SECONDLY, (run) => (runs.push(run), Promise.reject(new Error('no'))));
+    const closing = a.close();
+    expect((await job.status()).lastRun).toMatchObject({ outcome: 'running', replica: a.replica });
+    expect(runs[0]!.signal.aborted).toBe(false);
+    done.open();
+    await closing;
+    await expect.poll(async () => (await job.status()).lastRun?.error).toBe('no');
+    const [first, second] = runs as [CronContext, CronContext];
+    expect(second.scheduledAt.getTime() - first.scheduledAt.getTime()).toBe(1000);
+    expect(second.fencingToken).toBeGreaterThan(first.fencingToken);
+    expect(await job.status()).toMatchObject({ runsOn: b.replica, timeZone: 'UTC' });
+    expect(errors[0]).toBe('cron "job": no');
+  });
+
+  it('catches up, runs a tick once when its claim loses the reply, and ignores a slow clock', async () => {
+    const [a, b, c] = [
+      await joinWithHistory('a'),
+      await replicas.join('b'),
+      await replicas.join('c'),
+    ];
+    const hours: number[] = [];
+    const work = (run: CronContext): number => hours.push(hourOf(run));
+    const wasLost = loseReply(a.client, /outcome\W+running/);
+    const ahead = declareAt(a, 3 * HOUR, work);
+    await expect.poll(() => hours).toEqual([1, 2, 3]);
+    await ahead.close();
+    const behind = declareAt(b, 2 * HOUR, work);
+    await expect.poll(async () => (await behind.job.status()).runsOn).toEqual(b.replica);
+    await behind.close();
+    const right = declareAt(c, 4 * HOUR, work);
+    await expect.poll(() => hours).toEqual([1, 2, 3, 4]);
+    await right.close();
+    expect([wasLost(), ahead.errors, behind.errors]).toEqual([true, [], []]);
+  });
+
+  it.each([
+    ['skip', [1], 'interrupted'],
+    ['rerun', [1, 2], 'succeeded'],
+  ] as const)(
+    'with interrupted: %s, after a lost session',
+    async (interrupted, expected, outcome) => {
+      const app = await joinWithHistory('a');
+      const attempts: number[] = [];
+      const work = async ({ attempt, signal }: CronContext): Promise<void> => {
+        if (attempts.push(attempt) === 1) await untilAborted(signal);
+      };
+      const { job, errors, close } = declareAt(app, HOUR, work, { interrupted });
+      await expect.poll(() => attempts).toEqual([1]);
+      await replicas.server.expireSession(app.client);
+      await expect.poll(async () => (await job.status()).lastRun?.outcome).toBe(outcome);
+      await close();
+      expect([attempts, errors]).toEqual([expected, []]);
+    },
+  );
+
+  it('overlaps runs if allowed, and aborts them when their time to stop has run out', async () => {
+    const app = await joinWithHistory('a');
+    const runs: CronContext[] = [];
+    const work = (run: CronContext): Promise<void> => (runs.push(run), untilAborted(run.signal));
+    const { errors, close } = declareAt(app, 40 * HOUR, work, {
+      overlap: 'allow',
+      stopTimeoutMs: 20,
+    });
+    await expect.poll(() => runs.length).toBe(32);
+    await close();
+    expect(runs.filter(({ signal, isHeld }) => signal.aborted && !isHeld())).toHaveLength(32);
+    expect(errors).toMatchObject([{ code: 'TIMED_OUT' }]);
+  });
+
+  it('refuses bad options', async () => {
+    const app = await replicas.join('a');
+    const declare = (options: object) => () => app.cron('job', SECONDLY, () => 1, options);
+    expect(declare({ timezone: 'UTC' })).toThrow(/unknown option "timezone".*timeZone/);
+    expect(declare({ overlap: 'queue' })).toThrow(/overlap is "queue"/);
+    expect(declare({ catchUpMs: 5 })).toThrow(/at least 1000/);
+  });
+});
+
+describe('the coordinator for node-cron', () => {
+  it('lets one of two replicas run a tick of a distributed task', async () => {
+    const apps = [await replicas.join('a'), await replicas.join('b')];
+    const ran: number[] = [];
+    const skipped: number[] = [];
+    const tasks = apps.map((app) => {
+      const options = { name: 'a:b', distributed: true, runCoordinator: nodeCronCoordinator(app) };
+      const task = createTask(SECONDLY, ({ date }) => void ran.push(date.getTime()), options);
+      task.on('execution:skipped', ({ date }) => void skipped.push(date.getTime()));
+      return task;
+    });
+    for (const task of tasks) await task.start();
+    await expect.poll(() => skipped.some((tick) => ran.includes(tick))).toBe(true);
+    for (const task of tasks) await task.destroy();
+    expect(ran).toEqual([...new Set(ran)]);
+  });
+
+  it('keeps one znode per task, refuses old ticks, and survives a lost reply', async () => {
+    const app = await replicas.join('a');
+    const coordinator = nodeCronCoordinator(app);
+    const ask = (hour: number): Promise<boolean> =>
+      coordinator.shouldRun(`task:${new Date(hour * HOUR).toISOString()}`, 30_000);
+    const wasLost = loseReply(app.client, /scheduledMs/);
+    expect([await ask(1), wasLost(), await ask(1)]).toEqual([true, true, false]);
+    expect((await Promise.all([ask(3), ask(3), ask(3)])).filter(Boolean)).toHaveLength(1);
+    expect(await ask(2)).toBe(false);
+    expect(await app.client.getAllChildrenNumber(`${app.root}/node-cron`)).toBe(1);
+    await expect(coordinator.shouldRun('task', 1)).rejects.toMatchObject({ code: 'BAD_OPTIONS' });
+  });
+});
