@@ -1,0 +1,16 @@
+# SHOP_SECRET=$(openssl rand -hex 32) docker compose up --scale app=3
+services:
+  app:
+    image: shop
+    build:
+      context: ../..
+      dockerfile: examples/replicated-app/Dockerfile
+    environment:
+      # The service's name resolves to all of its containers.
+      BELLWETHER_DISCOVERY: app
+      BELLWETHER_SECRET: ${SHOP_SECRET:?set it to a random string}
+    ports:
+      - 127.0.0.1::3000
+    read_only: true
+    restart: unless-stopped
+    stop_grace_period: 30s
