@@ -34,6 +34,7 @@ const GROUPS = {
     size: task('memory, restarts and pauses of a large tree', [BUNDLE], 'bench/dist/size/run.js'),
     repair: task('time until a wiped node votes again', [BUNDLE], 'bench/dist/repair/run.js'),
     'warm-up': task('writes just after startup', [BUNDLE], 'bench/dist/warm-up/run.js'),
+    app: task('replicas that use joinCluster', [BUILD], 'bench/dist/app/run.js'),
     library: task('writes to an embedded cluster', [BUILD], 'bench/dist/library/run.js'),
     groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
   },
@@ -66,6 +67,11 @@ const GROUPS = {
     ),
     storage: task('power cuts and flipped bits', [BUILD], 'scripts/proof-storage.mjs'),
     chaos: task('real nodes under real faults (Linux, root)', [BUILD], 'chaos/dist/run.js'),
+    replicas: task(
+      'an application through deploys, scalings and kills (Linux, root)',
+      [BUILD],
+      'chaos/dist/replicas/run.js',
+    ),
     soak: task(
       "the client's recipes while processes are killed and frozen",
       [BUILD, testTools('client')],
