@@ -1,0 +1,109 @@
+// One replica of the application benchmark. Its argument is the entry point of the library.
+import { createHash } from 'node:crypto';
+import { openSync, writeSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import type * as Library from 'bellwether';
+import { LOAD, machineMs, runWrites } from './load.ts';
+
+const { joinCluster } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
+
+const READS = 2_000_000;
+
+let app: Library.App;
+let onStart: (atMs: number) => void;
+const started = new Promise<number>((resolve) => (onStart = resolve));
+/** Every start, abort and lost session since the last `takeEvents`. */
+const events: string[] = [];
+
+/** Appends `time token` to the file each millisecond in which the singleton is seen as held. */
+function witness(file: string, { fencingToken, isHeld }: Library.SingletonContext): void {
+  const descriptor = openSync(file, 'a');
+  const look = (): void => {
+    const atMs = machineMs();
+    if (isHeld()) writeSync(descriptor, `${atMs} ${fencingToken}\n`);
+  };
+  look();
+  setInterval(look, 1);
+}
+
+const TASKS = {
+  async join(options: Library.JoinOptions): Promise<void> {
+    app = await joinCluster(options);
+    app.client.on('lost', () => events.push('session lost'));
+  },
+
+  /** @param witnessFile undefined: the singleton does nothing */
+  async declare(witnessFile?: string): Promise<void> {
+    app.singleton('work', (context) => {
+      onStart(machineMs());
+      events.push('singleton started');
+      context.signal.addEventListener('abort', () => events.push('singleton aborted'));
+      if (typeof witnessFile === 'string') witness(witnessFile, context);
+    });
+  },
+
+  /** Resolves with the time at which the singleton first started here. */
+  started: async (): Promise<number> => started,
+
+  async lock(): Promise<void> {
+    const hold = await app.lock('held').acquire();
+    hold.signal.addEventListener('abort', () => events.push('lock lost'));
+  },
+
+  takeEvents: async (): Promise<string[]> => events.splice(0),
+
+  async block(ms: number): Promise<void> {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  },
+
+  /** Writes one key after the other, and counts those that fail or are missing afterwards. */
+  async writeSteadily(ms: number): Promise<{ readonly bad: number; readonly longestMs: number }> {
+    const map = app.map<number>('steady');
+    let [count, longestMs] = [0, 0];
+    for (const endMs = machineMs() + ms; machineMs() < endMs; count++) {
+      const sinceMs = machineMs();
+      await map.set(`key${count}`, count).catch(() => events.push('write failed'));
+      longestMs = Math.max(longestMs, machineMs() - sinceMs);
+      await new Promise((resolve) => setTimeout(resolve, 10));
+    }
+    await map.sync();
+    return { bad: count - map.size, longestMs };
+  },
+
+  async write(ms: number) {
+    const map = app.map<string>('load');
+    return runWrites((key, value) => map.set(key, value), ms);
+  },
+
+  /** A hash of the local copy. */
+  async digest(): Promise<string> {
+    const lines = Array.from(app.map<string>('load'), (entry) => entry.join('='));
+    return createHash('sha256').update(lines.toSorted().join('\n')).digest('hex');
+  },
+
+  /** Nanoseconds per `app.map(name).get(key)`, over all keys of the load. */
+  async read(): Promise<number> {
+    const keys = Array.from({ length: LOAD.keys }, (_, at) => `key${at}`);
+    // A slow run has not reached every key.
+    const missing = keys.filter((key) => !app.map('load').has(key));
+    await Promise.all(missing.map((key) => app.map('load').set(key, 'x'.repeat(LOAD.valueBytes))));
+    let bytes = 0;
+    const beganMs = performance.now();
+    for (let i = 0; i < READS; i++) {
+      bytes += app.map<string>('load').get(keys[i % LOAD.keys]!)?.length ?? 0;
+    }
+    const ms = performance.now() - beganMs;
+    if (bytes !== READS * LOAD.valueBytes) throw new Error('the map lacks keys');
+    return (ms * 1e6) / READS;
+  },
+};
+
+export type Tasks = typeof TASKS;
+
+process.on('disconnect', () => process.exit());
+process.on('message', ([id, task, argument]: [number, keyof Tasks, never]) => {
+  TASKS[task](argument).then(
+    (result) => process.send?.({ id, result }),
+    (error: unknown) => process.send?.({ id, error: String(error) }),
+  );
+});
