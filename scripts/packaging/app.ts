@@ -1,6 +1,6 @@
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts, ServerProcess } from '@bellwether/testbed';
+import { findFreePortBlock, findFreePorts, ServerProcess } from '@bellwether/testbed';
 import { inject } from 'vitest';
 import { ROOT } from './manifests.ts';
 import { EmptyProject } from './project.ts';
@@ -11,7 +11,14 @@ export const SCENARIO_RESULT = {
   cluster: { sum: 42, isRejected: true, startedTwice: 'locked' },
   group: 7,
   client: { isHeld: true, isClientError: true },
+  app: { flag: true, hour: 3, isClient: true, hasStore: true, metrics: 200, dashboard: 200 },
 } as const;
+
+/** The same where the package is not installed, so that the dashboard has no pages. */
+export const BUNDLED_RESULT = {
+  ...SCENARIO_RESULT,
+  app: { ...SCENARIO_RESULT.app, dashboard: 501 },
+};
 
 /** The project testdata/app with its tools and the tarball installed, and a server with TLS. */
 export class App extends EmptyProject {
@@ -44,7 +51,9 @@ export class App extends EmptyProject {
   /** The environment for one run of the scenario. Its data directory is inside the project. */
   async scenario(): Promise<{ readonly SCENARIO: string; readonly DATA_DIR: string }> {
     const dataDir = mkdtempSync(join(this.directory, 'data-'));
+    const first = await findFreePortBlock(4);
     const settings = {
+      discovery: [first, first + 2],
       ports: await findFreePorts(4),
       dataDir,
       server: this.#address,

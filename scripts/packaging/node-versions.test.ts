@@ -1,5 +1,11 @@
 import { join } from 'node:path';
-import { findFreePorts, NameServer, ServerProcess, signalNode } from '@bellwether/testbed';
+import {
+  findFreePortBlock,
+  findFreePorts,
+  NameServer,
+  ServerProcess,
+  signalNode,
+} from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { output } from './manifests.ts';
 import { PROGRAMS } from './programs.ts';
@@ -39,6 +45,20 @@ Client.connect(process.argv[2], { connectTimeoutMs: 20 }).catch(({ code }) => {
 });
 `;
 
+/** TLS with a pre-shared key depends on the version of OpenSSL. */
+const REPLICAS = `
+const { joinCluster } = require('bellwether');
+
+const ports = process.argv.slice(2).map(Number);
+const discovery = ports.map((port) => '127.0.0.1:' + port);
+const join = (port) => joinCluster({ discovery, port, secret: 'the secret of this test' });
+Promise.all(ports.map(join)).then(async ([one, two]) => {
+  await one.map('flags').set('beta', true);
+  console.log(await two.map('flags').read('beta'));
+  await Promise.all([one.close(), two.close()]);
+});
+`;
+
 const project = new EmptyProject();
 const runtimes = new Map(VERSIONS.map((version) => [version, new EmptyProject()]));
 const COMMAND = join(project.directory, 'node_modules', 'bellwether', 'bin', 'bellwether.cjs');
@@ -51,6 +71,7 @@ beforeAll(async () => {
   await Promise.all([...runtimes].map(([version, runtime]) => runtime.install(`node@${version}`)));
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
   project.write('writer.cjs', WRITER);
+  project.write('replicas.cjs', REPLICAS);
   project.write('under-fakes.cjs', UNDER_FAKES);
 }, 360_000);
 
@@ -126,6 +147,11 @@ describe.each(VERSIONS)('on Node.js %s', (version) => {
     expect(await run('writer.cjs', group)).toBe('1\n');
     // Such as the deprecation warnings of a newer Node.js.
     expect(nodes.map((each) => each.output).join('')).not.toMatch(/\(node:\d+\)/);
+  });
+
+  it('replicas with a secret share a map', async () => {
+    const first = await findFreePortBlock(4);
+    expect(await run('replicas.cjs', String(first), String(first + 2))).toBe('true\n');
   });
 
   it('timeouts and proposals work under fake timers', async () => {

@@ -128,6 +128,8 @@ export const withBellwetherAlone = (program: string): string =>
 export const TYPED_WITHOUT_SIMULATOR = `
 import { Cluster, CommandRejected, isClusterError, jsonCodec, jsonRestore, jsonSnapshot } from 'bellwether';
 import type { CommandContext, LeaderTerm, RestoreSink, StateMachine } from 'bellwether';
+import { joinCluster, type App } from 'bellwether';
+import { createServer } from 'node:http';
 import { Client, isClientError } from '@bellwether/client';
 import { LeaderElection } from '@bellwether/client/recipes';
 
@@ -163,6 +165,15 @@ export async function embedded(): Promise<number> {
   // @ts-expect-error nor is a query a number
   await cluster.read(7);
   return cluster.read('value', { consistency: 'stale' });
+}
+
+export async function application(): Promise<boolean | undefined> {
+  const app: App<{ zone: string }> = await joinCluster({ metadata: { zone: 'a' } });
+  createServer(app.handler);
+  const flags = app.map<boolean>('flags');
+  // @ts-expect-error a flag is not a string
+  await flags.set('beta', 'yes');
+  return flags.get('beta');
 }
 
 export async function client(): Promise<string | undefined> {

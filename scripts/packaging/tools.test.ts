@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { App, SCENARIO_RESULT } from './app.ts';
+import { App, BUNDLED_RESULT, SCENARIO_RESULT } from './app.ts';
 import { bundleWithEsbuild, bundleWithRolldown, bundleWithWebpack } from './bundlers.ts';
 import { output } from './manifests.ts';
 import { blocksOf } from './pages.ts';
@@ -34,7 +34,17 @@ describe.each([
     expect(readdirSync(directory)).toEqual([name, 'package.json']);
     expect(readFileSync(join(directory, name), 'utf8')).not.toContain(app.directory);
     const printed = await output(process.execPath, [name], directory, await app.scenario());
-    expect(JSON.parse(printed)).toEqual(SCENARIO_RESULT);
+    expect(JSON.parse(printed)).toEqual(BUNDLED_RESULT);
+  });
+
+  it('leaves out joinCluster if the program uses only Cluster', async () => {
+    const file = join(deployment(), 'bundle.mjs');
+    app.write('only-cluster.mjs', "import { Cluster } from 'bellwether'; console.log(Cluster);");
+    await bundle(app, { entry: 'only-cluster.mjs', format: 'esm', file });
+    const code = readFileSync(file, 'utf8');
+    expect(['bellwether_app_ready', 'connectionLoss'].filter((it) => code.includes(it))).toEqual(
+      [],
+    );
   });
 });
 
@@ -80,20 +90,20 @@ describe('with the files of docs/guides/bundling.md', () => {
     }
   }
 
-  async function expectToServe(file: string): Promise<void> {
+  async function expectToServe(file: string, result: object): Promise<void> {
     const port = String(await freePort());
     const env = { ...(await app.scenario()), PORT: port, HOSTNAME: '127.0.0.1' };
     await serve(process.execPath, [file], dirname(file), /Ready/, env);
     const post = async (path: string): Promise<unknown> =>
       (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST' })).json();
     expect([await post('count'), await post('count')]).toEqual([1, 2]);
-    expect(await post('scenario')).toEqual(SCENARIO_RESULT);
+    expect(await post('scenario')).toEqual(result);
   }
 
   it('a NestJS app is a cluster', async () => {
     await addFilesOfPage('ts', 'nest');
     await app.npx('tsc', '-p', 'nest');
-    await expectToServe(join(app.directory, 'nest', 'main.js'));
+    await expectToServe(join(app.directory, 'nest', 'main.js'), SCENARIO_RESULT);
   });
 
   it('the production build of a Next.js server is a cluster', async () => {
@@ -104,6 +114,6 @@ describe('with the files of docs/guides/bundling.md', () => {
     const directory = deployment();
     cpSync(join(app.directory, 'next', '.next', 'standalone'), directory, { recursive: true });
     expect(readdirSync(join(directory, 'node_modules'))).not.toContain('bellwether');
-    await expectToServe(join(directory, 'next', 'server.js'));
+    await expectToServe(join(directory, 'next', 'server.js'), BUNDLED_RESULT);
   });
 });

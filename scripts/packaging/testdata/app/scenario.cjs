@@ -61,11 +61,45 @@ async function useClient({ Client, ClientError }, { Lock }, { server, client: ke
   return { isHeld, isClientError: error instanceof ClientError };
 }
 
+/** Two replicas that find each other, with a secret. */
+async function useApp({ joinCluster, rateLimitStore }, { Client }, { discovery }) {
+  const secret = 'the secret of this scenario';
+  const join = (port) =>
+    joinCluster({
+      discovery: discovery.map((each) => `127.0.0.1:${each}`),
+      port,
+      secret,
+      log: false,
+      dashboard: { authorize: () => true },
+    });
+  const [one, two] = await Promise.all(discovery.map(join));
+  await one.lock('flags').use(() => one.map('flags').set('beta', true));
+  const { nextRunAt } = await two.cron('report', '0 3 * * *', () => {}).status();
+  // No `require`, which esbuild does not support in an ESM bundle.
+  const { createServer } = process.getBuiltinModule('node:http');
+  const server = createServer(two.handler).listen(0, '127.0.0.1');
+  await new Promise((resolve) => server.once('listening', resolve));
+  const statusOf = async (path) =>
+    (await fetch(`http://127.0.0.1:${server.address().port}/${path}`)).status;
+  const result = {
+    flag: await two.map('flags').read('beta'),
+    hour: nextRunAt.getUTCHours(),
+    isClient: one.client instanceof Client,
+    hasStore: typeof rateLimitStore(one, 'api').increment === 'function',
+    metrics: await statusOf('metrics'),
+    dashboard: await statusOf('dashboard/'),
+  };
+  server.close().closeAllConnections();
+  await Promise.all([one.close(), two.close()]);
+  return result;
+}
+
 exports.runScenario = async function runScenario(library, client, recipes) {
   const settings = JSON.parse(process.env.SCENARIO);
   return {
     cluster: await useCluster(library, settings),
     group: await useGroup(library, settings),
     client: await useClient(client, recipes, settings),
+    app: await useApp(library, client, settings),
   };
 };

@@ -29,6 +29,10 @@ async function main() {
     assert.deepStrictEqual(state(), before);
     await node.stop();
   }
+  const app = await require('bellwether').joinCluster({ closeOnSignals: false });
+  await app.map('flags').set('beta', true);
+  assert.deepStrictEqual(state(), before);
+  await app.close();
   assert.deepStrictEqual(state(), before);
 }
 void main();

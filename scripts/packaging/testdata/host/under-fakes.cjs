@@ -1,4 +1,4 @@
-// Uses the client, a lock, a Cluster and a group while fake timers are installed.
+// Uses the client, a lock, a Cluster, a group and an application while fake timers are installed.
 const assert = require('node:assert');
 const { mkdtempSync } = require('node:fs');
 
@@ -44,6 +44,18 @@ async function useCluster(kind, onStarted, advance) {
   await node.stop();
 }
 
+async function useApp(onStarted, advance) {
+  const app = await require('bellwether').joinCluster();
+  onStarted();
+  await new Promise((resolve) => app.singleton('mailer', resolve));
+  await app.lock('flags').use(async (hold) => {
+    advance(HOUR_MS);
+    await app.map('flags').set('beta', true);
+    assert.ok(hold.isHeld);
+  });
+  await app.close();
+}
+
 async function waitWithoutQuorum() {
   const { alone, startCounter } = require('./counter.cjs');
   const options = alone(mkdtempSync('fakes-'));
@@ -67,6 +79,8 @@ exports.runUnder = async ({ install, uninstall, advance }) => {
     onStopped();
     await useCluster(kind, onStarted, advance);
   }
+  onStopped();
+  await useApp(onStarted, advance);
   await waitWithoutQuorum();
   uninstall();
 };
