@@ -122,6 +122,13 @@ describe('in an empty project', () => {
     expect(await project.npx('bellwether-simulate', '--help')).toMatch(/^simulate:/);
   });
 
+  it('a program finds the command beside the resolved package', async () => {
+    const program = "console.log(new URL('cli.js', import.meta.resolve('bellwether')).pathname)";
+    project.write('resolves.mjs', program);
+    const command = (await project.run('resolves.mjs')).trim();
+    expect(await output(process.execPath, [command, '--version'], ROOT)).toMatch(/^0\.3\.0/);
+  });
+
   it('whatever the pages import is there', async () => {
     await expectImportsToResolve(project, ALL_PAGES);
   });

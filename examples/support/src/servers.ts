@@ -28,8 +28,8 @@ export async function startServers(): Promise<Servers> {
   const port = await freeRange(3 * NODES);
   const args = [cli, 'dev', '--data', directory, '--port', String(port), '--nodes', String(NODES)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = once(child, 'exit').then(() => {
-    throw new Error('the servers ended before they served');
+  const ended = once(child, 'exit').then(([code]) => {
+    throw new Error(`bellwether dev exited with code ${code} before the cluster was ready`);
   });
   await Promise.race([waitForOutput(child.stdout, 'cluster ready'), ended]);
   ended.catch(() => undefined);

@@ -1,5 +1,5 @@
 /*
- * What `bellwether` loads at run time. It has the exports of ../../index.ts, which supplies the types.
+ * Selects the build of the application layer that `bellwether` loads at run time.
  *
  * The published package has the application layer as one file, which scripts/app-module.mjs
  * generates. It has neither `import()` nor `import.meta`, which would keep a bundler from making one
@@ -9,5 +9,4 @@
  * The nearest package.json decides what `#app` means. The one in this directory selects the modules.
  * It is not published, which leaves the package's own, and that selects the generated file.
  */
-export * from '@bellwether/cluster';
 export * from '#app';
