@@ -54,5 +54,16 @@ export function describeEvents(events: readonly PodEvent[]): string {
   const tokens = events.flatMap((event) => (event.kind === 'token' ? event : []));
   const dueTicks = (Math.max(...ticks) - Math.min(...ticks)) / 1_000 + 1;
   const holds = new Set(tokens.map(({ resource, token }) => `${resource} ${token}`));
-  return `${ticks.length} of ${dueTicks} cron ticks run, ${holds.size} fencing tokens`;
+  const run = `${ticks.length} of ${dueTicks} cron ticks run`;
+  return [run, ...describeGaps(ticks), `${holds.size} fencing tokens`].join(', ');
+}
+
+/** The times are for comparison with proof.log. A restart of all replicas always leaves a gap. */
+function describeGaps(ticks: readonly number[]): readonly string[] {
+  return ticks
+    .toSorted((a, b) => a - b)
+    .flatMap((tickMs, at, sorted) => {
+      const missed = ((sorted[at + 1] ?? tickMs) - tickMs) / 1_000 - 1;
+      return missed > 0 ? `${missed} missed after ${new Date(tickMs).toISOString()}` : [];
+    });
 }
