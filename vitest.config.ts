@@ -36,6 +36,8 @@ export default defineConfig({
   test: {
     ...COMMON,
     setupFiles: ['scripts/test/seed-properties.ts'],
+    // Node.js parses that file at every start, which triples the cost of an empty process.
+    env: { NODE_EXTRA_CA_CERTS: '' },
     maxWorkers: 2,
     testTimeout: 20_000,
     hookTimeout: 20_000,

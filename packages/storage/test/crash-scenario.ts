@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert';
 import type { Entry, HardState, SnapshotMetadata } from '@bellwether/raft';
 import { expect } from 'vitest';
 import type { LogStore } from '../src/index.ts';
@@ -207,7 +208,8 @@ function checkSnapshot(store: LogStore, { snapshots, snapshotsAcknowledged }: Sc
   if (index === 0) return;
   const reader = store.openSnapshot();
   expect(reader?.metadata).toEqual(possible.find((metadata) => metadata.index === index));
-  for (const chunk of chunksOf(index)) expect(reader?.readChunk()).toEqual(chunk);
+  // `toEqual` compares bytes one by one, which would take most of the test's time.
+  for (const chunk of chunksOf(index)) deepStrictEqual(reader?.readChunk(), chunk);
   expect(reader?.readChunk()).toBeUndefined();
   reader?.close();
 }
