@@ -1,8 +1,8 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { bank, deposit } from '../embedding/accounts.ts';
-import { counter, site } from '../groups/hosts.ts';
+import { counter, counterOn, site } from '../groups/hosts.ts';
 import { damage, filesIn, fileWith, keptIn } from './files.ts';
 
 const SUM = { sumOf: 'all' } as const;
@@ -48,6 +48,39 @@ describe('the scrub', () => {
     }
     await host.stop();
     expect(await (await (await start(1)).group('g', counter())).read(undefined)).toBe(7654321);
+  });
+});
+
+describe("the groups' journal at a start", () => {
+  it.each(['snapshot-719.3.tmp', 'log-damaged.move.tmp', 'damaged-move', '.DS_Store'])(
+    "is replaced if it is damaged, although a group's folder holds %s",
+    async (leftover) => {
+      const retention = { segmentBytes: 65_536 };
+      const { start, directory } = await site(3, { stateMachineFor: counter, retention });
+      const hosts = await Promise.all([start(1), start(2), start(3)]);
+      const group = await counterOn(hosts[2], 'g');
+      await group.propose(7654321);
+      await group.propose(1);
+      await hosts[2].stop();
+      const folder = join(directory, '3', 'groups');
+      damage(fileWith(folder, '.seg', '7654321')!, '7654321');
+      mkdirSync(join(folder, '1'), { recursive: true });
+      writeFileSync(join(folder, '1', leftover), '');
+
+      expect(await (await counterOn(await start(3), 'g')).read(undefined)).toBe(7654322);
+      expect(keptIn(join(directory, '3'))).toContainEqual(expect.stringMatching(/^groups\/log-/));
+    },
+  );
+
+  it('is reported as missing if a group has a snapshot', async () => {
+    const { start, directory } = await site(1, { stateMachineFor: counter, selfRepair: false });
+    const host = await start(1);
+    const group = await counterOn(host, 'g');
+    const folder = join(directory, '1', 'groups');
+    while (filesIn(folder, '.state').length === 0) await group.propose(1);
+    await host.stop();
+    for (const name of filesIn(folder, '.seg')) rmSync(join(folder, name));
+    await expect(start(1)).rejects.toThrow(/groups.log-0+1\.seg is missing/);
   });
 });
 

@@ -172,8 +172,10 @@ export class SharedLog {
     if (names.includes(NEW_LOG)) return;
     // LogStore has the more precise error for a log whose disk is missing.
     if (logDirectoryOf({ fileSystem, directory }) !== directory) return;
-    const hasFiles = (name: string): boolean => fileSystem.list(`${directory}/${name}`).length > 0;
-    if (!names.some((name) => /^\d+$/.test(name) && hasFiles(name))) return;
+    // Other files, such as an unfinished snapshot, stay behind when a damaged journal is set aside.
+    const hasSnapshot = (name: string): boolean =>
+      fileSystem.list(`${directory}/${name}`).some(isSnapshotName);
+    if (!names.some((name) => /^\d+$/.test(name) && hasSnapshot(name))) return;
     throw missingSegmentError(`${logDirectory}/${segmentName(1)}`, undefined);
   }
 }
