@@ -40,6 +40,6 @@ async function startGroup() {
 const add = await (kind === 'app' ? startApp() : startGroup());
 console.log('joined');
 for await (const line of createInterface(process.stdin)) {
-  console.log(`added ${line}: ${await add(Number(line))}`);
+  console.log(`added ${line}: ${String(await add(Number(line)))}`);
 }
 process.exit();
