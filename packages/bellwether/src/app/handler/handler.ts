@@ -100,7 +100,7 @@ async function serveDashboard(
 ): Promise<void> {
   const { request, response } = exchange;
   if (dashboard === undefined) {
-    throw new Refusal(404, 'there is no dashboard: see the option "dashboard" of joinCluster');
+    throw new Refusal(404, 'the dashboard is disabled: set the "dashboard" option of joinCluster');
   }
   const verdict: unknown = await dashboard.authorize(request, response);
   if (response.headersSent) return;
