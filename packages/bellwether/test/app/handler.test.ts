@@ -106,7 +106,9 @@ it.each([
 describe('the dashboard', () => {
   it('does not exist unless it is enabled, with a function that authorizes', async () => {
     const base = await listen((await join()).handler);
-    expect(await get(`${base}/dashboard/api/children?path=/`)).toMatch(/^404 .*no dashboard/s);
+    expect(await get(`${base}/dashboard/api/children?path=/`)).toMatch(
+      /^404 .*dashboard is disabled/s,
+    );
     const wrong = joinCluster({ dashboard: true as never });
     await expect(wrong).rejects.toThrow('dashboard: must be an object with authorize(request)');
   });
