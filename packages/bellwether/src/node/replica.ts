@@ -19,9 +19,11 @@ import {
 } from '@bellwether/raft';
 import type { Logger } from '../common/log/logger.ts';
 import type { Server } from '../remote/ask-word.ts';
+import type { GroupReport } from '../remote/reports/group-report.ts';
 import type {
   AdminAddress,
   BackupStatus,
+  FullView,
   NodeView,
   ServerMode,
 } from '../remote/reports/node-view.ts';
@@ -57,6 +59,7 @@ export interface NodeFacts {
   readonly certificates?: (() => readonly DatedCertificate[]) | undefined;
   readonly adminAddress?: (() => Omit<AdminAddress, 'path'> | undefined) | undefined;
   readonly groups?: () => readonly GroupFigures[];
+  readonly groupReports?: () => readonly GroupReport[];
   readonly backups?: () => BackupStatus | undefined;
 }
 
@@ -233,6 +236,12 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
 
   view(): NodeView {
     return { ...viewOf(this.report()), ...this.service.viewFields?.() };
+  }
+
+  /** The view with the named groups, whose cost grows with their number. */
+  fullView(): FullView {
+    const groups = this.options.node?.groupReports?.();
+    return { ...this.view(), ...(groups && { groups }) };
   }
 
   onCommitted(batch: CommittedBatch): void {

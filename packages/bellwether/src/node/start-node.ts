@@ -170,6 +170,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
       certificates: () => this.#security?.certificates ?? [],
       adminAddress: () => this.#admin?.reportedAddress,
       groups: () => this.groups.figures(),
+      groupReports: () => this.groups.report(),
       backups: () => this.#schedule?.status,
     };
   }

@@ -29,7 +29,7 @@ export async function currentMembers(
   timeoutMs: number,
 ): Promise<readonly ReportedMember[]> {
   const { health, report } = await findMembers(servers, Math.min(timeoutMs, CHECK_MS_MAX));
-  if (health.status === 'down') throw new UserError(describeOutage(health));
+  if (health.leader === null) throw new UserError(describeOutage(health));
   return report?.members ?? [];
 }
 

@@ -1,7 +1,8 @@
 import { prepareNames } from '@bellwether/basics';
 import { askWord, type Server } from './ask-word.ts';
 import { NoAnswer } from './no-answer.ts';
-import type { NodeView } from './reports/node-view.ts';
+import type { GroupReport } from './reports/group-report.ts';
+import type { FullView, NodeView } from './reports/node-view.ts';
 
 /** A server's applied position. ZooKeeper restarts its counter in each epoch. */
 export interface Progress {
@@ -25,6 +26,8 @@ export interface ServerAnswer {
   readonly leadingSinceMs: number | undefined;
   /** Available only from Bellwether nodes that whitelist `view`. */
   readonly view: NodeView | undefined;
+  /** The named groups. Only the default group's port reports them, and not in older releases. */
+  readonly groups?: readonly GroupReport[] | undefined;
   /** The status message of a node that is still starting. */
   readonly starting?: string | undefined;
   /** The version of its software, as the server reports it. */
@@ -49,9 +52,9 @@ export async function askServer(server: Server, timeUntilMs: number): Promise<Se
     if (isApacheZooKeeper(summary)) {
       return { ...answerIn(server, summary), ...(await zooKeeperFacts(server, untilMs)), answerMs };
     }
-    const { view, starting } = await viewOf(server, untilMs);
+    const { view, groups, starting } = await viewOf(server, untilMs);
     const id = view?.node ?? (await idWithoutView(server, summary, untilMs));
-    return { ...answerIn(server, summary, view), id, starting, answerMs };
+    return { ...answerIn(server, summary, view), id, groups, starting, answerMs };
   } catch (error) {
     const failure =
       error instanceof NoAnswer
@@ -124,14 +127,14 @@ async function zooKeeperFacts(
 async function viewOf(
   server: Server,
   untilMs: number,
-): Promise<Pick<ServerAnswer, 'view' | 'starting'>> {
+): Promise<Pick<ServerAnswer, 'view' | 'groups' | 'starting'>> {
   try {
     const text = await askWord(server, 'view', leftMs(untilMs));
     if (!text.startsWith('{')) {
       return { view: undefined, starting: /^Starting: (.*)/.exec(text)?.[1] };
     }
-    const view = JSON.parse(text) as NodeView;
-    return { view, starting: view.waitsFor && `the node is waiting: ${view.waitsFor}` };
+    const { groups, ...view } = JSON.parse(text) as FullView;
+    return { view, groups, starting: view.waitsFor && `the node is waiting: ${view.waitsFor}` };
   } catch {
     return { view: undefined };
   }

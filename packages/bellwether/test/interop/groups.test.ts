@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Client, CREATOR_ALL_ACL } from '@bellwether/client';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
-import type { GroupReport } from '../../src/node/groups/group-report.ts';
+import type { GroupReport } from '../../src/remote/reports/group-report.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { SERVER } from './server-command.ts';

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
-import type { GroupReport } from '../../src/node/groups/group-report.ts';
+import type { GroupReport } from '../../src/remote/reports/group-report.ts';
 import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { outcomeOf } from '../support/outcome.ts';

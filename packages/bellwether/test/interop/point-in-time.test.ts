@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, digestAcl } from '@bellwether/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { GroupReport } from '../../src/node/groups/group-report.ts';
+import type { GroupReport } from '../../src/remote/reports/group-report.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Client, digestAcl } from '@bellwether/client';
 import { BUILT_COMMAND, findFreePortBlock } from '@bellwether/testbed';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { GroupReport } from '../../src/node/groups/group-report.ts';
+import type { GroupReport } from '../../src/remote/reports/group-report.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { GROUP } from './cluster-config.ts';

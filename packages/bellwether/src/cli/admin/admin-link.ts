@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { decodeArchive, type Image, type Manifest } from '@bellwether/cluster/internal';
 import { UserError } from '../../common/user-error.ts';
-import type { GroupReport } from '../../node/groups/group-report.ts';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { type AdminEndpoint, withoutTls } from '../../remote/admin/admin-endpoint.ts';
 import {
   type AdminRequest,

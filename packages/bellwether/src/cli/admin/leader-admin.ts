@@ -18,12 +18,12 @@ export interface LeaderAdmin {
 export async function findLeaderAdmin(options: AdminOptions): Promise<LeaderAdmin> {
   const observation = await observe(options.server, options.timeout);
   const health = await healthIn(observation);
-  if (health.status === 'down') throw new UserError(describeOutage(health));
+  if (health.leader === null) throw new UserError(describeOutage(health));
   const leader = leaderAmong(observation.answers);
   if (leader === undefined) {
-    const who = health.leader?.node;
+    const who = health.leader.node;
     throw new UserError(
-      `${who === null || who === undefined ? 'the leader' : `the leader, node ${who},`} is unreachable from here: ` +
+      `${who === null ? 'the leader' : `the leader, node ${who},`} is unreachable from here: ` +
         'list all servers in --server',
     );
   }

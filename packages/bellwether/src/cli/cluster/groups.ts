@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
-import type { GroupReport } from '../../node/groups/group-report.ts';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';

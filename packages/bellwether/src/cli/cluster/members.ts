@@ -30,7 +30,7 @@ export async function listMembers(options: MembersOptions): Promise<number> {
 }
 
 function whyUnknown(health: ClusterHealth): string {
-  if (health.status === 'down') return describeOutage(health);
+  if (health.leader === null) return describeOutage(health);
   return 'this server is standalone: it has no members to show';
 }
 

@@ -2,7 +2,7 @@ import { freeze } from '@bellwether/coordination';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
 import { UserError } from '../../common/user-error.ts';
-import type { GroupReport } from '../../node/groups/group-report.ts';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { storedHistory } from '../../tools/backup/stored-history.ts';
 import { type BackupContent, backupOf } from '../../zookeeper/backup-format/backup-content.ts';
 import { type PointInTime, pointText } from '../../zookeeper/history/point-in-time.ts';

@@ -20,7 +20,7 @@ export const NODE_COMMANDS: readonly AdminCommand[] = [
     run: ({ replica: { status } }) =>
       status === undefined ? { error: 'server is not initialized' } : { ...healthJson(status) },
   },
-  { names: ['view'], access: 'public', run: ({ replica }) => ({ ...replica.view() }) },
+  { names: ['view'], access: 'public', run: ({ replica }) => ({ ...replica.fullView() }) },
   { names: ['transfer'], access: 'change', run: runTransfer },
 ];
 

@@ -1,28 +1,17 @@
-import type { NodeStatus } from '@bellwether/cluster';
 import { type GroupRecord, livesOn } from '@bellwether/cluster/internal';
-import { NO_NODE } from '@bellwether/raft';
+import { type Membership, NO_NODE, type NodeId } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
+import { nameOf } from '../../remote/ask-word.ts';
+import type { GroupReport, ReplicaReport } from '../../remote/reports/group-report.ts';
 import type { GroupFigures } from '../reports/node-report.ts';
-import { endpointsOf } from './group-ports.ts';
+import { votersIn } from '../reports/node-view.ts';
+import type { MemberEndpoint } from './group-ports.ts';
 import type { GroupReplica } from './group-replica.ts';
 
-/** A group as one node sees it. `leader` and `sessions` are null on a node without a replica. */
-export type GroupReport = {
-  readonly name: string;
-  /** The nodes that hold it, or that it is moving to. */
-  readonly nodes: readonly number[];
-  /** The connection string: host:port,host:port. */
-  readonly servers: string;
-  readonly state: 'serving' | 'moving' | 'noLeader' | 'noPort' | 'opening' | 'elsewhere';
-  readonly leader: number | null;
-  readonly sessions: number | null;
-  /** The state of a repair of its replica on this node; absent without one. */
-  readonly repair?: string;
-};
-
 interface Node {
-  readonly status: NodeStatus;
-  readonly clientPort: number;
+  readonly id: NodeId;
+  /** The members of the cluster. */
+  readonly endpoints: readonly MemberEndpoint[];
 }
 
 export function reportOf(
@@ -30,23 +19,51 @@ export function reportOf(
   node: Node,
   open: GroupReplica | undefined,
 ): GroupReport {
-  const all = endpointsOf(node.status, node.clientPort);
-  const members = all.filter(({ id }) => group.nodes?.includes(id) ?? true);
+  const { name, nodes, leaving, portOffset = 0 } = group;
+  const members = node.endpoints.filter(({ id }) => nodes?.includes(id) ?? true);
   const servers = members.map(({ host, clientPort }) => {
-    return `${host.includes(':') ? `[${host}]` : host}:${clientPort + (group.portOffset ?? 0)}`;
+    return nameOf({ host, port: clientPort + portOffset });
   });
-  const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-  const leaderId = open?.replica.leadership.leaderId ?? NO_NODE;
-  const away = group.leaving === undefined ? 'elsewhere' : 'moving';
-  const repair = open?.replica.options.consensus.status.repair;
-  const without = livesOn(group, node.status.raft.id) ? 'opening' : away;
+  const away = leaving === undefined ? 'elsewhere' : 'moving';
   return {
-    name: group.name,
+    name,
     nodes: members.map(({ id }) => serverIdOf(id)),
     servers: servers.join(','),
-    state: open === undefined ? without : stateOf(open, voters),
-    leader: leaderId === NO_NODE ? null : serverIdOf(leaderId),
-    sessions: open?.replica.service.load().sessions ?? null,
+    state: livesOn(group, node.id) ? 'opening' : away,
+    leader: null,
+    sessions: null,
+    ...(nodes && { placedOn: nodes.map(serverIdOf) }),
+    ...(leaving && { leaving: leaving.map(serverIdOf) }),
+    ...(open && fieldsOfReplica(open, members)),
+  };
+}
+
+function fieldsOfReplica(
+  open: GroupReplica,
+  members: readonly MemberEndpoint[],
+): Partial<GroupReport> {
+  const { leadership, service, options } = open.replica;
+  const { raft, peers, repair } = options.consensus.status;
+  const { membership, progress, commitIndex } = raft;
+  const disconnected = peers.filter(({ connected }) => !connected);
+  const trailing = progress
+    .filter(({ match }) => match < commitIndex)
+    .map(({ nodeId, match }) => ({ node: serverIdOf(nodeId), index: match }));
+  const replica: ReplicaReport = {
+    term: leadership.term,
+    applied: service.appliedIndex,
+    voters: votersIn(membership),
+    ...(membership.learners.length > 0 && { learners: membership.learners.map(serverIdOf) }),
+    ...(disconnected.length > 0 && {
+      disconnected: disconnected.map(({ nodeId }) => serverIdOf(nodeId)),
+    }),
+    ...(trailing.length > 0 && { trailing }),
+  };
+  return {
+    state: stateOf(open, membership, members),
+    leader: leadership.leaderId === NO_NODE ? null : serverIdOf(leadership.leaderId),
+    sessions: service.load().sessions,
+    replica,
     ...(repair && { repair: withServerIds(repair.message) }),
   };
 }
@@ -68,9 +85,15 @@ export function figuresOf(name: string, open: GroupReplica | undefined): GroupFi
   };
 }
 
-function stateOf(open: GroupReplica, wanted: readonly number[]): GroupReport['state'] {
+function stateOf(
+  open: GroupReplica,
+  { voters, votersOutgoing }: Membership,
+  members: readonly MemberEndpoint[],
+): GroupReport['state'] {
   if (open.portError !== undefined) return 'noPort';
   if (!open.replica.leadership.isServing) return 'noLeader';
-  const { voters, votersOutgoing } = open.replica.options.consensus.status.raft.membership;
-  return votersOutgoing.length === 0 && voters.join() === wanted.join() ? 'serving' : 'moving';
+  const wanted = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+  // A group keeps its last voters when the cluster demotes them.
+  const isPlaced = wanted.length === 0 || voters.join() === wanted.join();
+  return votersOutgoing.length === 0 && isPlaced ? 'serving' : 'moving';
 }

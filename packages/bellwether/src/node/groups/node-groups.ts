@@ -1,15 +1,16 @@
 import type { AddressInfo } from 'node:net';
 import { GroupKeeper } from '@bellwether/cluster/internal';
 import { type GroupRecord, livesOn } from '@bellwether/cluster/internal';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { FeatureCheck } from '../feature-check.ts';
 import { MessageKind } from '../peer-messages.ts';
 import type { ProtocolService } from '../protocol-service.ts';
 import type { Replica } from '../replica.ts';
 import type { GroupFigures } from '../reports/node-report.ts';
 import { GroupChanges } from './group-changes.ts';
-import { serversOfGroup } from './group-ports.ts';
+import { endpointsOf, serversOfGroup } from './group-ports.ts';
 import { GroupReplica, type NodeParts } from './group-replica.ts';
-import { figuresOf, type GroupReport, reportOf } from './group-report.ts';
+import { figuresOf, reportOf } from './group-report.ts';
 import { RemovalRights } from './removal-rights.ts';
 
 /** The named groups of a node: opens the replicas that the catalogue assigns to it. */
@@ -77,7 +78,8 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
 
   /** All groups of the cluster, as this node sees them. */
   report(): readonly GroupReport[] {
-    const node = { status: this.#parts.consensus.status, clientPort: this.#clientPort };
+    const { status, nodeId } = this.#parts.consensus;
+    const node = { id: nodeId, endpoints: endpointsOf(status, this.#clientPort) };
     return [...this.records.values()].map((group) => {
       return reportOf(group, node, this.#open.get(group.name));
     });

@@ -105,7 +105,7 @@ function layoutOf({ status, settings }: NodeReport): ZoneLayout {
   return { nodes, replaceDeadAfterMs: finiteOrNull(settings.replaceDeadAfterMs) };
 }
 
-function votersIn({ voters, votersOutgoing }: Membership): readonly number[] {
+export function votersIn({ voters, votersOutgoing }: Membership): readonly number[] {
   const all = new Set([...voters, ...votersOutgoing].map(serverIdOf));
   return [...all].sort((a, b) => a - b);
 }

@@ -2,6 +2,8 @@ import { nameOf, type Server } from '../ask-word.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import { expiryNotes } from './expiries.ts';
 import { foundNodes } from './found-nodes.ts';
+import { type GroupHealth, groupsHealth } from './group-health.ts';
+import { groupOutages, replicaProblems } from './group-problems.ts';
 import { type Link, plaintextLinks } from './plaintext-links.ts';
 import { nodeHealth, type NodeHealth } from './node-health.ts';
 import {
@@ -11,7 +13,8 @@ import {
   observe,
   witnessAmong,
 } from './observation.ts';
-import { type Problem, problemsOf } from './problems.ts';
+import type { Problem } from './problem.ts';
+import { problemsOf } from './problems.ts';
 import { ALIVE, type Quorum, quorumOf } from './quorum.ts';
 import { zonesReport, type ZonesReport } from './zones-report.ts';
 
@@ -24,13 +27,16 @@ export interface LeaderHealth {
   readonly sinceMs: number | null;
 }
 
-/** The result of `bellwether health`. */
+/** The result of `bellwether health`. The quorum, leader and nodes are the default group's. */
 export interface ClusterHealth extends Quorum {
-  /** well: healthy. impaired: serving, but degraded. down: no writes are possible. */
+  /** well: healthy. impaired: serving, but degraded. down: some group accepts no writes. */
   readonly status: 'well' | 'impaired' | 'down';
+  /** null while the default group is down. */
   readonly leader: LeaderHealth | null;
   /** In order of their ids. */
   readonly nodes: readonly NodeHealth[];
+  /** The named groups, in order of creation; absent if no node reports them. */
+  readonly groups?: readonly GroupHealth[];
   /** Peer connections without TLS; null if no node has TLS. */
   readonly plaintextLinks: readonly Link[] | null;
   /** @deprecated the same as `plaintextLinks` */
@@ -64,8 +70,13 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const all = nodes.map(({ health }) => health);
   const isServing = all.some(({ state }) => state === 'serving');
   const quorum = quorumOf(all, isServing ? 'led' : 'electing');
-  const problems = problemsOf(nodes, quorum);
-  const status = isServing ? (problems.length > 0 ? 'impaired' : 'well') : 'down';
+  const groups = groupsHealth(nodes, observation.groupTargets);
+  const [own, outages] = [problemsOf(nodes, quorum), groupOutages(groups ?? [])];
+  const problems = isServing
+    ? [...outages, ...own, ...replicaProblems(groups ?? [])]
+    : [...own, ...outages];
+  const isDown = !isServing || outages.length > 0;
+  const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
   const leader = isServing ? leaderOf(all, answers) : null;
   const plaintext = plaintextLinks(answers);
   const layout = layoutAmong(answers);
@@ -77,7 +88,16 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
     linksInClear: plaintext,
     ...(expiring.length > 0 && { expiring }),
   };
-  return { status, leader, ...quorum, nodes: all, ...tls, placement, problems };
+  return {
+    status,
+    leader,
+    ...quorum,
+    nodes: all,
+    ...tls,
+    placement,
+    problems,
+    ...(groups && { groups }),
+  };
 }
 
 function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]): LeaderHealth {

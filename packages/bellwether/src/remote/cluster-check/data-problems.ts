@@ -1,6 +1,6 @@
 /* Problems of the data itself: conflicting histories, repairs, and a lasting loss of quorum. */
 import type { NodeView } from '../reports/node-view.ts';
-import type { Problem } from './problems.ts';
+import type { Problem } from './problem.ts';
 import type { Quorum } from './quorum.ts';
 
 /** Longer than a restart of a machine usually takes. */

@@ -2,6 +2,7 @@ import { digits } from '../../common/text/digits.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { ClusterHealth } from './cluster-health.ts';
+import { groupNames } from './group-problems.ts';
 import { linksText } from './plaintext-links.ts';
 import { type NodeHealth, stateText } from './node-health.ts';
 import { nodeName } from './problems.ts';
@@ -16,19 +17,21 @@ export function healthText(health: ClusterHealth, nowMs = Date.now()): string {
   const table = textTable(withZoneColumn([HEADINGS, ...nodes.map(cellsOf)], nodes));
   const advice = problems.flatMap(({ what, advice: todo }) => [`! ${what}`, `  ${todo}`]);
   const links = linksText(health.plaintextLinks);
-  return [leaderLine(health, nowMs), toleranceLine(health)]
+  return [leaderLine(health, nowMs), toleranceLine(health), ...groupsLine(health)]
     .concat(links === undefined ? [] : [links], health.expiring ?? [], '', table)
     .concat(advice.length === 0 ? [] : ['', ...advice])
-    .concat(health.status === 'down' ? [] : zoneLines(health.placement))
+    .concat(health.leader === null ? [] : zoneLines(health.placement))
     .map((line) => `${line}\n`)
     .join('');
 }
 
 const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } as const;
 
-function leaderLine({ leader, nodes, status }: ClusterHealth, nowMs: number): string {
+function leaderLine({ leader, nodes, status, groups = [] }: ClusterHealth, nowMs: number): string {
   const verdict = VERDICTS[status];
   if (leader === null) return `${verdict}: no leader`;
+  const down = groups.filter(({ state }) => state === 'down').map(({ name }) => name);
+  if (down.length > 0) return `${verdict}: ${groupNames(down)}; the default group is serving`;
   if (nodes.length === 1 && nodes[0]?.mode === 'standalone') return `${verdict}: standalone server`;
   if (leader.node === null && leader.clients === null) {
     return `${verdict}: the leader was not contacted; list all servers in --server`;
@@ -47,6 +50,19 @@ function toleranceLine(health: ClusterHealth): string {
   const tolerated = toleranceText(tolerance);
   const instead = tolerance < toleranceMax ? ` (${toleranceMax} when all are up)` : '';
   return `${alive}; ${tolerated}${instead}`;
+}
+
+const GROUP_STATES = ['down', 'degraded', 'unknown', 'healthy'] as const;
+
+function groupsLine({ groups = [] }: ClusterHealth): readonly string[] {
+  const counts = GROUP_STATES.flatMap((state) => {
+    const { length } = groups.filter((group) => group.state === state);
+    return length === 0 ? [] : [`${digits(length)} ${state}`];
+  });
+  const fragile = groups.filter(({ isPinned, tolerance }) => isPinned && tolerance === 0);
+  const names = groupNames(fragile.map(({ name }) => name));
+  const warning = fragile.length === 0 ? '' : `; ${toleranceText(0)} in ${names}`;
+  return groups.length === 0 ? [] : [`named groups: ${counts.join(', ')}${warning}`];
 }
 
 const ROLES: Readonly<Record<string, string>> = { observer: 'learner' };

@@ -99,10 +99,10 @@ export function membersText({ version, members }: MembersReport, health: Cluster
   const outlook = `${votersAlive} of ${voters} voters up; ${toleranceText(tolerance)}`;
   const [gravest] = health.problems;
   const summary =
-    health.status === 'down' && gravest !== undefined
+    health.leader === null && gravest !== undefined
       ? `${gravest.what}; ${gravest.advice}`
       : `version ${version}; ${outlook}`;
-  const zones = health.status === 'down' ? [] : zoneLines(health.placement);
+  const zones = health.leader === null ? [] : zoneLines(health.placement);
   return [...table, summary, ...zones].map((line) => `${line}\n`).join('');
 }
 

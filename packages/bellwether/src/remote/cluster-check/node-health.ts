@@ -38,6 +38,10 @@ export interface NodeHealth {
   readonly repair?: RepairView;
 }
 
+/** What the rules of a quorum need to know about a node, or about its replica of a group. */
+export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' | 'reason'> &
+  Partial<Pick<NodeHealth, 'clients'>>;
+
 export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): NodeHealth {
   const { member, answer, role } = found;
   const leader = leaderAmong(answers);
@@ -72,6 +76,11 @@ function heardBehind(id: number, answers: readonly ServerAnswer[]): number | nul
   const committed = view?.peers.find(({ node }) => node === id)?.committed ?? null;
   if (view === undefined || committed === null) return null;
   const newest = Math.max(view.applied, ...view.peers.map((peer) => peer.committed ?? 0));
+  return lagByHearsay(newest, committed);
+}
+
+/** The lag of a replica whose index is known only from a peer. */
+export function lagByHearsay(newest: number, committed: number): number {
   const entries = newest - committed;
   // A node with an empty log does not vote yet, however short the others' logs are.
   return committed > 0 && entries <= ENTRIES_IN_FLIGHT ? 0 : entries;

@@ -10,6 +10,7 @@ import {
   withTlsPort,
   withUsualPort,
 } from './configuration-text.ts';
+import { type AppliedIndexes, appliedIndexes, hasUnsettledGroup } from './group-progress.ts';
 import type { ZoneLayout } from './zone-layout.ts';
 
 /** The answers of a cluster's servers, as seen from this machine. */
@@ -17,11 +18,15 @@ export interface Observation {
   /** Undefined for a standalone server, or if no server reports it. */
   readonly list: MemberList | undefined;
   readonly answers: readonly ServerAnswer[];
+  /** How far each named group was in the first answers. A replica below that index lags. */
+  readonly groupTargets?: AppliedIndexes;
 }
 
 /** How long to wait for transient states, such as an election or entries in flight. */
 const SETTLE_MS_MAX = 1_500;
 const POLL_MS = 50;
+/** Answers grow with the number of groups, so they are requested less often. */
+const POLL_MS_PER_GROUP = 0.25;
 
 /** The share of the timeout for the first round of queries; the rest is for follow-ups. */
 const FIRST_SHARE = 0.75;
@@ -45,9 +50,10 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
     survey.askMembers(list);
     answers = await survey.answers();
   }
+  const groupTargets = appliedIndexes(answers);
   answers = await settle(answers, list, Math.min(untilMs, performance.now() + SETTLE_MS_MAX));
   answers = await withFreshWitness(answers, untilMs);
-  return { list: newestList(answers) ?? list, answers };
+  return { list: newestList(answers) ?? list, answers, groupTargets };
 }
 
 type Ask = (server: Server, untilMs: number) => Promise<ServerAnswer>;
@@ -61,7 +67,7 @@ export async function observeWith(
   const untilMs = performance.now() + Math.min(timeoutMs, SETTLE_MS_MAX);
   const first = await Promise.all(servers.map((server) => ask(server, untilMs)));
   const answers = await settle(first, newestList(first), untilMs, ask);
-  return { list: newestList(answers), answers };
+  return { list: newestList(answers), answers, groupTargets: appliedIndexes(first) };
 }
 
 /**
@@ -180,23 +186,36 @@ async function settle(
 ): Promise<readonly ServerAnswer[]> {
   let answers = first;
   let leader = leaderAmong(answers);
+  const groupTargets = appliedIndexes(first);
   while (performance.now() < untilMs && (leader !== undefined || mayElect(answers, list))) {
     const term = Math.max(...answers.filter(({ state }) => state === 'serving').map(termOf));
     const isUnsettled = (answer: ServerAnswer): boolean =>
       answer.state === 'waiting' ||
       (answer.view !== undefined && answer.view.term < term) ||
       (answer.view?.stall ?? null) !== null ||
-      (leader !== undefined && behind(leader, answer) > 0);
-    if (!answers.some(isUnsettled)) return answers;
-    await sleep(POLL_MS);
+      (leader !== undefined && behind(leader, answer) > 0) ||
+      hasUnsettledGroup(answer, groupTargets);
+    if (!answers.some(isUnsettled)) break;
+    await sleep(Math.min(POLL_MS + POLL_MS_PER_GROUP * groupTargets.size, leftMs(untilMs)));
     answers = await Promise.all(
       answers.map(async (answer) =>
         isUnsettled(answer) ? await askAgain(answer, untilMs, ask) : answer,
       ),
     );
+    // Keep the first leader's position: under load, its followers never reach the latest one.
     leader ??= leaderAmong(answers);
   }
-  return answers;
+  return withPositionOf(leader, answers);
+}
+
+/** The leader may have been asked again because of a group, and has advanced since. */
+function withPositionOf(
+  leader: ServerAnswer | undefined,
+  answers: readonly ServerAnswer[],
+): readonly ServerAnswer[] {
+  return answers.map((answer) =>
+    answer.server === leader?.server ? { ...answer, progress: leader.progress } : answer,
+  );
 }
 
 /** Keeps the previous answer if the new query fails or times out. */
@@ -206,7 +225,8 @@ async function askAgain(
   ask: Ask = askServer,
 ): Promise<ServerAnswer> {
   const newer = await ask(answer.server, untilMs);
-  return newer.state === 'silent' ? answer : newer;
+  const isCutShort = newer.view === undefined && answer.view !== undefined;
+  return newer.state === 'silent' || isCutShort ? answer : newer;
 }
 
 const termOf = ({ view }: ServerAnswer): number => view?.term ?? 0;

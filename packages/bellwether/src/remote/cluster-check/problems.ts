@@ -12,14 +12,9 @@ import {
 } from './data-problems.ts';
 import { expiryProblems } from './expiries.ts';
 import type { FoundNode } from './found-nodes.ts';
-import type { NodeHealth } from './node-health.ts';
+import type { NodeHealth, Participant } from './node-health.ts';
+import { anyOf, LAG_ADVICE, type Problem } from './problem.ts';
 import type { Quorum } from './quorum.ts';
-
-/** A condition that needs an operator's attention. */
-export interface Problem {
-  readonly what: string;
-  readonly advice: string;
-}
 
 /** A node with its answer and its derived health. */
 export interface ExaminedNode extends FoundNode {
@@ -50,7 +45,7 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
       ...nonMember(node),
       ...unimported(node),
       ...lag(node),
-      ...waitingGroups(node.health),
+      ...(node.answer?.groups === undefined ? waitingGroups(node.health) : []),
       ...stalled(node),
       ...fullDisk(node),
       ...expiryProblems(nodeName(node.health), node.answer?.view),
@@ -63,7 +58,7 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
 const isLeading = ({ mode }: NodeHealth): boolean => mode === 'leader' || mode === 'standalone';
 
 /** "node 3", or the address if the id is unknown. */
-export function nodeName({ node, clients }: Pick<NodeHealth, 'node' | 'clients'>): string {
+export function nodeName({ node, clients }: Pick<Participant, 'node' | 'clients'>): string {
   return node === null ? (clients ?? 'a member') : `node ${node}`;
 }
 
@@ -83,11 +78,6 @@ function leaderless(nodes: readonly ExaminedNode[], quorum: Quorum): Problem {
     what: `no quorum: ${alive}`,
     advice: `start ${wanted}; until then nothing can be written`,
   };
-}
-
-function anyOf(count: number, names: readonly string[]): string {
-  if (count >= names.length) return names.join(' and ');
-  return count === 1 ? names.join(' or ') : `${count} of ${names.join(', ')}`;
 }
 
 function severalClusters(leaders: readonly ExaminedNode[]): Problem {
@@ -170,13 +160,12 @@ function lag({ health }: ExaminedNode): readonly Problem[] {
   return [
     {
       what: `${nodeName(health)} lags by ${digits(health.behind)} entries`,
-      advice:
-        'it may be catching up after a restart; otherwise its disk, CPU or network is too slow',
+      advice: LAG_ADVICE,
     },
   ];
 }
 
-/** Reports groups that are not serving on a node that is. */
+/** For a serving node of a release that only counts the groups that it does not serve. */
 export function waitingGroups(health: NodeHealth): readonly Problem[] {
   const { state, groupsWaiting = 0 } = health;
   if (state !== 'serving' || groupsWaiting === 0) return [];

@@ -1,6 +1,6 @@
-import type { NodeHealth, NodeState } from './node-health.ts';
+import type { NodeState, Participant } from './node-health.ts';
 
-/** The failure tolerance of a cluster. */
+/** The failure tolerance of a group. */
 export interface Quorum {
   readonly voters: number;
   /** Voters that count towards a quorum now. */
@@ -18,9 +18,9 @@ export const ALIVE: ReadonlySet<NodeState> = new Set<NodeState>(['serving', 'hea
  * @param phase led: a node without a leader does not count, and a majority is up even if it cannot
  *   be seen from here. electing: every reachable node counts, since it can vote.
  */
-export function quorumOf(nodes: readonly NodeHealth[], phase: 'led' | 'electing'): Quorum {
+export function quorumOf(nodes: readonly Participant[], phase: 'led' | 'electing'): Quorum {
   const voters = nodes.filter(({ role }) => role === 'voter');
-  const isAlive = ({ state }: NodeHealth): boolean =>
+  const isAlive = ({ state }: Participant): boolean =>
     ALIVE.has(state) || (phase === 'electing' && state === 'waiting');
   const majority = Math.floor(voters.length / 2) + 1;
   const votersSeen = voters.filter(isAlive).length;

@@ -1,4 +1,4 @@
-import type { Problem } from './problems.ts';
+import type { Problem } from './problem.ts';
 import { type PlacedNode, standbysOf, type ZoneLayout, zonesOf } from './zone-layout.ts';
 
 /** The current state of a running cluster. */

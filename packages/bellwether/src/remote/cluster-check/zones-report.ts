@@ -1,5 +1,5 @@
 import { textTable } from '../../common/text/text-table.ts';
-import type { Problem } from './problems.ts';
+import type { Problem } from './problem.ts';
 import { zoneAdvice, type ZoneCondition } from './zone-advice.ts';
 import { canDecide, type PlacedNode, standbysOf, type ZoneLayout, zonesOf } from './zone-layout.ts';
 

@@ -4,6 +4,7 @@ import type { Stall } from '@bellwether/cluster/internal';
 import type { Term } from '@bellwether/raft';
 import type { DiskSpace } from '../../common/disk-space.ts';
 import type { ZoneLayout } from '../cluster-check/zone-layout.ts';
+import type { GroupReport } from './group-report.ts';
 
 /**
  * A node's state and its view of the cluster: the answer to the four-letter word and the admin
@@ -60,6 +61,11 @@ export interface NodeView {
   readonly leaderlessMs?: number;
   /** Present only while the node waits in discovery, and so belongs to no cluster. */
   readonly waitsFor?: string;
+}
+
+/** The view as it is sent. The default group adds all named groups, unless its release is older. */
+export interface FullView extends NodeView {
+  readonly groups?: readonly GroupReport[];
 }
 
 /** read-only: there is no quorum, and read-only clients are served from the local state. */

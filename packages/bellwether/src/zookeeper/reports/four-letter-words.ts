@@ -39,7 +39,7 @@ const ALWAYS: Readonly<Record<string, Answer>> = {
     status === undefined
       ? `${NOT_SERVING}\n`
       : lines(healthLines(status, certificateDaysLeft(replica.report()))),
-  view: ({ replica }) => `${JSON.stringify(replica.view())}\n`,
+  view: ({ replica }) => `${JSON.stringify(replica.fullView())}\n`,
 };
 
 const WHILE_SERVING: Readonly<Record<string, Answer>> = {

@@ -1,0 +1,201 @@
+/* The quorum of every named group, judged by the rules of the default group. */
+import type { GroupReport } from '../reports/group-report.ts';
+import type { ServerAnswer } from '../server-answer.ts';
+import { lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
+import { type AppliedIndexes, appliedIndexes } from './group-progress.ts';
+import { type Quorum, quorumOf } from './quorum.ts';
+
+/** A node's replica of a group. */
+export interface GroupMember extends Participant {
+  readonly node: number;
+  readonly role: 'voter' | 'learner';
+}
+
+export interface GroupHealth extends Quorum {
+  readonly name: string;
+  /**
+   * - healthy: every member serves and is current
+   * - degraded: it accepts writes, but a member is missing or lags
+   * - down: it accepts no writes
+   * - unknown: a majority of its nodes is up, but none of them could be asked
+   */
+  readonly state: 'healthy' | 'degraded' | 'down' | 'unknown';
+  readonly leader: number | null;
+  /** In order of their ids. */
+  readonly members: readonly GroupMember[];
+  /** The members of the cluster that hold it, or that it is moving to. */
+  readonly nodes: readonly number[];
+  /** The connection string, in the order of `nodes`. */
+  readonly servers: string;
+  /** It runs on chosen nodes, and does not follow the members of the cluster. */
+  readonly isPinned: boolean;
+  /** A `groups move` is incomplete. */
+  readonly isMoving: boolean;
+  /** null if no replica reports them. */
+  readonly sessions: number | null;
+  /** The highest applied index, which grows with every write; null if no replica reports it. */
+  readonly applied: number | null;
+}
+
+/** A node of the cluster, with its reports by group; undefined if it gave none. */
+interface Host {
+  readonly health: NodeHealth;
+  readonly reports: ReadonlyMap<string, GroupReport> | undefined;
+}
+
+type Hosts = ReadonlyMap<number, Host>;
+
+export const NOT_A_MEMBER = 'not a member of the cluster';
+
+/**
+ * Judges every named group, in time proportional to the number of replicas.
+ *
+ * @param targets the index that each group's replicas should have reached
+ * @returns the groups in order of creation; undefined if no node reports its groups
+ */
+export function groupsHealth(
+  nodes: readonly { readonly health: NodeHealth; readonly answer: ServerAnswer | undefined }[],
+  targets?: AppliedIndexes,
+): readonly GroupHealth[] | undefined {
+  const answers = nodes.flatMap(({ health, answer }) => (health.role && answer) ?? []);
+  const catalogue = newestCatalogue(answers);
+  const hosts = new Map<number, Host>();
+  for (const { health, answer } of nodes) {
+    const reports = answer?.groups && new Map(answer.groups.map((it) => [it.name, it]));
+    if (health.node === null || hosts.has(health.node)) continue;
+    hosts.set(health.node, { health, reports });
+  }
+  const indexes = targets ?? appliedIndexes(answers);
+  return catalogue?.map((group) => groupHealth(group, hosts, indexes.get(group.name)));
+}
+
+function newestCatalogue(answers: readonly ServerAnswer[]): readonly GroupReport[] | undefined {
+  const applied = ({ view }: ServerAnswer): number => view?.applied ?? 0;
+  return answers.filter(({ groups }) => groups).sort((a, b) => applied(b) - applied(a))[0]?.groups;
+}
+
+function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefined): GroupHealth {
+  const { name, nodes, servers, placedOn, leaving } = group;
+  const replicas = replicasOf(name, hosts);
+  const [best] = replicas;
+  const members = rolesOf(group, best, hosts).map(({ node, role }): GroupMember => {
+    return { node, role, ...conditionOf(name, hosts.get(node), best, target) };
+  });
+  const isLed = members.some(({ state }) => state === 'serving');
+  const quorum = quorumOf(
+    members,
+    isLed && (best === undefined || serves(best)) ? 'led' : 'electing',
+  );
+  const applied = replicas.flatMap(({ replica }) => replica?.applied ?? []);
+  const state = stateOf(members, quorum);
+  const memberCount = [...hosts.values()].filter(({ health }) => isStaying(health)).length;
+  return {
+    name,
+    state,
+    leader: state === 'down' ? null : (best?.leader ?? null),
+    ...quorum,
+    members,
+    nodes,
+    servers,
+    isPinned: placedOn !== undefined || nodes.length < memberCount,
+    isMoving: leaving !== undefined,
+    sessions: best?.sessions ?? null,
+    applied: applied.length === 0 ? null : Math.max(...applied),
+  };
+}
+
+const isStaying = ({ role, phase }: NodeHealth): boolean => role !== null && phase !== 'leaves';
+
+const serves = ({ state, leader }: GroupReport): boolean =>
+  leader !== null && (state === 'serving' || state === 'moving');
+
+/** The reports of the open replicas, the best informed first. */
+function replicasOf(name: string, hosts: Hosts): readonly GroupReport[] {
+  const open = [...hosts].flatMap(([node, { reports }]) => {
+    const report = reports?.get(name);
+    if (report === undefined || report.sessions === null) return [];
+    const { term = 0, applied = 0 } = report.replica ?? {};
+    return [
+      { report, rank: [Number(serves(report)), term, Number(report.leader === node), applied] },
+    ];
+  });
+  const order = (a: readonly number[], b: readonly number[]): number =>
+    b.map((value, at) => value - (a[at] ?? 0)).find((difference) => difference !== 0) ?? 0;
+  return open.sort((a, b) => order(a.rank, b.rank)).map(({ report }) => report);
+}
+
+/** The group's own membership if a replica reports it, or else what the catalogue implies. */
+function rolesOf(
+  { nodes, placedOn = [], leaving = [] }: GroupReport,
+  best: GroupReport | undefined,
+  hosts: Hosts,
+): readonly Pick<GroupMember, 'node' | 'role'>[] {
+  const { voters: reported = [], learners = [] } = best?.replica ?? {};
+  const holders = [...nodes, ...leaving];
+  const voting = holders.filter((node) => hosts.get(node)?.health.role === 'voter');
+  // A group keeps its last voters when the cluster demotes or removes them.
+  const voters = [reported, voting, holders].find(({ length }) => length > 0) ?? placedOn;
+  return [...new Set([...voters, ...learners, ...nodes])]
+    .sort((a, b) => a - b)
+    .map((node) => ({ node, role: voters.includes(node) ? 'voter' : 'learner' }));
+}
+
+type Condition = Pick<Participant, 'state' | 'behind' | 'reason'>;
+
+const WAITS_FOR: Partial<Record<GroupReport['state'], string | null>> = {
+  noLeader: null,
+  noPort: 'its client port is in use',
+};
+const NOT_OPEN: Condition = { state: 'waiting', behind: null, reason: 'its replica is not open' };
+
+function conditionOf(
+  name: string,
+  host: Host | undefined,
+  best: GroupReport | undefined,
+  target: number | undefined,
+): Condition {
+  if (host === undefined) return { state: 'silent', behind: null, reason: NOT_A_MEMBER };
+  if (host.reports === undefined) return conditionByHearsay(host.health, best);
+  const report = host.reports.get(name);
+  if (report === undefined || report.sessions === null) return NOT_OPEN;
+  if (!serves(report)) {
+    return { state: 'waiting', behind: null, reason: WAITS_FOR[report.state] ?? null };
+  }
+  const applied = report.replica?.applied;
+  const isCompared = applied !== undefined && target !== undefined;
+  return {
+    state: 'serving',
+    behind: isCompared ? Math.max(0, target - applied) : null,
+    reason: null,
+  };
+}
+
+/** For a node that is unreachable from here, or whose release does not report its groups. */
+function conditionByHearsay(health: NodeHealth, best: GroupReport | undefined): Condition {
+  const { node, state, reason, mode, groupsWaiting } = health;
+  if (state === 'silent') return { state, behind: null, reason };
+  // Such a release counts the groups that it does not serve.
+  if (mode !== null && groupsWaiting === undefined) {
+    return { state: 'serving', behind: null, reason: null };
+  }
+  const replica = best?.replica;
+  if (replica === undefined) return { state: 'unknown', behind: null, reason };
+  if (replica.disconnected?.some((id) => id === node) === true) return NOT_OPEN;
+  if (state !== 'heard') return { state: 'unknown', behind: null, reason };
+  const index = replica.trailing?.find((one) => one.node === node)?.index;
+  const behind = index === undefined ? health.behind : lagByHearsay(replica.applied, index);
+  return { state, behind, reason };
+}
+
+function stateOf(members: readonly GroupMember[], { tolerance }: Quorum): GroupHealth['state'] {
+  if (tolerance < 0) return 'down';
+  if (members.some(({ state }) => state === 'serving')) {
+    return members.some(isImpaired) ? 'degraded' : 'healthy';
+  }
+  const voters = members.filter(({ role }) => role === 'voter');
+  const unasked = voters.filter(({ state }) => state === 'heard' || state === 'unknown');
+  return 2 * unasked.length > voters.length ? 'unknown' : 'down';
+}
+
+const isImpaired = ({ state, behind }: GroupMember): boolean =>
+  state === 'silent' || state === 'waiting' || (behind ?? 0) > 0;

@@ -1,0 +1,89 @@
+import { digits } from '../../common/text/digits.ts';
+import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
+import { LAG_ADVICE, anyOf, type Problem } from './problem.ts';
+
+/** A failed node affects all its groups alike, so one problem names several. */
+const NAMES_MAX = 10;
+
+/** "group a", or "groups a, b and 7 more". */
+export function groupNames(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${digits(names.length - NAMES_MAX)} more` : '';
+  const listed = names.slice(0, NAMES_MAX).join(', ');
+  return `${names.length === 1 ? 'group' : 'groups'} ${listed}${more}`;
+}
+
+/** The groups that are down, one problem for each cause. */
+export function groupOutages(groups: readonly GroupHealth[]): readonly Problem[] {
+  const down = groups.filter(({ state }) => state === 'down');
+  return byCause(down, (group) => [outageOf(group)]).map(({ names, what, advice }) => {
+    const [name = '', ...others] = names;
+    return {
+      what: `${groupNames(names)} ${others.length === 0 ? 'is' : 'are'} down: ${what}`,
+      advice: others.length === 0 ? advice.replaceAll('NAME', name) : advice,
+    };
+  });
+}
+
+/** The replicas that are impaired although their group is not down. A silent node is reported once. */
+export function replicaProblems(groups: readonly GroupHealth[]): readonly Problem[] {
+  const degraded = groups.filter(({ state }) => state === 'degraded' || state === 'unknown');
+  return byCause(degraded, ({ members }) => members.flatMap(problemsOfReplica)).map((problem) => {
+    return { what: `${groupNames(problem.names)}: ${problem.what}`, advice: problem.advice };
+  });
+}
+
+function byCause(
+  groups: readonly GroupHealth[],
+  problemsOf: (group: GroupHealth) => readonly Problem[],
+): readonly (Problem & { readonly names: readonly string[] })[] {
+  const causes = new Map<string, Problem & { readonly names: string[] }>();
+  for (const group of groups) {
+    for (const problem of problemsOf(group)) {
+      const key = `${problem.what}\n${problem.advice}`;
+      const cause = causes.get(key) ?? { ...problem, names: [] };
+      causes.set(key, cause);
+      cause.names.push(group.name);
+    }
+  }
+  return [...causes.values()];
+}
+
+const IF_LOST =
+  'if the group is lost for good, run "bellwether groups remove NAME --yes" as a super user ' +
+  '(docs/operating/membership.md)';
+
+const SEE_LOG = 'if the node just started, wait; otherwise check its log';
+
+function outageOf({ members, voters, votersAlive, tolerance }: GroupHealth): Problem {
+  const alive = `${votersAlive} of ${voters} voters up`;
+  const voting = members.filter(({ role }) => role === 'voter');
+  if (tolerance >= 0) {
+    const waiting = voting.find(({ state, reason }) => state === 'waiting' && reason !== null);
+    const what = waiting === undefined ? `no leader, though ${alive}` : notServing(waiting);
+    return { what, advice: SEE_LOG };
+  }
+  const silent = voting.filter(({ state }) => state === 'silent');
+  const names = (some: readonly GroupMember[]): string[] => some.map(({ node }) => `node ${node}`);
+  const removed = names(silent.filter(({ reason }) => reason === NOT_A_MEMBER)).join(' and ');
+  if (removed === '') {
+    const advice = `start ${anyOf(-tolerance, names(silent))}; ${IF_LOST}`;
+    return { what: `no quorum, ${alive}`, advice };
+  }
+  return {
+    what: `no quorum without ${removed}, which the cluster has removed`,
+    advice: `add ${removed} again with "bellwether members add", then move the group; ${IF_LOST}`,
+  };
+}
+
+const notServing = ({ node, reason }: GroupMember): string =>
+  `node ${node} is not serving: ${reason ?? 'it has no leader'}`;
+
+function problemsOfReplica(member: GroupMember): readonly Problem[] {
+  const { node, state, behind, reason } = member;
+  if (state === 'waiting') return [{ what: notServing(member), advice: SEE_LOG }];
+  if (reason === NOT_A_MEMBER) {
+    const advice = 'keep it running until the group has removed it too';
+    return [{ what: `node ${node} has left the cluster, but not the group`, advice }];
+  }
+  return (behind ?? 0) > 0 ? [{ what: `node ${node} lags`, advice: LAG_ADVICE }] : [];
+}

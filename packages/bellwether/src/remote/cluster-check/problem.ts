@@ -1,0 +1,14 @@
+/** A condition that needs an operator's attention. */
+export interface Problem {
+  readonly what: string;
+  readonly advice: string;
+}
+
+export const LAG_ADVICE =
+  'it may be catching up after a restart; otherwise its disk, CPU or network is too slow';
+
+/** Words a choice of `count` among `names`, such as "node 2 or node 3". */
+export function anyOf(count: number, names: readonly string[]): string {
+  if (count >= names.length) return names.join(' and ');
+  return count === 1 ? names.join(' or ') : `${count} of ${names.join(', ')}`;
+}
