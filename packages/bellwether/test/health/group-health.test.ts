@@ -103,3 +103,15 @@ test('a node that only its peers reach is judged by their reports', async () => 
   const health = await healthOf([one!, two!, silence(3)]);
   expect(health.groups?.map(({ state }) => state)).toEqual(['healthy', 'unknown', 'degraded']);
 });
+
+test('lists conflicting histories before the outages that they cause', async () => {
+  const [one, two, three] = answersOf({ groups: { solo: [3] }, change: () => ({ leader: null }) });
+  const foreign = [{ node: 1, description: 'history a' }];
+  const history = { id: 'b', description: 'history b', foreign };
+  const rejected = answerOf(3, { mode: null, leader: null, applied: 900, history });
+  const groups = [...three!.groups!, { ...three!.groups![0]!, name: 'onlyInB' }];
+  const health = await healthOf([one!, two!, { ...rejected, groups }]);
+  expect(health.groups?.map(({ name }) => name)).toEqual(['solo']);
+  expect(health.problems[0]?.what).toMatch(/^the nodes have different histories/);
+  expect(health.problems[1]?.what).toMatch(/^group solo is down/);
+});

@@ -45,7 +45,7 @@ export interface ClusterHealth extends Quorum {
   readonly placement: ZonesReport | null;
   /** Certificates and revocation lists that expire soon and are not problems; absent when none. */
   readonly expiring?: readonly string[];
-  /** Most severe first. */
+  /** Causes before their consequences, and otherwise the most severe first. */
   readonly problems: readonly Problem[];
 }
 
@@ -71,10 +71,11 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const isServing = all.some(({ state }) => state === 'serving');
   const quorum = quorumOf(all, isServing ? 'led' : 'electing');
   const groups = groupsHealth(nodes, observation.groupTargets);
-  const [own, outages] = [problemsOf(nodes, quorum), groupOutages(groups ?? [])];
-  const problems = isServing
-    ? [...outages, ...own, ...replicaProblems(groups ?? [])]
-    : [...own, ...outages];
+  const outages = groupOutages(groups ?? []);
+  const problems = [
+    ...problemsOf(nodes, quorum, outages),
+    ...(isServing ? replicaProblems(groups ?? []) : []),
+  ];
   const isDown = !isServing || outages.length > 0;
   const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
   const leader = isServing ? leaderOf(all, answers) : null;

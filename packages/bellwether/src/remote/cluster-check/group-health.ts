@@ -69,9 +69,11 @@ export function groupsHealth(
   return catalogue?.map((group) => groupHealth(group, hosts, indexes.get(group.name)));
 }
 
+/** A node without a leader may have applied more entries, but of another history. */
 function newestCatalogue(answers: readonly ServerAnswer[]): readonly GroupReport[] | undefined {
   const applied = ({ view }: ServerAnswer): number => view?.applied ?? 0;
-  return answers.filter(({ groups }) => groups).sort((a, b) => applied(b) - applied(a))[0]?.groups;
+  const listing = answers.filter(({ groups }) => groups).sort((a, b) => applied(b) - applied(a));
+  return (listing.find(({ state }) => state === 'serving') ?? listing[0])?.groups;
 }
 
 function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefined): GroupHealth {

@@ -21,8 +21,15 @@ export interface ExaminedNode extends FoundNode {
   readonly health: NodeHealth;
 }
 
-/** @returns the problems, most severe first */
-export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): readonly Problem[] {
+/**
+ * @param groupOutages follow the faults of the data and of the default group, which may cause them
+ * @returns the problems: causes before their consequences, and otherwise the most severe first
+ */
+export function problemsOf(
+  nodes: readonly ExaminedNode[],
+  quorum: Quorum,
+  groupOutages: readonly Problem[],
+): readonly Problem[] {
   const leaders = nodes.filter(({ health }) => isLeading(health));
   const isServing = nodes.some(({ health }) => health.state === 'serving');
   const isStarting = nodes.every(
@@ -39,6 +46,7 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
     ...(isServing ? [] : lastingOutage(views)),
     ...(leaders.length > 1 && histories.length === 0 ? [severalClusters(leaders)] : []),
     ...views.flatMap(repairs),
+    ...(isServing ? groupOutages : []),
     ...nodes.flatMap((node) => [
       ...(isServing || isStarting ? [...silence(node), ...isolation(node)] : []),
       ...unfinishedStart(node),
@@ -51,6 +59,7 @@ export function problemsOf(nodes: readonly ExaminedNode[], quorum: Quorum): read
       ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
     ...nodes.flatMap((node) => cutLinks(node, nodes)),
+    ...(isServing ? [] : groupOutages),
     ...backupProblems(views),
   ];
 }
