@@ -96,6 +96,8 @@ export const LIMITS = {
   heartbeatTicks: 5,
   /** A replaced leader that missed more heartbeats than this is reported as silent. */
   reportedSilenceBeats: 2,
+  /** How long the record of a handover waits for the old leader's message, which has the reason. */
+  handOverReasonWaitMs: 1_000,
   /** After this long without a write, the last write is confirmed: see LogStore.confirm. */
   confirmTicks: 100,
   /** The election timeout is a fallback for failures that the faster failure detector misses. */

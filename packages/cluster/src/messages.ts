@@ -47,6 +47,8 @@ export type ServiceRequest =
       readonly target: NodeId | undefined;
       readonly whenUnfit: 'answer' | 'wait';
     }
+  /** The node is about to stop, which explains the handover that follows. */
+  | { readonly type: 'stopping' }
   | {
       readonly type: 'changeMembers';
       readonly requestId: RequestId;

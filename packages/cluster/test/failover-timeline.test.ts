@@ -16,6 +16,8 @@ class Fixture {
   nowMs = 0;
   hasWaiting = false;
   silentMs: number | undefined;
+  pausedAtMs: number | undefined;
+  removed: number | undefined;
   readonly clock: Clock = {
     nowMs: () => this.nowMs,
     wallMs: () => WALL_MS + this.nowMs,
@@ -28,6 +30,8 @@ class Fixture {
     beatMs: 50,
     hasWaiting: () => this.hasWaiting,
     silentMsOf: () => this.silentMs,
+    pausedAtMs: () => this.pausedAtMs,
+    isRemoved: (node) => node === this.removed,
     onFailover: (failover) => this.failovers.push(failover),
   });
 
@@ -52,7 +56,7 @@ class Fixture {
 
 const voteRequest = (isTransfer: boolean): RequestVote => {
   const log = { lastIndex: 1, lastTerm: 1 };
-  return { type: 'RequestVote', from: 2, to: 1, term: 6, ...log, isTransfer };
+  return { type: 'RequestVote', from: 2, to: 1, term: 17, ...log, isTransfer };
 };
 
 describe('the timeline of failovers', () => {
@@ -69,10 +73,10 @@ describe('the timeline of failovers', () => {
     fixture.at(100).timeline.onSuspected('connection closed');
     fixture.at(101).timeline.onCampaign();
     fixture.see({ role: 'preCandidate' });
-    fixture.at(103.5).see({ role: 'candidate', term: 6 });
-    fixture.at(105).see({ role: 'leader', term: 6, leaderId: 1 });
+    fixture.at(103.5).see({ role: 'candidate', term: 17 });
+    fixture.at(105).see({ role: 'leader', term: 17, leaderId: 1 });
     fixture.hasWaiting = true;
-    fixture.at(107).see({ role: 'leader', term: 6, leaderId: 1, isServing: true });
+    fixture.at(107).see({ role: 'leader', term: 17, leaderId: 1, isServing: true });
     expect(fixture.failovers).toEqual([]);
     fixture.at(110).timeline.onOwnCommitted();
     expect(fixture.failovers).toEqual([
@@ -83,7 +87,7 @@ describe('the timeline of failovers', () => {
         oldLeaderId: 3,
         oldTerm: 5,
         newLeaderId: 1,
-        newTerm: 6,
+        newTerm: 17,
         phasesMs: { suspect: 1, confirm: 2.5, elect: 1.5, catchUp: 2, serve: 3 },
         totalMs: 10,
       },
@@ -98,7 +102,7 @@ describe('the timeline of failovers', () => {
     fixture.at(350).timeline.onSuspected('silence');
     fixture.see({ role: 'preCandidate' });
     fixture.timeline.onCampaign();
-    fixture.at(352).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(352).see({ term: 17, leaderId: 2, isServing: true });
     const [failover] = fixture.failovers;
     expect(failover).toMatchObject({ cause: 'silence', beganAtMs: WALL_MS + 50, totalMs: 302 });
     expect(failover?.phasesMs).toMatchObject({ suspect: 300, serve: 0 });
@@ -109,11 +113,11 @@ describe('the timeline of failovers', () => {
       'its request for a vote',
       (fixture: Fixture) => fixture.timeline.onMessage(voteRequest(false)),
     ],
-    ['the next term', (fixture: Fixture) => fixture.see({ term: 6 })],
+    ['the next term', (fixture: Fixture) => fixture.see({ term: 17 })],
   ])('counts a silence that a peer noticed first, and announced by %s', (_how, notify) => {
     const fixture = Fixture.following();
     notify(fixture.at(210));
-    fixture.at(212).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(212).see({ term: 17, leaderId: 2, isServing: true });
     expect(fixture.failovers).toMatchObject([{ cause: 'silence', totalMs: 202 }]);
   });
 
@@ -121,7 +125,7 @@ describe('the timeline of failovers', () => {
     const fixture = Fixture.following();
     fixture.silentMs = 200;
     fixture.at(60_000).timeline.onSuspected('silence');
-    fixture.at(60_002).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(60_002).see({ term: 17, leaderId: 2, isServing: true });
     expect(fixture.failovers[0]).toMatchObject({ cause: 'silence', totalMs: 202 });
   });
 
@@ -130,30 +134,77 @@ describe('the timeline of failovers', () => {
     fixture.at(20).timeline.onMessage({ ...voteRequest(true), term: 5 });
     fixture.timeline.afterWork({ leaderId: 3, term: 5, transferTarget: 0 });
     fixture.at(60_000).timeline.onSuspected('connection closed');
-    fixture.at(60_004).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(60_004).see({ term: 17, leaderId: 2, isServing: true });
     expect(fixture.failovers).toMatchObject([{ cause: 'connection closed', totalMs: 4 }]);
   });
 
   it('classifies an unannounced election timeout as silence', () => {
     const fixture = Fixture.following();
     fixture.at(700).see({ role: 'preCandidate' });
-    fixture.at(702).see({ role: 'leader', term: 6, leaderId: 1, isServing: true });
+    fixture.at(702).see({ role: 'leader', term: 17, leaderId: 1, isServing: true });
     expect(fixture.failovers[0]).toMatchObject({ cause: 'silence', totalMs: 692 });
   });
 
   it('recognizes a transfer by its vote request', () => {
     const fixture = Fixture.following();
     fixture.at(20).timeline.onMessage(voteRequest(true));
-    fixture.at(21).see({ term: 6 });
-    fixture.at(22).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(21).see({ term: 17 });
+    fixture.at(22).see({ term: 17, leaderId: 2, isServing: true });
+    fixture.at(22 + LIMITS.handOverReasonWaitMs).timeline.tick();
     expect(fixture.failovers[0]).toMatchObject({ cause: 'transfer', newLeaderId: 2, totalMs: 2 });
+  });
+
+  describe.each([
+    ['crash', { cause: 'crash' }],
+    ['stall', { cause: 'stall' }],
+    ['shutdown', { cause: 'transfer', reason: 'shutdown' }],
+    ['balancing', { cause: 'transfer', reason: 'balancing' }],
+    [undefined, { cause: 'transfer' }],
+  ] as const)('a handover with the reason %s', (reason, expected) => {
+    it.each([0, 1, 2])("is recorded so if it arrives after %d of the successor's steps", (late) => {
+      const fixture = Fixture.following().at(500);
+      const envelope = { type: 'HandOver', from: 3, to: 1, term: 6 } as const;
+      const handOver = { ...envelope, successor: 2, lastIndex: 1, lastTerm: 5, reason };
+      const steps = [
+        () => fixture.see({ term: 6, leaderId: 2 }),
+        () => fixture.see({ term: 6, leaderId: 2, isServing: true }),
+      ];
+      steps.splice(late, 0, () => fixture.timeline.onMessage(handOver));
+      for (const step of steps) step();
+      expect(fixture.failovers.map(({ cause, reason }) => ({ cause, reason }))).toEqual([expected]);
+      expect(fixture.timeline.isWaiting).toBe(false);
+    });
+  });
+
+  it('keeps the order of the records if the reason for a handover never arrives', () => {
+    const fixture = Fixture.following();
+    fixture.at(20).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(30).timeline.onSuspected('connection closed');
+    fixture.at(32).see({ term: 17, leaderId: 3, isServing: true });
+    expect(fixture.failovers.map(({ cause }) => cause)).toEqual(['transfer', 'connection closed']);
+  });
+
+  it('recognizes a removed leader that stepped down without a successor', () => {
+    const fixture = Fixture.following();
+    fixture.removed = 3;
+    fixture.at(250).timeline.onSuspected('silence');
+    fixture.at(252).see({ term: 17, leaderId: 2, isServing: true });
+    expect(fixture.failovers).toMatchObject([{ cause: 'transfer', reason: 'removal' }]);
+  });
+
+  it('reports its own pause as silence if it was replaced meanwhile', () => {
+    const fixture = new Fixture();
+    fixture.at(1).see({ role: 'leader', leaderId: 1, isServing: true });
+    fixture.pausedAtMs = 100;
+    fixture.at(900).see({ term: 17, leaderId: 2, isServing: true });
+    expect(fixture.failovers[1]).toMatchObject({ cause: 'silence', totalMs: 800 });
   });
 
   it("records another node's campaign when it suspected nothing itself", () => {
     const fixture = Fixture.following();
     fixture.at(20).timeline.onMessage(voteRequest(false));
-    fixture.see({ term: 6 });
-    fixture.at(22).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.see({ term: 17 });
+    fixture.at(22).see({ term: 17, leaderId: 2, isServing: true });
     expect(fixture.failovers[0]).toMatchObject({ cause: 'campaign', totalMs: 2 });
   });
 
@@ -163,8 +214,8 @@ describe('the timeline of failovers', () => {
     fixture.see({ role: 'preCandidate' });
     fixture.at(25).see({ leaderId: 3, isServing: true });
     fixture.silentMs = 30;
-    fixture.at(500).see({ term: 6 });
-    fixture.at(501).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(500).see({ term: 17 });
+    fixture.at(501).see({ term: 17, leaderId: 2, isServing: true });
     expect(fixture.failovers).toHaveLength(1);
     expect(fixture.failovers[0]).toMatchObject({ cause: 'campaign', totalMs: 1 });
   });
@@ -174,11 +225,11 @@ describe('the timeline of failovers', () => {
     const lead = { role: 'leader', leaderId: 1, isServing: true } as const;
     fixture.at(1).see(lead);
     fixture.at(100).see({});
-    fixture.at(150).see({ ...lead, term: 6 });
-    fixture.at(200).timeline.onSuspected('transfer');
-    fixture.timeline.afterWork({ leaderId: 1, term: 6, transferTarget: 2 });
-    fixture.at(203).see({ term: 7 });
-    fixture.at(204).see({ term: 7, leaderId: 2, isServing: true });
+    fixture.at(150).see({ ...lead, term: 17 });
+    fixture.at(200).timeline.onHandOver(17, 'request');
+    fixture.timeline.afterWork({ leaderId: 1, term: 17, transferTarget: 2 });
+    fixture.at(203).see({ term: 18 });
+    fixture.at(204).see({ term: 18, leaderId: 2, isServing: true });
     const causes = fixture.failovers.map(({ cause, totalMs }) => [cause, totalMs]);
     expect(causes).toEqual([
       ['start', 1],
@@ -190,10 +241,10 @@ describe('the timeline of failovers', () => {
   it('forgets a hand-over that ended with the same leader', () => {
     const fixture = new Fixture();
     fixture.at(1).see({ role: 'leader', leaderId: 1, isServing: true });
-    fixture.at(100).timeline.onSuspected('transfer');
+    fixture.at(100).timeline.onHandOver(5, 'request');
     fixture.at(500).timeline.afterWork({ leaderId: 1, term: 5, transferTarget: 0 });
     fixture.at(900).see({});
-    fixture.at(901).see({ term: 6, leaderId: 2, isServing: true });
+    fixture.at(901).see({ term: 17, leaderId: 2, isServing: true });
     expect(fixture.failovers[1]).toMatchObject({ cause: 'lost quorum', totalMs: 1 });
   });
 
@@ -201,12 +252,12 @@ describe('the timeline of failovers', () => {
     const fixture = Fixture.following();
     fixture.at(100).timeline.onSuspected('connection closed');
     fixture.at(101).timeline.onCampaign();
-    fixture.at(102).see({ term: 6, leaderId: 2 });
-    fixture.at(150).see({ term: 7 });
-    fixture.at(151).see({ term: 7, leaderId: 1, role: 'leader' });
-    fixture.at(153).see({ term: 7, leaderId: 1, role: 'leader', isServing: true });
+    fixture.at(102).see({ term: 17, leaderId: 2 });
+    fixture.at(150).see({ term: 33 });
+    fixture.at(151).see({ term: 33, leaderId: 1, role: 'leader' });
+    fixture.at(153).see({ term: 33, leaderId: 1, role: 'leader', isServing: true });
     expect(fixture.failovers).toHaveLength(1);
-    expect(fixture.failovers[0]).toMatchObject({ oldTerm: 5, newTerm: 7, newLeaderId: 1 });
+    expect(fixture.failovers[0]).toMatchObject({ oldTerm: 5, newTerm: 33, newLeaderId: 1 });
     expect(fixture.failovers[0]?.phasesMs).toEqual({
       suspect: 1,
       confirm: 1,

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '@bellwether/raft';
+import { HAND_OVER_REASONS } from '../src/failover/failover.ts';
 import { ByteWriter } from '../src/wire/bytes.ts';
 import { FrameSplitter, writeFrame } from '../src/wire/frame.ts';
 import {
@@ -80,6 +81,7 @@ const message: fc.Arbitrary<PeerMessage> = fc.oneof(
     type: type('HandOver'),
     ...envelope,
     successor: fc.nat(0xffff_ffff),
+    reason: fc.constantFrom(undefined, ...HAND_OVER_REASONS),
     lastIndex: count,
     lastTerm: count,
   }),

@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { type Conditions, drawConditions, IDEAL_CONDITIONS } from '../src/conditions.ts';
 import { APPLICATIONS, registerApplication } from '../src/index.ts';
 import { changeMembers } from '../src/nemesis/membership-faults.ts';
-import { type Fault, leaderOf, runningNodes, type Victim } from '../src/nemesis/cluster.ts';
+import { leaderOf, runningNodes, type Victim } from '../src/nemesis/cluster.ts';
 import { RandomSource } from '../src/random.ts';
+import { once } from './support/once.ts';
 import { expectSeedsToPass } from './support/run-seeds.ts';
 
 const SEEDS = { first: 1, last: 3 };
@@ -19,22 +20,6 @@ const under = (flushMs: number, roundTripMs: number): Conditions => ({
 /** Long enough for the first election, one fault and its outcome. */
 const runMsOf = ({ flushMs, roundTripMs }: Conditions): number =>
   5_000 + 14 * (flushMs + roundTripMs);
-
-/** Injects the fault once per run, when every node is serving. */
-function once(strike: (victim: Victim) => void): Fault {
-  const struck = new WeakSet<Victim['world']>();
-  return {
-    name: 'once',
-    weight: 1,
-    strike: (victim) => {
-      const isServing = victim.nodes.every(({ process }) => process?.driver.leadership.isServing);
-      if (!isServing || struck.has(victim.world)) return false;
-      struck.add(victim.world);
-      strike(victim);
-      return true;
-    },
-  };
-}
 
 /** Calls back with the elapsed time, unless the fault phase ends first. */
 function when(victim: Victim, isDone: () => boolean, onDone: (tookMs: number) => void): void {
@@ -102,7 +87,7 @@ describe.each([
     const leave = once((victim) => {
       const { id, process } = leaderOf(victim)!;
       const onLeft = (): void => void leaders.push([id, process!.driver.core.leaderId]);
-      process!.consensus.run(() => process!.driver.leave(onLeft));
+      process!.consensus.run(() => process!.driver.leave('crash', onLeft));
     });
     const results = expectSeedsToPass(SEEDS, { ...options, faults: [leave] }, registerApplication);
     expect(leaders).toHaveLength(results.length);

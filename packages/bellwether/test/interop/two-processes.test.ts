@@ -56,8 +56,9 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         process.kill(service, 'SIGKILL');
         await untilGone(consensus);
         await untilEnded(leader);
-        // The third node may hear the successor before it hears why.
-        expect(await causeOfLoss(await cluster.waitForLeader())).toBe('transfer');
+        for (const node of cluster.nodes.filter((it) => it !== leader)) {
+          expect(await causeOfLoss(node)).toBe('crash');
+        }
         await writer.stop();
         expect(writer.failure).toBeUndefined();
         leader.start();

@@ -160,6 +160,11 @@ export class ConsensusClient implements Consensus {
     return requestId;
   }
 
+  /** Makes the nodes report the handover that follows as part of a shutdown. */
+  announceStop(): void {
+    this.#post({ type: 'stopping' });
+  }
+
   changeMembers(change: MembersChange): RequestId {
     this.#requestId += 1;
     this.#post({ type: 'changeMembers', requestId: this.#requestId, change });

@@ -141,7 +141,7 @@ export class RunningConsensus {
   onServiceGone(): void {
     if (this.#isLeaving || this.#isStopping) return;
     this.#isLeaving = true;
-    this.#driver.leave(() => this.#groups.host.leave(() => this.#stop()));
+    this.#driver.leave('crash', () => this.#groups.host.leave('crash', () => this.#stop()));
   }
 
   /** A node with many groups warms up once, while the groups are mostly quiescent. */

@@ -26,6 +26,8 @@ export const DETECTOR_LIMITS = {
   lateMsMax: 100,
   /** A later tick means a frozen process, not a busy machine, and says nothing about the peers. */
   frozenMs: 250,
+  /** A leader that is replaced this soon after a pause reports the pause as the cause. */
+  pauseRememberedMs: 1_000,
   /** Window of the mean lateness of this node's ticks. */
   lateMeanMs: 5_000,
   /** Cap on one late tick in that mean: a freeze that has ended is not an overload. */

@@ -13,6 +13,9 @@ export class RunningClock {
   #lastTickMs: number;
   #runningMs = 0;
   #meanLateMs = 0;
+  /** The longest recent gap between two ticks. */
+  #pauseBeganMs = -Infinity;
+  #pauseMs = 0;
 
   /** @param nowMs from the machine's monotonic clock, as in the methods */
   constructor(tickMs: number, nowMs: number) {
@@ -24,6 +27,10 @@ export class RunningClock {
   /** Call this on every tick, before judging any peer. */
   tick(nowMs: number): void {
     const elapsedMs = Math.max(0, nowMs - this.#lastTickMs);
+    if (elapsedMs >= this.#recentPauseMs(nowMs)) {
+      this.#pauseBeganMs = this.#lastTickMs;
+      this.#pauseMs = elapsedMs;
+    }
     this.#lastTickMs = nowMs;
     this.#runningMs += Math.min(elapsedMs, this.#stepMsMax);
     const lateMs = Math.max(0, elapsedMs - this.#tickMs);
@@ -40,6 +47,12 @@ export class RunningClock {
     return this.#runningMs + Math.min(elapsedMs, this.#stepMsMax);
   }
 
+  /** When this thread stopped running, if it has just been paused for longer than `lengthMs`. */
+  pausedAtMs(nowMs: number, lengthMs: number): number | undefined {
+    if (this.#recentPauseMs(nowMs) > lengthMs) return this.#pauseBeganMs;
+    return nowMs - this.#lastTickMs > lengthMs ? this.#lastTickMs : undefined;
+  }
+
   /** The recent peak lateness of ticks. */
   get lateMsMax(): number {
     return this.#late.at(this.#runningMs);
@@ -48,5 +61,10 @@ export class RunningClock {
   /** The time-weighted mean lateness of ticks over the last few seconds. */
   get lateMsMean(): number {
     return this.#meanLateMs;
+  }
+
+  #recentPauseMs(nowMs: number): number {
+    const agoMs = nowMs - this.#pauseBeganMs - this.#pauseMs;
+    return agoMs < DETECTOR_LIMITS.pauseRememberedMs ? this.#pauseMs : 0;
   }
 }

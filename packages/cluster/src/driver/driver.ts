@@ -1,5 +1,6 @@
 import {
   campaign,
+  type HandOver,
   type InstallSnapshot,
   type Message,
   NO_NODE,
@@ -10,6 +11,7 @@ import {
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
+import type { HandOverReason } from '../failover/failover.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import { History, withBootstrapIdentity } from '../history/history.ts';
 import { Repairs } from '../repair/repairs.ts';
@@ -26,7 +28,7 @@ import type { DriverOptions } from './driver-options.ts';
 import { membershipDutiesOf, waitsOf, type Waits } from './driver-parts.ts';
 import { observeEntry } from './entry-observers.ts';
 import { FailureDetector, type DriverFailureDetector } from './failure-detector.ts';
-import { timelineOf, watchLeadership, type LeadershipWatch } from './leadership.ts';
+import { isRemoved, timelineOf, watchLeadership, type LeadershipWatch } from './leadership.ts';
 import type { MembershipDuties } from './membership-duties.ts';
 import { Persister } from './persister.ts';
 import { Restorer } from './restorer.ts';
@@ -35,6 +37,9 @@ import { ServiceRequests } from './service-requests.ts';
 import { receiveSnapshot, streamSnapshot } from './snapshot-transfer.ts';
 import { DEFAULT_RETENTION, SnapshotTaker } from './snapshot-taker.ts';
 import { takeMessage } from './take-message.ts';
+
+/** Why a node is about to stop. */
+export type Departure = Extract<HandOverReason, 'crash' | 'shutdown'>;
 
 /**
  * Drives one node's Raft core. Inputs come from the peers, the service and the clock; the core's
@@ -65,6 +70,9 @@ export class ConsensusDriver implements TransportHandler {
   readonly restorer: Restorer;
   readonly repairs: Repairs;
   readonly mayBeMember = (peer: NodeId): boolean => this.membership.mayBeMember(peer);
+  #departure: Departure | undefined;
+  /** The reason for the latest transfer that this node started. */
+  #handOverReason: HandOverReason | undefined;
   #isWorkScheduled = false;
   /** Before the start, inputs only accumulate: nothing is written, sent, delivered or ticked. */
   #isStarted = false;
@@ -139,6 +147,7 @@ export class ConsensusDriver implements TransportHandler {
   /** The event that pending requests and notifications are waiting for. */
   get waitsFor(): 'time' | 'peers' | 'nothing' {
     if (this.#waits.transfers.isWaiting || this.#leadership.isUnreported) return 'time';
+    if (this.#timeline.isWaiting) return 'time';
     const { membership, history, repairs } = this;
     if (membership.isReporting || history.needsTicks || repairs.needsTicks) return 'time';
     const isAsking = this.#waits.reads.isWaiting || membership.isWaiting;
@@ -175,6 +184,7 @@ export class ConsensusDriver implements TransportHandler {
     this.persister.tick();
     this.#waits.reads.tick();
     this.#leadership.tick();
+    this.#timeline.tick();
     this.membership.tick();
     this.#waits.transfers.tick();
     this.repairs.tick();
@@ -188,17 +198,26 @@ export class ConsensusDriver implements TransportHandler {
     this.#schedule();
   }
 
-  /** The service is gone. Calls `onDone` once another node leads, or none can. */
-  leave(onDone: () => void): void {
+  /** This node is about to stop, which is the reason for any handover from now on. */
+  onDeparture(departure: Departure): void {
+    this.#departure ??= departure;
+  }
+
+  /** The service is gone or stopping. Calls `onDone` once another node leads, or none can. */
+  leave(departure: Departure, onDone: () => void): void {
+    this.onDeparture(departure);
     this.health.leave();
     this.#waits.transfers.add({ target: undefined, whenUnfit: 'answer', onOutcome: onDone });
     this.#schedule();
   }
 
   /** Transfers leadership, if this node leads. `Succession` chooses the successor. */
-  handOverTo(successor: NodeId): void {
+  handOverTo(successor: NodeId, reason: HandOverReason): void {
     this.core.transferLeadership(successor);
-    if (this.core.transferTarget !== NO_NODE) this.#timeline.onSuspected('transfer');
+    if (this.core.transferTarget !== NO_NODE) {
+      this.#handOverReason = this.#departure ?? reason;
+      this.#timeline.onHandOver(this.core.term, this.#handOverReason);
+    }
     this.#schedule();
   }
 
@@ -260,10 +279,17 @@ export class ConsensusDriver implements TransportHandler {
 
   /** Sends a message of the core. Pending commands are piggybacked on a granted vote. */
   send(message: Message): void {
-    this.transport.send(message);
+    this.transport.send(message.type === 'HandOver' ? this.#explain(message) : message);
     this.health.onSend(message);
     if (message.type !== 'RequestVoteResponse' || !message.granted) return;
     this.#commands.onVoted(message.to, message.term);
+  }
+
+  /** The core hands over by itself only when it has been removed from the voters. */
+  #explain(message: HandOver): PeerMessage {
+    const reason = isRemoved(this.core, this.id) ? 'removal' : this.#handOverReason;
+    this.#timeline.onHandOver(message.lastTerm, reason);
+    return { ...message, reason };
   }
 
   #schedule(): void {

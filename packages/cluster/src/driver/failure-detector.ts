@@ -45,7 +45,7 @@ export interface FailureDetectorOwner extends LocalNode {
   /** Called when this node has started a campaign. */
   onCampaign(): void;
   /** Transfers leadership from this node to `successor`. */
-  handOverTo(successor: NodeId): void;
+  handOverTo(successor: NodeId, reason: 'stall'): void;
 }
 
 /** The failure detector as a driver uses it. A named group shares its node's. */
@@ -251,8 +251,7 @@ export class FailureDetector {
     const { successor, stall } = resignation;
     const text = `stalled (${stall}): handing leadership over to node ${successor}`;
     this.#onEvent?.(text, { event: 'stalled' });
-    this.#owner.onSuspected('stall');
-    this.#owner.handOverTo(successor);
+    this.#owner.handOverTo(successor, 'stall');
   }
 
   #onSuspected(leaderId: NodeId, cause: SuspicionCause): void {

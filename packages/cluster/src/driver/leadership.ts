@@ -1,4 +1,4 @@
-import { NO_NODE, type RaftNode, type Role, type Term } from '@bellwether/raft';
+import { NO_NODE, type NodeId, type RaftNode, type Role, type Term } from '@bellwether/raft';
 import { FailoverTimeline } from '../failover/failover-timeline.ts';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import { LIMITS } from '../limits.ts';
@@ -114,6 +114,12 @@ interface Owner {
   readonly loadBytes: number;
 }
 
+/** True if the node, which was a leader, is not a voter any more. */
+export function isRemoved({ membership }: RaftNode, node: NodeId): boolean {
+  const { voters, votersOutgoing } = membership;
+  return voters.length > 0 && !voters.includes(node) && !votersOutgoing.includes(node);
+}
+
 /** Creates the timeline that records leader changes and reports them to the service. */
 export function timelineOf(owner: Owner, options: DriverOptions): FailoverTimeline {
   const { clock, config, detection, service } = options;
@@ -123,6 +129,8 @@ export function timelineOf(owner: Owner, options: DriverOptions): FailoverTimeli
     beatMs: config.heartbeatTicks * detection.tickMs,
     hasWaiting: () => owner.loadBytes > 0,
     silentMsOf: (peer) => owner.health.silentMsOf(peer),
+    pausedAtMs: (lengthMs) => owner.health.time.pausedAtMs(clock.nowMs(), lengthMs),
+    isRemoved: (node) => isRemoved(owner.core, node),
     onFailover: (failover) => service.post({ type: 'failover', failover }),
   });
 }

@@ -22,6 +22,7 @@ interface Owner extends LocalNode {
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
   readonly repairs: Repairs;
+  onDeparture(departure: 'shutdown'): void;
 }
 
 interface Parts {
@@ -60,6 +61,8 @@ export class ServiceRequests {
         return sendServiceMessage(this.#owner, service, request.to, request.bytes);
       case 'transferLeadership':
         return this.#transfer(request);
+      case 'stopping':
+        return this.#owner.onDeparture('shutdown');
       case 'changeMembers':
         return membership.onChangeRequest(request.requestId, request.change);
       case 'answer':

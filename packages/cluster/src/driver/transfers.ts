@@ -19,7 +19,7 @@ interface Pending {
 
 interface Owner {
   readonly core: RaftNode;
-  handOverTo(successor: NodeId): void;
+  handOverTo(successor: NodeId, reason: 'request'): void;
 }
 
 /** Tracks leadership transfers from the request until the new leader serves. */
@@ -91,7 +91,7 @@ export class Transfers {
     const fit = this.#succession.fit.filter((id) => target === undefined || id === target);
     if (fit.includes(core.transferTarget)) return undefined;
     const [successor] = fit;
-    if (successor !== undefined) this.#owner.handOverTo(successor);
+    if (successor !== undefined) this.#owner.handOverTo(successor, 'request');
     else if (whenUnfit === 'answer') return target === undefined ? 'nobodyFit' : 'notFit';
     return undefined;
   }

@@ -1,15 +1,17 @@
 import type { NodeId, RaftNode, Role, Term } from '@bellwether/raft';
-import { NO_NODE } from '@bellwether/raft';
+import { electionTermAfter, NO_NODE } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
 import { LIMITS } from '../limits.ts';
 import type { Leadership } from '../service.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
-import type { Failover, FailoverCause, FailoverPhase } from './failover.ts';
+import type { Failover, FailoverCause, FailoverPhase, HandOverReason } from './failover.ts';
 import { FAILOVER_PHASES } from './failover.ts';
 
 /** A leader change in progress, with the end times of its phases so far. */
 interface Change {
   readonly cause: FailoverCause;
+  /** Present once the old leader has announced a handover. Older releases give no reason. */
+  handOver: { readonly reason: HandOverReason | undefined } | undefined;
   readonly beganMs: number;
   readonly beganAtMs: number;
   readonly oldLeaderId: NodeId;
@@ -27,6 +29,10 @@ export interface TimelineOptions {
   readonly hasWaiting: () => boolean;
   /** Time since that node was last heard, if known. */
   readonly silentMsOf: (peer: NodeId) => number | undefined;
+  /** When a recent pause of this node began, if it was longer than `lengthMs`. */
+  readonly pausedAtMs: (lengthMs: number) => number | undefined;
+  /** Returns true if a membership change has taken that node's vote. */
+  readonly isRemoved: (node: NodeId) => boolean;
   /** Called when a leader change has completed. */
   readonly onFailover: (failover: Failover) => void;
 }
@@ -44,6 +50,8 @@ export class FailoverTimeline {
   #role: Role = 'follower';
   #heardMs: number;
   #count = 0;
+  /** A completed handover whose announcement was overtaken by the successor's messages. */
+  #unexplained: { readonly failover: Failover; readonly untilMs: number } | undefined;
 
   constructor(options: TimelineOptions) {
     this.#options = options;
@@ -52,20 +60,42 @@ export class FailoverTimeline {
     this.#begin('start', this.#heardMs);
   }
 
+  /** True while a record is held back, which needs ticks. */
+  get isWaiting(): boolean {
+    return this.#unexplained !== undefined;
+  }
+
+  tick(): void {
+    const untilMs = this.#unexplained?.untilMs;
+    if (untilMs !== undefined && this.#options.clock.nowMs() >= untilMs) this.#release(undefined);
+  }
+
   /** Called before a peer's message is handled. */
   onMessage(message: PeerMessage): void {
     if (message.from === this.#leaderId) this.#heardMs = this.#options.clock.nowMs();
     if (message.type === 'RequestVote' && message.isTransfer) this.onSuspected('transfer');
-    if (message.type === 'HandOver') this.onSuspected('transfer');
+    if (message.type === 'HandOver') this.onHandOver(message.lastTerm, message.reason);
     if (message.type !== 'RequestVote' && message.type !== 'RequestPreVote') return;
     if (this.#isLeaderSilent()) this.onSuspected('silence');
     this.onCampaign();
   }
 
-  /** This node has started suspecting its leader or, as the leader, is about to hand over. */
+  /** This node has noticed that the leader may change. */
   onSuspected(cause: FailoverCause): void {
     if (this.#change !== undefined) return;
-    this.#begin(cause, cause === 'silence' ? this.#silentSinceMs() : this.#options.clock.nowMs());
+    const { clock, isRemoved } = this.#options;
+    const beganMs = cause === 'silence' ? this.#silentSinceMs() : clock.nowMs();
+    // A removed leader that has no successor steps down without a message.
+    if (isRemoved(this.#leaderId)) this.#begin('transfer', beganMs, { reason: 'removal' });
+    else this.#begin(cause, beganMs);
+  }
+
+  /** The leader of `term`, which may be this node, hands over. */
+  onHandOver(term: Term, reason: HandOverReason | undefined): void {
+    if (this.#unexplained?.failover.oldTerm === term) return this.#release(reason);
+    this.onSuspected('transfer');
+    const change = this.#change;
+    if (change?.oldTerm === term) change.handOver = { reason: reason ?? change.handOver?.reason };
   }
 
   /**
@@ -99,21 +129,27 @@ export class FailoverTimeline {
 
   /** A peer may suspect the leader before this node does, although writes here waited as long. */
   #isLeaderSilent(): boolean {
-    const { clock, beatMs } = this.#options;
-    const silentMs = clock.nowMs() - this.#silentSinceMs();
-    return this.#role !== 'leader' && silentMs > LIMITS.reportedSilenceBeats * beatMs;
+    return this.#options.clock.nowMs() - this.#silentSinceMs() > this.#silenceMsMin;
   }
 
-  /** The leader of a quiescent group sends nothing, so messages from its node count instead. */
+  get #silenceMsMin(): number {
+    return LIMITS.reportedSilenceBeats * this.#options.beatMs;
+  }
+
   #silentSinceMs(): number {
-    const { clock, silentMsOf } = this.#options;
+    const { clock, silentMsOf, pausedAtMs } = this.#options;
+    if (this.#role === 'leader') return pausedAtMs(this.#silenceMsMin) ?? clock.nowMs();
+    // The leader of a quiescent group sends nothing, so messages from its node count instead.
     return Math.max(this.#heardMs, clock.nowMs() - (silentMsOf(this.#leaderId) ?? Infinity));
   }
 
   /** Infers the cause of a change that began without a suspicion here. */
   #causeOf(role: Role, term: Term): FailoverCause {
-    if (role === 'preCandidate' || this.#isLeaderSilent()) return 'silence';
-    return this.#role === 'leader' && term === this.#term ? 'lost quorum' : 'campaign';
+    // Only a handover starts a term before the next election term.
+    if (term > this.#term && term < electionTermAfter(this.#term)) return 'transfer';
+    if (this.#isLeaderSilent()) return 'silence';
+    if (this.#role === 'leader' && term === this.#term) return 'lost quorum';
+    return role === 'preCandidate' ? 'silence' : 'campaign';
   }
 
   /** Discards the change if the suspected leader still leads the same term. */
@@ -123,10 +159,11 @@ export class FailoverTimeline {
     if (leaderId === change.oldLeaderId && term === change.oldTerm) this.#change = undefined;
   }
 
-  #begin(cause: FailoverCause, beganMs: number): void {
+  #begin(cause: FailoverCause, beganMs: number, handOver?: Change['handOver']): void {
     const { clock } = this.#options;
     this.#change = {
       cause,
+      handOver,
       beganMs,
       beganAtMs: clock.wallMs() - (clock.nowMs() - beganMs),
       oldLeaderId: this.#leaderId,
@@ -168,8 +205,9 @@ export class FailoverTimeline {
     this.#end('serve');
     this.#change = undefined;
     this.#count += 1;
-    const { beganAtMs, cause, oldLeaderId, oldTerm, beganMs } = change;
-    this.#options.onFailover({
+    this.#release(undefined);
+    const { beganAtMs, cause, handOver, oldLeaderId, oldTerm, beganMs } = change;
+    const failover: Failover = {
       number: this.#count,
       beganAtMs,
       cause,
@@ -179,8 +217,25 @@ export class FailoverTimeline {
       newTerm: this.#term,
       phasesMs: durationsOf(change),
       totalMs: (change.endedMs.serve ?? beganMs) - beganMs,
-    });
+    };
+    const { clock, onFailover } = this.#options;
+    if (cause !== 'transfer') onFailover(failover);
+    else if (handOver !== undefined) onFailover(explained(failover, handOver.reason));
+    else this.#unexplained = { failover, untilMs: clock.nowMs() + LIMITS.handOverReasonWaitMs };
   }
+
+  #release(reason: HandOverReason | undefined): void {
+    const failover = this.#unexplained?.failover;
+    this.#unexplained = undefined;
+    if (failover !== undefined) this.#options.onFailover(explained(failover, reason));
+  }
+}
+
+/** A handover that a fault has forced is reported as that fault. */
+function explained(transfer: Failover, reason: HandOverReason | undefined): Failover {
+  if (reason === undefined) return transfer;
+  const isFault = reason === 'crash' || reason === 'stall';
+  return isFault ? { ...transfer, cause: reason } : { ...transfer, reason };
 }
 
 /** A phase that was not observed has zero duration. */

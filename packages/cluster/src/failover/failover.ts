@@ -12,16 +12,29 @@ export const FAILOVER_CAUSES = [
   'transfer',
   'lost quorum',
   'campaign',
+  'crash',
 ] as const;
+
+/** Why a leader hands over. The wire code is the position here, from 1: only append. */
+export const HAND_OVER_REASONS = [
+  'crash',
+  'stall',
+  'shutdown',
+  'request',
+  'removal',
+  'balancing',
+] as const;
+export type HandOverReason = (typeof HAND_OVER_REASONS)[number];
 
 /**
  * The cause of a leader change, as far as this node knows.
  *
  * - start: not a change; this node started and found or elected a leader.
  * - connection closed: the leader's process exited, or the connection to it broke.
+ * - crash: the leader's server process died, and its consensus process handed over.
  * - silence: the leader was silent for too long.
  * - stall: the leader could not write or serve.
- * - transfer: the leader handed over, on request or because it was stopping.
+ * - transfer: the leader gave up its leadership as planned; `reason` says why.
  * - lost quorum: this node was the leader and lost contact with the majority.
  * - campaign: another node started an election; this one had noticed nothing.
  */
@@ -34,6 +47,15 @@ export interface Failover {
   /** Start time, in ms since 1970. */
   readonly beganAtMs: number;
   readonly cause: FailoverCause;
+  /**
+   * Why a `transfer` took place. Absent for other causes, and if the old leader did not say.
+   *
+   * - request: an operator or a program asked for it.
+   * - shutdown: the leader was stopping.
+   * - removal: a membership change removed the leader from the voters.
+   * - balancing: the nodes spread the leaders of their groups.
+   */
+  readonly reason?: 'request' | 'shutdown' | 'removal' | 'balancing';
   /** 0 if no leader was known. */
   readonly oldLeaderId: NodeId;
   readonly oldTerm: Term;

@@ -6,6 +6,7 @@
  * A newer build may add types, and fields at the end. An older one ignores both.
  */
 import type { NodeId } from '@bellwether/raft';
+import { HAND_OVER_REASONS } from '../failover/failover.ts';
 import { ByteReader, type ByteWriter } from './bytes.ts';
 import { readBasisCode, readBasisOf } from './codes.ts';
 import {
@@ -190,6 +191,7 @@ const CODECS: Codecs = {
       writer.u32(message.successor);
       writer.f64(message.lastIndex);
       writer.f64(message.lastTerm);
+      writer.u8(message.reason === undefined ? 0 : HAND_OVER_REASONS.indexOf(message.reason) + 1);
     },
     read: (reader, type, from, to) => ({
       type,
@@ -199,6 +201,7 @@ const CODECS: Codecs = {
       successor: reader.u32(),
       lastIndex: reader.count(),
       lastTerm: reader.count(),
+      reason: reader.remaining > 0 ? HAND_OVER_REASONS[reader.u8() - 1] : undefined,
     }),
   },
   ReadIndexRequest: {

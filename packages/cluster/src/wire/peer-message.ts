@@ -1,5 +1,12 @@
-import type { InstallSnapshot, LogIndex, Message, NodeId, Term } from '@bellwether/raft';
+import type { HandOver, InstallSnapshot, LogIndex, Message, NodeId, Term } from '@bellwether/raft';
 import type { Vitals } from '../detection/vitals.ts';
+import type { HandOverReason } from '../failover/failover.ts';
+
+/** The core's message, with what the other nodes need for their failover reports. */
+interface ExplainedHandOver extends HandOver {
+  /** Older releases send none. */
+  readonly reason?: HandOverReason | undefined;
+}
 
 /** Commands forwarded to the leader of `term`. */
 export interface ForwardCommands {
@@ -82,7 +89,8 @@ export interface SnapshotOffer extends InstallSnapshot {
 
 /** Every message between two nodes, except snapshot data. */
 export type PeerMessage =
-  | Message
+  | Exclude<Message, HandOver>
+  | ExplainedHandOver
   | ForwardCommands
   | ServiceMessage
   | MembersMessage

@@ -63,7 +63,7 @@ function cellsOf(failover: Failover, leaderName: (id: number) => string): readon
   const { beganAtMs, cause, oldLeaderId, newLeaderId, oldTerm, newTerm, totalMs } = failover;
   return [
     new Date(beganAtMs).toISOString(),
-    cause,
+    failover.reason === undefined ? cause : `${cause} (${failover.reason})`,
     `${leaderName(oldLeaderId)} -> ${leaderName(newLeaderId)}`,
     oldTerm === newTerm ? String(newTerm) : `${oldTerm} -> ${newTerm}`,
     ...FAILOVER_PHASES.map((phase) => failover.phasesMs[phase].toFixed(1)),

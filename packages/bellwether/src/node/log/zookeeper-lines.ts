@@ -8,14 +8,15 @@ import type { NodeConfig } from '../node-config.ts';
 /** Logs the duration of a failover, in ZooKeeper's wording. */
 export function logElection(
   log: Logger,
-  { newLeaderId, oldLeaderId, totalMs, cause }: Failover,
+  { newLeaderId, oldLeaderId, totalMs, cause, reason }: Failover,
   nodeIds: readonly NodeId[],
   ownId: NodeId,
 ): void {
   const role = newLeaderId === ownId ? 'LEADING' : 'FOLLOWING';
   const text = `${role} - LEADER ELECTION TOOK - ${Math.round(totalMs)} MS`;
   const leader = leaderIdAmong(nodeIds, newLeaderId);
-  log.event('electionTook', text, { leader, before: leaderIdAmong(nodeIds, oldLeaderId), cause });
+  const before = leaderIdAmong(nodeIds, oldLeaderId);
+  log.event('electionTook', text, { leader, before, cause, ...(reason && { reason }) });
 }
 
 /** Logs why the node cannot continue, in the ZooKeeper wording that alerts search for. */

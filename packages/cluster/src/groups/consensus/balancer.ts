@@ -54,7 +54,7 @@ export class Balancer {
     const loads = new Map<NodeId, number>();
     for (const peer of peers.values()) if (peer.beat) loads.set(peer.id, peer.beat.load);
     for (const { group, to } of planMoves(this.load, loads, this.#movable(groups))) {
-      group.driver.handOverTo(to);
+      group.driver.handOverTo(to, 'balancing');
     }
   }
 

@@ -133,8 +133,7 @@ export class GroupHealth implements DriverFailureDetector {
     if (this.core.role !== 'leader' && !this.#transport.claimsToLead) this.#watchLeader();
     const resignation = this.#stall.judge(this.#node.health.nowMs);
     if (resignation === undefined) return;
-    this.#owner.onSuspected('stall');
-    this.#owner.handOverTo(resignation.successor);
+    this.#owner.handOverTo(resignation.successor, 'stall');
   }
 
   beforeMessage({ type }: PeerMessage): void {

@@ -4,6 +4,7 @@ import { assert } from '../../assert.ts';
 import type { Clock } from '../../clock.ts';
 import { fasterOf, isFit, stallOf } from '../../detection/stall.ts';
 import type { Vitals } from '../../detection/vitals.ts';
+import type { Departure } from '../../driver/driver.ts';
 import type { History } from '../../history/history.ts';
 import { RepairLog, type RepairLogOptions } from '../../repair/repair-log.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';
@@ -132,11 +133,11 @@ export class GroupHost implements SharedParts {
   }
 
   /** Transfers leaderships before the node stops. Calls `onDone` when all attempts have ended. */
-  leave(onDone: () => void): void {
+  leave(departure: Departure, onDone: () => void): void {
     this.#isLeaving = true;
     let left = this.groups.size + 1;
     const onLeft = (): void => (--left === 0 ? onDone() : undefined);
-    for (const { driver } of this.groups.values()) driver.leave(onLeft);
+    for (const { driver } of this.groups.values()) driver.leave(departure, onLeft);
     onLeft();
   }
 

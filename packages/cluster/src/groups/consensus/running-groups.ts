@@ -132,7 +132,7 @@ export class RunningGroups {
         this.host.placement = order.placement;
         return;
       case 'leave':
-        return this.host.leave(() => this.#report({ type: 'left' }));
+        return this.host.leave('shutdown', () => this.#report({ type: 'left' }));
       default:
         return order satisfies never;
     }

@@ -5,11 +5,19 @@ import { PhaseBar } from './phases.tsx';
 const CAUSES: Readonly<Record<Failover['cause'], string>> = {
   start: 'the node started',
   'connection closed': 'the leader’s connection closed',
+  crash: 'the leader’s process was killed or crashed',
   silence: 'the leader stopped responding',
   stall: 'the leader stalled',
   transfer: 'leadership was transferred',
   'lost quorum': 'the leader lost its quorum',
   campaign: 'another node started an election',
+};
+
+const REASONS: Readonly<Record<NonNullable<Failover['reason']>, string>> = {
+  request: 'leadership was transferred on request',
+  shutdown: 'the leader was shut down',
+  removal: 'the leader was removed from the voters',
+  balancing: 'leadership was moved to balance the groups',
 };
 
 type Kind = Outlook['failovers'][number]['kind'];
@@ -19,6 +27,8 @@ const KINDS: Readonly<Partial<Record<Failover['cause'], Kind>>> = {
   silence: 'silence',
   stall: 'silence',
   transfer: 'handover',
+  // The consensus process outlives the crash and hands over, so it takes as long as a handover.
+  crash: 'handover',
 };
 
 interface RowProps {
@@ -32,6 +42,7 @@ export function FailoverRow({ failover, outlook, noLeader }: RowProps) {
   const predicted = outlook?.failovers.find(({ kind }) => kind === KINDS[cause]);
   const scaleMs = Math.max(totalMs, predicted?.meanMs ?? 0, 0.1);
   const old = oldLeaderId === noLeader ? 'none' : `node ${oldLeaderId}`;
+  const why = failover.reason === undefined ? CAUSES[cause] : REASONS[failover.reason];
   return (
     <li class="failover">
       <div class="failover-what">
@@ -39,7 +50,7 @@ export function FailoverRow({ failover, outlook, noLeader }: RowProps) {
           {old} → node {newLeaderId}
         </strong>
         <span class="muted">
-          {time(beganAtMs)} · term {newTerm} · {CAUSES[cause]}
+          {time(beganAtMs)} · term {newTerm} · {why}
         </span>
       </div>
       <div class="failover-bars">
