@@ -4,7 +4,7 @@ import { ImportedState } from '@bellwether/coordination';
 import { OPEN_ACL } from '@bellwether/protocol';
 import { LiveReplay, Observer, ZnodeRecord, type Change } from '@bellwether/zookeeper-files';
 import { describe, expect, it } from 'vitest';
-import { importEnsemble } from '../../src/tools/migrate/import.ts';
+import { readEnsemble } from '../../src/tools/migrate/import.ts';
 import { findSources, type ZookeeperSource } from '../../src/tools/migrate/sources.ts';
 import type { Copy } from '../../src/tools/takeover/follower.ts';
 import { lastStateOf } from '../../src/tools/takeover/last-state.ts';
@@ -60,15 +60,8 @@ describe.each(['3.4.14', '3.5.10', '3.6.4', '3.9.3'])(
           chunkBytes,
         );
         const last = await lastStateOf({ copy, epoch: 0, earlier: undefined }, [], progress);
-        const asked = {
-          progress,
-          to: undefined,
-          clusterId: 'c',
-          damage: 'refuse',
-          sessions: 'keep',
-          nowMs: 0,
-        } as const;
-        const { stateDigest, digest, sessions } = await importEnsemble(sources, asked);
+        const asked = { progress, damage: 'refuse', sessions: 'keep', nowMs: 0 } as const;
+        const { stateDigest, digest, sessions } = (await readEnsemble(sources, asked)).report;
         expect(last?.summary).toMatchObject({ stateDigest, digest, sessions });
       },
     );

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { EntryId } from '@bellwether/raft';
 import { beginInitialSnapshot, copyOwner, followLinks, markNewLog } from '@bellwether/storage';
 import { CLUSTER_ID_BYTES_MAX, PRIVATE_DIRECTORY, RealFileSystem } from '@bellwether/storage';
-import { writeIdentity } from '@bellwether/storage';
+import { IDENTITY_FILE, writeIdentity } from '@bellwether/storage';
 import type { GroupId, SnapshotWriter } from '@bellwether/storage';
 import { encodePreamble } from '../driver/snapshot-preamble.ts';
 import { ClusterError } from '../errors.ts';
@@ -83,6 +83,40 @@ export async function writeInitialDirectories(
   }
 }
 
+/**
+ * Adds a named group to an initial directory that the caller has locked. Until the last step, the
+ * directory has a random identity, so a copy of an interrupted run matches no other node. It may
+ * then list the group without having its snapshot, and no node bootstraps such a group.
+ *
+ * @param cluster the default group at its current index with the new catalogue, and the new group
+ * @throws system errors; errors of `cluster.groups`
+ */
+export async function addInitialGroup(
+  directory: string,
+  id: GroupId,
+  cluster: InitialCluster,
+): Promise<void> {
+  const fileSystem = new RealFileSystem();
+  const target = followLinks(directory);
+  const building = unfinishedDirectory(target);
+  const hasGroups = existsSync(join(target, GROUPS_FOLDER));
+  const folder = hasGroups ? join(GROUPS_FOLDER, String(id)) : GROUPS_FOLDER;
+  try {
+    prepare(target, building);
+    await writeCluster([building], cluster);
+    giveToOwner(building, target);
+    writeIdentity(fileSystem, target, { origin: cluster.origin, base: randomUUID() });
+    for (const name of [...readdirSync(building).filter(isSnapshot), folder, IDENTITY_FILE]) {
+      renameSync(join(building, name), join(target, name));
+      fileSystem.syncDirectory(dirname(join(target, name)));
+    }
+  } finally {
+    remove(building);
+  }
+}
+
+const isSnapshot = (name: string): boolean => name.startsWith('snapshot-');
+
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
 function prepare(target: string, building: string): void {
@@ -96,14 +130,18 @@ function prepare(target: string, building: string): void {
 
 /** The snapshot is moved last, because it marks the directory as a node's data. */
 function moveFiles(from: string, to: string): void {
-  // If this user may not change the owner, the files remain its own.
-  for (const name of readdirSync(from, { recursive: true, encoding: 'utf8' })) {
-    copyOwner(to, join(from, name));
-  }
-  const isSnapshot = (name: string): number => Number(name.startsWith('snapshot-'));
-  for (const name of readdirSync(from).sort((a, b) => isSnapshot(a) - isSnapshot(b))) {
+  giveToOwner(from, to);
+  const names = readdirSync(from);
+  for (const name of [...names.filter((it) => !isSnapshot(it)), ...names.filter(isSnapshot)]) {
     renameSync(join(from, name), join(to, name));
     new RealFileSystem().syncDirectory(to);
+  }
+}
+
+/** If this user may not change the owner, the files remain its own. */
+function giveToOwner(building: string, target: string): void {
+  for (const name of readdirSync(building, { recursive: true, encoding: 'utf8' })) {
+    copyOwner(target, join(building, name));
   }
 }
 

@@ -50,7 +50,7 @@ export function newClusterFrom(
       if (term > termMax) {
         throw new ClusterError('BAD_OPTIONS', `terms would continue at ${term}, above ${termMax}`);
       }
-      const catalogue = part.group === null ? catalogueOf(manifest) : undefined;
+      const catalogue = part.group === null ? initialCatalogue(manifest) : undefined;
       const id = part.group === null ? undefined : ids.get(part.group);
       yield { id, term, timeMs: part.timeMs, ...(await toInitialState(part, jump, catalogue)) };
     }
@@ -59,7 +59,10 @@ export function newClusterFrom(
 }
 
 /** The groups have no initial members yet: the new cluster's members bootstrap them. */
-function catalogueOf({ newestGroup, groups }: Manifest): Catalogue {
+export function initialCatalogue({
+  newestGroup,
+  groups,
+}: Pick<Manifest, 'newestGroup' | 'groups'>): Catalogue {
   const records = groups.map((group) => ({
     ...group,
     founders: [],

@@ -4,6 +4,13 @@ import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { Progress } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
+import { missingGroup } from '../../tools/migrate/group-names.ts';
+import {
+  inspect,
+  type InspectionReport,
+  type InspectOptions,
+} from '../../tools/migrate/inspect.ts';
+import { findSources } from '../../tools/migrate/sources.ts';
 import {
   isClusterBackup,
   openAnyBackup,
@@ -12,16 +19,46 @@ import {
 import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import { clusterFields, clusterText, nameOfGroup } from './cluster-text.ts';
 
-/** Verifies a whole-cluster backup, and returns what to print; undefined for any other input. */
-export async function inspectClusterBackup(
+/** The whole-cluster backup, if that is the only input. @throws UserError for --path */
+export async function clusterBackupAmong(
   inputs: readonly (string | InputFile)[],
-  { json, path }: { readonly json: boolean; readonly path?: string },
-  progress: Progress,
-): Promise<string | undefined> {
+  { path }: { readonly path?: string },
+): Promise<InputFile | undefined> {
   const file = inputs.length === 1 ? fileOf(inputs[0] as string | InputFile) : undefined;
   if (file === undefined || !(await isClusterBackup(file))) return undefined;
-  if (path !== undefined)
-    throw new UserError('--path needs a log, and a backup has none', EXIT_USAGE);
+  if (path === undefined) return file;
+  throw new UserError('--path needs a log, and a backup has none', EXIT_USAGE);
+}
+
+/** Verifies a whole-cluster backup, and describes one of its trees. */
+export async function inspectGroupOfBackup(
+  file: InputFile,
+  group: string,
+  options: InspectOptions,
+): Promise<InspectionReport> {
+  const { manifest, parts } = await openAnyBackup(file, options.progress);
+  if (manifest.kind !== 'server') {
+    const message = `${file.path} is the backup of a program, whose groups are not trees: omit --group`;
+    throw new UserError(message, EXIT_USAGE);
+  }
+  const names = manifest.groups.map(({ name }) => name);
+  if (!names.includes(group)) throw missingGroup(file.path, group, names);
+  const chunks: Uint8Array[] = [];
+  for await (const part of parts) {
+    if (part.group !== group) continue;
+    for await (const chunk of part.chunks) chunks.push(new Uint8Array(chunk));
+  }
+  const content = Buffer.concat(chunks);
+  const [source] = findSources([{ path: file.path, bytes: content.length, content }]);
+  return { ...(await inspect(source!, options)), system: 'Bellwether', group, groups: names };
+}
+
+/** Verifies a whole-cluster backup, and returns what to print. */
+export async function describeClusterBackup(
+  file: InputFile,
+  { json }: { readonly json: boolean },
+  progress: Progress,
+): Promise<string> {
   const image = await openAnyBackup(file, progress);
   const { kind, clusterId, createdMs } = image.manifest;
   const fields = { system: 'Bellwether', source: file.path, kind, verified: true };

@@ -8,6 +8,7 @@ import { serverIdOf } from '../../common/server-id.ts';
 import { UserError } from '../../common/user-error.ts';
 import { loadTree } from '../../tools/backup/loaded-backup.ts';
 import { type Losses, lossesOf } from '../../tools/backup/losses.ts';
+import { missingGroup } from '../../tools/migrate/group-names.ts';
 import type { BackupSummary } from '../../zookeeper/backup-format/backup-reader.ts';
 import {
   clusterBackupPath,
@@ -101,8 +102,8 @@ async function planOf(
   const isWanted = (name: string | null): boolean => name === (options.group ?? name);
   const wanted = manifest.groups.filter(({ name }) => isWanted(name));
   if (options.group !== undefined && wanted.length === 0) {
-    const names = manifest.groups.map(({ name }) => name).join(', ') || 'no named groups';
-    throw new UserError(`${file.path} does not have group ${options.group}; it has ${names}`);
+    const names = manifest.groups.map(({ name }) => name);
+    throw missingGroup(file.path, options.group, names);
   }
   const cluster = await link.manifest();
   const present = new Set<string | null>([null, ...cluster.groups.map(({ name }) => name)]);

@@ -22,13 +22,17 @@ import { confirm, UNCHANGED } from '../confirm.ts';
 import { save } from './backup.ts';
 import { counted, planFields, planText } from './restore-text.ts';
 
-export interface LiveRestoreOptions extends ClusterOptions {
+/** The options that the cluster receives. */
+interface RestoreQuery {
+  readonly absent?: readonly number[];
+  readonly above?: number;
+}
+
+export interface LiveRestoreOptions extends ClusterOptions, RestoreQuery {
   readonly check: boolean;
   readonly yes: boolean;
   readonly json: boolean;
   readonly save?: string;
-  readonly absent?: readonly number[];
-  readonly above?: number;
 }
 
 /** Where a restore reports its progress and messages. */
@@ -75,7 +79,7 @@ interface Zxids {
 }
 
 /** @throws DataError if no higher zxid is available */
-const lowestZxidAfter = ({ backup, present }: Zxids, { above = 0 }: LiveRestoreOptions): number =>
+const lowestZxidAfter = ({ backup, present }: Zxids, { above = 0 }: RestoreQuery): number =>
   zxidAfterRestore(backup, Math.max(present, above));
 
 /** Replaces one tree. @throws UserError, which says whether it may have happened */
@@ -83,7 +87,7 @@ export async function sendTree(
   link: AdminLink,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   zxids: Zxids,
-  options: LiveRestoreOptions,
+  options: RestoreQuery,
 ): Promise<{ zxid: number; sessionsEnded: number }> {
   const zxidMin = lowestZxidAfter(zxids, options);
   let isSent = false;
@@ -102,7 +106,7 @@ export async function sendTree(
 }
 
 /** Checks the caller's permissions and the members. @throws UserError */
-export async function checkRestore(link: AdminLink, options: LiveRestoreOptions): Promise<void> {
+export async function checkRestore(link: AdminLink, options: RestoreQuery): Promise<void> {
   await link.restore(new URLSearchParams([...queryOf(options), ['check', 'true']]));
 }
 
@@ -119,7 +123,7 @@ async function plan(
   return { link, summary: backup.summary, losses };
 }
 
-function queryOf({ above, absent }: LiveRestoreOptions): URLSearchParams {
+function queryOf({ above, absent }: RestoreQuery): URLSearchParams {
   return new URLSearchParams({
     ...(above !== undefined && { above: zxidText(above) }),
     ...(absent !== undefined && { absent: absent.join(',') }),

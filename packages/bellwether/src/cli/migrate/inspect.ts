@@ -1,16 +1,23 @@
-import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { ProgressLine } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
+import { someNames } from '../../tools/migrate/group-names.ts';
 import { withStreamsRead } from '../../tools/migrate/input-file.ts';
 import { inspect, type InspectionReport } from '../../tools/migrate/inspect.ts';
 import type { PathEvent } from '../../tools/migrate/path-history.ts';
-import { findSources } from '../../tools/migrate/sources.ts';
-import { inspectClusterBackup } from '../backup/inspect-all.ts';
+import { findSources, type Source } from '../../tools/migrate/sources.ts';
+import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
+import {
+  clusterBackupAmong,
+  describeClusterBackup,
+  inspectGroupOfBackup,
+} from '../backup/inspect-all.ts';
 import { withFileErrors } from '../file-work.ts';
 
 export interface InspectOptions {
   readonly path?: string;
+  readonly group?: string;
   readonly subtrees: number;
   readonly json: boolean;
 }
@@ -27,20 +34,31 @@ export async function showInspection(
   const progress = new ProgressLine();
   const text = await withFileErrors(async () => {
     const inputs = await withStreamsRead(paths);
-    const ofBackup = await inspectClusterBackup(inputs, options, progress);
-    if (ofBackup !== undefined) return ofBackup;
-    const [source, other] = findSources(inputs);
-    if (source === undefined || other !== undefined) {
-      throw new UserError(
-        `${paths.join(' and ')} belong to different servers: inspect one at a time`,
-        2,
-      );
+    const { group } = options;
+    const backup = await clusterBackupAmong(inputs, options);
+    if (backup !== undefined && group === undefined) {
+      return await describeClusterBackup(backup, options, progress);
     }
-    const report = await inspect(source, { ...options, progress });
+    const report =
+      backup === undefined || group === undefined
+        ? await inspect(onlySource(inputs, group), { ...options, progress })
+        : await inspectGroupOfBackup(backup, group, { ...options, progress });
     return options.json ? jsonOf(report) : textOf(report, options);
   }).finally(() => progress.end());
   process.stdout.write(`${text}\n`);
   return EXIT_DONE;
+}
+
+function onlySource(inputs: readonly (string | InputFile)[], group: string | undefined): Source {
+  const [source, other] = findSources(inputs);
+  if (source === undefined || other !== undefined) {
+    const paths = inputs.map((input) => (typeof input === 'string' ? input : input.path));
+    const message = `${paths.join(' and ')} belong to different servers: inspect one at a time`;
+    throw new UserError(message, EXIT_USAGE);
+  }
+  if (group === undefined || source.kind === 'bellwether') return source;
+  const message = `${source.name} holds one tree in ZooKeeper's format, without groups: omit --group`;
+  throw new UserError(message, EXIT_USAGE);
 }
 
 function jsonOf({ lastChangeMs, history, digest, ...report }: InspectionReport): string {
@@ -61,6 +79,7 @@ function textOf(report: InspectionReport, { path }: InspectOptions): string {
   const when = lastChangeMs === undefined ? '' : `, ${dateOf(lastChangeMs)}`;
   const rows = [
     [system, source],
+    ...groupRows(report),
     ['last zxid', `${lastZxid}${when}`],
     [
       'znodes',
@@ -77,6 +96,12 @@ function textOf(report: InspectionReport, { path }: InspectOptions): string {
     ...sessionLines(report),
     ...(report.history === undefined ? [] : historyLines(path ?? '', report.history)),
   ].join('\n');
+}
+
+function groupRows({ group, groups = [] }: InspectionReport): readonly (readonly string[])[] {
+  if (group !== undefined) return [['group', group]];
+  if (groups.length === 0) return [];
+  return [['group', `the default one; --group shows ${someNames(groups)}`]];
 }
 
 function subtreeLines({ largest }: InspectionReport): readonly string[] {

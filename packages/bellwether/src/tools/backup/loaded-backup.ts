@@ -80,8 +80,15 @@ async function load(
   return { summary, state };
 }
 
+/** The znodes of a new group. */
+export function emptyTree(): Pick<LoadedBackup, 'state'> {
+  const state = new ImportedState();
+  state.finish([]);
+  return { state };
+}
+
 /** The initial state of new nodes. */
-export function coordinatorOf({ state }: LoadedBackup, zxid: number): Coordinator {
+export function coordinatorOf({ state }: Pick<LoadedBackup, 'state'>, zxid: number): Coordinator {
   const coordinator = new Coordinator();
   beginWith(coordinator, state, zxid);
   return coordinator;

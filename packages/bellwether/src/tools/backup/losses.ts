@@ -33,7 +33,7 @@ const PATHS_NAMED = 5;
  * Compares a streamed snapshot of the cluster with a backup. @throws ZookeeperFileError; DataError
  */
 export async function lossesOf(
-  { state }: LoadedBackup,
+  { state }: Pick<LoadedBackup, 'state'>,
   cluster: BackupContent,
   progress: Progress,
 ): Promise<Losses> {

@@ -1,9 +1,23 @@
-import { Catalogue, COMMAND_HEADER_BYTES } from '@bellwether/cluster/internal';
+import { join } from 'node:path';
+import {
+  Catalogue,
+  COMMAND_HEADER_BYTES,
+  GROUPS_FOLDER,
+  type GroupRecord,
+} from '@bellwether/cluster/internal';
 import { Coordinator } from '@bellwether/coordination';
 import type { Entry, EntryId, SnapshotMetadata } from '@bellwether/raft';
-import { findDirectoryOwner, LogStore, type SnapshotReader } from '@bellwether/storage';
+import {
+  findDirectoryOwner,
+  type Log,
+  logDirectoryOf,
+  LogStore,
+  SharedLog,
+  type SnapshotReader,
+} from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
+import { serverIdOf } from '../../common/server-id.ts';
 import {
   applyMarked,
   isOfCatalogue,
@@ -11,6 +25,7 @@ import {
   unmarked,
 } from '../../node/groups/catalogue-format.ts';
 import { applyEntry, type CommandWatcher } from '../../zookeeper/history/apply-entry.ts';
+import { missingGroup } from './group-names.ts';
 import { ReadOnlyFiles } from './read-only-files.ts';
 import type { BellwetherSource } from './sources.ts';
 
@@ -47,30 +62,61 @@ export function loadBellwether(
   watcher?: CommandWatcher,
   entries: 'committed' | 'logged' = 'committed',
 ): BellwetherState {
-  const { log, clusterId, nodeId } = openWithRetries(() => openLog(source));
+  const { log, ...owner } = openWithRetries(() => openLog(source));
   try {
-    const coordinator = new Coordinator();
-    const snapshot = log.snapshot();
-    const catalogue = new Catalogue();
-    restore({ coordinator, catalogue }, log, progress);
-    const commit = entries === 'logged' ? log.lastIndex() : log.hardState().commit;
-    const applied = { lastTerm: snapshot.term, lastTimeMs: 0 };
-    const from = snapshot.index + 1;
-    progress.begin('applying the log', log.logBytes);
-    for (let next = from; next <= commit;) {
-      for (const entry of log.entries(next, commit, READ_BYTES)) {
-        applyEntry(coordinator, entry, applied, watcher);
-        applyToCatalogue(catalogue, entry);
-        progress.add(entry.data.length);
-        next = entry.index + 1;
-      }
-    }
-    const undecided = log.lastIndex() - Math.max(commit, snapshot.index);
-    const places = { snapshotIndex: snapshot.index, firstIndex: log.firstIndex() };
-    return { coordinator, catalogue, clusterId, nodeId, ...applied, undecided, ...places };
+    return { ...owner, ...replay(log, progress, watcher, entries) };
   } finally {
     log.close();
   }
+}
+
+/**
+ * Reads a node's replica of a named group, as `loadBellwether` does for the default group.
+ *
+ * @throws StorageError; DataError
+ */
+export function loadBellwetherGroup(
+  source: BellwetherSource,
+  name: string,
+  progress: Progress,
+  watcher?: CommandWatcher,
+): BellwetherState {
+  const { catalogue, clusterId, nodeId } = loadBellwether(source, progress);
+  const group = catalogue.groups.get(name);
+  if (group === undefined) throw missingGroup(source.name, name, [...catalogue.groups.keys()]);
+  const { log, journal } = openWithRetries(() => openGroup(source, { clusterId, nodeId }, group));
+  try {
+    return { clusterId, nodeId, ...replay(log, progress, watcher, 'committed'), catalogue };
+  } finally {
+    log.close();
+    journal.close(() => undefined);
+  }
+}
+
+function replay(
+  log: Log,
+  progress: Progress,
+  watcher: CommandWatcher | undefined,
+  entries: 'committed' | 'logged',
+): Omit<BellwetherState, keyof Owner> {
+  const coordinator = new Coordinator();
+  const snapshot = log.snapshot();
+  const catalogue = new Catalogue();
+  restore({ coordinator, catalogue }, log, progress);
+  const commit = entries === 'logged' ? log.lastIndex() : log.hardState().commit;
+  const applied = { lastTerm: snapshot.term, lastTimeMs: 0 };
+  progress.begin('applying the log', log.logBytes);
+  for (let next = snapshot.index + 1; next <= commit;) {
+    for (const entry of log.entries(next, commit, READ_BYTES)) {
+      applyEntry(coordinator, entry, applied, watcher);
+      applyToCatalogue(catalogue, entry);
+      progress.add(entry.data.length);
+      next = entry.index + 1;
+    }
+  }
+  const undecided = log.lastIndex() - Math.max(commit, snapshot.index);
+  const places = { snapshotIndex: snapshot.index, firstIndex: log.firstIndex() };
+  return { coordinator, catalogue, ...applied, undecided, ...places };
 }
 
 type Owner = Pick<BellwetherState, 'clusterId' | 'nodeId'>;
@@ -93,7 +139,25 @@ function openLog({ name }: BellwetherSource): Owner & { readonly log: LogStore }
   return { ...owner, log: LogStore.open({ fileSystem, directory: name, ...owner }) };
 }
 
-function restore(state: DefaultGroup, log: LogStore, progress: Progress): void {
+function openGroup(
+  source: BellwetherSource,
+  owner: Owner,
+  { id, name, nodes }: GroupRecord,
+): { readonly journal: SharedLog; readonly log: Log } {
+  const place = { fileSystem: new ReadOnlyFiles(), directory: join(source.name, GROUPS_FOLDER) };
+  const logDirectory = logDirectoryOf(place);
+  const journal = new SharedLog({ ...place, ...owner, logDirectory, onNotCompacted: () => {} });
+  try {
+    if (journal.groups.includes(id)) return { journal, log: journal.open(id) };
+    const where = nodes === undefined ? 'another node' : `node ${nodes.map(serverIdOf).join(', ')}`;
+    throw new DataError(`${source.name} has no data of group ${name}: inspect that of ${where}`);
+  } catch (error) {
+    journal.close(() => undefined);
+    throw error;
+  }
+}
+
+function restore(state: DefaultGroup, log: Log, progress: Progress): void {
   const reader = log.openSnapshot();
   if (reader === undefined) return;
   const { index }: SnapshotMetadata = reader.metadata;

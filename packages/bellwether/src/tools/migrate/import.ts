@@ -10,15 +10,11 @@ import {
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
 import { bestSource } from './best-source.ts';
-import { checkIsFree, writeInitialDirectory } from './initial-directory.ts';
 import type { Source } from './sources.ts';
 import { type LoadOptions, loadZookeeper, type ZookeeperState } from './zookeeper-state.ts';
 
 export interface ImportOptions {
   readonly progress: Progress;
-  /** The new data directory; undefined for a dry run. */
-  readonly to: string | undefined;
-  readonly clusterId: string;
   readonly damage: LoadOptions['damage'];
   /** recent: keep them if the last transaction is recent enough for their clients to return. */
   readonly sessions: 'keep' | 'drop' | 'recent';
@@ -41,22 +37,27 @@ export interface ImportReport {
   readonly notes: readonly string[];
 }
 
+export interface ImportedTree {
+  readonly coordinator: Coordinator;
+  /** The time of its last transaction. */
+  readonly timeMs: number;
+  readonly report: ImportReport;
+}
+
 /** After this long, no client is expected to resume its session. */
 const RECENT_MS = 3_600_000;
 const PATHS_NAMED = 3;
 
 /**
- * Creates a data directory for a cluster's initial members from ZooKeeper's files, which stay
- * unchanged. On any error, no directory is created.
+ * Builds the initial state of a group from ZooKeeper's files, which stay unchanged.
  *
  * @throws DataError; ZookeeperFileError; the system's error
  */
-export async function importEnsemble(
+export async function readEnsemble(
   sources: readonly Source[],
   options: ImportOptions,
-): Promise<ImportReport> {
-  const { progress, to, clusterId, damage } = options;
-  if (to !== undefined) checkIsFree(to);
+): Promise<ImportedTree> {
+  const { progress, damage } = options;
   const best = await bestSource(sources, progress);
   let before = 0;
   const keepsSessions = (count: number, lastTimeMs: number): boolean => {
@@ -71,11 +72,7 @@ export async function importEnsemble(
   const index = firstZxidOf(epoch + 1);
   if (index > ZXID_MAX) throw new DataError(`epoch ${epoch} is too large`);
   const coordinator = settled(found, index);
-  const timeMs = found.lastTimeMs;
-  if (to !== undefined) {
-    await writeInitialDirectory(to, { coordinator, clusterId, origin: 'import', timeMs }, progress);
-  }
-  return {
+  const report = {
     source: best.source.name,
     znodes: coordinator.znodeCount,
     sessions: found.sessions.size,
@@ -87,6 +84,7 @@ export async function importEnsemble(
     stateDigest: coordinator.digest(),
     notes,
   };
+  return { coordinator, timeMs: found.lastTimeMs, report };
 }
 
 /** Throws on signs of data loss, or returns them as notes with --skip-damaged. */

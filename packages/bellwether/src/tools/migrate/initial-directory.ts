@@ -1,5 +1,6 @@
 import {
   checkIsEmpty,
+  type InitialGroup,
   isClusterError,
   writeInitialDirectories,
 } from '@bellwether/cluster/internal';
@@ -14,6 +15,11 @@ export interface InitialState {
   readonly origin: 'import' | 'restore';
   /** An upper bound on the timestamps of its commands. */
   readonly timeMs: number;
+}
+
+export interface InitialTree extends InitialGroup {
+  readonly chunks: Generator<Uint8Array>;
+  readonly digest: string;
 }
 
 /** Terms begin at 1; the first leader gets the next one. */
@@ -41,9 +47,19 @@ export async function writeInitialDirectory(
   progress: Progress,
 ): Promise<void> {
   checkIsFree(directory);
-  const bytes = coordinator.approximateDataSize + coordinator.znodeCount * RECORD_BYTES;
-  progress.begin(`writing ${directory}`, bytes);
+  const cluster = { clusterId, origin, groups: [initialTree({ coordinator, timeMs }, progress)] };
+  // Check again before the rename: a concurrent run may have finished first.
+  await writeInitialDirectories([directory], cluster, () => checkIsFree(directory));
+}
+
+/** The first snapshot of a group with this tree. */
+export function initialTree(
+  { coordinator, timeMs }: Pick<InitialState, 'coordinator' | 'timeMs'>,
+  progress: Progress,
+): InitialTree {
   function* chunks(): Generator<Uint8Array> {
+    const bytes = coordinator.approximateDataSize + coordinator.znodeCount * RECORD_BYTES;
+    progress.begin('writing the snapshot', bytes);
     const snapshot = coordinator.snapshot();
     for (let next = snapshot.next(); next.done !== true; next = snapshot.next()) {
       yield next.value;
@@ -51,8 +67,5 @@ export async function writeInitialDirectory(
     }
   }
   const index = coordinator.lastAppliedIndex;
-  const tree = { index, term: TERM, timeMs, chunks: chunks(), digest: coordinator.digest() };
-  const cluster = { clusterId, origin, groups: [tree] };
-  // Check again before the rename: a concurrent run may have finished first.
-  await writeInitialDirectories([directory], cluster, () => checkIsFree(directory));
+  return { index, term: TERM, timeMs, chunks: chunks(), digest: coordinator.digest() };
 }

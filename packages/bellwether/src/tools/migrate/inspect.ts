@@ -1,8 +1,9 @@
+import { livesOn } from '@bellwether/cluster/internal';
 import { allZnodes, lastZxid, type ZnodeView } from '@bellwether/coordination';
 import { type Proof, wideId, zxidText } from '@bellwether/zookeeper-files';
 import type { Progress } from '../../common/progress.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import { type BellwetherState, loadBellwether } from './bellwether-state.ts';
+import { type BellwetherState, loadBellwether, loadBellwetherGroup } from './bellwether-state.ts';
 import { BellwetherHistory, type PathEvent, ZookeeperHistory } from './path-history.ts';
 import type { BellwetherSource, Source, ZookeeperSource } from './sources.ts';
 import { largestSubtrees, type Subtree } from './subtrees.ts';
@@ -28,6 +29,10 @@ interface Content {
 export interface InspectionReport extends Content {
   readonly system: 'ZooKeeper' | 'Bellwether';
   readonly source: string;
+  /** The named group whose tree is described; undefined for the default group. */
+  readonly group?: string | undefined;
+  /** For a Bellwether data directory: the names of the cluster's groups. */
+  readonly groups?: readonly string[];
   readonly lastZxid: string;
   /** The time of the last change; undefined if no log records it. */
   readonly lastChangeMs: number | undefined;
@@ -49,6 +54,8 @@ export interface InspectOptions {
   readonly subtrees: number;
   /** The znode whose history is wanted. */
   readonly path?: string | undefined;
+  /** For a Bellwether data directory: a named group instead of the default one. */
+  readonly group?: string | undefined;
 }
 
 /**
@@ -106,26 +113,43 @@ async function zookeeperHistory(
 }
 
 function inspectBellwether(source: BellwetherSource, options: InspectOptions): InspectionReport {
-  const { progress, path, subtrees } = options;
+  const { progress, path, subtrees, group } = options;
   const history = path === undefined ? undefined : new BellwetherHistory(path);
-  const found = loadBellwether(source, progress, history);
-  const { coordinator, undecided, snapshotIndex, lastTimeMs } = found;
+  const found =
+    group === undefined
+      ? loadBellwether(source, progress, history)
+      : loadBellwetherGroup(source, group, progress, history);
+  const { coordinator, catalogue, snapshotIndex, lastTimeMs } = found;
   const sessions = new Map<bigint, number>();
   for (const { id, clientId, timeoutMs } of coordinator.sessions.values()) {
     sessions.set(clientId ?? BigInt(id), timeoutMs);
   }
-  const note = `${undecided} later entries, which a leader may or may not have committed`;
   return {
     system: 'Bellwether',
     source: `${source.name}, ${ownerText(found)}`,
+    group,
+    groups: [...catalogue.groups.keys()],
     lastZxid: zxidText(lastZxid(coordinator)),
     lastChangeMs: lastTimeMs || undefined,
     ...contentOf(allZnodes(coordinator), sessions, subtrees),
     digest: undefined,
     readFrom: [...(snapshotIndex === 0 ? [] : [`snapshot of ${zxidText(snapshotIndex)}`]), 'log'],
-    notes: undecided === 0 ? [] : [note],
+    notes: notesOn(found, group),
     history: history?.events,
   };
+}
+
+function notesOn(
+  { catalogue, nodeId, undecided }: BellwetherState,
+  group: string | undefined,
+): readonly string[] {
+  const record = group === undefined ? undefined : catalogue.groups.get(group);
+  const hasMoved = record !== undefined && nodeId !== 0 && !livesOn(record, nodeId);
+  const later = `${undecided} later entries, which a leader may or may not have committed`;
+  return [
+    ...(hasMoved ? ['the group runs on other nodes, so this copy may be out of date'] : []),
+    ...(undecided === 0 ? [] : [later]),
+  ];
 }
 
 /** An import has no node id until a node starts on it. */
