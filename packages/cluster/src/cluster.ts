@@ -341,6 +341,7 @@ export class Cluster<
     const { consensus, service } = this.#parts;
     const stopped = new ClusterError('STOPPED', `node ${this.id} was stopped`);
     this.#end(stopped);
+    consensus.announceStop('shutdown');
     await consensus.stop();
     service.end(stopped);
   }
@@ -390,6 +391,7 @@ export class Cluster<
   /** Stops everything: no result or snapshot may come from a failed state machine. */
   #onFatal(error: ClusterError): void {
     this.#discovered?.fail(error);
+    this.#parts.consensus.announceStop('crash');
     void this.#parts.consensus.stop();
     this.#end(error);
     this.#notifier.onFatal(error);

@@ -46,7 +46,7 @@ export { DURATION_BOUNDS_MS } from './failover/duration-histogram.ts';
 export type { DurationCounts } from './failover/duration-histogram.ts';
 export { FAILOVER_PHASES } from './failover/failover.ts';
 export type * from './failover/failover.ts';
-export { FailoverHistory } from './failover/failover-history.ts';
+export { NO_FAILOVERS, withFailover } from './failover/failover-history.ts';
 export type { FailoverReport } from './failover/failover-history.ts';
 export { ClusterHost } from './groups/cluster-host.ts';
 export type { GroupInfo, GroupOptions, HostEvents, HostOptions } from './groups/host-options.ts';

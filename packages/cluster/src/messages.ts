@@ -1,6 +1,6 @@
 import type { Given, KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';
-import type { Failover } from './failover/failover.ts';
+import type { Departure, Failover } from './failover/failover.ts';
 import type { LogNote } from './log-note.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
 import type { Leadership, NodeStatus, Outage, Recovered, TransferOutcome } from './service.ts';
@@ -47,8 +47,8 @@ export type ServiceRequest =
       readonly target: NodeId | undefined;
       readonly whenUnfit: 'answer' | 'wait';
     }
-  /** The node is about to stop, which explains the handover that follows. */
-  | { readonly type: 'stopping' }
+  /** The node is about to stop, which explains the leader change that follows. */
+  | { readonly type: 'stopping'; readonly departure: Departure }
   | {
       readonly type: 'changeMembers';
       readonly requestId: RequestId;

@@ -1,9 +1,13 @@
 import type { RequestVote } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../src/clock.ts';
-import { DURATION_BOUNDS_MS, DurationHistogram } from '../src/failover/duration-histogram.ts';
+import {
+  DURATION_BOUNDS_MS,
+  NO_DURATIONS,
+  withDuration,
+} from '../src/failover/duration-histogram.ts';
 import type { Failover } from '../src/failover/failover.ts';
-import { FailoverHistory } from '../src/failover/failover-history.ts';
+import { NO_FAILOVERS, withFailover } from '../src/failover/failover-history.ts';
 import { FailoverTimeline } from '../src/failover/failover-timeline.ts';
 import { LIMITS } from '../src/limits.ts';
 import type { Leadership } from '../src/service.ts';
@@ -176,6 +180,24 @@ describe('the timeline of failovers', () => {
     });
   });
 
+  it.each([
+    ['disk failure', { cause: 'disk failure' }],
+    ['crash', { cause: 'crash' }],
+    ['shutdown', { cause: 'connection closed', reason: 'shutdown' }],
+  ] as const)('records why a leader stopped without a handover: %s', (reason, expected) => {
+    const fixture = Fixture.following();
+    fixture.timeline.onMessage({ type: 'Farewell', from: 3, to: 1, reason });
+    fixture.at(20).timeline.onSuspected('connection closed');
+    fixture.at(22).see({ term: 17, leaderId: 2, isServing: true });
+    fixture.timeline.onMessage({ type: 'Farewell', from: 3, to: 1, reason });
+    fixture.at(30).timeline.onSuspected('connection closed');
+    fixture.at(32).see({ term: 33, leaderId: 1, role: 'leader', isServing: true });
+    expect(fixture.failovers.map(({ cause, reason }) => ({ cause, reason }))).toEqual([
+      expected,
+      { cause: 'connection closed' },
+    ]);
+  });
+
   it('keeps the order of the records if the reason for a handover never arrives', () => {
     const fixture = Fixture.following();
     fixture.at(20).see({ term: 6, leaderId: 2, isServing: true });
@@ -282,12 +304,12 @@ describe('the history of failovers', () => {
   };
 
   it('keeps the newest and counts all, without the start', () => {
-    const history = new FailoverHistory();
-    history.add({ ...failover, cause: 'start', totalMs: 9_999 });
+    const start = { ...failover, cause: 'start', totalMs: 9_999 } as const;
+    let report = withFailover(NO_FAILOVERS, start, LIMITS.failoversKept);
     for (let number = 2; number <= LIMITS.failoversKept + 2; number += 1) {
-      history.add({ ...failover, number });
+      report = withFailover(report, { ...failover, number }, LIMITS.failoversKept);
     }
-    const { recent, totalMs, phasesMs } = history.report();
+    const { recent, totalMs, phasesMs } = report;
     expect(recent).toHaveLength(LIMITS.failoversKept);
     expect(recent[0]?.number).toBe(3);
     expect(totalMs).toMatchObject({ count: LIMITS.failoversKept + 1, minMs: 15, maxMs: 15 });
@@ -295,9 +317,7 @@ describe('the history of failovers', () => {
   });
 
   it('counts a duration in the bucket whose bound it does not exceed', () => {
-    const histogram = new DurationHistogram();
-    for (const ms of [1, 1.01, 1e6]) histogram.add(ms);
-    const { buckets, count, sumMs } = histogram.counts;
+    const { buckets, count, sumMs } = [1, 1.01, 1e6].reduce(withDuration, NO_DURATIONS);
     expect(buckets[DURATION_BOUNDS_MS.indexOf(1)]).toBe(1);
     expect(buckets[DURATION_BOUNDS_MS.indexOf(2)]).toBe(1);
     expect(buckets.at(-1)).toBe(1);

@@ -158,6 +158,11 @@ describe('messages between peers', () => {
     expect(readMessage(encode(request), 1, 2)).toEqual(request);
   });
 
+  it.each(HAND_OVER_REASONS)('include a farewell with the reason %s', (reason) => {
+    const farewell = { type: 'Farewell', from: 1, to: 2, reason } as const;
+    expect(readMessage(encode(farewell), 1, 2)).toEqual(farewell);
+  });
+
   it('are read as they were written', () => {
     fc.assert(
       fc.property(message, (value) => {
@@ -189,7 +194,7 @@ describe('messages between peers', () => {
 
   it('of an unknown type are skipped', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 21, max: 255 }), bytes, (code, rest) => {
+      fc.property(fc.integer({ min: 22, max: 255 }), bytes, (code, rest) => {
         expect(readMessage(Buffer.concat([Uint8Array.of(code), rest]), 1, 2)).toBeUndefined();
       }),
     );

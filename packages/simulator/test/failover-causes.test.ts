@@ -44,6 +44,16 @@ function cut({ victim, leader }: Scene, peers: readonly SimulatedNode[], forMs: 
   victim.world.after(forMs, () => healAll(links));
 }
 
+/** A node survives a failed write of a snapshot, so this repeats until one hits the log. */
+function failDisk(scene: Scene): void {
+  const { victim, leader, process } = scene;
+  leader.disk.repair();
+  if (leader.process !== process) return;
+  leader.disk.isFailing = false;
+  leader.disk.failNext('write');
+  victim.world.after(20, () => failDisk(scene));
+}
+
 function leave({ process }: Scene, departure: 'crash' | 'shutdown'): void {
   process.consensus.run(() => process.driver.leave(departure, () => {}));
 }
@@ -60,6 +70,7 @@ const CASES: Readonly<Record<string, Case>> = {
     },
     others: 'crash',
   },
+  'has a disk that fails': { strike: failDisk, others: 'disk failure' },
   'is frozen': {
     strike: (scene) => pause(scene, scene.process.consensus),
     others: 'silence',

@@ -153,7 +153,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     // First, so that load balancers send no new clients while the connected ones leave.
     this.#condition.onStopping();
     const saved = this.#schedule?.stop();
-    this.#consensus.announceStop();
+    this.#consensus.announceStop('shutdown');
     const outcome = await this.defaultGroup.handOver();
     if (outcome !== 'not leading') {
       this.defaultGroup.options.log.event('handedOver', `leadership: ${outcome}`);

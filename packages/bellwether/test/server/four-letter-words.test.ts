@@ -1,4 +1,5 @@
 import { connect } from 'node:net';
+import { NO_FAILOVERS, withFailover } from '@bellwether/cluster/internal';
 import type { Failover } from '@bellwether/cluster';
 import type { ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -247,8 +248,8 @@ describe('four-letter words', () => {
       newTerm: 5,
       phasesMs: { suspect: 290, confirm: 4, elect: 3, catchUp: 2, serve: 1.25 },
     };
-    server.consensus.history.add({ ...failover, number: 1, cause: 'start' });
-    server.consensus.history.add(failover);
+    const started = withFailover(NO_FAILOVERS, { ...failover, number: 1, cause: 'start' }, 2);
+    server.consensus.failovers = withFailover(started, failover, 2);
     const answer = JSON.parse(await ask('fovr')) as { node: number; failovers: Failover[] };
     expect(answer.node).toBe(1);
     expect(answer.failovers).toMatchObject([{ cause: 'start' }, failover]);

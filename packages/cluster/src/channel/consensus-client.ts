@@ -3,7 +3,8 @@ import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { BATCH_ITEM_HEADER_BYTES, COMMAND_HEADER_BYTES, writeItemHeader } from '../command.ts';
 import { ClusterError } from '../errors.ts';
-import { FailoverHistory, type FailoverReport } from '../failover/failover-history.ts';
+import { type FailoverReport, NO_FAILOVERS, withFailover } from '../failover/failover-history.ts';
+import type { Departure } from '../failover/failover.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { MembersChange } from '../membership/members.ts';
@@ -31,6 +32,7 @@ export class ConsensusClient implements Consensus {
   onStatus: (() => void) | undefined;
   /** The last leadership event, which may be newer than the status. */
   protected reportedLeadership: Leadership | undefined;
+  protected readonly failoversKept: number = LIMITS.failoversKept;
   readonly #options: ConsensusOptions;
   readonly #onEvent: OnEvent;
   readonly #channel: ConsensusChannel;
@@ -52,7 +54,7 @@ export class ConsensusClient implements Consensus {
   readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
   readonly #divergences = new DivergenceBudget();
   #status: NodeStatus | undefined;
-  readonly #failovers = new FailoverHistory();
+  #failovers = NO_FAILOVERS;
   /** Addresses that wait for `start`; undefined once it was called. */
   #earlyAddresses: readonly PeerAddress[] | undefined = [];
   #isStopping = false;
@@ -110,7 +112,7 @@ export class ConsensusClient implements Consensus {
   }
 
   get failovers(): FailoverReport {
-    return this.#failovers.report();
+    return this.#failovers;
   }
 
   propose(payload: Uint8Array): number {
@@ -160,9 +162,9 @@ export class ConsensusClient implements Consensus {
     return requestId;
   }
 
-  /** Makes the nodes report the handover that follows as part of a shutdown. */
-  announceStop(): void {
-    this.#post({ type: 'stopping' });
+  /** Gives the other nodes' failover reports the reason for the handover or stop that follows. */
+  announceStop(departure: Departure): void {
+    this.#post({ type: 'stopping', departure });
   }
 
   changeMembers(change: MembersChange): RequestId {
@@ -292,7 +294,7 @@ export class ConsensusClient implements Consensus {
         service.onStatus?.();
         return this.onStatus?.();
       case 'failover':
-        this.#failovers.add(message.failover);
+        this.#failovers = withFailover(this.#failovers, message.failover, this.failoversKept);
         return service.onFailover?.(message.failover);
       case 'event':
         return this.#onEvent(message.text, message.note);

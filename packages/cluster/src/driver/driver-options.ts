@@ -2,6 +2,7 @@ import type { RaftConfig, RaftNode, Random } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import type { DetectionTiming } from '../detection/limits.ts';
+import type { Departure } from '../failover/failover.ts';
 import type { History, HistoryOptions } from '../history/history.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { RepairLogOptions } from '../repair/repair-log.ts';
@@ -17,6 +18,7 @@ export interface ConnectingDriver extends TransportHandler {
   readonly core: RaftNode;
   readonly health: DriverFailureDetector;
   readonly history: History;
+  onDeparture(departure: Departure): void;
 }
 
 /** The dependencies and settings of a ConsensusDriver. */

@@ -11,7 +11,7 @@ import {
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import type { FailoverTimeline } from '../failover/failover-timeline.ts';
-import type { HandOverReason } from '../failover/failover.ts';
+import type { Departure, HandOverReason } from '../failover/failover.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import { History, withBootstrapIdentity } from '../history/history.ts';
 import { Repairs } from '../repair/repairs.ts';
@@ -37,9 +37,6 @@ import { ServiceRequests } from './service-requests.ts';
 import { receiveSnapshot, streamSnapshot } from './snapshot-transfer.ts';
 import { DEFAULT_RETENTION, SnapshotTaker } from './snapshot-taker.ts';
 import { takeMessage } from './take-message.ts';
-
-/** Why a node is about to stop. */
-export type Departure = Extract<HandOverReason, 'crash' | 'shutdown'>;
 
 /**
  * Drives one node's Raft core. Inputs come from the peers, the service and the clock; the core's
@@ -169,6 +166,7 @@ export class ConsensusDriver implements TransportHandler {
 
   /** Ends all work. A flush in progress may still complete. */
   stop(): void {
+    if (!this.isStopped && this.#isStarted) this.#sayFarewell();
     this.isStopped = true;
     this.#waits.holds.stop();
     this.transport.close();
@@ -198,7 +196,7 @@ export class ConsensusDriver implements TransportHandler {
     this.#schedule();
   }
 
-  /** This node is about to stop, which is the reason for any handover from now on. */
+  /** This node is about to stop, which is the reason for any leader change from now on. */
   onDeparture(departure: Departure): void {
     this.#departure ??= departure;
   }
@@ -292,6 +290,15 @@ export class ConsensusDriver implements TransportHandler {
     return { ...message, reason };
   }
 
+  #sayFarewell(): void {
+    const reason = this.#departure;
+    if (reason === undefined) return;
+    for (const { id: to } of this.membership.peers) {
+      this.transport.send({ type: 'Farewell', from: this.id, to, reason });
+    }
+    this.transport.flush();
+  }
+
   #schedule(): void {
     if (this.#isWorkScheduled || this.isStopped || !this.#isStarted) return;
     this.#isWorkScheduled = true;
@@ -373,8 +380,10 @@ export class ConsensusDriver implements TransportHandler {
     this.#schedule();
   };
 
+  /** The log cannot be read or written. */
   fail(error: Error): void {
     if (this.isStopped) return;
+    this.onDeparture('disk failure');
     this.stop();
     this.#service.post(fatalMessage(error));
   }

@@ -1,4 +1,5 @@
 import { type LogIndex, NO_NODE, type NodeId } from '@bellwether/raft';
+import type { Departure } from '../failover/failover.ts';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import type { ServiceRequest } from '../messages.ts';
 import type { Repairs } from '../repair/repairs.ts';
@@ -22,7 +23,7 @@ interface Owner extends LocalNode {
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
   readonly repairs: Repairs;
-  onDeparture(departure: 'shutdown'): void;
+  onDeparture(departure: Departure): void;
 }
 
 interface Parts {
@@ -62,7 +63,7 @@ export class ServiceRequests {
       case 'transferLeadership':
         return this.#transfer(request);
       case 'stopping':
-        return this.#owner.onDeparture('shutdown');
+        return this.#owner.onDeparture(request.departure);
       case 'changeMembers':
         return membership.onChangeRequest(request.requestId, request.change);
       case 'answer':

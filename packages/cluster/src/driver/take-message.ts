@@ -35,6 +35,7 @@ export function takeMessage(
     case 'History':
     case 'Vitals':
     case 'Groups':
+    case 'Farewell':
       return;
     default:
       return core.step(message);

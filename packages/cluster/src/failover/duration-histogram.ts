@@ -14,32 +14,24 @@ export interface DurationCounts {
   readonly maxMs: number;
 }
 
-/** Counts durations in fixed buckets. */
-export class DurationHistogram {
-  readonly #buckets: number[] = new Array<number>(DURATION_BOUNDS_MS.length + 1).fill(0);
-  #count = 0;
-  #sumMs = 0;
-  #minMs = Infinity;
-  #maxMs = 0;
+export const NO_DURATIONS: DurationCounts = Object.freeze({
+  buckets: Object.freeze(new Array<number>(DURATION_BOUNDS_MS.length + 1).fill(0)),
+  count: 0,
+  sumMs: 0,
+  minMs: 0,
+  maxMs: 0,
+});
 
-  add(ms: number): void {
-    const at = DURATION_BOUNDS_MS.findIndex((bound) => ms <= bound);
-    const bucket = at < 0 ? DURATION_BOUNDS_MS.length : at;
-    this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + 1;
-    this.#count += 1;
-    this.#sumMs += ms;
-    if (ms < this.#minMs) this.#minMs = ms;
-    if (ms > this.#maxMs) this.#maxMs = ms;
-  }
-
-  /** A copy. */
-  get counts(): DurationCounts {
-    return {
-      buckets: [...this.#buckets],
-      count: this.#count,
-      sumMs: this.#sumMs,
-      minMs: this.#count === 0 ? 0 : this.#minMs,
-      maxMs: this.#maxMs,
-    };
-  }
+/** Returns `counts` with one more duration. */
+export function withDuration(counts: DurationCounts, ms: number): DurationCounts {
+  const { buckets, count, sumMs, minMs, maxMs } = counts;
+  const at = DURATION_BOUNDS_MS.findIndex((bound) => ms <= bound);
+  const bucket = at < 0 ? DURATION_BOUNDS_MS.length : at;
+  return {
+    buckets: buckets.with(bucket, (buckets[bucket] ?? 0) + 1),
+    count: count + 1,
+    sumMs: sumMs + ms,
+    minMs: count === 0 ? ms : Math.min(minMs, ms),
+    maxMs: Math.max(maxMs, ms),
+  };
 }

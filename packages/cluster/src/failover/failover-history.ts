@@ -1,12 +1,10 @@
-import { LIMITS } from '../limits.ts';
-import type { DurationCounts } from './duration-histogram.ts';
-import { DurationHistogram } from './duration-histogram.ts';
+import { type DurationCounts, NO_DURATIONS, withDuration } from './duration-histogram.ts';
 import type { Failover, FailoverCause, FailoverPhase } from './failover.ts';
-import { FAILOVER_CAUSES, FAILOVER_PHASES } from './failover.ts';
+import { FAILOVER_CAUSES } from './failover.ts';
 
 /** The leader changes that one node has seen since it started. */
 export interface FailoverReport {
-  /** The last 100, oldest first. The node's own start counts as the first. */
+  /** The last 100, or 20 of a named group, oldest first. The node's own start is the first. */
   readonly recent: readonly Failover[];
   /** Durations of all changes, excluding the node's own start. */
   readonly totalMs: DurationCounts;
@@ -15,53 +13,39 @@ export interface FailoverReport {
   readonly byCauseMs: ReadonlyMap<FailoverCause, DurationCounts>;
 }
 
-/** Keeps the newest failovers, and counts all of them. */
-export class FailoverHistory {
-  readonly #recent: Failover[] = [];
-  readonly #total = new DurationHistogram();
-  readonly #phases: Readonly<Record<FailoverPhase, DurationHistogram>> = {
-    suspect: new DurationHistogram(),
-    confirm: new DurationHistogram(),
-    elect: new DurationHistogram(),
-    catchUp: new DurationHistogram(),
-    serve: new DurationHistogram(),
+/** A node may have thousands of groups, whose reports share the parts that are still empty. */
+export const NO_FAILOVERS: FailoverReport = {
+  recent: [],
+  totalMs: NO_DURATIONS,
+  phasesMs: byPhase(() => NO_DURATIONS),
+  byCauseMs: new Map(FAILOVER_CAUSES.map((cause) => [cause, NO_DURATIONS])),
+};
+
+/** Returns a report that counts all failovers, and lists the newest `kept` of them. */
+export function withFailover(
+  report: FailoverReport,
+  failover: Failover,
+  kept: number,
+): FailoverReport {
+  const { cause, totalMs, phasesMs } = failover;
+  const recent = [...report.recent, failover].slice(-kept);
+  const ofCause = report.byCauseMs.get(cause);
+  // 'start' is not among the counted causes.
+  if (ofCause === undefined) return { ...report, recent };
+  return {
+    recent,
+    totalMs: withDuration(report.totalMs, totalMs),
+    phasesMs: byPhase((phase) => withDuration(report.phasesMs[phase], phasesMs[phase])),
+    byCauseMs: new Map(report.byCauseMs).set(cause, withDuration(ofCause, totalMs)),
   };
-  /** 'start' is not among these causes. */
-  readonly #byCause: ReadonlyMap<FailoverCause, DurationHistogram> = new Map(
-    FAILOVER_CAUSES.map((cause) => [cause, new DurationHistogram()]),
-  );
+}
 
-  #report: FailoverReport | undefined;
-
-  add(failover: Failover): void {
-    this.#report = undefined;
-    this.#recent.push(failover);
-    if (this.#recent.length > LIMITS.failoversKept) this.#recent.shift();
-    const ofCause = this.#byCause.get(failover.cause);
-    if (ofCause === undefined) return;
-    ofCause.add(failover.totalMs);
-    this.#total.add(failover.totalMs);
-    for (const phase of FAILOVER_PHASES) this.#phases[phase].add(failover.phasesMs[phase]);
-  }
-
-  /** Returns the same object until there is a new failover. */
-  report(): FailoverReport {
-    return (this.#report ??= this.#makeReport());
-  }
-
-  #makeReport(): FailoverReport {
-    const { suspect, confirm, elect, catchUp, serve } = this.#phases;
-    return {
-      recent: [...this.#recent],
-      totalMs: this.#total.counts,
-      phasesMs: {
-        suspect: suspect.counts,
-        confirm: confirm.counts,
-        elect: elect.counts,
-        catchUp: catchUp.counts,
-        serve: serve.counts,
-      },
-      byCauseMs: new Map([...this.#byCause].map(([cause, { counts }]) => [cause, counts])),
-    };
-  }
+function byPhase(countsOf: (phase: FailoverPhase) => DurationCounts): FailoverReport['phasesMs'] {
+  return {
+    suspect: countsOf('suspect'),
+    confirm: countsOf('confirm'),
+    elect: countsOf('elect'),
+    catchUp: countsOf('catchUp'),
+    serve: countsOf('serve'),
+  };
 }

@@ -52,6 +52,8 @@ export class FailoverTimeline {
   #count = 0;
   /** A completed handover whose announcement was overtaken by the successor's messages. */
   #unexplained: { readonly failover: Failover; readonly untilMs: number } | undefined;
+  /** Why the leader of `term` stopped, if it said so. */
+  #farewell: { readonly term: Term; readonly reason: HandOverReason | undefined } | undefined;
 
   constructor(options: TimelineOptions) {
     this.#options = options;
@@ -73,6 +75,9 @@ export class FailoverTimeline {
   /** Called before a peer's message is handled. */
   onMessage(message: PeerMessage): void {
     if (message.from === this.#leaderId) this.#heardMs = this.#options.clock.nowMs();
+    if (message.type === 'Farewell' && message.from === this.#leaderId) {
+      this.#farewell = { term: this.#term, reason: message.reason };
+    }
     if (message.type === 'RequestVote' && message.isTransfer) this.onSuspected('transfer');
     if (message.type === 'HandOver') this.onHandOver(message.lastTerm, message.reason);
     if (message.type !== 'RequestVote' && message.type !== 'RequestPreVote') return;
@@ -219,7 +224,8 @@ export class FailoverTimeline {
       totalMs: (change.endedMs.serve ?? beganMs) - beganMs,
     };
     const { clock, onFailover } = this.#options;
-    if (cause !== 'transfer') onFailover(failover);
+    const departure = this.#farewell?.term === oldTerm ? this.#farewell.reason : undefined;
+    if (cause !== 'transfer') onFailover(explained(failover, departure));
     else if (handOver !== undefined) onFailover(explained(failover, handOver.reason));
     else this.#unexplained = { failover, untilMs: clock.nowMs() + LIMITS.handOverReasonWaitMs };
   }
@@ -231,11 +237,11 @@ export class FailoverTimeline {
   }
 }
 
-/** A handover that a fault has forced is reported as that fault. */
-function explained(transfer: Failover, reason: HandOverReason | undefined): Failover {
-  if (reason === undefined) return transfer;
-  const isFault = reason === 'crash' || reason === 'stall';
-  return isFault ? { ...transfer, cause: reason } : { ...transfer, reason };
+/** A change that a fault has forced is reported as that fault. */
+function explained(failover: Failover, reason: HandOverReason | undefined): Failover {
+  if (reason === undefined) return failover;
+  const isFault = reason === 'crash' || reason === 'stall' || reason === 'disk failure';
+  return isFault ? { ...failover, cause: reason } : { ...failover, reason };
 }
 
 /** A phase that was not observed has zero duration. */

@@ -13,9 +13,10 @@ export const FAILOVER_CAUSES = [
   'lost quorum',
   'campaign',
   'crash',
+  'disk failure',
 ] as const;
 
-/** Why a leader hands over. The wire code is the position here, from 1: only append. */
+/** Why a leader hands over or stops. The wire code is the position here, from 1: only append. */
 export const HAND_OVER_REASONS = [
   'crash',
   'stall',
@@ -23,15 +24,20 @@ export const HAND_OVER_REASONS = [
   'request',
   'removal',
   'balancing',
+  'disk failure',
 ] as const;
 export type HandOverReason = (typeof HAND_OVER_REASONS)[number];
+
+/** Why a node is about to stop. */
+export type Departure = Extract<HandOverReason, 'crash' | 'shutdown' | 'disk failure'>;
 
 /**
  * The cause of a leader change, as far as this node knows.
  *
  * - start: not a change; this node started and found or elected a leader.
  * - connection closed: the leader's process exited, or the connection to it broke.
- * - crash: the leader's server process died, and its consensus process handed over.
+ * - crash: the leader's server process died, or its state machine failed.
+ * - disk failure: the leader stopped, because it could not read or write its log.
  * - silence: the leader was silent for too long.
  * - stall: the leader could not write or serve.
  * - transfer: the leader gave up its leadership as planned; `reason` says why.
@@ -48,7 +54,7 @@ export interface Failover {
   readonly beganAtMs: number;
   readonly cause: FailoverCause;
   /**
-   * Why a `transfer` took place. Absent for other causes, and if the old leader did not say.
+   * Why the old leader gave up its leadership. Absent after a fault, and if it did not say.
    *
    * - request: an operator or a program asked for it.
    * - shutdown: the leader was stopping.

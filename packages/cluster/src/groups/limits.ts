@@ -22,6 +22,8 @@ export const GROUP_LIMITS = {
   compactionTicks: 20,
   /** Groups that report their status in one tick. */
   statusesPerTick: 2,
+  /** Failovers that a node lists for each group. A record takes about 400 bytes. */
+  failoversKept: 20,
   /** Length of each node's turn at transferring leaders. */
   balanceTurnTicks: 20,
   /** All nodes must have been healthy for this many turns before a leader is moved. */

@@ -1,5 +1,6 @@
 import type { EntryKind, ReadBasis, Role } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
+import { HAND_OVER_REASONS, type HandOverReason } from '../failover/failover.ts';
 
 /* The wire code of a value is its position in these lists. Add new values at the end. */
 
@@ -41,3 +42,9 @@ export function readBasisOf(code: number): ReadBasis {
   if (basis === undefined) throw new ClusterError('PEER_PROTOCOL', `unknown read basis ${code}`);
   return basis;
 }
+
+export const reasonCodeOf = (reason: HandOverReason | undefined): number =>
+  reason === undefined ? 0 : HAND_OVER_REASONS.indexOf(reason) + 1;
+
+/** A reason only explains a failover, so an unknown one is no error. */
+export const reasonOf = (code: number): HandOverReason | undefined => HAND_OVER_REASONS[code - 1];

@@ -6,9 +6,8 @@
  * A newer build may add types, and fields at the end. An older one ignores both.
  */
 import type { NodeId } from '@bellwether/raft';
-import { HAND_OVER_REASONS } from '../failover/failover.ts';
 import { ByteReader, type ByteWriter } from './bytes.ts';
-import { readBasisCode, readBasisOf } from './codes.ts';
+import { readBasisCode, readBasisOf, reasonCodeOf, reasonOf } from './codes.ts';
 import {
   readEntries,
   readSnapshotMetadata,
@@ -191,7 +190,7 @@ const CODECS: Codecs = {
       writer.u32(message.successor);
       writer.f64(message.lastIndex);
       writer.f64(message.lastTerm);
-      writer.u8(message.reason === undefined ? 0 : HAND_OVER_REASONS.indexOf(message.reason) + 1);
+      writer.u8(reasonCodeOf(message.reason));
     },
     read: (reader, type, from, to) => ({
       type,
@@ -201,7 +200,7 @@ const CODECS: Codecs = {
       successor: reader.u32(),
       lastIndex: reader.count(),
       lastTerm: reader.count(),
-      reason: reader.remaining > 0 ? HAND_OVER_REASONS[reader.u8() - 1] : undefined,
+      reason: reader.remaining > 0 ? reasonOf(reader.u8()) : undefined,
     }),
   },
   ReadIndexRequest: {
@@ -302,6 +301,10 @@ const CODECS: Codecs = {
       return { type, from, to, indexMin: reader.count(), indexMax: reader.count() };
     },
   },
+  Farewell: {
+    write: (writer, message) => writer.u8(reasonCodeOf(message.reason)),
+    read: (reader, type, from, to) => ({ type, from, to, reason: reasonOf(reader.u8()) }),
+  },
 };
 
 /** The wire code of a type is its position here. Add new types at the end. */
@@ -327,6 +330,7 @@ const TYPES = [
   'Groups',
   'History',
   'SnapshotRequest',
+  'Farewell',
 ] as const satisfies readonly PeerMessage['type'][];
 
 /** Appends the message's body to `writer`. */

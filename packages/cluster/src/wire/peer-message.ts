@@ -8,6 +8,15 @@ interface ExplainedHandOver extends HandOver {
   readonly reason?: HandOverReason | undefined;
 }
 
+/** The last message of a node or group that stops. Best effort; older releases ignore it. */
+interface Farewell {
+  readonly type: 'Farewell';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  /** Undefined for a reason that only newer builds know. */
+  readonly reason: HandOverReason | undefined;
+}
+
 /** Commands forwarded to the leader of `term`. */
 export interface ForwardCommands {
   readonly type: 'ForwardCommands';
@@ -98,4 +107,5 @@ export type PeerMessage =
   | ZoneMessage
   | GroupsMessage
   | HistoryMessage
-  | SnapshotRequest;
+  | SnapshotRequest
+  | Farewell;

@@ -55,6 +55,8 @@ export function describeMessage(message: PeerMessage): string {
       return `${way} History ${Buffer.from(message.bytes).toString()}`;
     case 'SnapshotRequest':
       return `${way} SnapshotRequest ${message.indexMin}..${message.indexMax}`;
+    case 'Farewell':
+      return `${way} Farewell ${message.reason}`;
     case 'Zone':
       return `${way} Zone ${message.zone}`;
     case 'Vitals':

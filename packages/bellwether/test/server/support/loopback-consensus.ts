@@ -1,12 +1,5 @@
-import { FailoverHistory } from '@bellwether/cluster/internal';
-import type {
-  FailoverReport,
-  Leadership,
-  Member,
-  Members,
-  NodeStatus,
-  PeerStatus,
-} from '@bellwether/cluster';
+import { NO_FAILOVERS } from '@bellwether/cluster/internal';
+import type { Leadership, Member, Members, NodeStatus, PeerStatus } from '@bellwether/cluster';
 import type {
   Consensus,
   MembersChange,
@@ -53,7 +46,7 @@ export class LoopbackConsensus implements Consensus {
   reachesLeader = true;
   readonly toPeers: Uint8Array[] = [];
   readonly proposed: Uint8Array[] = [];
-  readonly history = new FailoverHistory();
+  failovers = NO_FAILOVERS;
   #started: Service | undefined;
   #term: Term = 0;
   #leadership: Leadership = { role: 'follower', term: 0, leaderId: 0, isServing: false };
@@ -87,10 +80,6 @@ export class LoopbackConsensus implements Consensus {
     this.#reads.push(this.#requestId);
     this.#schedule();
     return this.#requestId;
-  }
-
-  get failovers(): FailoverReport {
-    return this.history.report();
   }
 
   sendToLeader(bytes: Uint8Array): void {

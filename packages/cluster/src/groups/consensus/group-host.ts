@@ -4,7 +4,7 @@ import { assert } from '../../assert.ts';
 import type { Clock } from '../../clock.ts';
 import { fasterOf, isFit, stallOf } from '../../detection/stall.ts';
 import type { Vitals } from '../../detection/vitals.ts';
-import type { Departure } from '../../driver/driver.ts';
+import type { Departure } from '../../failover/failover.ts';
 import type { History } from '../../history/history.ts';
 import { RepairLog, type RepairLogOptions } from '../../repair/repair-log.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';

@@ -33,6 +33,12 @@ export class GroupRouter implements TransportHandler {
   }
 
   onMessage(message: PeerMessage): void {
+    if (message.type === 'Farewell') {
+      // The groups of a node stop with it.
+      for (const { driver } of this.#owner.groups.values()) {
+        if (driver.core.leaderId === message.from) driver.onMessage(message);
+      }
+    }
     if (message.type !== 'Groups') return this.#defaultGroup.onMessage(message);
     const { peers, groups, health, id } = this.#owner;
     const peer = peers.get(message.from);

@@ -8,6 +8,7 @@ import {
 import { readToConsensus, writeCommitted, writeToService } from '../../channel/channel-frames.ts';
 import { raftConfig } from '../../channel/raft-config.ts';
 import type { ConsensusOptions, ConsensusTiming } from '../../consensus-options.ts';
+import type { ConnectingDriver } from '../../driver/driver-options.ts';
 import { retentionFor } from '../../driver/snapshot-taker.ts';
 import { fatalMessage, type ServiceRequest, type ToService } from '../../messages.ts';
 import { REPAIR_LIMITS } from '../../repair/limits.ts';
@@ -23,6 +24,7 @@ import { GroupHost, type GroupHostOptions } from './group-host.ts';
 import { GroupReports, groupStatus } from './group-reports.ts';
 
 interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
+  readonly defaultGroup: ConnectingDriver;
   readonly timing: ConsensusTiming;
   readonly selfRepair?: boolean | undefined;
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
@@ -56,7 +58,11 @@ export class RunningGroups {
     storage,
     ...options
   }: RunningGroupsOptions) {
-    const onFatal = (error: Error): void => post(fatalMessage(error));
+    const onFatal = (error: Error): void => {
+      options.defaultGroup.onDeparture('disk failure');
+      for (const { driver } of this.host.groups.values()) driver.onDeparture('disk failure');
+      post(fatalMessage(error));
+    };
     const onNotCompacted = (error: unknown): void => {
       const text = `cannot compact the groups' log: ${String(error)}`;
       post({ type: 'event', text, note: { event: 'snapshotFailed' } });

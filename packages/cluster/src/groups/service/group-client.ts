@@ -6,9 +6,11 @@ import { ClusterError } from '../../errors.ts';
 import type { OnEvent } from '../../log-note.ts';
 import type { NodeStatus, PeerStatus } from '../../service.ts';
 import type { PeerAddress } from '../../transport/transport.ts';
+import { GROUP_LIMITS } from '../limits.ts';
 
 /** The service's end of a named group's consensus. */
 export class GroupClient extends ConsensusClient {
+  protected override readonly failoversKept = GROUP_LIMITS.failoversKept;
   readonly #defaultGroup: ConsensusClient;
 
   constructor(

@@ -6,6 +6,7 @@ const CAUSES: Readonly<Record<Failover['cause'], string>> = {
   start: 'the node started',
   'connection closed': 'the leader’s connection closed',
   crash: 'the leader’s process was killed or crashed',
+  'disk failure': 'the leader’s disk failed',
   silence: 'the leader stopped responding',
   stall: 'the leader stalled',
   transfer: 'leadership was transferred',
@@ -24,6 +25,7 @@ type Kind = Outlook['failovers'][number]['kind'];
 
 const KINDS: Readonly<Partial<Record<Failover['cause'], Kind>>> = {
   'connection closed': 'crash',
+  'disk failure': 'crash',
   silence: 'silence',
   stall: 'silence',
   transfer: 'handover',
