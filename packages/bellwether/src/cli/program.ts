@@ -20,7 +20,7 @@ import { bareProgram } from './run-program.ts';
 import { addServe } from './serve/serve-command.ts';
 import { addTls, serverOption } from './server-option.ts';
 import { simulate } from './simulate.ts';
-import type { FailoversOptions } from './status/failovers.ts';
+import { addFailovers } from './status/failovers-command.ts';
 import { addHealth } from './status/health-command.ts';
 import type { StatusOptions } from './status/status.ts';
 import { addUpgradeCheck } from './status/upgrade-check-command.ts';
@@ -53,14 +53,6 @@ the next two ports, and the super user: --auth ${DEV_SUPER_USER}. A spare node i
 and can be started and added:
   bellwether serve .bellwether/node-4/node.yaml
   bellwether members add 4 127.0.0.1:2191 --client 2190 --auth ${DEV_SUPER_USER}`;
-
-const FAILOVERS_HELP = `
-Each node reports the last 100 failovers that it has seen since it started. The phases, in ms:
-  suspect   until a node started an election
-  confirm   until the other nodes agreed
-  elect     until a leader was known
-  catch up  until this node had applied all earlier entries
-  serve     until the first waiting write was committed`;
 
 /**
  * Each command imports its implementation lazily, which keeps startup fast.
@@ -136,20 +128,6 @@ function addStatus(program: Command, onExitCode: (code: number) => void): void {
     .action(async (options: StatusOptions) => {
       const { showStatus } = await import('./status/status.ts');
       onExitCode(await showStatus(options));
-    });
-}
-
-function addFailovers(program: Command, onExitCode: (code: number) => void): void {
-  program
-    .command('failovers')
-    .description('show recent leader changes, their causes and the duration of each phase')
-    .addOption(serverOption())
-    .option('--json', 'print all details as JSON', false)
-    .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)
-    .addHelpText('after', FAILOVERS_HELP)
-    .action(async (options: FailoversOptions) => {
-      const { showFailovers } = await import('./status/failovers.ts');
-      onExitCode(await showFailovers(options));
     });
 }
 

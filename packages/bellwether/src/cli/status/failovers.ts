@@ -3,10 +3,12 @@ import { FAILOVER_PHASES } from '@bellwether/cluster/internal';
 import { textTable } from '../../common/text/text-table.ts';
 import type { FailoversJson } from '../../node/reports/failover-report.ts';
 import { askWord, nameOf, type Server } from '../../remote/ask-word.ts';
-import { isApacheZooKeeper } from '../../remote/server-answer.ts';
+import { askServer, isApacheZooKeeper } from '../../remote/server-answer.ts';
+import { serversArgument } from '../arguments.ts';
 
 export interface FailoversOptions {
   readonly server: readonly Server[];
+  readonly group?: string;
   readonly json: boolean;
   /** Milliseconds. */
   readonly timeout: number;
@@ -18,7 +20,9 @@ const HEADINGS_END = ['serve', 'total ms'];
 /** @returns 1 if any server did not answer */
 export async function showFailovers(options: FailoversOptions): Promise<number> {
   const answers = await Promise.all(
-    options.server.map((server) => answerOf(server, options.timeout)),
+    (await serversToAsk(options)).map(async (server) =>
+      typeof server === 'string' ? server : answerOf(server, options.timeout),
+    ),
   );
   const known = answers.filter((answer) => typeof answer !== 'string');
   if (options.json) process.stdout.write(`${JSON.stringify(known, undefined, 2)}\n`);
@@ -27,6 +31,58 @@ export async function showFailovers(options: FailoversOptions): Promise<number> 
     process.stderr.write(`bellwether: ${failure}\n`);
   }
   return known.length < answers.length ? 1 : 0;
+}
+
+/** Returns each server once, and an error message for each that cannot lead to the group. */
+async function serversToAsk(options: FailoversOptions): Promise<readonly (Server | string)[]> {
+  const { server: given, group, timeout } = options;
+  if (group === undefined) return given;
+  const found = await Promise.all(given.map((server) => portsOfGroup(server, group, timeout)));
+  const byNode = new Map<number, Server>();
+  const ports = found.filter((one) => typeof one !== 'string').flat();
+  for (const { node, server, isGiven } of ports) {
+    if (isGiven || !byNode.has(node)) byNode.set(node, server);
+  }
+  return [...byNode.values(), ...found.filter((one) => typeof one === 'string')];
+}
+
+interface GroupPort {
+  readonly node: number;
+  readonly server: Server;
+  /** The host is one that the user named, so it is known to be reachable. */
+  readonly isGiven: boolean;
+}
+
+/** The group's port on that node or, if the group runs elsewhere, on its nodes. Or an error. */
+async function portsOfGroup(
+  server: Server,
+  name: string,
+  timeoutMs: number,
+): Promise<readonly GroupPort[] | string> {
+  const { failure, view, groups, starting } = await askServer(
+    server,
+    performance.now() + timeoutMs,
+  );
+  const problem = (text: string): string => `${nameOf(server)}: ${text}`;
+  if (view?.group === name) return [{ node: view.node, server, isGiven: true }];
+  if (view?.group !== undefined) return problem(`this is the port of group ${view.group}`);
+  if (view === undefined || groups === undefined) {
+    const advice = "does not list its groups: give the group's own port instead of --group";
+    return problem(failure?.message ?? starting ?? advice);
+  }
+  const group = groups.find((one) => one.name === name);
+  if (group === undefined) {
+    const advice = '"bellwether groups list" shows the groups';
+    return problem(`there is no group ${JSON.stringify(name)}; ${advice}`);
+  }
+  if (group.nodes.length === 0) return problem(`no member of the cluster has group ${name}`);
+  const ports = serversArgument(group.servers).map(({ host, port }, at): GroupPort => {
+    const node = group.nodes[at]!;
+    const isGiven = node === view.node;
+    return { node, server: { ...server, port, ...(!isGiven && { host }) }, isGiven };
+  });
+  const own = ports.filter(({ isGiven }) => isGiven);
+  return own.length > 0 ? own : ports;
 }
 
 /** Returns the server's answer, or an error message. */
@@ -52,11 +108,12 @@ async function isZooKeeper(server: Server, timeoutMs: number): Promise<boolean> 
 }
 
 /** One node's failovers as text, oldest first. */
-function failoverTable({ node, noLeader, failovers }: FailoversJson): string {
+function failoverTable({ node, group, noLeader, failovers }: FailoversJson): string {
   const leaderName = (id: number): string => (id === (noLeader ?? 0) ? 'none' : String(id));
   const rows = failovers.map((failover) => cellsOf(failover, leaderName));
   const table = textTable([[...HEADINGS, ...HEADINGS_END], ...rows]);
-  return `${[`node ${node}`, ...table].join('\n')}\n`;
+  const title = group === undefined ? `node ${node}` : `node ${node}, group ${group}`;
+  return `${[title, ...table].join('\n')}\n`;
 }
 
 function cellsOf(failover: Failover, leaderName: (id: number) => string): readonly string[] {

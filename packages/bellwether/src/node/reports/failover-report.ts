@@ -5,6 +5,8 @@ import { nodeIdsOf, type NodeReport } from './node-report.ts';
 /** The JSON of the four-letter word `fovr` and the admin command `failovers`. */
 export interface FailoversJson {
   readonly node: number;
+  /** Absent for the default group. */
+  readonly group?: string;
   /** The leader id that means "no leader"; 0 when absent. */
   readonly noLeader?: -1;
   /** Oldest first. */
@@ -21,5 +23,6 @@ export function failoversJson(report: NodeReport): FailoversJson {
   }));
   const node = serverIdOf(report.settings.nodeId);
   const noLeader = noLeaderAmong(nodeIds);
-  return { node, ...(noLeader === 0 ? {} : { noLeader }), failovers };
+  const { groupName: group } = report.settings;
+  return { node, ...(group && { group }), ...(noLeader === 0 ? {} : { noLeader }), failovers };
 }
