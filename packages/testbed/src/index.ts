@@ -25,6 +25,7 @@ export {
   signalNode,
   signalProcess,
 } from './node-processes.ts';
+export { Partner, whyNoCurator, whyNoKazoo } from './partner.ts';
 export { findFreePortBlock, findFreePorts, findFreePortsFrom } from './ports.ts';
 export { TlsFront } from './tls-front.ts';
 export { Ensemble, type EnsembleOptions } from './ensemble.ts';

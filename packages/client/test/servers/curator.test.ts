@@ -1,7 +1,4 @@
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { Partner, whyNoCurator } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
 import {
@@ -13,50 +10,28 @@ import {
   SharedValue,
 } from '../../src/recipes/index.ts';
 import { Ensemble } from './ensemble.ts';
-import { testSharedRecipes } from './partner-suite.ts';
-import { Partner, waits } from './partner.ts';
-import { ROOT, SYSTEMS } from './systems.ts';
+import { testSharedRecipes, waits } from './partner-suite.ts';
+import { SYSTEMS } from './systems.ts';
 
-const CURATOR = join(ROOT, 'interop', 'curator');
-const SOURCES = join(CURATOR, 'src', 'partner');
-const JARS = join(CURATOR, 'target', 'dependency');
 const layout = 'curator';
 
-function findMissing(): string | undefined {
-  if (SYSTEMS[0]!.missing !== undefined) return SYSTEMS[0]!.missing;
-  if (spawnSync('javac', ['-version']).status !== 0) return 'no javac in the PATH';
-  const hasJars = existsSync(JARS) && readdirSync(JARS).some((jar) => jar.includes('x-discovery'));
-  return hasJars ? undefined : 'mvn -q -B -f interop/curator/pom.xml dependency:copy-dependencies';
-}
-
-const missing = findMissing();
+const missing = SYSTEMS[0]!.missing ?? whyNoCurator();
 const title = missing === undefined ? 'Curator' : `Curator (skipped: ${missing})`;
 
 describe.skipIf(missing !== undefined)(title, () => {
-  let classes: string;
   let ensemble: Ensemble;
   let client: Client;
   let curator: Partner;
 
   beforeAll(async () => {
-    classes = mkdtempSync(join(tmpdir(), 'bellwether-client-curator-'));
-    const sources = readdirSync(SOURCES).map((name) => join(SOURCES, name));
-    const classpath = [classes, join(JARS, '*')].join(delimiter);
-    const javac = spawnSync('javac', ['-cp', classpath, '-d', classes, ...sources], {
-      encoding: 'utf8',
-    });
-    if (javac.status !== 0) throw new Error(javac.stderr);
     ensemble = await Ensemble.start(SYSTEMS[0]!, 1);
     client = await Client.connect(ensemble.connectString);
-    const java = ['-Xmx128m', '-cp', classpath, 'partner.Partner', ensemble.connectString];
-    curator = new Partner('java', java);
-    expect(await curator.read()).toBe('READY');
+    curator = await Partner.curator(ensemble.connectString);
   }, 120_000);
   afterAll(async () => {
     await curator.end();
     await client.close();
     await ensemble.stop();
-    rmSync(classes, { recursive: true, force: true });
   });
 
   testSharedRecipes({ layout, met: 'MET true true' }, () => ({ client, partner: curator }));

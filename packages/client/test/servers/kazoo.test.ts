@@ -1,5 +1,4 @@
-import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { Partner, whyNoKazoo } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
 import {
@@ -11,18 +10,13 @@ import {
   Semaphore,
 } from '../../src/recipes/index.ts';
 import { Ensemble } from './ensemble.ts';
-import { testSharedRecipes } from './partner-suite.ts';
-import { Partner, waits } from './partner.ts';
+import { testSharedRecipes, waits } from './partner-suite.ts';
 import { SYSTEMS } from './systems.ts';
 
-const PROGRAM = fileURLToPath(new URL('./kazoo_partner.py', import.meta.url));
-/** The distribution's python3 has kazoo, but another python3 may come first in the PATH. */
-const python = [process.env['PYTHON'] ?? 'python3', '/usr/bin/python3'].find(
-  (program) => spawnSync(program, ['-c', 'import kazoo']).status === 0,
-);
-const title = python === undefined ? 'kazoo (skipped: no python3 can import it)' : 'kazoo';
+const missing = SYSTEMS[0]!.missing ?? whyNoKazoo();
+const title = missing === undefined ? 'kazoo' : `kazoo (skipped: ${missing})`;
 
-describe.skipIf(python === undefined || SYSTEMS[0]!.missing !== undefined)(title, () => {
+describe.skipIf(missing !== undefined)(title, () => {
   let ensemble: Ensemble;
   let client: Client;
   let kazoo: Partner;
@@ -30,8 +24,7 @@ describe.skipIf(python === undefined || SYSTEMS[0]!.missing !== undefined)(title
   beforeAll(async () => {
     ensemble = await Ensemble.start(SYSTEMS[0]!, 1);
     client = await Client.connect(ensemble.connectString);
-    kazoo = new Partner(python!, [PROGRAM, ensemble.connectString]);
-    expect(await kazoo.read()).toBe('READY');
+    kazoo = await Partner.kazoo(ensemble.connectString);
   }, 60_000);
   afterAll(async () => {
     await kazoo.end();

@@ -1,7 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Partner } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
 import type { Client } from '../../src/client.ts';
 import { Barrier, DoubleBarrier, Lock, ReadWriteLock, Semaphore } from '../../src/recipes/index.ts';
-import { waits, type Partner } from './partner.ts';
 
 /**
  * The recipes that our client shares with every partner.
@@ -91,4 +92,9 @@ export function testSharedRecipes(
     await double.leave();
     expect(await meeting).toBe(met);
   });
+}
+
+/** Resolves with 'waits' if the promise is still pending after 150 ms. */
+export function waits(promise: Promise<unknown>): Promise<unknown> {
+  return Promise.race([promise, sleep(150, 'waits')]);
 }
