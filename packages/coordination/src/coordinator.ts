@@ -159,11 +159,18 @@ export class Coordinator {
     this.context.timeMs = timeMs;
     try {
       const outcome = this.applyCommand(payload, wanted);
+      if (this.events.deletedEphemerals.length > 0) this.reportDeletedEphemerals(timeMs);
       this.events.fire(this.context.zxid);
       return outcome;
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       return failed(ErrorCode.marshallingError);
+    }
+  }
+
+  private reportDeletedEphemerals(timeMs: number): void {
+    for (const path of this.events.deletedEphemerals.splice(0)) {
+      this.listener?.onEphemeralDeleted?.(path, timeMs);
     }
   }
 

@@ -7,6 +7,8 @@ import type { WatchTable } from './watch-table.ts';
  * none. Buffers nothing if there are no watches.
  */
 export class EventQueue {
+  /** The paths of the ephemerals that the command has deleted. The reader empties it. */
+  readonly deletedEphemerals: string[] = [];
   private readonly watches: WatchTable;
   private readonly types: WatchEventType[] = [];
   private readonly paths: string[] = [];
@@ -29,10 +31,16 @@ export class EventQueue {
     for (let i = 0; i < this.types.length; i++) {
       this.watches.fire(this.types[i]!, this.paths[i]!, this.acls[i]!, zxid);
     }
-    this.clear();
+    this.clearEvents();
   }
 
+  /** Forgets the effects of a command that has failed. */
   clear(): void {
+    this.deletedEphemerals.length = 0;
+    this.clearEvents();
+  }
+
+  private clearEvents(): void {
     this.types.length = 0;
     this.paths.length = 0;
     this.acls.length = 0;

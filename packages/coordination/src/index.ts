@@ -48,16 +48,20 @@ export { seedPathHashes } from './store/path-key.ts';
 export { SnapshotError, SnapshotErrorCode } from './snapshot-error.ts';
 export {
   adoptedSession,
+  allEphemerals,
   allZnodes,
   beginWith,
   countUnowned,
   countUnreadable,
   ephemeralCount,
+  ephemeralCountOf,
   freeze,
   isComplete,
   lastZxid,
   mayDelete,
+  ownerOf,
   ownsRoot,
   replacementOf,
+  znodeAt,
 } from './whole-state.ts';
 export { REPLACEMENT_ZXID_MAX, SNAPSHOT_CHUNK_BYTES_MAX } from './limits.ts';

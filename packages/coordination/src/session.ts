@@ -30,4 +30,6 @@ export interface SessionListener {
   onSessionAttached(session: Session, previousOwner: number): void;
   /** Called after the session's ephemerals have been deleted and their watches have fired. */
   onSessionClosed(session: Session, cause: CloseCause): void;
+  /** Called once the whole command has succeeded. `timeMs` is the time of its log entry. */
+  onEphemeralDeleted?(path: string, timeMs: number): void;
 }

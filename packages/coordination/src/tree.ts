@@ -78,6 +78,15 @@ export class Tree {
     return [...(this.ephemerals.get(sessionId) ?? [])].map((id) => this.znodes.at(id));
   }
 
+  ephemeralCountOf(sessionId: number): number {
+    return this.ephemerals.get(sessionId)?.size ?? 0;
+  }
+
+  /** Commands may be applied between two steps. A znode is valid only until the next one. */
+  *allEphemerals(): Generator<Znode, void> {
+    for (const owned of this.ephemerals.values()) yield* this.znodes.each(owned);
+  }
+
   /** Counts a znode's descendants, in linear time except for the root. */
   countBelow(znode: Znode): number {
     if (znode.path === '/') return this.znodes.size - 1;

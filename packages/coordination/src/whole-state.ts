@@ -23,6 +23,26 @@ export function ephemeralCount(coordinator: Coordinator): number {
   return coordinator['tree'].ephemeralCount;
 }
 
+export function ephemeralCountOf(coordinator: Coordinator, sessionId: number): number {
+  return coordinator['tree'].ephemeralCountOf(sessionId);
+}
+
+/** Yields all ephemerals without visiting other znodes. Commands may be applied meanwhile. */
+export function allEphemerals(coordinator: Coordinator): Iterable<ZnodeView> {
+  return coordinator['tree'].allEphemerals();
+}
+
+/** Returns the internal id of the session that owns the ephemeral at `path`. */
+export function ownerOf(coordinator: Coordinator, path: string): number | undefined {
+  const kind = coordinator['tree'].get(path)?.kind ?? 0;
+  return kind > 0 ? kind : undefined;
+}
+
+/** Returns a znode regardless of its ACL. */
+export function znodeAt(coordinator: Coordinator, path: string): ZnodeView | undefined {
+  return coordinator['tree'].get(path);
+}
+
 /** Returns all znodes in no particular order. */
 export function allZnodes(coordinator: Coordinator): Iterable<ZnodeView> {
   const { znodes } = coordinator['tree'];

@@ -27,5 +27,6 @@ export function applyDelete(context: ApplyContext, request: DeleteRequest): Erro
 export function removeZnode(context: ApplyContext, znode: Znode, parent: Znode): void {
   context.events.push(WatchEventType.nodeDeleted, znode.path, znode.acl);
   context.events.push(WatchEventType.nodeChildrenChanged, parent.path, parent.acl);
+  if (znode.kind > 0) context.events.deletedEphemerals.push(znode.path);
   context.tree.delete(znode, parent, context.zxid);
 }
