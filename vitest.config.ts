@@ -22,7 +22,7 @@ export const ISOLATED = [
   'packages/bellwether/test/e2e/{private-files,security-matrix,tls}.test.ts',
   'packages/bellwether/test/interop/{bad-links,containers,discovery}.test.ts',
   'packages/bellwether/test/log/logger.test.ts',
-  'packages/bellwether/test/server/failed-reports.test.ts',
+  'packages/bellwether/test/server/{failed-reports,report-costs}.test.ts',
   'packages/client/test/{name-servers,node-runtime}.test.ts',
   'packages/cluster/test/embedding/{divergence,failures,holds,leading}.test.ts',
   'packages/cluster/test/embedding/{restart-by-name,snapshot-check,waiting}.test.ts',

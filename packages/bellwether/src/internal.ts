@@ -19,10 +19,15 @@ export type { ZookeeperServerOptions } from './zookeeper/zookeeper-server-option
 export type { FailoversJson } from './node/reports/failover-report.ts';
 export type { NodeHealth } from './remote/cluster-check/node-health.ts';
 export type { ClusterSeen, NodeSeen } from './zookeeper/dashboard/cluster-watch.ts';
-export type { LiveNode } from './zookeeper/dashboard/live-stream.ts';
-export type { LoadReport } from './zookeeper/dashboard/load-history.ts';
+export type { GroupRow, GroupsPage } from './zookeeper/dashboard/groups.ts';
+export type { GroupElsewhere, LiveNode } from './zookeeper/dashboard/live-stream.ts';
 export type { OutlookReport } from './zookeeper/dashboard/outlook.ts';
 export type { Who } from './zookeeper/dashboard/questions.ts';
 export type { SearchResult } from './zookeeper/dashboard/search.ts';
 export type { SessionRow, SessionsPage } from './zookeeper/dashboard/sessions.ts';
 export type { ChildrenPage, ChildRow, ZnodeShown } from './zookeeper/dashboard/znodes.ts';
+export type { ClusterLoadReport } from './zookeeper/load/cluster-load.ts';
+export type { ContenderRow } from './zookeeper/recipes/contenders.ts';
+export type { JobRow, JobsReport } from './zookeeper/recipes/jobs.ts';
+export type { LockRow, LocksReport } from './zookeeper/recipes/locks.ts';
+export type { InstanceRow, ServiceRow, ServicesReport } from './zookeeper/recipes/services.ts';

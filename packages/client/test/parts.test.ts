@@ -2,11 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { whenAborted } from '../src/abort-listeners.ts';
 import { digestAcl } from '../src/acls.ts';
 import { Chroot, joinPath, nameOf, parentOf } from '../src/paths.ts';
-import {
-  contenderName,
-  sortContenders,
-  uniquePrefix,
-} from '../src/recipes/support/contender-names.ts';
+import { contenderName, sortContenders, uniquePrefix } from '@bellwether/protocol';
 import { decodeInstance, encodeInstance } from '../src/recipes/service-instance.ts';
 import { Backoff } from '../src/session/connector.ts';
 import { Deque } from '../src/session/deque.ts';

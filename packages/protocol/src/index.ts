@@ -10,6 +10,7 @@ export * from './limits.ts';
 export * from './jute-reader.ts';
 export * from './jute-writer.ts';
 export * from './op-code.ts';
+export * from './contender-names.ts';
 export * from './error-code.ts';
 export * from './create-mode.ts';
 export * from './ephemeral-owner.ts';

@@ -3,6 +3,7 @@ import { NO_OPTIONS, realTime } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import { APPS_PATH, encodeName } from '../common/app-znodes.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { Backend, BackupFiles } from './backend.ts';
 import { openContext, type OpenContext, type ReplicaIdentity } from './context.ts';
@@ -22,7 +23,7 @@ import { openLock, openSemaphore, type AppLock } from './locks/lock.ts';
 import { AppQueue } from './locks/queue.ts';
 import { AppMembers } from './members.ts';
 import { DRAIN_MS } from './limits.ts';
-import { checkName, encodeName } from './object-path.ts';
+import { checkName } from './object-path.ts';
 import { keepSessionMargin } from './session-margin.ts';
 
 /** Events of an application. */
@@ -238,7 +239,7 @@ export async function openApp<Metadata = unknown>(
   const { client, replica } = backend;
   const { name, metadata, log } = options;
   checkName(name, 'name');
-  const root = `/apps/${encodeName(name)}`;
+  const root = `${APPS_PATH}/${encodeName(name)}`;
   let app: App<Metadata> | undefined;
   let errors = 0;
   const reportError = (thrown: unknown, source: string): void => {

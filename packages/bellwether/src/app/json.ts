@@ -23,17 +23,6 @@ export function encodeJson(value: unknown, what: string, bytesMax: number): Buff
   throw new ClusterError('PROPOSAL_TOO_LARGE', message);
 }
 
-/** Decodes a record of our own. Returns undefined unless the znode holds a JSON object. */
-export function decodeRecord<Fields>(data: Buffer | undefined): Partial<Fields> | undefined {
-  if (data === undefined || data.length === 0) return undefined;
-  try {
-    const value: unknown = JSON.parse(data.toString());
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** The message of anything that was thrown. */
 export function messageOf(error: unknown): string {
   const message = (error as Error | null | undefined)?.message;

@@ -3,10 +3,10 @@ import { NO_OPTIONS, type CallOptions } from '@bellwether/basics';
 import type { DataAndStat } from '@bellwether/client';
 import { withDeadline } from '@bellwether/client/internal';
 import { ChildrenCache, PersistentEphemeral } from '@bellwether/client/recipes';
+import { decodeName, decodeRecord, encodeName } from '../common/app-znodes.ts';
 import type { AppContext, ReplicaIdentity } from './context.ts';
-import { decodeRecord, encodeJson } from './json.ts';
+import { encodeJson } from './json.ts';
 import { METADATA_BYTES_MAX } from './limits.ts';
-import { decodeName, encodeName } from './object-path.ts';
 
 /** A replica that has joined the application. */
 export interface AppMember<Metadata = unknown> extends ReplicaIdentity {

@@ -63,3 +63,9 @@ export function directoryArgument(text: string): string {
   if (text !== '-' && text !== '') return text;
   throw new InvalidArgumentError('It must name a directory.');
 }
+
+export function znodeArgument(text: string): string {
+  const path = text.replace(/(?<=.)\/$/, '');
+  if (path === '/' || /^(\/[^/]+)+$/.test(path)) return path;
+  throw new InvalidArgumentError('It must be the path of a znode, like /app.');
+}

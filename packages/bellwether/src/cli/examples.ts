@@ -10,6 +10,8 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   delete: 'bellwether delete /app --recursive',
   shell: 'bellwether shell --server db1:2181,db2:2181',
   health: 'bellwether health --server db1:2181,db2:2181',
+  locks: 'bellwether locks /app --server db1:2181',
+  services: 'bellwether services --json --server db1:2181',
   status: 'bellwether status --server db1:2181,db2:2181',
   failovers: 'bellwether failovers --server db1:2181,db2:2181',
   'members list': 'bellwether members list --server db1:2181',

@@ -16,6 +16,7 @@ import { addImport, addInspect } from './migrate/import-command.ts';
 import { addTakeover } from './migrate/takeover-command.ts';
 import { addMeasure } from './plan/measure-command.ts';
 import { addPlan } from './plan/plan-command.ts';
+import { addRecipes } from './recipes/recipes-command.ts';
 import { bareProgram } from './run-program.ts';
 import { addServe } from './serve/serve-command.ts';
 import { addTls, serverOption } from './server-option.ts';
@@ -66,6 +67,7 @@ export function buildProgram(onExitCode: (code: number) => void): Command {
   addKeys(program);
   addShell(program, onExitCode);
   addHealth(program, onExitCode);
+  addRecipes(program, onExitCode);
   addStatus(program, onExitCode);
   addFailovers(program, onExitCode);
   addMembers(program, onExitCode);

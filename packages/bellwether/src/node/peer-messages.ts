@@ -24,6 +24,10 @@ export const MessageKind = {
   backupRecord: -70,
   viewQuestion: -80,
   viewAnswer: -81,
+  clientsQuestion: -110,
+  clientsAnswer: -111,
+  loadQuestion: -112,
+  loadAnswer: -113,
 } as const;
 export type MessageKind = (typeof MessageKind)[keyof typeof MessageKind];
 

@@ -37,7 +37,7 @@ export function zookeeperProtocol(
       const backups = new ClusterBackups(groups);
       return {
         commands: zookeeperCommands(backups),
-        createPages: () => new Dashboard(service, predict, serverHosting(defaultGroup)),
+        createPages: () => new Dashboard(service, predict, serverHosting(groups)),
         metricsText: zookeeperMetricsText(service.inspection),
         saveBackup: (file) => backups.save(file),
         onStarted: (result) => audit?.onStarted(result),

@@ -24,9 +24,12 @@ import type { ClientSocket } from './connections/client-socket.ts';
 import { ServerStats } from './connections/server-stats.ts';
 import { EntryApplier } from './entry-applier.ts';
 import { SERVER_LIMITS } from './limits.ts';
+import { ClusterLoad } from './load/cluster-load.ts';
 import { Maintenance } from './maintenance.ts';
 import { Reconfigurations } from './members/reconfigurations.ts';
+import { LockReleases } from './recipes/lock-releases.ts';
 import { Inspection } from './reports/inspection.ts';
+import { SessionClients } from './reports/session-clients.ts';
 import { unimportedData } from './reports/unimported-data.ts';
 import { Answers } from './requests/answers.ts';
 import { OwnEntries } from './requests/own-entries.ts';
@@ -55,6 +58,9 @@ export class ZookeeperServer implements ProtocolService {
   readonly coordinator: Coordinator;
   readonly stats = new ServerStats();
   readonly inspection: Inspection;
+  readonly sessionClients: SessionClients;
+  readonly clusterLoad: ClusterLoad;
+  readonly lockReleases: LockReleases;
   readonly backups: Backups;
   readonly access: AdminAccess;
   readonly #connections = new ClientConnections();
@@ -87,6 +93,9 @@ export class ZookeeperServer implements ProtocolService {
     this.replica = replica;
     this.coordinator = coordinator;
     this.inspection = inspection;
+    this.sessionClients = new SessionClients(inspection);
+    this.clusterLoad = new ClusterLoad(inspection);
+    this.lockReleases = new LockReleases(coordinator);
     this.backups = maintenance.backups;
     this.access = adminAccess(inspection, maintenance.backups, audit);
     this.#order = order;
@@ -137,6 +146,7 @@ export class ZookeeperServer implements ProtocolService {
   /** The sessions stay open, and their clients reconnect to other servers. */
   async close(): Promise<void> {
     const closed = this.#listener.close();
+    this.clusterLoad.close();
     this.#connections.holdAll();
     const vitals = this.replica.status?.vitals;
     const drainMs = SERVER_LIMITS.drainMsMax + (vitals ? commitAllowanceMs(vitals) : 0);
@@ -149,6 +159,7 @@ export class ZookeeperServer implements ProtocolService {
 
   abandon(): void {
     void this.#listener.close();
+    this.clusterLoad.close();
     this.#connections.destroyAll();
   }
 
@@ -250,6 +261,7 @@ export class ZookeeperServer implements ProtocolService {
 
   onRestoreEnd(appliedIndex: LogIndex): void {
     this.coordinator.restoreEnd(appliedIndex);
+    this.lockReleases.forgetAll();
   }
 
   #coordinatorWith(quotaWarnings: QuotaWarnings): Coordinator {
@@ -258,6 +270,7 @@ export class ZookeeperServer implements ProtocolService {
         onSessionCreated: (session) => this.#maintenance.sessions.onSessionOpened(session),
         onSessionAttached: (session) => this.#onSessionAttached(session),
         onSessionClosed: (session, cause) => this.#onSessionClosed(session, cause),
+        onEphemeralDeleted: (path, timeMs) => this.lockReleases.onDeleted(path, timeMs),
       },
       (exceeded) => quotaWarnings.onExceeded(exceeded),
     );

@@ -4,7 +4,6 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterWatch } from '../../src/zookeeper/dashboard/cluster-watch.ts';
 import { DASHBOARD_LIMITS } from '../../src/zookeeper/dashboard/limits.ts';
 import { type LiveNode, LiveStream } from '../../src/zookeeper/dashboard/live-stream.ts';
-import { LoadHistory } from '../../src/zookeeper/dashboard/load-history.ts';
 import { serverHosting } from '../../src/zookeeper/dashboard/server-hosting.ts';
 import { TestServer } from '../server/support/test-server.ts';
 
@@ -24,7 +23,6 @@ class Viewer extends EventEmitter {
 
 describe('a leader change that the status reports a moment later', () => {
   let server: TestServer;
-  let load: LoadHistory;
   let live: LiveStream;
   let catchUp: () => void;
 
@@ -32,12 +30,8 @@ describe('a leader change that the status reports a moment later', () => {
     server = await TestServer.start();
     const { inspection } = server.server;
     vi.useFakeTimers();
-    load = new LoadHistory(inspection, () => 0);
-    live = new LiveStream(
-      inspection,
-      load,
-      new ClusterWatch(serverHosting(inspection.replica).observe),
-    );
+    const cluster = new ClusterWatch((ms) => serverHosting().observe(inspection.replica, ms));
+    live = new LiveStream(server.server, cluster, () => true);
     const status = inspection.status!;
     const former = { ...status, leadership: { ...status.leadership, leaderId: 3 } };
     const told = vi.spyOn(server.replica, 'status', 'get').mockReturnValue(former);
@@ -45,7 +39,6 @@ describe('a leader change that the status reports a moment later', () => {
   });
   afterEach(async () => {
     live.close();
-    load.close();
     vi.useRealTimers();
     vi.restoreAllMocks();
     await server.stop();

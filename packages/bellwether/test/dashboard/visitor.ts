@@ -34,7 +34,7 @@ export class Visitor {
     const dashboard = new Dashboard(
       server.server,
       (node) => Promise.resolve(predictFor(node)),
-      serverHosting(server.server.replica),
+      serverHosting(),
     );
     this.#admin = server.admin(config, dashboard);
   }
@@ -72,6 +72,10 @@ export class Visitor {
 
   async ask(path: string, headers = {}, options: RequestOptions = {}): Promise<Answer> {
     return await answerOf(await this.open(`/api/${path}`, { headers, ...options }));
+  }
+
+  async command(path: string, headers = {}): Promise<Answer> {
+    return await answerOf(await this.open(`/commands/${path}`, { headers }));
   }
 
   async change(name: string, body: object, headers = {}): Promise<Answer> {

@@ -4,7 +4,7 @@ import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { ChildrenCache, type ChildrenByName } from './children-cache.ts';
 import { keepEphemeral, type PersistentEphemeral } from './persistent-ephemeral.ts';
-import type { Layout } from './support/contender-names.ts';
+import type { Layout } from '@bellwether/protocol';
 import type { ChangesOptions, Follower } from './support/follower.ts';
 import { waitFor, type WaitOptions } from './support/wait.ts';
 

@@ -19,7 +19,7 @@ export type { HealthCheck, Registration } from './service-registration.ts';
 export { ServiceRegistry, type Registering, type RegisterOptions } from './service-registry.ts';
 export { SharedValue } from './shared-value.ts';
 export { TreeCache, type TreeCacheOptions, type TreeChange } from './tree-cache.ts';
-export type { Layout } from './support/contender-names.ts';
+export type { Layout } from '@bellwether/protocol';
 export type { ChangesOptions, Follower } from './support/follower.ts';
 export type { Hold, WhenSuspended } from './support/hold.ts';
 export type { WaitOptions } from './support/wait.ts';

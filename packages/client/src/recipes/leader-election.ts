@@ -7,7 +7,7 @@ import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { Alarm } from './support/alarm.ts';
-import { sortContenders } from './support/contender-names.ts';
+import { sortContenders } from '@bellwether/protocol';
 import { CHANGES_OPTIONS, type ChangesOptions } from './support/follower.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
 import { acquire, nearest, type WaitQueueOptions } from './support/wait-queue.ts';

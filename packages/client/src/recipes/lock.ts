@@ -2,7 +2,7 @@ import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { checkOptions } from '../arguments.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold, type WhenSuspended } from './support/hold.ts';
-import type { Layout } from './support/contender-names.ts';
+import type { Layout } from '@bellwether/protocol';
 import { acquire, nearest, tryAcquire, type WaitQueueOptions } from './support/wait-queue.ts';
 import type { WaitOptions } from './support/wait.ts';
 import { workWith } from './support/work.ts';

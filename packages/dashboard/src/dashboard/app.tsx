@@ -2,11 +2,16 @@ import { useEffect, useRef } from 'preact/hooks';
 import { Notice, Top } from '../ui/index.ts';
 import { ClusterTab } from './cluster/cluster-tab.tsx';
 import { FailoversTab } from './failovers/failovers-tab.tsx';
+import { GroupElsewhereNotice, GroupSelector } from './groups/group-selector.tsx';
+import { GroupsTab } from './groups/groups-tab.tsx';
 import type { Parts } from './link/parts.ts';
 import { useStore } from './link/store.ts';
 import { LoadTab } from './load/load-tab.tsx';
 import { Login } from './login.tsx';
 import { OperateTab } from './operate/operate-tab.tsx';
+import { JobsTab } from './recipes/jobs-tab.tsx';
+import { LocksTab } from './recipes/locks-tab.tsx';
+import { ServicesTab } from './recipes/services-tab.tsx';
 import { hrefOf, type Route, type Tab, TABS, useRoute } from './route.ts';
 import { SessionsTab } from './sessions/sessions-tab.tsx';
 import { ViewFrom } from './view-from.tsx';
@@ -15,9 +20,9 @@ import { ZnodesTab } from './znodes/znodes-tab.tsx';
 export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   const state = useStore(link.state);
   const route = useRoute();
-  // An application has its own login, and its replicas manage their members themselves.
+  // An application has its own login and no named groups, and its replicas manage their members themselves.
   const isEmbedded = useStore(api.who)?.embedded === true;
-  const tabs = TABS.filter(([tab]) => !isEmbedded || tab !== 'operate');
+  const tabs = TABS.filter(([tab]) => !isEmbedded || (tab !== 'operate' && tab !== 'groups'));
   const { address } = state;
   useEffect(() => {
     // The user may have a different identity on another node.
@@ -27,6 +32,7 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   return (
     <>
       <Top page="dashboard">
+        {route.tab !== 'groups' && <GroupSelector {...parts} tab={route.tab} />}
         <ViewFrom link={link} state={state} />
         {!isEmbedded && <Login api={api} />}
       </Top>
@@ -38,7 +44,7 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
             <span>Trying the other nodes. The data below may be out of date.</span>
           </Notice>
         )}
-        <CurrentTab route={route} parts={parts} />
+        <CurrentTab key={state.group} route={route} parts={parts} />
       </main>
     </>
   );
@@ -54,7 +60,7 @@ function Tabs({ tabs, current }: TabsProps) {
   useEffect(() => {
     // On a phone, the current tab may be scrolled out of view.
     const link = links.current?.querySelector('[aria-current]');
-    link?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    link?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [current]);
   return (
     <nav ref={links} class="tabs" aria-label="Views">
@@ -68,7 +74,18 @@ function Tabs({ tabs, current }: TabsProps) {
 }
 
 function CurrentTab({ route, parts }: { readonly route: Route; readonly parts: Parts }) {
+  const { group, live, elsewhere } = parts.state;
+  const path = route.rest === '' ? '/' : route.rest;
+  if (route.tab === 'groups') return <GroupsTab {...parts} />;
+  if (elsewhere !== undefined) return <GroupElsewhereNotice {...elsewhere} />;
+  if (group !== '' && live === undefined) return <p class="muted">Connecting …</p>;
   switch (route.tab) {
+    case 'locks':
+      return <LocksTab {...parts} path={path} />;
+    case 'services':
+      return <ServicesTab {...parts} path={path} />;
+    case 'jobs':
+      return <JobsTab {...parts} path={path} />;
     case 'cluster':
       return <ClusterTab {...parts} />;
     case 'failovers':
@@ -76,7 +93,7 @@ function CurrentTab({ route, parts }: { readonly route: Route; readonly parts: P
     case 'load':
       return <LoadTab {...parts} />;
     case 'znodes':
-      return <ZnodesTab {...parts} path={route.rest === '' ? '/' : route.rest} />;
+      return <ZnodesTab {...parts} path={path} />;
     case 'sessions':
       return <SessionsTab {...parts} />;
     case 'operate':

@@ -32,6 +32,13 @@ export function duration(ms: number): string {
   return rest === 0 ? first : `${first} ${rest} ${smaller}`;
 }
 
+/** A distance from the present, to the second: "12 s ago", "in 2 h 5 min". */
+export function relative(ms: number): string {
+  const wholeMs = Math.floor(Math.abs(ms) / 1_000) * 1_000;
+  if (wholeMs === 0) return 'now';
+  return ms < 0 ? `${duration(wholeMs)} ago` : `in ${duration(wholeMs)}`;
+}
+
 const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 export function size(bytes: number): string {

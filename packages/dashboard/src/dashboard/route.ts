@@ -2,10 +2,14 @@ import { useEffect, useState } from 'preact/hooks';
 
 export const TABS = [
   ['cluster', 'Cluster'],
-  ['failovers', 'Failovers'],
-  ['load', 'Load'],
+  ['locks', 'Locks'],
+  ['services', 'Services'],
+  ['jobs', 'Jobs'],
   ['znodes', 'Znodes'],
   ['sessions', 'Sessions'],
+  ['groups', 'Groups'],
+  ['load', 'Load'],
+  ['failovers', 'Failovers'],
   ['operate', 'Operate'],
 ] as const;
 export type Tab = (typeof TABS)[number][0];
@@ -15,19 +19,24 @@ export interface Route {
   readonly tab: Tab;
   /** The part of the URL after the tab name: a znode path. */
   readonly rest: string;
+  /** '' for the default group. */
+  readonly group: string;
 }
 
-export function hrefOf(tab: Tab, rest = ''): string {
-  return `#/${tab}${rest.split('/').map(encodeURIComponent).join('/')}`;
+/** @param group default: the current one */
+export function hrefOf(tab: Tab, rest = '', group = parseRoute(location.hash).group): string {
+  const query = group === '' ? '' : `?group=${encodeURIComponent(group)}`;
+  return `#/${tab}${rest.split('/').map(encodeURIComponent).join('/')}${query}`;
 }
 
 export function parseRoute(hash: string): Route {
-  const [, name = '', rest = ''] = /^#\/(\w+)(.*)$/.exec(hash) ?? [];
+  const [, name = '', rest = '', query] = /^#\/(\w+)([^?]*)(.*)$/.exec(hash) ?? [];
   const tab = TABS.find(([each]) => each === name)?.[0] ?? 'cluster';
+  const group = new URLSearchParams(query).get('group') ?? '';
   try {
-    return { tab, rest: decodeURIComponent(rest) };
+    return { tab, rest: decodeURIComponent(rest), group };
   } catch {
-    return { tab, rest: '' };
+    return { tab, rest: '', group };
   }
 }
 

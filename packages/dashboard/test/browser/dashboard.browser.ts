@@ -1,55 +1,40 @@
 import { availableParallelism, loadavg } from 'node:os';
 import { Client } from '@bellwether/client';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { CHROMIUM, FLAGS } from './chromium.ts';
+import { CHROMIUM } from './chromium.ts';
 import { DevCluster } from './dev-cluster.ts';
 import { picture } from './pictures.ts';
+import { expectToFit, PHONE, type ViewOptions, Viewer } from './viewer.ts';
 
-const SIZE = { width: 1200, height: 760 };
 /** Znodes created per transaction. */
 const BATCH_SIZE = 5_000;
-const PHONE = { width: 390, height: 800 };
 const SCRIPT = '<script>document.title="hacked"</script>';
 /** A similar payload without slashes, for use as a znode name. */
 const IMAGE = '<script><img src="x" onerror="document.title=1">';
 
 describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
-  let browser: Browser;
+  let viewer: Viewer;
   let cluster: DevCluster;
   let client: Client;
   let page: Page;
-  const errors: string[] = [];
 
   beforeAll(async () => {
     cluster = await DevCluster.start('--restart');
     client = await Client.connect(cluster.clients);
     await client.create('/app', '{"name":"shop","replicas":3,"big":12345678901234567890}');
     await client.create(`/${IMAGE}`, SCRIPT);
-    browser = await chromium.launch({ executablePath: CHROMIUM!, args: FLAGS });
+    viewer = await Viewer.launch();
   });
   afterAll(async () => {
-    await browser?.close();
+    await viewer?.close();
     await client?.close();
     await cluster?.stop();
   });
-  afterEach(async () => {
-    await page.context().close();
-    expect(errors.splice(0)).toEqual([]);
-  });
+  afterEach(() => viewer.closePages());
 
-  async function open(
-    hash = '',
-    options: Parameters<Browser['newContext']>[0] = {},
-  ): Promise<void> {
-    const context = await browser.newContext({ viewport: SIZE, ...options });
-    page = await context.newPage();
-    // Shorter than the test timeout, so that a failure names the locator.
-    page.setDefaultTimeout(15_000);
-    page.on('pageerror', (error) => errors.push(error.message));
-    page.on('console', (message) => {
-      if (/Content Security Policy/.test(message.text())) errors.push(message.text());
-    });
+  async function open(hash = '', options: ViewOptions = {}): Promise<void> {
+    page = await viewer.newPage(options);
     await page.addInitScript(markWhenHealthy);
     await page.goto(`${cluster.pages(1)}${hash}`);
   }
@@ -64,6 +49,8 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.getByText('Healthy', { exact: true }).waitFor();
     const [shown] = await page.evaluate(() => performance.getEntriesByName('healthy'));
     expectWithinASecond(shown!.startTime);
+    expect(await page.locator('.map-node').count()).toBe(3);
+    await expect.poll(() => page.locator('.links [data-state=up]').count()).toBe(6);
     await picture(page, 'dashboard-cluster');
   });
 
@@ -79,6 +66,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
       await page.evaluate(untilAnotherLeads, old);
       expectWithinASecond(performance.now() - killedMs);
       await page.getByText('does not answer').first().waitFor();
+      await expect.poll(() => page.locator('.links [data-state=cut]').count()).toBe(4);
       await picture(page, 'dashboard-node-lost');
     });
     await page.getByText('Healthy', { exact: true }).waitFor();
@@ -163,7 +151,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await row.getByText('127.0.0.1').waitFor();
     await picture(page, 'dashboard-sessions');
     await row.getByRole('button', { name: 'Close' }).click();
-    await row.getByRole('button', { name: 'Confirm close' }).click();
+    await page.getByRole('button', { name: 'Confirm close' }).click();
     await page.getByText(`Session ${id} is closed.`).waitFor();
     await expect.poll(() => client.exists('/here')).toBeNull();
     await other.close();
@@ -178,8 +166,8 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(ground).toBe('rgb(16, 20, 27)');
     await page.locator('canvas').nth(5).waitFor();
     const shown = page
-      .getByText(/^reads [1-9]/)
-      .first()
+      .getByRole('region', { name: /^Reads/ })
+      .getByText(/^node 1 [1-9]/)
       .waitFor();
     const work = async (): Promise<void> => {
       const reads = Array.from({ length: 20 }, () => busy.getData('/busy'));
@@ -195,10 +183,9 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   test.each(['cluster', 'failovers', 'load', 'znodes/app', 'sessions', 'operate'])(
     'fits a phone: %s',
     async (tab) => {
-      await open(`#/${tab}`, { viewport: PHONE, hasTouch: true, isMobile: true });
+      await open(`#/${tab}`, PHONE);
       await page.locator('main .panel').first().waitFor();
-      const width = await page.evaluate(() => document.documentElement.scrollWidth);
-      expect(width).toBeLessThanOrEqual(PHONE.width);
+      await expectToFit(page);
       await picture(page, tab === 'cluster' ? 'dashboard-phone' : `phone-${tab.slice(0, 6)}`);
     },
   );

@@ -1,9 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { findFreePortBlock } from '@bellwether/testbed';
 
 const CLI = fileURLToPath(new URL('../../../bellwether/dist/cli.js', import.meta.url));
@@ -42,6 +43,12 @@ export class DevCluster {
 
   get clients(): string {
     return [0, 1, 2].map((offset) => `127.0.0.1:${this.port + offset}`).join(',');
+  }
+
+  /** Runs a command against the cluster, and resolves with its output. */
+  async run(...args: readonly string[]): Promise<string> {
+    const all = [CLI, ...args, '--server', this.clients];
+    return (await promisify(execFile)(process.execPath, all)).stdout;
   }
 
   /** Returns a node's dashboard URL. */

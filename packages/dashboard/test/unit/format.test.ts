@@ -1,7 +1,15 @@
 import { expect, it } from 'vitest';
-import { availability, duration, figure, size, time } from '../../src/dashboard/format.ts';
+import {
+  availability,
+  duration,
+  figure,
+  relative,
+  size,
+  time,
+} from '../../src/dashboard/format.ts';
 import { addressOf } from '../../src/dashboard/link/node-address.ts';
 import type { NodeSeen } from '../../src/dashboard/link/messages.ts';
+import { CHARTS, inOneUnit } from '../../src/dashboard/load/charts.ts';
 import { hrefOf, parseRoute } from '../../src/dashboard/route.ts';
 import { quoted } from '../../src/dashboard/operate/command-line.tsx';
 
@@ -32,15 +40,29 @@ it('formats numbers for display', () => {
     '99.95 %',
     '0 %',
   ]);
+  expect([-61_000, 999, 12_345].map(relative)).toEqual(['1 min 1 s ago', 'now', 'in 12 s']);
   expect(time(0)).toMatch(/^1 Jan/);
+});
+
+it('gives all lines of a chart the same unit', () => {
+  const traffic = CHARTS.find(({ measure }) => measure === 'bytesPerSecond')!;
+  const lines = [512 * 1_024, 3 * 2 ** 20].map((value, node) => ({ node, values: [value] }));
+  const scaled = [{ values: [0.5] }, { values: [3] }];
+  expect(inOneUnit(traffic, lines)).toMatchObject({ unit: 'MiB/s', lines: scaled });
 });
 
 it('round-trips any znode path through a URL', () => {
   for (const path of ['/', '/a/b', '/<script>', '/50%/ü?#&']) {
-    expect(parseRoute(hrefOf('znodes', path))).toEqual({ tab: 'znodes', rest: path });
+    for (const group of ['', 'a.b']) {
+      expect(parseRoute(hrefOf('znodes', path, group))).toEqual({
+        tab: 'znodes',
+        rest: path,
+        group,
+      });
+    }
   }
-  expect(parseRoute('#/znodes/%')).toEqual({ tab: 'znodes', rest: '' });
-  expect(parseRoute('#/nowhere')).toEqual({ tab: 'cluster', rest: '' });
+  expect(parseRoute('#/znodes/%')).toEqual({ tab: 'znodes', rest: '', group: '' });
+  expect(parseRoute('#/nowhere')).toEqual({ tab: 'cluster', rest: '', group: '' });
 });
 
 it('finds the URL at which this browser can reach a node', () => {

@@ -1,9 +1,9 @@
 import { isClientError, type Client } from '@bellwether/client';
 import { retry, withDeadline } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import { decodeRecord, encodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
-import { decodeRecord } from '../json.ts';
-import { checkName, encodeName } from '../object-path.ts';
+import { checkName } from '../object-path.ts';
 
 /** The part of node-cron's `RunCoordinator` that claims a tick. */
 export interface NodeCronCoordinator {

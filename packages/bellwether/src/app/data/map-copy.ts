@@ -1,8 +1,9 @@
 import { type Client, type ClientError, isClientError, type ReadAnswer } from '@bellwether/client';
 import { pause, retry } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import { decodeName, encodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
-import { decodeName, encodeName, objectPath } from '../object-path.ts';
+import { objectPath } from '../object-path.ts';
 import { listChildren } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { type Entry, parseEntry } from './map-entry.ts';

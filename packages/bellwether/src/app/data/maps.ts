@@ -1,8 +1,9 @@
 import { NO_OPTIONS } from '@bellwether/basics';
 import { isClientError, type WatchStream } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
+import { decodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
-import { decodeName, NAME_LENGTH_MAX } from '../object-path.ts';
+import { NAME_LENGTH_MAX } from '../object-path.ts';
 import { settlesWithin } from '../within.ts';
 import { listChildren } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';

@@ -7,9 +7,10 @@ import {
 } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { ClusterError } from '@bellwether/cluster';
+import { encodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
 import { checkOptions } from '../arguments.ts';
-import { checkName, encodeName } from '../object-path.ts';
+import { checkName } from '../object-path.ts';
 import { call, inAnySession, listChildren } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { RateWindow } from './rate-window.ts';

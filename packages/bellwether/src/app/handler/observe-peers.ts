@@ -21,7 +21,7 @@ export function observePeers(
   const ask = async (server: Server): Promise<ServerAnswer> => {
     const id = ids.get(server)!;
     const askedMs = realTime.nowMs();
-    const answer = await views.ask(id, timeoutMs / 2);
+    const answer = await views.ask(id, {}, timeoutMs / 2);
     if (answer === undefined) return { ...silentAnswer(server), id, failure: NO_ANSWER };
     const answerMs = realTime.nowMs() - askedMs;
     return { ...answerFromView(server, answer.view), version: answer.version, answerMs };

@@ -4,7 +4,7 @@ import { Refusal } from '../../common/refusal.ts';
 import type { Exchange } from '../../node/http/http-listener.ts';
 import { NODE_METRICS } from '../../node/metrics/node-metrics.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
-import { PeerViews } from '../../node/peer-views.ts';
+import { type PeerViews, peerViews } from '../../node/peer-views.ts';
 import type { Replica } from '../../node/replica.ts';
 import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import type { Predict } from '../../zookeeper/dashboard/outlook.ts';
@@ -26,7 +26,7 @@ export class ServerRoutes {
 
   constructor(replica: Replica<ZookeeperServer>, options: { readonly allowChanges: boolean }) {
     this.#replica = replica;
-    this.#views = new PeerViews(replica);
+    this.#views = peerViews(replica);
     this.#allowChanges = options.allowChanges;
   }
 
@@ -61,7 +61,7 @@ export class ServerRoutes {
     ]);
     return new Dashboard(this.#replica.service, predict, {
       pagesDirectory,
-      observe: (timeoutMs) => observePeers(this.#replica, this.#views, timeoutMs),
+      observe: (replica, timeoutMs) => observePeers(replica, this.#views, timeoutMs),
       embedding: { allowChanges: this.#allowChanges },
     });
   }

@@ -1,7 +1,7 @@
 import { isClientError, parentOf, type Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import type { Hold } from '@bellwether/client/recipes';
-import { decodeRecord } from '../json.ts';
+import { decodeRecord } from '../../common/app-znodes.ts';
 import type { CronState } from './cron-state.ts';
 
 /** Returns undefined for a job that has never been scheduled, or whose data is not a state. */

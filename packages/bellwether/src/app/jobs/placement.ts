@@ -1,9 +1,8 @@
 import { realTime } from '@bellwether/basics';
 import { nameOf, parentOf, type DataAndStat } from '@bellwether/client';
 import { PersistentEphemeral, TreeCache } from '@bellwether/client/recipes';
+import { decodeName, decodeRecord, encodeName } from '../../common/app-znodes.ts';
 import type { AppContext, ReplicaIdentity } from '../context.ts';
-import { decodeRecord } from '../json.ts';
-import { decodeName, encodeName } from '../object-path.ts';
 import { planRoles, type RoleView } from './plan.ts';
 
 export type RoleKind = 'singleton' | 'cron';

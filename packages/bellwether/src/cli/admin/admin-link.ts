@@ -106,6 +106,14 @@ export class AdminLink {
     throw this.#refusal(response, fields);
   }
 
+  /** Runs a command that answers with a list under its own name. */
+  async report(name: string, query: URLSearchParams): Promise<JsonFields> {
+    const response = await this.#ask('GET', `${name}?${query.toString()}`);
+    const fields = await fieldsOf(response);
+    if (Array.isArray(fields[name])) return fields;
+    throw this.#refusal(response, fields);
+  }
+
   async #download<T>(command: string, use: (content: BackupContent) => Promise<T>): Promise<T> {
     const response = await this.#ask('GET', command);
     try {

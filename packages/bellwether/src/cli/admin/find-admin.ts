@@ -6,6 +6,7 @@ import {
 } from '../../remote/admin/admin-endpoint.ts';
 import { healthIn, describeOutage } from '../../remote/cluster-check/cluster-health.ts';
 import { observe } from '../../remote/cluster-check/observation.ts';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';
 import type { ClusterOptions } from './admin-options.ts';
 
@@ -16,16 +17,24 @@ const OFFLINE = '\n"backup --from" and "restore --to" work on data directories, 
  * Finds the admin server of a serving node, preferring one on this machine.
  *
  * @param otherWay appended to the error message if there is none
+ * @param group restricts the search to its nodes
  * @throws UserError
  */
 export async function findAdmin(
   options: ClusterOptions,
   otherWay = OFFLINE,
+  group?: Pick<GroupReport, 'name' | 'nodes'>,
 ): Promise<AdminEndpoint> {
   const { server, admin, timeout } = options;
   if (admin !== undefined) return endpointAt(admin, options);
   const observation = await observe(server, Math.min(timeout, SURVEY_MS_MAX));
-  const serving = observation.answers.filter(({ state }) => state === 'serving');
+  const serving = observation.answers.filter(
+    ({ state, view }) => state === 'serving' && (group?.nodes.includes(view?.node ?? -1) ?? true),
+  );
+  if (serving.length === 0 && group !== undefined) {
+    const advice = `add one of its nodes (${group.nodes.join(', ')}) to --server, or start one`;
+    throw new UserError(`no node of group ${group.name} answers: ${advice}${otherWay}`);
+  }
   if (serving.length === 0) {
     throw new UserError(`${describeOutage(await healthIn(observation))}${otherWay}`);
   }

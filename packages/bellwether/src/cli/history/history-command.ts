@@ -7,7 +7,7 @@ import {
   type PointInTime,
 } from '../../zookeeper/history/point-in-time.ts';
 import { withCluster } from '../admin/admin-options.ts';
-import { wholeArgument } from '../arguments.ts';
+import { wholeArgument, znodeArgument } from '../arguments.ts';
 import type { HistoryOptions } from './history.ts';
 
 const POINT_HELP =
@@ -84,10 +84,4 @@ function pointArgument(text: string): PointInTime {
   const ageMs = parseDuration(age.replaceAll(UNIT_WORD, (word) => word.charAt(0))) ?? Infinity;
   if (ageMs <= Date.now()) return { timeMs: Math.floor(Date.now() - ageMs) };
   throw new InvalidArgumentError(`It must be ${POINT_HELP}.`);
-}
-
-function znodeArgument(text: string): string {
-  const path = text.replace(/(?<=.)\/$/, '');
-  if (path === '/' || /^(\/[^/]+)+$/.test(path)) return path;
-  throw new InvalidArgumentError('It must be the path of a znode, like /app.');
 }

@@ -17,9 +17,10 @@ import {
 } from '../../zookeeper/history/point-in-time.ts';
 import { counted } from '../backup/restore-text.ts';
 import { withFileErrors } from '../file-work.ts';
-import { type HistorySource, linkToHistory } from './past-tree.ts';
+import type { GroupOptions } from '../admin/group-link.ts';
+import { linkToHistory } from './past-tree.ts';
 
-export interface HistoryOptions extends HistorySource, Omit<ChangeQuery, 'path'> {
+export interface HistoryOptions extends GroupOptions, Omit<ChangeQuery, 'path'> {
   readonly from?: string;
   readonly json: boolean;
 }

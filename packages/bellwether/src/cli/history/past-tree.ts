@@ -1,33 +1,15 @@
 import { freeze } from '@bellwether/coordination';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
-import { UserError } from '../../common/user-error.ts';
-import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { storedHistory } from '../../tools/backup/stored-history.ts';
 import { type BackupContent, backupOf } from '../../zookeeper/backup-format/backup-content.ts';
 import { type PointInTime, pointText } from '../../zookeeper/history/point-in-time.ts';
-import { AdminLink } from '../admin/admin-link.ts';
-import type { ClusterOptions } from '../admin/admin-options.ts';
-import { findAdmin } from '../admin/find-admin.ts';
-
-export interface HistorySource extends ClusterOptions {
-  readonly group?: string;
-}
+import type { AdminLink } from '../admin/admin-link.ts';
+import { type GroupOptions, linkToGroup } from '../admin/group-link.ts';
 
 /** The admin server of a node, for the tree that the options name. @throws UserError */
-export async function linkToHistory(options: HistorySource): Promise<AdminLink> {
-  const { group } = options;
-  const endpoint = await findAdmin(options, '\n--from reads a data directory, without a cluster');
-  const link = new AdminLink(endpoint, options);
-  return group === undefined ? link : link.ofGroup((await findGroup(link, group)).name);
-}
-
-/** @throws UserError */
-export async function findGroup(link: AdminLink, name: string): Promise<GroupReport> {
-  const group = (await link.groups()).find((one) => one.name === name);
-  if (group !== undefined) return group;
-  const advice = '"bellwether groups list" shows the groups';
-  throw new UserError(`${link.name}: there is no group ${JSON.stringify(name)}; ${advice}`);
+export function linkToHistory(options: GroupOptions): Promise<AdminLink> {
+  return linkToGroup(options, '\n--from reads a data directory, without a cluster');
 }
 
 /**
@@ -38,7 +20,7 @@ export async function findGroup(link: AdminLink, name: string): Promise<GroupRep
  */
 export async function withPastTree<T>(
   point: PointInTime,
-  options: HistorySource & { readonly from?: readonly string[] },
+  options: GroupOptions & { readonly from?: readonly string[] },
   progress: Progress,
   use: (content: BackupContent, from: string) => Promise<T>,
 ): Promise<T> {

@@ -17,12 +17,12 @@ import { openInput } from '../../tools/migrate/input-file.ts';
 import { isWithin } from '../../zookeeper/history/changes.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import { findAdmin } from '../admin/find-admin.ts';
+import { findGroup } from '../admin/group-link.ts';
 import { serversArgument } from '../arguments.ts';
 import type { LiveRestoreOptions, Reporter } from '../backup/restore-cluster.ts';
 import { affectedText, counted, planFields, planText } from '../backup/restore-text.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { withClient } from '../with-client.ts';
-import { findGroup } from './past-tree.ts';
 
 export type SubtreeRestoreOptions = LiveRestoreOptions &
   Omit<SubtreeOptions, 'path'> & { readonly group?: string };

@@ -14,6 +14,7 @@ import { backupCommands } from './backup-commands.ts';
 import { readerOf } from './caller.ts';
 import { ENSEMBLE_COMMANDS } from './ensemble-commands.ts';
 import { HISTORY_COMMANDS } from './history-commands.ts';
+import { RECIPE_COMMANDS } from './recipe-commands.ts';
 import { type ReportCommand, SERVER_COMMANDS } from './server-commands.ts';
 
 /** The commands of ZooKeeper 3.9's admin server, and our own that need the tree or its clients. */
@@ -24,6 +25,7 @@ export function zookeeperCommands(
     ...[...SERVER_COMMANDS, ...ENSEMBLE_COMMANDS].map(asAdminCommand),
     ...backupCommands(backups),
     ...HISTORY_COMMANDS,
+    ...RECIPE_COMMANDS,
     { names: ['cluster'], access: 'public', run: checkCluster },
     { names: ['shed_connections', 'shed'], access: 'change', isIntended: hasSuperLogin, run: shed },
   ];

@@ -1,7 +1,9 @@
+import { realTime } from '@bellwether/basics';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';
+import { type GroupRow, groupRows, type GroupsSeen } from './groups.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
 /** A node's own answer to this node's query. */
@@ -22,7 +24,7 @@ export interface PagesAddress {
 
 /** The result of `bellwether health` from this node, with each node's own view. */
 export interface ClusterSeen {
-  readonly health: ClusterHealth;
+  readonly health: Omit<ClusterHealth, 'groups'>;
   readonly nodes: readonly NodeSeen[];
 }
 
@@ -38,6 +40,8 @@ export class ClusterWatch {
    * here.
    */
   readonly #pages = new Map<number, PagesAddress>();
+  /** The named groups of the last two queries, newest first. */
+  #groups: readonly (GroupsSeen | undefined)[] = [];
 
   constructor(observe: Observe) {
     this.#observe = observe;
@@ -49,6 +53,15 @@ export class ClusterWatch {
     return this.#asking;
   }
 
+  /** The named groups by name, from a query that viewers have caused anyway, or else a new one. */
+  async groups(): Promise<readonly GroupRow[] | undefined> {
+    const ageMs = realTime.nowMs() - (this.#groups[0]?.atMs ?? -Infinity);
+    const isRecent = ageMs < 1.5 * DASHBOARD_LIMITS.clusterEveryMs;
+    if (!isRecent && (await this.look()) === undefined) return undefined;
+    const [newest, previous] = this.#groups;
+    return newest && groupRows(newest, previous);
+  }
+
   /** Every dashboard address that a node has ever reported. */
   get pages(): readonly PagesAddress[] {
     return [...this.#pages.values()];
@@ -58,7 +71,8 @@ export class ClusterWatch {
     try {
       const observation = await this.#observe(DASHBOARD_LIMITS.clusterMsMax);
       if (observation === undefined) return undefined;
-      const health = await healthIn(observation);
+      const { groups = [], ...health } = await healthIn(observation);
+      this.#groups = [{ atMs: realTime.nowMs(), groups }, this.#groups[0]];
       const nodes = observation.answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);
       return { health, nodes };

@@ -1,17 +1,20 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CHANGE_HEADER } from '../../common/admin-headers.ts';
 import { Refusal, refusalFrom } from '../../common/refusal.ts';
+import { serverIdOf } from '../../common/server-id.ts';
 import type { AdminPages } from '../../node/admin/admin-server.ts';
-import { jsonBody, sendJson } from '../../node/http/bodies.ts';
+import type { NodeGroups } from '../../node/groups/node-groups.ts';
+import { jsonBody, send, sendJson } from '../../node/http/bodies.ts';
 import { checkMethod, type Exchange, type Route } from '../../node/http/http-listener.ts';
 import { checkIntended } from '../../node/http/origin-rule.ts';
+import type { Replica } from '../../node/replica.ts';
 import { callerOf } from '../admin/caller.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
-import { ClusterWatch, type Observe } from './cluster-watch.ts';
+import type { Observe } from './cluster-watch.ts';
+import { GroupView } from './group-view.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
-import { LiveStream } from './live-stream.ts';
-import { LoadHistory } from './load-history.ts';
-import { Outlook, type Predict } from './outlook.ts';
+import type { GroupElsewhere } from './live-stream.ts';
+import type { Predict } from './outlook.ts';
 import { answerPreflight, OwnPages } from './own-pages.ts';
 import { Pages } from './pages.ts';
 import { QUESTIONS } from './questions.ts';
@@ -26,30 +29,31 @@ const loadChanges = () => import('./changes.ts');
 /** What differs between a server's dashboard and that of an application's replica. */
 export interface Hosting {
   readonly pagesDirectory: string;
-  readonly observe: Observe;
+  readonly observe: (replica: Replica, timeoutMs: number) => ReturnType<Observe>;
+  readonly groups?: NodeGroups<ZookeeperServer> | undefined;
   readonly embedding?: Embedding;
 }
 
 /** The dashboard's pages and their API; see docs/operating/dashboard.md. */
 export class Dashboard implements AdminPages {
-  readonly #server: ZookeeperServer;
+  readonly #predict: Predict;
+  readonly #hosting: Hosting;
   readonly #pages: Pages;
-  readonly #embedding: Embedding | undefined;
-  readonly #load: LoadHistory;
-  readonly #outlook: Outlook;
-  readonly #live: LiveStream;
   readonly #ownPages: OwnPages;
+  readonly #views = new WeakMap<ZookeeperServer, GroupView>();
+  readonly #defaultView: GroupView;
+  /** The live streams of all groups. */
+  readonly #viewers = new Map<ServerResponse, GroupView>();
 
+  /** @param server the default group */
   constructor(server: ZookeeperServer, predict: Predict, hosting: Hosting) {
-    const { inspection } = server;
-    const cluster = new ClusterWatch(hosting.observe);
+    this.#predict = predict;
+    this.#hosting = hosting;
     this.#pages = new Pages(hosting.pagesDirectory);
-    this.#embedding = hosting.embedding;
-    this.#server = server;
-    this.#load = new LoadHistory(inspection, () => performance.now());
-    this.#outlook = new Outlook(inspection, predict);
-    this.#live = new LiveStream(inspection, this.#load, cluster);
-    this.#ownPages = new OwnPages(inspection, cluster);
+    this.#defaultView = this.#viewOf(server, () => true);
+    this.#ownPages = new OwnPages(server.inspection, this.#defaultView.cluster);
+    // The first visitor sees the load of the hour before.
+    server.clusterLoad.local();
   }
 
   /** `/` is a page only for browsers: programs get 404 there, as from ZooKeeper. */
@@ -67,8 +71,7 @@ export class Dashboard implements AdminPages {
   }
 
   close(): void {
-    this.#live.close();
-    this.#load.close();
+    for (const view of new Set(this.#viewers.values())) view.live.close();
   }
 
   /** Serves a request that has passed the Host and Origin rule. @throws Refusal */
@@ -80,7 +83,7 @@ export class Dashboard implements AdminPages {
       await this.#pages.serve(path, this.#ownPages.policy(request.headers), request, response);
     } catch (error) {
       const refusal = refusalFrom(error);
-      const { log } = this.#server.options;
+      const { log } = this.#defaultView.server.options;
       if (refusal.httpStatus === 500)
         log.event('dashboardFailed', 'the dashboard failed', { path, error });
       throw refusal;
@@ -92,23 +95,66 @@ export class Dashboard implements AdminPages {
     // The origin rule admits links, and a link could start a search of the whole tree.
     if (request.headers['sec-fetch-mode'] === 'navigate') checkIntended(request);
     if (request.method === 'OPTIONS') return answerPreflight(response);
-    const { inspection } = this.#server;
-    const visit = new Visit(request, query, inspection.settings, this.#embedding);
     const { CHANGES } = await loadChanges();
     const isChange = Object.hasOwn(CHANGES, name);
     checkMethod(exchange, [isChange ? 'POST' : 'GET']);
-    if (isChange) return await this.#change(name, visit, response);
-    if (name === 'live') return this.#live.add(response);
+    const view = this.#find(query.get('group') ?? '');
+    if (name === 'live') return this.#addViewer(view, response);
+    if (!(view instanceof GroupView)) throw new Refusal(404, whyElsewhere(view));
+    const { server } = view;
+    const { embedding, groups } = this.#hosting;
+    const visit = new Visit(request, query, server.inspection.settings, embedding);
+    if (isChange) return await this.#change(name, server, visit, response);
     if (name === 'data') {
-      const { identities } = visit.person;
-      return sendData(dataOf(inspection.coordinator, identities, visit.path), response);
+      return sendData(dataOf(server.coordinator, visit.person.identities, visit.path), response);
     }
     if (!Object.hasOwn(QUESTIONS, name)) throw new Refusal(404, `there is no ${API}${name}`);
-    const sources = { inspection, load: this.#load, outlook: this.#outlook };
-    sendJson(response, 200, await QUESTIONS[name]!(sources, visit));
+    const answer = await QUESTIONS[name]!({ view, server, groups }, visit);
+    const json = typeof answer === 'string' ? answer : JSON.stringify(answer);
+    send(response, 200, 'application/json', json);
   }
 
-  async #change(name: string, visit: Visit, response: ServerResponse): Promise<void> {
+  /** @param group '' for the default group */
+  #find(group: string): GroupView | GroupElsewhere {
+    if (group === '') return this.#defaultView;
+    const { groups } = this.#hosting;
+    const replica = groups?.replicaOf(group);
+    if (replica !== undefined) {
+      return this.#viewOf(replica.service, () => groups?.replicaOf(group) === replica);
+    }
+    const record = groups?.records.get(group);
+    const members = this.#defaultView.server.inspection.members.map(({ id }) => id);
+    return {
+      group,
+      nodes: record === undefined ? null : (record.nodes ?? members).map(serverIdOf),
+    };
+  }
+
+  #viewOf(server: ZookeeperServer, isOpen: () => boolean): GroupView {
+    const observe: Observe = (timeoutMs) => this.#hosting.observe(server.replica, timeoutMs);
+    const view = this.#views.get(server) ?? new GroupView(server, this.#predict, observe, isOpen);
+    this.#views.set(server, view);
+    return view;
+  }
+
+  #addViewer(wanted: GroupView | GroupElsewhere, response: ServerResponse): void {
+    const { size } = this.#viewers;
+    if (size >= DASHBOARD_LIMITS.viewersMax) {
+      throw new Refusal(503, `${size} dashboards are already open on this node: close some`);
+    }
+    if (response.destroyed) return;
+    const [view, elsewhere] = wanted instanceof GroupView ? [wanted] : [this.#defaultView, wanted];
+    this.#viewers.set(response, view);
+    response.on('close', () => this.#viewers.delete(response));
+    view.live.add(response, elsewhere);
+  }
+
+  async #change(
+    name: string,
+    server: ZookeeperServer,
+    visit: Visit,
+    response: ServerResponse,
+  ): Promise<void> {
     const { request, settings } = visit;
     const caller = callerOf(request, settings);
     if (request.headers[CHANGE_HEADER] === undefined) {
@@ -117,10 +163,10 @@ export class Dashboard implements AdminPages {
     // Base64 has four characters for three bytes.
     const bytesMax = settings.limits.frameBytesMax * (4 / 3) + DASHBOARD_LIMITS.bodyBytesMore;
     const body = await jsonBody(request, Math.ceil(bytesMax));
-    const { audit, log } = this.#server.options;
+    const { audit, log } = server.options;
     const { CHANGES, refusalOfChange } = await loadChanges();
     try {
-      const answer = await CHANGES[name]!(this.#server, visit, body);
+      const answer = await CHANGES[name]!(server, visit, body);
       audit?.onAdminCommand(caller, name, 'success');
       log.event('dashboardChange', 'changed by the dashboard', { what: name, by: caller.address });
       sendJson(response, 200, answer);
@@ -129,6 +175,11 @@ export class Dashboard implements AdminPages {
       throw refusalOfChange(error);
     }
   }
+}
+
+function whyElsewhere({ group, nodes }: GroupElsewhere): string {
+  if (nodes === null) return `there is no group ${JSON.stringify(group)}`;
+  return `group ${group} is not open on this node: its nodes are ${nodes.join(', ')}`;
 }
 
 /** Sends the data as a download, so that a browser never renders it. */

@@ -1,5 +1,3 @@
-import { assert } from '../../common/assert.ts';
-
 export const DASHBOARD_LIMITS = {
   /** Open live streams. It leaves admin connections for other callers. */
   viewersMax: 32,
@@ -11,16 +9,13 @@ export const DASHBOARD_LIMITS = {
   clusterMsMax: 2_000,
   /** Extra updates after a leader change, by when the status of the consensus has caught up. */
   changeUpdateMs: [40, 300],
-  /**
-   * The load's sampling interval and the number of samples kept, and the coarser steps that cover
-   * an hour.
-   */
-  loadStepMs: 1_000,
-  loadSteps: 180,
-  loadLongStep: 10,
-  loadLongSteps: 360,
+  /** Viewers share an answer about the whole cluster for this long. */
+  sharedMs: 1_000,
   /** Rows of a list in one response. */
   rowsMax: 200,
+  groupsPerPage: 50,
+  /** A group's write rate is not computed from two checks that are further apart. */
+  rateSpanMsMax: 15_000,
   /** Znodes visited before yielding to the event loop, and in one search. */
   znodesAtOnce: 5_000,
   znodesSearchedMax: 2_000_000,
@@ -31,8 +26,3 @@ export const DASHBOARD_LIMITS = {
   /** The timeout of a change. */
   changeMsMax: 10_000,
 } as const;
-
-assert(
-  DASHBOARD_LIMITS.loadLongStep * DASHBOARD_LIMITS.loadLongSteps >= 3_600,
-  'the load of an hour is kept',
-);

@@ -1,40 +1,33 @@
 import type { ServerResponse } from 'node:http';
-import { Refusal } from '../../common/refusal.ts';
 import { healthJson, type HealthJson } from '../../node/reports/health-report.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
-import type { Inspection } from '../reports/inspection.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
-import type { LoadHistory } from './load-history.ts';
 
 /**
  * Live updates as server-sent events. Each is built once for all viewers, and none while there are
  * no viewers. `node` carries this node's view, and `cluster` the answers of all nodes.
  */
 export class LiveStream {
-  readonly #inspection: Inspection;
-  readonly #load: LoadHistory;
+  readonly #server: ZookeeperServer;
+  readonly #isOpen: () => boolean;
   readonly #cluster: ClusterWatch;
   readonly #viewers = new Set<ServerResponse>();
   #timers: readonly NodeJS.Timeout[] = [];
   /** Sent to a new viewer, so that its page is complete at once. */
   #newestCluster: Buffer | undefined;
 
-  constructor(inspection: Inspection, load: LoadHistory, cluster: ClusterWatch) {
-    this.#inspection = inspection;
-    this.#load = load;
+  /** @param isOpen false once the group has been removed from this node */
+  constructor(server: ZookeeperServer, cluster: ClusterWatch, isOpen: () => boolean) {
+    this.#server = server;
     this.#cluster = cluster;
-    inspection.replica.onLeadershipChange(() => this.#onChange());
+    this.#isOpen = isOpen;
+    server.replica.onLeadershipChange(() => this.#onChange());
   }
 
-  /** @throws Refusal when there are too many viewers */
-  add(response: ServerResponse): void {
-    if (this.#viewers.size >= DASHBOARD_LIMITS.viewersMax) {
-      throw new Refusal(
-        503,
-        `${this.#viewers.size} dashboards are already open on this node: close some`,
-      );
-    }
+  /** @param elsewhere set if the viewer has asked for a group that is not open on this node */
+  add(response: ServerResponse, elsewhere?: GroupElsewhere): void {
     response.writeHead(200, {
       'Content-Type': 'text/event-stream',
       // Compression middleware would hold events back otherwise.
@@ -46,6 +39,7 @@ export class LiveStream {
     response.on('close', () => this.#remove(response));
     // A page that loses its node reconnects quickly.
     response.write('retry: 500\n\n');
+    if (elsewhere !== undefined) response.write(eventOf('elsewhere', elsewhere));
     response.write(this.#nodeEvent());
     if (this.#newestCluster !== undefined) response.write(this.#newestCluster);
     this.#viewers.add(response);
@@ -60,7 +54,7 @@ export class LiveStream {
   #begin(): void {
     const { nodeEveryMs, clusterEveryMs } = DASHBOARD_LIMITS;
     this.#timers = [
-      setInterval(() => this.#notify(this.#nodeEvent()), nodeEveryMs),
+      setInterval(() => this.#notifyNode(), nodeEveryMs),
       setInterval(() => void this.#notifyCluster(), clusterEveryMs),
     ];
     void this.#notifyCluster();
@@ -82,9 +76,14 @@ export class LiveStream {
   #onChange(): void {
     if (this.#viewers.size === 0) return;
     for (const delayMs of DASHBOARD_LIMITS.changeUpdateMs) {
-      setTimeout(() => this.#notify(this.#nodeEvent()), delayMs).unref();
+      setTimeout(() => this.#notifyNode(), delayMs).unref();
     }
     setTimeout(() => void this.#notifyCluster(), DASHBOARD_LIMITS.changeUpdateMs[0]).unref();
+  }
+
+  #notifyNode(): void {
+    if (this.#isOpen()) this.#notify(this.#nodeEvent());
+    else this.close();
   }
 
   async #notifyCluster(): Promise<void> {
@@ -95,13 +94,13 @@ export class LiveStream {
   }
 
   #nodeEvent(): Buffer {
-    const { replica } = this.#inspection;
+    const { replica, clusterLoad } = this.#server;
     const { status, failovers } = replica.report();
     const node: LiveNode = {
       atMs: Date.now(),
       view: replica.view(),
       health: status === undefined ? null : healthJson(status),
-      load: this.#load.newest,
+      load: clusterLoad.local().newest,
       failovers: failovers?.recent.at(-1)?.number ?? 0,
     };
     return eventOf('node', node);
@@ -119,7 +118,12 @@ function eventOf(name: string, data: object): Buffer {
   return Buffer.from(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
 }
 
-/* The dashboard's package declares the same messages in src/dashboard/link/messages.ts. */
+/** The event `elsewhere`. The other events of that stream are those of the default group. */
+export interface GroupElsewhere {
+  readonly group: string;
+  /** The nodes that it is assigned to; null if there is no such group. */
+  readonly nodes: readonly number[] | null;
+}
 
 /** The event `node`. */
 export interface LiveNode {

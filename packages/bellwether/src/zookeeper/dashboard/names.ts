@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ChildList } from '@bellwether/coordination';
+import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
 /** A page of a znode's children. */
@@ -26,25 +27,12 @@ export async function nextNames(
   { after, text, count }: NamesWanted,
 ): Promise<NamesFound> {
   const wanted = text.toLowerCase();
-  let kept: string[] = [];
-  let behind = 0;
-  let last: string | undefined;
-  const keepFirst = (): void => {
-    kept = kept.sort(byCode).slice(0, count);
-    if (kept.length === count) last = kept.at(-1);
-  };
+  const first = new FirstItems(count, byCodeUnits);
   for (let at = 0; at < children.length; at++) {
     if (at % DASHBOARD_LIMITS.znodesAtOnce === DASHBOARD_LIMITS.znodesAtOnce - 1) await nextTurn();
     const name = children.nameAt(at);
     if (name <= after && after !== '') continue;
-    if (wanted !== '' && !name.toLowerCase().includes(wanted)) continue;
-    behind++;
-    if (last !== undefined && name > last) continue;
-    kept.push(name);
-    if (kept.length >= 2 * count) keepFirst();
+    if (wanted === '' || name.toLowerCase().includes(wanted)) first.add(name);
   }
-  keepFirst();
-  return { names: kept, more: behind - kept.length };
+  return { names: first.items, more: first.omitted };
 }
-
-const byCode = (a: string, b: string): number => (a < b ? -1 : 1);

@@ -1,17 +1,18 @@
 import { fileURLToPath } from 'node:url';
 import { observe } from '../../remote/cluster-check/observation.ts';
-import type { Replica } from '../../node/replica.ts';
+import type { NodeGroups } from '../../node/groups/node-groups.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { Hosting } from './dashboard.ts';
 
 /** The output of `npm run build`, which is part of the package. */
 const PAGES_DIRECTORY = fileURLToPath(new URL('../../../pages/', import.meta.url));
 
 /** The dashboard on a server's admin port, which asks the other nodes at their client ports. */
-export function serverHosting(replica: Replica): Hosting {
+export function serverHosting(groups?: NodeGroups<ZookeeperServer>): Hosting {
   return {
+    groups,
     pagesDirectory: PAGES_DIRECTORY,
-    observe: async (timeoutMs) => {
-      const { clientAddress } = replica;
+    observe: async ({ clientAddress }, timeoutMs) => {
       // The copy reads the TLS keys once.
       return clientAddress && (await observe([{ ...clientAddress }], timeoutMs));
     },

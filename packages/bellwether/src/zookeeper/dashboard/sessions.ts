@@ -1,7 +1,9 @@
+import { ephemeralCountOf } from '@bellwether/coordination';
+import { FirstItems } from '../../common/first-items.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { Connection } from '../connections/connection.ts';
-import type { Inspection } from '../reports/inspection.ts';
-import { operationName } from '../requests/operation-names.ts';
+import { runPaced, type Steps } from '../reports/pacing.ts';
+import type { SessionClient } from '../reports/session-clients.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
 export interface SessionRow {
@@ -10,17 +12,8 @@ export interface SessionRow {
   readonly node: number;
   readonly timeoutMs: number;
   readonly ephemerals: number;
-  /** Known only to that node; null on the others, and while the client is disconnected. */
+  /** Null while the client is disconnected, or if its node does not answer. */
   readonly client: SessionClient | null;
-}
-
-export interface SessionClient {
-  readonly address: string;
-  readonly sinceMs: number;
-  readonly watches: number;
-  readonly requests: number;
-  readonly lastOperation: string;
-  readonly latencyMsMean: number;
 }
 
 export interface SessionsPage {
@@ -30,50 +23,35 @@ export interface SessionsPage {
 }
 
 /** The cluster's sessions with ids above `after`, oldest first. */
-export function sessionsPage(inspection: Inspection, after: number): SessionsPage {
-  const { sessions } = inspection.coordinator;
-  const ids = [...sessions.keys()].filter((id) => id > after).sort((a, b) => a - b);
-  const shown = ids.slice(0, DASHBOARD_LIMITS.rowsMax);
-  return {
-    total: sessions.size,
-    sessions: sessionRows(inspection, shown),
-    more: ids.length - shown.length,
-  };
+export async function sessionsPage(server: ZookeeperServer, after: number): Promise<SessionsPage> {
+  const { sessions } = server.coordinator;
+  const first = await runPaced(firstIds(sessions.keys(), after));
+  const rows = await sessionRows(server, first.items);
+  return { total: sessions.size, sessions: rows, more: first.omitted };
 }
 
-/** The rows of these sessions, for a page that has their ids from another node. */
-export function sessionRows(inspection: Inspection, ids: readonly number[]): readonly SessionRow[] {
-  const { coordinator } = inspection;
-  const wanted = new Set(ids.slice(0, DASHBOARD_LIMITS.rowsMax));
-  const connections = new Map(
-    inspection.connections().flatMap((one) => {
-      return wanted.has(one.sessionId) ? [[one.sessionId, one] as const] : [];
-    }),
-  );
-  return [...wanted].flatMap((id) => {
+function* firstIds(ids: Iterable<number>, after: number): Steps<FirstItems<number>> {
+  const first = new FirstItems<number>(DASHBOARD_LIMITS.rowsMax, (a, b) => a - b);
+  for (const id of ids) {
+    if (id > after) first.add(id);
+    yield;
+  }
+  return first;
+}
+
+export async function sessionRows(
+  { coordinator, sessionClients }: ZookeeperServer,
+  ids: readonly number[],
+): Promise<readonly SessionRow[]> {
+  const wanted = [...new Set(ids.slice(0, DASHBOARD_LIMITS.rowsMax))];
+  const clients = await sessionClients.find(wanted);
+  return wanted.flatMap((id) => {
     const session = coordinator.sessions.get(id);
     if (session === undefined) return [];
-    const connection = connections.get(id);
+    const { owner, timeoutMs } = session;
+    const ephemerals = ephemeralCountOf(coordinator, id);
     return [
-      {
-        id,
-        node: serverIdOf(session.owner),
-        timeoutMs: session.timeoutMs,
-        ephemerals: coordinator.ephemeralsOf(id).length,
-        client: connection === undefined ? null : clientOf(connection, inspection),
-      },
+      { id, node: serverIdOf(owner), timeoutMs, ephemerals, client: clients.get(id) ?? null },
     ];
   });
-}
-
-function clientOf(connection: Connection, { coordinator }: Inspection): SessionClient {
-  const { traffic } = connection;
-  return {
-    address: connection.remote,
-    sinceMs: connection.establishedMs,
-    watches: coordinator.watches.countOf(connection),
-    requests: traffic.received,
-    lastOperation: operationName(traffic.lastOpCode),
-    latencyMsMean: traffic.latencyMsMean,
-  };
 }

@@ -10,6 +10,7 @@ import type { ServerStats } from '../connections/server-stats.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { ReplyOrder } from '../requests/reply-order.ts';
 import type { ServerConfig } from '../server-config.ts';
+import type { LocalSessions } from '../sessions/local-sessions.ts';
 import type { SessionManager } from '../sessions/session-tracker.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import { directorySizes, type DirectorySizes } from './directory-sizes.ts';
@@ -37,6 +38,7 @@ export class Inspection {
   /** Stored only because clients set and read it; nothing is traced. */
   traceMask = TRACE_MASK_DEFAULT;
   readonly #connections: ClientConnections;
+  readonly #sessions: LocalSessions;
   readonly #order: ReplyOrder;
   readonly #sessionManager: SessionManager;
   readonly #nowMs: () => number;
@@ -48,6 +50,7 @@ export class Inspection {
     readonly coordinator: Coordinator;
     readonly stats: ServerStats;
     readonly connections: ClientConnections;
+    readonly sessions: LocalSessions;
     readonly order: ReplyOrder;
     readonly sessionManager: SessionManager;
   }) {
@@ -56,6 +59,7 @@ export class Inspection {
     this.stats = parts.stats;
     this.settings = parts.options.settings;
     this.#connections = parts.connections;
+    this.#sessions = parts.sessions;
     this.#order = parts.order;
     this.#sessionManager = parts.sessionManager;
     this.#nowMs = parts.options.nowMs;
@@ -85,6 +89,11 @@ export class Inspection {
 
   connections(): readonly Connection[] {
     return this.#connections.all();
+  }
+
+  /** Undefined unless the session's client is connected to this node. */
+  connectionOf(sessionId: number): Connection | undefined {
+    return this.#sessions.get(sessionId);
   }
 
   /** The time at which the connection is closed if it stays silent, in ms since 1970. */

@@ -11,6 +11,21 @@ export function visiblePaths<Session>(
   reader: Reader,
 ): ReadonlyMap<Session, readonly string[]> {
   if (reader === undefined) return new Map();
+  const isVisible = visibilityFor(coordinator, reader);
+  const visible = [...pathsBySession].map(([id, paths]) => [id, paths.filter(isVisible)] as const);
+  return new Map(visible.filter(([, paths]) => paths.length > 0));
+}
+
+/**
+ * Returns a predicate for one report: whether the reader could find a path by listing.
+ *
+ * @param top a path that the reader already knows; the predicate is for it and its descendants
+ */
+export function visibilityFor(
+  coordinator: Coordinator,
+  reader: readonly Identity[],
+  top = '/',
+): (path: string) => boolean {
   const verdicts = new Map<string, boolean>();
   const mayList = (path: string): boolean => {
     const verdict =
@@ -18,13 +33,11 @@ export function visiblePaths<Session>(
     verdicts.set(path, verdict);
     return verdict;
   };
-  const isVisible = (path: string): boolean => {
-    if (path === '/') return true;
-    for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) {
+  return (path) => {
+    if (path === top) return true;
+    for (let at = top === '/' ? 0 : top.length; at >= 0; at = path.indexOf('/', at + 1)) {
       if (!mayList(path.slice(0, at) || '/')) return false;
     }
     return true;
   };
-  const visible = [...pathsBySession].map(([id, paths]) => [id, paths.filter(isVisible)] as const);
-  return new Map(visible.filter(([, paths]) => paths.length > 0));
 }

@@ -3,7 +3,7 @@ import { isClientError } from '../../errors.ts';
 import type { DataAndStat } from '../../operations/results.ts';
 import { joinPath } from '../../paths.ts';
 import { formatSessionId } from '../../session/handshake.ts';
-import { sortAll, sortContenders, type Contender } from './contender-names.ts';
+import { sortAll, sortContenders, type Contender } from '@bellwether/protocol';
 import { waitFor, type Waiting, type WaitOptions } from './wait.ts';
 import { retry } from './retry.ts';
 

@@ -11,7 +11,7 @@ import {
   type Contender,
   type Layout,
   type Role,
-} from './contender-names.ts';
+} from '@bellwether/protocol';
 import { Hold, type Token, type WhenSuspended } from './hold.ts';
 import { throwIfAborted, waitFor, type WaitOptions } from './wait.ts';
 import { ensureDeleted, isTransient, pause, retry } from './retry.ts';

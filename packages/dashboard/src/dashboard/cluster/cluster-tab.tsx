@@ -3,6 +3,7 @@ import type { Parts } from '../link/parts.ts';
 import { count, duration } from '../format.ts';
 import type { ClusterSeen, LiveNode } from '../link/messages.ts';
 import { Facts } from '../parts/facts.tsx';
+import { ClusterMap } from './cluster-map.tsx';
 import { ConnectivityTable } from './connectivity-table.tsx';
 import { NodesTable } from './nodes-table.tsx';
 
@@ -14,14 +15,19 @@ export function ClusterTab({ state }: Parts) {
       <Headline live={live} cluster={cluster} />
       {cluster !== undefined && (
         <>
+          {cluster.health.nodes.length > 1 && (
+            <Panel title="Connectivity">
+              <div class="connections">
+                <ClusterMap cluster={cluster} live={live} />
+                <div>
+                  <ConnectivityTable cluster={cluster} />
+                </div>
+              </div>
+            </Panel>
+          )}
           <Panel title="Nodes">
             <NodesTable cluster={cluster} live={live} />
           </Panel>
-          {cluster.nodes.length > 1 && (
-            <Panel title="Connectivity">
-              <ConnectivityTable cluster={cluster} />
-            </Panel>
-          )}
         </>
       )}
     </>

@@ -2,7 +2,7 @@ import { duration } from '../format.ts';
 import type { ClusterSeen, NodeSeen } from '../link/messages.ts';
 
 /** Healthy nodes exchange messages many times a second. */
-const HEARD_MS_MAX = 1_000;
+export const HEARD_MS_MAX = 1_000;
 
 /** Shows, for each pair of nodes, how long ago the row's node last heard from the column's. */
 export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }) {

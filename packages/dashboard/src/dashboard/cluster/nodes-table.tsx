@@ -11,14 +11,8 @@ interface Row {
   readonly index: number | undefined;
 }
 
-export function NodesTable({
-  cluster,
-  live,
-}: {
-  readonly cluster: ClusterSeen;
-  readonly live: LiveNode;
-}) {
-  const rows = cluster.health.nodes.map((health): Row => {
+export function rowsOf(cluster: ClusterSeen, live: LiveNode): readonly Row[] {
+  return cluster.health.nodes.map((health): Row => {
     const seen = cluster.nodes.find(({ node }) => node === health.node);
     const reported = live.health?.nodes.find(({ node }) => node === health.node);
     const isLeader = health.node !== null && health.node === live.view.leader;
@@ -30,11 +24,20 @@ export function NodesTable({
       index: isThere ? (reported?.commit ?? seen?.view.applied) : undefined,
     };
   });
+}
+
+export function NodesTable({
+  cluster,
+  live,
+}: {
+  readonly cluster: ClusterSeen;
+  readonly live: LiveNode;
+}) {
   return (
     <Table
       label="Nodes"
       columns={COLUMNS}
-      rows={rows}
+      rows={rowsOf(cluster, live)}
       keyOf={({ health }) => health.clients ?? ''}
     />
   );
@@ -79,12 +82,12 @@ function orDash(value: number | null | undefined, format: (value: number) => str
   return typeof value === 'number' ? format(value) : '–';
 }
 
-function toneOf({ isLeader, health }: Row): Tone {
+export function toneOf({ isLeader, health }: Row): Tone {
   if (isLeader) return 'accent';
   return health.state === 'silent' ? 'bad' : 'plain';
 }
 
-function roleOf({ isLeader, health }: Row): string {
+export function roleOf({ isLeader, health }: Row): string {
   if (isLeader) return 'leader';
   if (health.phase === 'joins') return 'joining';
   if (health.phase === 'leaves') return 'leaving';

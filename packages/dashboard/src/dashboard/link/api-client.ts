@@ -7,7 +7,7 @@ class ApiError extends Error {}
 
 type Values = Readonly<Record<string, string | number>>;
 
-/** Calls the connected node's HTTP API as the logged-in user. */
+/** Calls the connected node's HTTP API as the logged-in user, for the selected group. */
 export class ApiClient {
   readonly #link: ClusterLink;
   /** The password is kept only here, in memory. */
@@ -19,9 +19,8 @@ export class ApiClient {
     this.#link = link;
   }
 
-  /** @param address the node to call, if not the connected one */
-  async get<Answer>(name: string, values: Values = {}, address?: string): Promise<Answer> {
-    const response = await this.#fetch(this.#url(name, values, address), {});
+  async get<Answer>(name: string, values: Values = {}): Promise<Answer> {
+    const response = await this.#fetch(this.#url(name, values), {});
     return (await response.json()) as Answer;
   }
 
@@ -30,6 +29,7 @@ export class ApiClient {
     return new Uint8Array(await response.arrayBuffer());
   }
 
+  /** @param address the node to call, if not the connected one */
   async change<Answer>(name: string, body: object, address?: string): Promise<Answer> {
     const response = await this.#fetch(this.#url(name, {}, address), {
       method: 'POST',
@@ -62,12 +62,15 @@ export class ApiClient {
 
   /** Asks the node for the user's identity. */
   async loadIdentity(): Promise<void> {
-    this.who.set(await this.get<Who>('who'));
+    this.who.set(await this.get<Who>('who', { group: '' }));
   }
 
   #url(name: string, values: Values, address = this.#link.state.value.address): URL {
     const url = new URL(`api/${name}`, address);
-    for (const [key, value] of Object.entries(values)) url.searchParams.set(key, String(value));
+    const all: Values = { group: this.#link.state.value.group, ...values };
+    for (const [key, value] of Object.entries(all)) {
+      if (value !== '') url.searchParams.set(key, String(value));
+    }
     return url;
   }
 

@@ -1,4 +1,4 @@
-import type { ClusterSeen, LiveNode } from './messages.ts';
+import type { ClusterSeen, GroupElsewhere, LiveNode } from './messages.ts';
 import { addressOf } from './node-address.ts';
 import { Store } from './store.ts';
 
@@ -7,6 +7,10 @@ export interface LinkState {
   readonly phase: 'connecting' | 'live' | 'searching';
   /** The base URL of the connected node. */
   readonly address: string;
+  /** The selected group; '' for the default one. `live` and `cluster` describe it. */
+  readonly group: string;
+  /** Set while the connected node does not have that group. */
+  readonly elsewhere: GroupElsewhere | undefined;
   readonly live: LiveNode | undefined;
   readonly cluster: ClusterSeen | undefined;
 }
@@ -14,6 +18,7 @@ export interface LinkState {
 /** A node sends an event every second; a longer silence means that it is stalled or unreachable. */
 const SILENT_MS_MAX = 2_500;
 const RETRY_MS = 250;
+const NOTHING = { elsewhere: undefined, live: undefined, cluster: undefined } as const;
 
 /** Subscribes to one node's event stream, and fails over to the next node when it stops. */
 export class ClusterLink {
@@ -21,17 +26,13 @@ export class ClusterLink {
   readonly #home: string;
   readonly #addresses = new Map<number, string>();
   #source: EventSource | undefined;
+  #redirects = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** @param home the page's own base URL */
-  constructor(home: string) {
+  constructor(home: string, group: string) {
     this.#home = home;
-    this.state = new Store<LinkState>({
-      phase: 'connecting',
-      address: home,
-      live: undefined,
-      cluster: undefined,
-    });
+    this.state = new Store<LinkState>({ phase: 'connecting', address: home, group, ...NOTHING });
   }
 
   start(): void {
@@ -59,20 +60,46 @@ export class ClusterLink {
     if (address !== undefined) this.#connect(address);
   }
 
+  selectGroup(group: string): void {
+    if (group === this.state.value.group) return;
+    this.state.set({ ...this.state.value, phase: 'connecting', group, ...NOTHING });
+    this.#connect(this.state.value.address);
+  }
+
   #connect(address: string): void {
     this.#source?.close();
-    const source = new EventSource(new URL('api/live', address));
+    const { group } = this.state.value;
+    const query = group === '' ? '' : `?group=${encodeURIComponent(group)}`;
+    const source = new EventSource(new URL(`api/live${query}`, address));
+    let elsewhere: GroupElsewhere | undefined;
     this.#source = source;
+    source.addEventListener('elsewhere', ({ data }: MessageEvent<string>) => {
+      elsewhere = JSON.parse(data) as GroupElsewhere;
+      this.#onHeard(address, { ...NOTHING, elsewhere });
+    });
     source.addEventListener('node', ({ data }: MessageEvent<string>) => {
-      this.#onHeard(address, { live: JSON.parse(data) as LiveNode });
+      if (elsewhere !== undefined) return this.#watch(address);
+      this.#onHeard(address, { elsewhere, live: JSON.parse(data) as LiveNode });
     });
     source.addEventListener('cluster', ({ data }: MessageEvent<string>) => {
       const cluster = JSON.parse(data) as ClusterSeen;
       this.#learn(cluster, address);
-      this.#onHeard(address, { cluster });
+      if (elsewhere === undefined) this.#onHeard(address, { cluster });
+      else this.#redirect(elsewhere, address);
     });
     source.addEventListener('error', () => this.#onLost(address, RETRY_MS));
     this.#watch(address);
+  }
+
+  /** Tries the group's nodes in turn. If none is reachable, the group may yet open on this one. */
+  #redirect({ nodes }: GroupElsewhere, address: string): void {
+    const others = (nodes ?? []).flatMap((node) => this.#addresses.get(node) ?? []);
+    const next = others[this.#redirects++ % others.length] ?? address;
+    this.#rest();
+    this.#timer = setTimeout(
+      () => this.#connect(next),
+      next === address ? SILENT_MS_MAX : RETRY_MS,
+    );
   }
 
   #onHeard(address: string, news: Partial<LinkState>): void {

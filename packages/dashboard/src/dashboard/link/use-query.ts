@@ -20,11 +20,15 @@ export function useQuery<Answer>(
 ): QueryState<Answer> {
   const [state, setState] = useState<Pick<QueryState<Answer>, 'answer' | 'error'>>(NOTHING);
   const newest = useRef(0);
+  const isLoading = useRef(false);
   const reload = useCallback(() => {
     const number = ++newest.current;
+    isLoading.current = true;
     const show = (next: typeof state): void => {
       // Ignore a response that a later request has superseded.
-      if (number === newest.current) setState(next);
+      if (number !== newest.current) return;
+      isLoading.current = false;
+      setState(next);
     };
     ask().then(
       (answer) => show({ answer, error: undefined }),
@@ -34,7 +38,8 @@ export function useQuery<Answer>(
   useEffect(() => {
     reload();
     const reloadIfVisible = (): void => {
-      if (!document.hidden) reload();
+      // A slow node gets no further polls until it has answered.
+      if (!document.hidden && !isLoading.current) reload();
     };
     const timer = everyMs === undefined ? undefined : setInterval(reloadIfVisible, everyMs);
     document.addEventListener('visibilitychange', reloadIfVisible);

@@ -1,13 +1,12 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type uPlot from 'uplot';
-import { clockTime } from '../format.ts';
-import type { ChartKind } from './charts.ts';
+import { clockTime, figure } from '../format.ts';
+import { colorAt, type Line } from './charts.ts';
 
 interface ChartProps {
-  readonly kind: ChartKind;
-  readonly fields: readonly string[];
-  /** Oldest first; the last row is the current one. */
-  readonly rows: readonly (readonly number[])[];
+  readonly lines: readonly Line[];
+  /** Restricts the y axis to integers. */
+  readonly isWhole: boolean;
   readonly stepMs: number;
   /** The minimum time span of the x axis, since a recently started node has little data. */
   readonly spanMs: number;
@@ -15,11 +14,12 @@ interface ChartProps {
 
 const HEIGHT_PX = 150;
 
-export function Chart({ kind, fields, rows, stepMs, spanMs }: ChartProps) {
+export function Chart(props: ChartProps) {
+  const { lines, stepMs, spanMs } = props;
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(undefined);
   const data = useRef<uPlot.AlignedData>([[]]);
-  data.current = dataOf(kind, fields, rows, stepMs);
+  data.current = useMemo(() => dataOf(lines, stepMs), [lines, stepMs]);
   useEffect(() => {
     const element = place.current!;
     let isGone = false;
@@ -27,7 +27,7 @@ export function Chart({ kind, fields, rows, stepMs, spanMs }: ChartProps) {
       const { uPlot: Plot } = await import('./plot.ts');
       if (isGone) return;
       plot.current?.destroy();
-      plot.current = new Plot(optionsOf(kind, spanMs, element), data.current, element);
+      plot.current = new Plot(optionsOf(props, element), data.current, element);
     };
     void draw();
     const sizes = new ResizeObserver(() => {
@@ -44,34 +44,26 @@ export function Chart({ kind, fields, rows, stepMs, spanMs }: ChartProps) {
       plot.current?.destroy();
       plot.current = undefined;
     };
-  }, [kind, spanMs]);
-  useEffect(() => plot.current?.setData(data.current), [rows]);
+  }, [lines.length, spanMs]);
+  useEffect(() => plot.current?.setData(data.current), [lines]);
   return <div ref={place} class="chart" aria-hidden="true" />;
 }
 
-function dataOf(
-  kind: ChartKind,
-  fields: readonly string[],
-  rows: readonly (readonly number[])[],
-  stepMs: number,
-): uPlot.AlignedData {
+/** Aligns the lines at their current values, so that the nodes' clocks do not matter. */
+function dataOf(lines: readonly Line[], stepMs: number): uPlot.AlignedData {
   const nowMs = Date.now();
-  const times = rows.map((_, at) => (nowMs - (rows.length - 1 - at) * stepMs) / 1_000);
-  const lines = kind.lines.map(({ field }) => {
-    const at = fields.indexOf(field);
-    return rows.map((row) => row[at] ?? 0);
-  });
-  return [times, ...lines];
+  const length = Math.max(1, ...lines.map(({ values }) => values.length));
+  const times = Array.from({ length }, (_, at) => (nowMs - (length - 1 - at) * stepMs) / 1_000);
+  return [
+    times,
+    ...lines.map(({ values }) => times.map((_, at) => values[at - length + values.length] ?? null)),
+  ];
 }
 
 /** Axis steps for integer values. */
 const WHOLE_STEPS = Array.from({ length: 10 }, (_, at) => [1, 2, 5].map((step) => step * 10 ** at));
 
-function optionsOf(
-  { lines, format, isWhole }: ChartKind,
-  spanMs: number,
-  element: HTMLElement,
-): uPlot.Options {
+function optionsOf({ lines, isWhole, spanMs }: ChartProps, element: HTMLElement): uPlot.Options {
   const style = getComputedStyle(element);
   // A canvas does not support light-dark(), so resolve the colour on an element.
   const colorOf = (name: string): string => {
@@ -104,17 +96,16 @@ function optionsOf(
       },
       {
         ...axis,
-        size: 62,
+        size: 50,
         space: 36,
         ...(isWhole && { incrs: WHOLE_STEPS.flat() }),
-        values: (_plot, values) => values.map(format),
+        values: (_plot, values) => values.map(figure),
       },
     ],
     series: [
       {},
-      ...lines.map(({ name, color }) => ({
-        label: name,
-        stroke: colorOf(color),
+      ...lines.map((_, at) => ({
+        stroke: colorOf(colorAt(at)),
         width: 1.5,
         points: { show: false },
       })),

@@ -1,68 +1,51 @@
-import { count, duration, size } from '../format.ts';
-
-interface Line {
-  /** One of the fields of a load report. */
-  readonly field: string;
-  readonly name: string;
-  /** The name of a colour in tokens.css. */
-  readonly color: string;
-}
-
 export interface ChartKind {
   readonly title: string;
-  readonly format: (value: number) => string;
-  /** Restricts the y axis to integers. */
-  readonly isWhole?: true;
-  readonly lines: readonly Line[];
+  /** The fields of a load report whose sum it shows. */
+  readonly fields: readonly string[];
+  readonly measure: 'count' | 'rate' | 'ms' | 'bytesPerSecond';
 }
 
 export const CHARTS: readonly ChartKind[] = [
+  { title: 'Reads', fields: ['readsPerSecond'], measure: 'rate' },
+  { title: 'Writes', fields: ['writesPerSecond'], measure: 'rate' },
   {
-    title: 'Requests per second',
-    format: count,
-    isWhole: true,
-    lines: [
-      { field: 'readsPerSecond', name: 'reads', color: '--catch-up' },
-      { field: 'writesPerSecond', name: 'writes', color: '--elect' },
-    ],
+    title: 'Client traffic',
+    fields: ['bytesInPerSecond', 'bytesOutPerSecond'],
+    measure: 'bytesPerSecond',
   },
-  {
-    title: 'Latency, 99th percentile',
-    format: duration,
-    lines: [
-      { field: 'readMsP99', name: 'reads', color: '--catch-up' },
-      { field: 'writeMsP99', name: 'writes', color: '--elect' },
-    ],
-  },
-  {
-    title: 'Mean log flush time',
-    format: duration,
-    lines: [{ field: 'flushMsMean', name: 'flush', color: '--suspect' }],
-  },
-  {
-    title: 'Bytes per second',
-    format: size,
-    lines: [
-      { field: 'bytesInPerSecond', name: 'in', color: '--catch-up' },
-      { field: 'bytesOutPerSecond', name: 'out', color: '--elect' },
-    ],
-  },
-  {
-    title: 'Sessions and connections',
-    format: count,
-    isWhole: true,
-    lines: [
-      { field: 'sessions', name: 'cluster sessions', color: '--confirm' },
-      { field: 'connections', name: 'node connections', color: '--serve' },
-    ],
-  },
-  {
-    title: 'Watches and pending requests',
-    format: count,
-    isWhole: true,
-    lines: [
-      { field: 'watches', name: 'watches', color: '--confirm' },
-      { field: 'outstanding', name: 'pending requests', color: '--suspect' },
-    ],
-  },
+  { title: 'Read latency, p99', fields: ['readMsP99'], measure: 'ms' },
+  { title: 'Write latency, p99', fields: ['writeMsP99'], measure: 'ms' },
+  { title: 'Log flush time, mean', fields: ['flushMsMean'], measure: 'ms' },
+  { title: 'Connections', fields: ['connections'], measure: 'count' },
+  { title: 'Watches', fields: ['watches'], measure: 'count' },
+  { title: 'Pending requests', fields: ['outstanding'], measure: 'count' },
 ];
+
+/** One node's values, oldest first. The last one is the current one. */
+export interface Line {
+  readonly node: number;
+  readonly values: readonly number[];
+}
+
+const BYTE_UNITS = ['B/s', 'KiB/s', 'MiB/s', 'GiB/s'];
+
+/** Converts the lines of a chart to one unit, which its axis and its legend share. */
+export function inOneUnit(
+  { measure }: ChartKind,
+  lines: readonly Line[],
+): { readonly unit: string; readonly lines: readonly Line[] } {
+  if (measure !== 'bytesPerSecond') {
+    return { unit: { count: '', rate: 'per second', ms: 'ms' }[measure], lines };
+  }
+  const max = Math.max(1, ...lines.flatMap(({ values }) => values));
+  const power = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(max) / 10));
+  const scaled = lines.map(({ node, values }) => {
+    return { node, values: values.map((value) => value / 1_024 ** power) };
+  });
+  return { unit: BYTE_UNITS[power]!, lines: scaled };
+}
+
+const COLORS = 9;
+
+/** The name of the colour in tokens.css for the line at this position. */
+export const colorAt = (position: number): string => `--series-${(position % COLORS) + 1}`;

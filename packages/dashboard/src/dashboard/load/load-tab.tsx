@@ -1,73 +1,74 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { Choice, Notice, Panel } from '../../ui/index.ts';
+import { figure } from '../format.ts';
+import type { ClusterLoadReport } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
-import type { LoadReport } from '../link/messages.ts';
 import { useQuery } from '../link/use-query.ts';
 import { Chart } from './chart.tsx';
-import { CHARTS, type ChartKind } from './charts.ts';
+import { CHARTS, type ChartKind, colorAt, inOneUnit, type Line } from './charts.ts';
 
 const RANGES = [
-  { value: 'recent', text: 'Live', spanMs: 60_000 },
-  { value: 'hour', text: 'Last hour', spanMs: 600_000 },
+  { value: 'recent', text: 'Live', spanMs: 60_000, refreshMs: 2_000 },
+  { value: 'hour', text: 'Last hour', spanMs: 600_000, refreshMs: 10_000 },
 ] as const;
 type Range = (typeof RANGES)[number]['value'];
 
 export function LoadTab({ api, state }: Parts) {
-  const [range, setRange] = useState<Range>('recent');
-  const { live, address } = state;
-  const report = useQuery(() => api.get<LoadReport>('load'), [address, range]);
-  const [rows, setRows] = useState<readonly (readonly number[])[]>([]);
-  const part = report.answer?.[range];
-  useEffect(() => setRows(part?.rows ?? []), [part]);
-  // Append live samples to the loaded history.
-  useEffect(() => {
-    if (range === 'recent' && live !== undefined && rows.length > 0) {
-      setRows([...rows.slice(-LIVE_ROWS_MAX + 1), live.load]);
-    }
-  }, [live]);
-  if (report.error !== undefined) return <Notice tone="bad">{report.error}</Notice>;
-  if (report.answer === undefined || part === undefined) return <p class="muted">Loading …</p>;
-  const { fields } = report.answer;
-  const { spanMs } = RANGES.find(({ value }) => value === range)!;
-  const newest = live?.load ?? rows.at(-1) ?? [];
+  const [span, setSpan] = useState<Range>('recent');
+  const { spanMs, refreshMs } = RANGES.find(({ value }) => value === span)!;
+  const ask = () => api.get<ClusterLoadReport>('cluster-load', { span });
+  const { answer, error } = useQuery(ask, [state.address, span], refreshMs);
+  if (error !== undefined) return <Notice tone="bad">{error}</Notice>;
+  if (answer === undefined) return <p class="muted">Loading …</p>;
+  const silent = answer.nodes.filter(({ rows }) => rows === null).map(({ node }) => `node ${node}`);
   return (
     <>
       <div class="row spread">
-        <h1>Load on node {live?.view.node}</h1>
-        <Choice label="Time range" options={RANGES} value={range} onChoose={setRange} />
+        <h1>Load</h1>
+        <Choice label="Time range" options={RANGES} value={span} onChoose={setSpan} />
       </div>
+      {silent.length > 0 && <Notice tone="warn">No figures from {silent.join(', ')}.</Notice>}
       <div class="charts">
         {CHARTS.map((kind) => (
-          <Panel
-            key={kind.title}
-            title={kind.title}
-            actions={<Newest {...{ kind, fields, newest }} />}
-          >
-            <Chart kind={kind} fields={fields} rows={rows} stepMs={part.stepMs} spanMs={spanMs} />
-          </Panel>
+          <ChartPanel key={kind.title} kind={kind} report={answer} spanMs={spanMs} />
         ))}
       </div>
     </>
   );
 }
 
-const LIVE_ROWS_MAX = 180;
-
-interface NewestProps {
+interface ChartPanelProps {
   readonly kind: ChartKind;
-  readonly fields: readonly string[];
-  readonly newest: readonly number[];
+  readonly report: ClusterLoadReport;
+  readonly spanMs: number;
 }
 
-/** The legend with each line's current value, which screen readers cannot get from the chart. */
-function Newest({ kind, fields, newest }: NewestProps) {
+/** The legend has each node's current value, which screen readers cannot get from the chart. */
+function ChartPanel({ kind, report, spanMs }: ChartPanelProps) {
+  const { unit, lines } = useMemo(() => inOneUnit(kind, linesOf(kind, report)), [kind, report]);
   return (
-    <ul class="legend">
-      {kind.lines.map(({ field, name, color }) => (
-        <li key={field} style={{ '--dot': `var(${color})` }}>
-          {name} <strong>{kind.format(newest[fields.indexOf(field)] ?? 0)}</strong>
-        </li>
-      ))}
-    </ul>
+    <Panel title={kind.title} actions={<span class="muted">{unit}</span>}>
+      <Chart
+        lines={lines}
+        isWhole={kind.measure === 'count'}
+        stepMs={report.stepMs}
+        spanMs={spanMs}
+      />
+      <ul class="legend">
+        {lines.map(({ node, values }, at) => (
+          <li key={node} style={{ '--dot': `var(${colorAt(at)})` }}>
+            node {node} <strong>{values.length === 0 ? '–' : figure(values.at(-1)!)}</strong>
+          </li>
+        ))}
+      </ul>
+    </Panel>
   );
+}
+
+function linesOf(kind: ChartKind, { fields, nodes }: ClusterLoadReport): readonly Line[] {
+  const columns = kind.fields.map((field) => fields.indexOf(field));
+  return nodes.map(({ node, rows }) => ({
+    node,
+    values: (rows ?? []).map((row) => columns.reduce((sum, at) => sum + (row[at] ?? 0), 0)),
+  }));
 }

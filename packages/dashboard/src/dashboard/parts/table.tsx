@@ -5,6 +5,10 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren;
   /** Numbers are right-aligned. */
   readonly kind?: 'number' | 'action';
+  /** In percent. Tables whose columns have widths line up with each other. */
+  readonly width?: number;
+  /** It gets a line of its own on a narrow screen. */
+  readonly isWide?: true;
 }
 
 interface TableProps<Row> {
@@ -18,11 +22,11 @@ interface TableProps<Row> {
 /** A table. On a narrow screen, each row becomes a list labelled with the column titles. */
 export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
   return (
-    <table class="table" aria-label={label}>
+    <table class="table" aria-label={label} data-fixed={columns.some(({ width }) => width)}>
       <thead>
         <tr>
-          {columns.map(({ title, kind }) => (
-            <th key={title} scope="col" data-kind={kind}>
+          {columns.map(({ title, kind, width }) => (
+            <th key={title} scope="col" data-kind={kind} style={{ width: width && `${width}%` }}>
               {kind === 'action' ? <span class="visually-hidden">{title}</span> : title}
             </th>
           ))}
@@ -31,8 +35,8 @@ export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
       <tbody>
         {rows.map((row) => (
           <tr key={keyOf(row)}>
-            {columns.map(({ title, cell, kind }) => (
-              <td key={title} data-title={title} data-kind={kind}>
+            {columns.map(({ title, cell, kind, isWide }) => (
+              <td key={title} data-title={title} data-kind={kind} data-wide={isWide}>
                 {cell(row)}
               </td>
             ))}

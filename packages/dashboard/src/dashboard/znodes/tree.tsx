@@ -115,7 +115,7 @@ function ZnodeItem({ row, model, isSelected, isEntry }: ZnodeItemProps) {
       <span class="tree-twist" aria-hidden="true" onClick={hasChildren ? toggle : undefined}>
         {hasChildren ? (isOpen ? '▾' : '▸') : ''}
       </span>
-      <span class="tree-name">{child.name}</span>
+      <Name name={child.name} />
       {child.ephemeral && <span class="muted">ephemeral</span>}
       {path !== '/' && (
         <span class="tree-size">
@@ -123,6 +123,17 @@ function ZnodeItem({ row, model, isSelected, isEntry }: ZnodeItemProps) {
         </span>
       )}
     </a>
+  );
+}
+
+/** The end of a name stays visible, because it has the sequence number that tells siblings apart. */
+function Name({ name }: { readonly name: string }) {
+  const [, start = name, end = ''] = /^(.{8,}?)([a-z_]{0,9}-?\d{10})$/is.exec(name) ?? [];
+  return (
+    <span class="tree-name" title={name}>
+      <span>{start}</span>
+      <span>{end}</span>
+    </span>
   );
 }
 

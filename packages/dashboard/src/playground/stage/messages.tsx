@@ -1,6 +1,6 @@
 import type { Cluster } from '../model/cluster.ts';
 import type { Flight } from '../model/flights.ts';
-import { between, laneBetween, type Point, type Size } from './places.ts';
+import { between, laneBetween, type Point, type Size } from '../../ui/index.ts';
 
 /** A message held at a cut link fades out over this time, to reduce clutter. */
 const FADES_MS = 60;

@@ -1,7 +1,7 @@
 import type { SimulatedNode } from '@bellwether/simulator/parts';
 import type { Cluster } from '../model/cluster.ts';
 import { roleOf } from '../words.ts';
-import type { Point, Size } from './places.ts';
+import type { Point, Size } from '../../ui/index.ts';
 
 interface NodeCardProps {
   readonly cluster: Cluster;

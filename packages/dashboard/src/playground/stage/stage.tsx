@@ -1,10 +1,10 @@
 import type { NodeId } from '@bellwether/raft';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
+import { placesFor, sizesFor, useWidth } from '../../ui/index.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { Links } from './links.tsx';
 import { Messages } from './messages.tsx';
 import { NodeCard } from './node-card.tsx';
-import { placesFor, sizesFor } from './places.ts';
 
 interface StageProps {
   readonly cluster: Cluster;
@@ -40,17 +40,4 @@ export function Stage({ cluster, chosen, moves, onChoose }: StageProps) {
       ))}
     </div>
   );
-}
-
-function useWidth(element: { readonly current: HTMLElement | null }): number {
-  const [width, setWidth] = useState(640);
-  useLayoutEffect(() => {
-    const { current } = element;
-    if (current === null) return undefined;
-    setWidth(current.clientWidth);
-    const observer = new ResizeObserver(() => setWidth(current.clientWidth));
-    observer.observe(current);
-    return () => observer.disconnect();
-  }, [element]);
-  return width;
 }

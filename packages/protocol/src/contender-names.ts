@@ -1,3 +1,5 @@
+/* The znode names of lock recipes, which the client writes and the server's reports recognize. */
+
 /**
  * The naming scheme of contender znodes. It determines interoperability, because kazoo and Curator
  * each recognize only their own names.
@@ -25,16 +27,22 @@ const NAMES: Readonly<Record<Layout, Readonly<Record<Role, string>>>> = {
   },
 };
 
-const ALL = [...new Set(Object.values(NAMES).flatMap((names) => Object.values(names)))];
+/** A name that several roles share stands for the first of them. */
+const ROLES: ReadonlyMap<string, Role> = new Map(
+  Object.values(NAMES)
+    .flatMap((names) => Object.entries(names).map(([role, name]) => [name, role as Role] as const))
+    .reverse(),
+);
 /** The sequence number has ten digits, and a minus sign after it overflows. */
-const CONTENDER = new RegExp(`(${ALL.join('|')})(-?\\d{10})$`);
-const READERS: readonly string[] = [NAMES.kazoo.read, NAMES.curator.read];
+const CONTENDER = new RegExp(`(${[...ROLES.keys()].join('|')})(-?\\d{10})$`);
 
 /** A holder or waiter, from any client library. */
 export interface Contender {
   readonly name: string;
   readonly sequence: number;
   readonly isReader: boolean;
+  /** The role as far as the name shows it: kazoo's layout has only `exclusive` and `read` locks. */
+  readonly role: Role;
 }
 
 /** Returns the unique name prefix by which a contender finds its znode after a lost reply. */
@@ -60,13 +68,16 @@ export function sortContenders(children: readonly string[]): readonly Contender[
 /** Returns all children: each counts as a semaphore lease, and kazoo's have no sequence number. */
 export function sortAll(children: readonly string[]): readonly Contender[] {
   const contenders = children.map(
-    (name) => toContender(name) ?? { name, sequence: -1, isReader: false },
+    (name): Contender =>
+      toContender(name) ?? { name, sequence: -1, isReader: false, role: 'lease' },
   );
   return contenders.sort((a, b) => a.sequence - b.sequence);
 }
 
-function toContender(name: string): Contender | undefined {
+/** Returns undefined for any other name. */
+export function toContender(name: string): Contender | undefined {
   const match = CONTENDER.exec(name);
   if (match === null) return undefined;
-  return { name, sequence: Number(match[2]), isReader: READERS.includes(match[1]!) };
+  const role = ROLES.get(match[1]!)!;
+  return { name, sequence: Number(match[2]), isReader: role === 'read', role };
 }

@@ -1,5 +1,6 @@
+import { realTime } from '@bellwether/basics';
 import type { Inspection } from '../reports/inspection.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { LOAD_LIMITS } from './limits.ts';
 import { LOAD_FIELDS, LoadMeter } from './load-meter.ts';
 
 /** A ring buffer of rows of LOAD_FIELDS. */
@@ -36,15 +37,20 @@ export interface LoadReport {
   readonly hour: LoadRows;
 }
 
-interface LoadRows {
+export interface LoadRows {
   readonly stepMs: number;
   readonly rows: readonly (readonly number[])[];
 }
 
+export type LoadSpan = 'recent' | 'hour';
+
+export const stepMsOf = (span: LoadSpan): number =>
+  LOAD_LIMITS.stepMs * (span === 'hour' ? LOAD_LIMITS.longStep : 1);
+
 /** The node's load over the last hour. It costs 60 kB, and a few microseconds per second. */
 export class LoadHistory {
-  readonly #recent = new Ring(DASHBOARD_LIMITS.loadSteps);
-  readonly #hour = new Ring(DASHBOARD_LIMITS.loadLongSteps);
+  readonly #recent = new Ring(LOAD_LIMITS.steps);
+  readonly #hour = new Ring(LOAD_LIMITS.longSteps);
   readonly #timer: NodeJS.Timeout;
   /** The values of the last step, for open dashboards. */
   newest: readonly number[] = LOAD_FIELDS.map(() => 0);
@@ -53,23 +59,24 @@ export class LoadHistory {
     const meter = new LoadMeter(inspection, nowMs);
     const longMeter = new LoadMeter(inspection, nowMs);
     let steps = 0;
-    this.#timer = setInterval(() => {
-      this.newest = meter.measure().map(rounded);
-      this.#recent.add(this.newest);
-      if (++steps % DASHBOARD_LIMITS.loadLongStep === 0) this.#hour.add(longMeter.measure());
-    }, DASHBOARD_LIMITS.loadStepMs).unref();
+    this.#timer = realTime
+      .setInterval(() => {
+        this.newest = meter.measure().map(rounded);
+        this.#recent.add(this.newest);
+        if (++steps % LOAD_LIMITS.longStep === 0) this.#hour.add(longMeter.measure());
+      }, LOAD_LIMITS.stepMs)
+      .unref();
+  }
+
+  rows(span: LoadSpan): LoadRows {
+    return { stepMs: stepMsOf(span), rows: (span === 'hour' ? this.#hour : this.#recent).rows };
   }
 
   report(): LoadReport {
-    const { loadStepMs, loadLongStep } = DASHBOARD_LIMITS;
-    return {
-      fields: LOAD_FIELDS,
-      recent: { stepMs: loadStepMs, rows: this.#recent.rows },
-      hour: { stepMs: loadStepMs * loadLongStep, rows: this.#hour.rows },
-    };
+    return { fields: LOAD_FIELDS, recent: this.rows('recent'), hour: this.rows('hour') };
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    realTime.clearTimeout(this.#timer);
   }
 }

@@ -1,0 +1,47 @@
+import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { textTable } from '../../common/text/text-table.ts';
+import type { ContenderRow } from '../../zookeeper/recipes/contenders.ts';
+import type { LockRow, LocksReport } from '../../zookeeper/recipes/locks.ts';
+import { nameForTerminal } from '../keys/text.ts';
+import { ageText, readPages, type RecipeOptions, whereText } from './pages.ts';
+
+const KINDS: Readonly<Record<LockRow['kind'], string>> = {
+  lock: 'lock',
+  election: 'election',
+  readWriteLock: 'read-write lock',
+  semaphore: 'semaphore',
+};
+
+/** @throws UserError */
+export async function showLocks(path: string, options: RecipeOptions): Promise<number> {
+  const { pages, ...report } = await readPages<LocksReport>('locks', path, options);
+  const locks = pages.flatMap((page) => page.locks);
+  const text = options.json
+    ? JSON.stringify({ ...report, locks }, undefined, 2)
+    : locks.map((lock) => textOf(lock, report.atMs)).join('\n\n');
+  process.stdout.write(`${text || `No lock is held${whereText(path)}.`}\n`);
+  return EXIT_DONE;
+}
+
+function textOf({ path, kind, holders, waiters, unlisted }: LockRow, nowMs: number): string {
+  const cells = (role: string, row: ContenderRow, since: string): readonly string[] => [
+    kind === 'readWriteLock' ? `${role} (${row.mode})` : role,
+    nameForTerminal(row.owner ?? '-'),
+    since,
+    row.session?.name ?? '-',
+    row.session?.address ?? '-',
+  ];
+  const asked = ({ requestedMs }: ContenderRow): string =>
+    requestedMs === null ? '-' : ageText(requestedMs, nowMs);
+  const held = (row: ContenderRow): string => {
+    if (row.heldSinceMs !== null) return ageText(row.heldSinceMs, nowMs);
+    return row.requestedMs === null ? '-' : `requested ${asked(row)}`;
+  };
+  const rows = textTable([
+    ['ROLE', 'OWNER', 'SINCE', 'SESSION', 'ADDRESS'],
+    ...holders.map((row) => cells(kind === 'election' ? 'leader' : 'holder', row, held(row))),
+    ...waiters.map((row, at) => cells(`waiter ${at + 1}`, row, asked(row))),
+  ]);
+  const lines = [...rows, ...(unlisted > 0 ? [`and ${unlisted} more`] : [])];
+  return [`${nameForTerminal(path)} (${KINDS[kind]})`, ...lines].join('\n  ');
+}

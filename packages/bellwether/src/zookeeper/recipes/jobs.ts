@@ -1,0 +1,142 @@
+/* Reads the znodes that app/jobs/placement.ts and app/jobs/cron-state.ts describe. */
+import { APPS_PATH, decodeName, decodeRecord, encodeName } from '../../common/app-znodes.ts';
+import { runPaced, type Steps } from '../reports/pacing.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
+import { addAddresses, type ContenderRow } from './contenders.ts';
+import { RECIPE_LIMITS } from './limits.ts';
+import { readLock } from './locks.ts';
+import { childPath, shortText, type TreeReader } from './tree-reader.ts';
+
+/** All times are in ms since 1970. */
+export interface CronRun {
+  readonly startedMs: number;
+  readonly finishedMs: number | null;
+  /** `running`, `succeeded`, `failed` or `interrupted`. */
+  readonly outcome: string;
+  /** The name of the replica that ran it. */
+  readonly replica: string | null;
+  readonly error: string | null;
+}
+
+export interface CronRow {
+  readonly expression: string;
+  readonly timeZone: string;
+  readonly nextMs: number | null;
+  readonly lastRun: CronRun | null;
+}
+
+export interface JobRow {
+  readonly path: string;
+  readonly app: string;
+  readonly kind: 'singleton' | 'cron';
+  readonly name: string;
+  /** The replica that runs the singleton, or schedules the cron job. */
+  readonly holder: ContenderRow | null;
+  /** The number of replicas that offer to run it, including the holder. */
+  readonly candidates: number;
+  /** Null for a singleton, and for a cron job that has never been scheduled. */
+  readonly cron: CronRow | null;
+}
+
+export interface JobsReport {
+  /** By the node's clock, in ms since 1970. */
+  readonly atMs: number;
+  readonly jobs: readonly JobRow[];
+  /** The `after` of the next page; null on the last one. */
+  readonly next: string | null;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The singletons and cron jobs of the applications that use `joinCluster()`. */
+export async function jobsReport(server: ZookeeperServer, reader: TreeReader): Promise<JobsReport> {
+  const { items: jobs, next } = await runPaced(
+    (function* () {
+      const offers = yield* findJobs(reader);
+      const read = function* (path: string): Steps<readonly [JobRow, number]> {
+        const lock = yield* readLock(reader, server.lockReleases, path);
+        return [jobOf(reader, path, lock?.holders[0] ?? null, offers.get(path) ?? 0), 1];
+      };
+      return yield* reader.page(offers.keys(), read, decodeName);
+    })(),
+  );
+  const holders = jobs.flatMap(({ holder }) => holder ?? []);
+  await addAddresses(holders, server.sessionClients);
+  return { atMs: server.options.wallMs(), jobs, next };
+}
+
+/** The number of candidates by the path of each job. */
+function* findJobs(reader: TreeReader): Steps<ReadonlyMap<string, number>> {
+  const { childrenSearchedMax, surveyedMax } = RECIPE_LIMITS;
+  const jobs = new Map<string, number>();
+  for (const app of reader.children(APPS_PATH, childrenSearchedMax)) {
+    for (const folder of ['singletons', 'crons']) {
+      const parent = `${APPS_PATH}/${app}/${folder}`;
+      for (const name of reader.children(parent, childrenSearchedMax)) {
+        if (jobs.size < surveyedMax) jobs.set(childPath(parent, name), 0);
+        yield;
+      }
+      yield* countOffers(reader, `${APPS_PATH}/${app}/candidates/${folder}`, parent, jobs);
+      yield;
+    }
+  }
+  return jobs;
+}
+
+/** Each child of `candidates` is a replica, with the names of the jobs that it offers to run. */
+function* countOffers(
+  reader: TreeReader,
+  candidates: string,
+  parent: string,
+  jobs: Map<string, number>,
+): Steps<void> {
+  for (const replica of reader.children(candidates, RECIPE_LIMITS.childrenSearchedMax)) {
+    const names = decodeRecord<Fields>(reader.data(childPath(candidates, replica)))?.['names'];
+    for (const name of Array.isArray(names) ? names : []) {
+      const path = typeof name === 'string' ? childPath(parent, encodeName(name)) : '';
+      if (jobs.has(path)) jobs.set(path, jobs.get(path)! + 1);
+      yield;
+    }
+    yield;
+  }
+}
+
+function jobOf(
+  reader: TreeReader,
+  path: string,
+  holder: ContenderRow | null,
+  candidates: number,
+): JobRow {
+  const [app = '', folder, name = ''] = path.slice(APPS_PATH.length + 1).split('/');
+  const kind = folder === 'crons' ? 'cron' : 'singleton';
+  const cron = kind === 'cron' ? cronIn(reader.data(path), holder !== null) : null;
+  return { path, app: decodeName(app), kind, name: decodeName(name), holder, candidates, cron };
+}
+
+/** Any client may have written the data, so every field is checked. */
+function cronIn(data: Buffer | undefined, isHeld: boolean): CronRow | null {
+  const { expression, timeZone, nextMs, lastRun } = decodeRecord<Fields>(data) ?? {};
+  if (typeof expression !== 'string') return null;
+  return {
+    expression: shortText(expression)!,
+    timeZone: shortText(timeZone) ?? '',
+    nextMs: timeIn(nextMs),
+    lastRun: runIn(lastRun, isHeld),
+  };
+}
+
+function runIn(value: unknown, isHeld: boolean): CronRun | null {
+  const { startedMs, finishedMs, outcome, replica, error } = (value ?? {}) as Fields;
+  if (timeIn(startedMs) === null) return null;
+  return {
+    startedMs: startedMs as number,
+    finishedMs: timeIn(finishedMs),
+    // The next holder records that the run of a lost replica has ended.
+    outcome: outcome === 'running' && !isHeld ? 'interrupted' : (shortText(outcome) ?? ''),
+    replica: shortText(((replica ?? {}) as Fields)['name']),
+    error: shortText(error),
+  };
+}
+
+const timeIn = (value: unknown): number | null =>
+  typeof value === 'number' && !Number.isNaN(new Date(value).getTime()) ? value : null;

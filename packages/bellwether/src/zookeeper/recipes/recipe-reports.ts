@@ -1,0 +1,28 @@
+import type { Identity } from '@bellwether/protocol';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
+import { jobsReport } from './jobs.ts';
+import { locksReport } from './locks.ts';
+import { servicesReport } from './services.ts';
+import { currentSurvey, recentSurvey } from './survey.ts';
+import { pageQueryIn, TreeReader } from './tree-reader.ts';
+
+export interface RecipeQuestion {
+  readonly report: 'locks' | 'services' | 'jobs';
+  readonly identities: readonly Identity[];
+  /** The parameters `path`, `text` and `after`. */
+  readonly query: URLSearchParams;
+  /** The caller asks again soon, so a lock or service that has just appeared may be missing. */
+  readonly isPolled: boolean;
+}
+
+/** One page of a report, for the dashboard and the admin commands. @throws Refusal */
+export async function recipeReport(
+  server: ZookeeperServer,
+  { report, identities, query, isPolled }: RecipeQuestion,
+): Promise<object> {
+  const { coordinator } = server;
+  const reader = new TreeReader(coordinator, identities, pageQueryIn(query));
+  if (report === 'jobs') return await jobsReport(server, reader);
+  const survey = await (isPolled ? recentSurvey : currentSurvey)(coordinator);
+  return await (report === 'locks' ? locksReport : servicesReport)(server, reader, survey);
+}

@@ -1,0 +1,133 @@
+import {
+  type Coordinator,
+  isComplete,
+  isValidPath,
+  type ZnodeView,
+} from '@bellwether/coordination';
+import { ErrorCode, type Identity } from '@bellwether/protocol';
+import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
+import { Refusal } from '../../common/refusal.ts';
+import type { Steps } from '../reports/pacing.ts';
+import { visibilityFor } from '../reports/visible-paths.ts';
+import { RECIPE_LIMITS } from './limits.ts';
+
+/** The part of a report that the caller asks for. */
+export interface PageQuery {
+  /** Only this path and those below it. */
+  readonly path: string;
+  /** Only paths that contain this text, ignoring case. */
+  readonly text: string;
+  /** Only paths that sort after this one: the `next` of the previous page. */
+  readonly after: string;
+}
+
+export interface Page<Item> {
+  readonly items: readonly Item[];
+  /** The `after` of the next page; null on the last one. */
+  readonly next: string | null;
+}
+
+/** @throws Refusal */
+export function pageQueryIn(query: URLSearchParams): PageQuery {
+  const path = query.get('path') || '/';
+  if (!isValidPath(path)) throw new Refusal(400, 'path must be the path of a znode, like /app');
+  return { path, text: query.get('text')?.toLowerCase() ?? '', after: query.get('after') ?? '' };
+}
+
+/** Reads the tree for one report, with the permissions of its caller. */
+export class TreeReader {
+  readonly tree: Coordinator;
+  readonly query: PageQuery;
+  readonly #identities: readonly Identity[];
+  readonly #isVisible: (path: string) => boolean;
+
+  /** @throws Refusal if the caller may not read the query's path */
+  constructor(tree: Coordinator, identities: readonly Identity[], query: PageQuery) {
+    checkComplete(tree);
+    if (tree.getChildren(query.path, identities, undefined) === ErrorCode.noAuth) {
+      throw new Refusal(403, `you may not read ${query.path}: log in as a user in its ACL`);
+    }
+    this.tree = tree;
+    this.query = query;
+    this.#identities = identities;
+    this.#isVisible = visibilityFor(tree, identities, query.path);
+  }
+
+  /** Undefined if the znode is missing or unreadable. It is valid until the next `yield`. */
+  znode(path: string): ZnodeView | undefined {
+    checkComplete(this.tree);
+    const znode = this.tree.getData(path, this.#identities, undefined);
+    return typeof znode === 'number' ? undefined : znode;
+  }
+
+  /** Undefined also if the data is too long for a record. It is valid until the next `yield`. */
+  data(path: string): Buffer | undefined {
+    const data = this.znode(path)?.data;
+    if (!data || data.length > RECIPE_LIMITS.recordBytesMax) return undefined;
+    return Buffer.from(data.buffer, data.byteOffset, data.length);
+  }
+
+  /** The names of a readable znode's children at the time of the call, in no order. */
+  *children(path: string, countMax = Infinity): Generator<string, void> {
+    const parent = this.znode(path);
+    if (parent === undefined || parent.numChildren === 0 || parent.numChildren > countMax) return;
+    const list = parent.listChildren();
+    try {
+      for (let at = 0; at < list.length; at++) yield list.nameAt(at);
+    } finally {
+      list.release();
+    }
+  }
+
+  /** Whether `path` is the query's path or below it, and the caller could list its children. */
+  mayList(path: string): boolean {
+    const top = this.query.path;
+    const isInside = top === '/' || path === top || path.startsWith(`${top}/`);
+    return isInside && this.znode(path) !== undefined && this.#isVisible(path);
+  }
+
+  /**
+   * Reads the first of `paths` that match the query and that the caller may list.
+   *
+   * @param read returns an item and its number of rows, or undefined if it no longer exists
+   * @param textOf the text in which the query's text is searched
+   */
+  *page<Item>(
+    paths: Iterable<string>,
+    read: (path: string) => Steps<readonly [Item, number] | undefined>,
+    textOf = (path: string): string => path,
+  ): Steps<Page<Item>> {
+    const { text, after } = this.query;
+    const first = new FirstItems(RECIPE_LIMITS.pageMax, byCodeUnits);
+    for (const path of paths) {
+      const matches = path > after && (text === '' || textOf(path).toLowerCase().includes(text));
+      if (matches && this.mayList(path)) first.add(path);
+      yield;
+    }
+    const items: Item[] = [];
+    const listed = first.items;
+    let rows = 0;
+    for (const [at, path] of listed.entries()) {
+      if (rows >= RECIPE_LIMITS.rowsMax) return { items, next: listed[at - 1]! };
+      const found = yield* read(path);
+      if (found === undefined) continue;
+      items.push(found[0]);
+      rows += found[1];
+    }
+    return { items, next: first.omitted > 0 ? listed.at(-1)! : null };
+  }
+}
+
+function checkComplete(tree: Coordinator): void {
+  if (!isComplete(tree)) throw new Refusal(503, 'the node is loading a snapshot: try again');
+}
+
+export const childPath = (parent: string, name: string): string =>
+  parent === '/' ? `/${name}` : `${parent}/${name}`;
+
+/** A string from a znode's data, cut to a length that a table can show; null for any other value. */
+export function shortText(value: unknown): string | null {
+  if (typeof value !== 'string') return null;
+  const { textLengthMax } = RECIPE_LIMITS;
+  return value.length > textLengthMax ? `${value.slice(0, textLengthMax)}…` : value;
+}

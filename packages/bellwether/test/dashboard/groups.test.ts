@@ -1,0 +1,37 @@
+import { describe, expect, it } from 'vitest';
+import type { GroupHealth } from '../../src/remote/cluster-check/group-health.ts';
+import { groupRows, groupsPage } from '../../src/zookeeper/dashboard/groups.ts';
+
+function group(name: string, more: Partial<GroupHealth> = {}): GroupHealth {
+  return { name, state: 'healthy', applied: 10, sessions: 0, ...more } as GroupHealth;
+}
+
+describe("the dashboard's list of groups", () => {
+  it('has a write rate only from two recent checks of the same group', () => {
+    const before = { atMs: 0, groups: [group('a'), group('down'), group('recreated')] };
+    const groups = [
+      group('recreated', { applied: 2 }),
+      group('new'),
+      group('down', { applied: null }),
+      group('a', { applied: 110 }),
+    ];
+    const rates = (atMs: number) =>
+      groupRows({ atMs, groups }, before).map(({ writesPerSecond }) => writesPerSecond);
+    expect(rates(2_000)).toEqual([50, null, null, null]);
+    expect(rates(3_600_000)).toEqual([null, null, null, null]);
+  });
+
+  it('pages through 1,000 groups with the problems first, filters and sorts them', () => {
+    const groups = Array.from({ length: 1_000 }, (_, at) => group(`g${1_000 + at}`));
+    groups[900] = group('g1900', { state: 'down' });
+    groups[500] = group('g1500', { state: 'degraded', sessions: 4 });
+    const rows = groupRows({ atMs: 0, groups }, undefined);
+    const page = (query: object) => groupsPage(rows, { text: '', order: '', offset: 0, ...query });
+    const names = (query: object) => page(query).groups.map(({ name }) => name);
+    expect(page({}).counts).toEqual({ healthy: 998, degraded: 1, down: 1, unknown: 0 });
+    expect(names({}).slice(0, 3)).toEqual(['g1900', 'g1500', 'g1000']);
+    expect(names({ order: 'sessions' })[0]).toBe('g1500');
+    expect(names({ order: 'name', offset: 950 })).toEqual(groups.slice(950).map((it) => it.name));
+    expect(page({ text: 'G190', offset: 50 })).toMatchObject({ matching: 10, offset: 0 });
+  });
+});

@@ -1,0 +1,169 @@
+import { useState } from 'preact/hooks';
+import { Button, Notice, Panel, Tag, type Tone } from '../../ui/index.ts';
+import { count, figure } from '../format.ts';
+import type { GroupRow, GroupsPage } from '../link/messages.ts';
+import type { Parts } from '../link/parts.ts';
+import { useQuery } from '../link/use-query.ts';
+import { Filter } from '../parts/filter.tsx';
+import { type Column, Table } from '../parts/table.tsx';
+import { hrefOf } from '../route.ts';
+
+const REFRESH_MS = 2_000;
+
+const TONES: Readonly<Record<GroupRow['state'], Tone>> = {
+  down: 'bad',
+  degraded: 'warn',
+  unknown: 'plain',
+  healthy: 'good',
+};
+const ORDERS = {
+  state: 'Problems first',
+  name: 'By name',
+  writes: 'Most writes',
+  sessions: 'Most sessions',
+};
+
+export function GroupsTab({ api, state }: Parts) {
+  const [query, setQuery] = useState({ text: '', order: 'state', offset: 0 });
+  const ask = () => api.get<GroupsPage>('groups', { ...query, group: '' });
+  const { answer, error } = useQuery(ask, [state.address, query], REFRESH_MS);
+  const change = (to: Partial<typeof query>): void => setQuery({ ...query, offset: 0, ...to });
+  const isEmpty = answer !== undefined && Object.values(answer.counts).every((n) => n === 0);
+  return (
+    <>
+      <div class="row spread">
+        <h1>Groups</h1>
+        <div class="list-controls">
+          <select
+            aria-label="Order"
+            value={query.order}
+            onChange={({ currentTarget }) => change({ order: currentTarget.value })}
+          >
+            {Object.entries(ORDERS).map(([order, text]) => (
+              <option key={order} value={order}>
+                {text}
+              </option>
+            ))}
+          </select>
+          <Filter label="Filter by name" value={query.text} onChange={(text) => change({ text })} />
+        </div>
+      </div>
+      {error !== undefined && <Notice tone="bad">{error}</Notice>}
+      {error === undefined && answer === undefined && <p class="muted">Loading …</p>}
+      {isEmpty && (
+        <div class="panel empty">
+          <h2>There are no named groups</h2>
+          <p>
+            A group is an independent tree with its own leader, sessions and port. Create one with{' '}
+            <code>bellwether groups add NAME</code>.
+          </p>
+        </div>
+      )}
+      {answer !== undefined && !isEmpty && <GroupList page={answer} moveTo={change} />}
+    </>
+  );
+}
+
+interface GroupListProps {
+  readonly page: GroupsPage;
+  readonly moveTo: (position: { readonly offset: number }) => void;
+}
+
+function GroupList({ page, moveTo }: GroupListProps) {
+  const { counts, matching, offset, pageSize, groups } = page;
+  const end = offset + groups.length;
+  const summary = (
+    <span class="row" aria-label="Groups by state">
+      {Object.entries(TONES).map(([state, tone]) => {
+        const total = counts[state as GroupRow['state']];
+        return total > 0 && <Tag key={state} tone={tone}>{`${count(total)} ${state}`}</Tag>;
+      })}
+    </span>
+  );
+  const range = matching > pageSize ? `${count(offset + 1)} to ${count(end)} of ` : '';
+  return (
+    <Panel
+      title={`${range}${count(matching)} ${matching === 1 ? 'group' : 'groups'}`}
+      actions={summary}
+    >
+      {matching === 0 && <p class="muted">Nothing matches the filter.</p>}
+      {matching > 0 && (
+        <Table label="Groups" columns={COLUMNS} rows={groups} keyOf={({ name }) => name} />
+      )}
+      {matching > pageSize && (
+        <div class="row">
+          {offset > 0 && (
+            <Button onClick={() => moveTo({ offset: Math.max(0, offset - pageSize) })}>
+              Previous page
+            </Button>
+          )}
+          {end < matching && <Button onClick={() => moveTo({ offset: end })}>Next page</Button>}
+        </div>
+      )}
+    </Panel>
+  );
+}
+
+const COLUMNS: readonly Column<GroupRow>[] = [
+  {
+    title: 'Group',
+    width: 24,
+    isWide: true,
+    cell: ({ name, servers }) => (
+      <a class="user-text" href={hrefOf('cluster', '', name)} title={servers}>
+        <strong>{name}</strong>
+      </a>
+    ),
+  },
+  {
+    title: 'State',
+    width: 14,
+    cell: ({ state, isMoving }) => (
+      <Tag tone={TONES[state]}>{isMoving ? `${state}, moving` : state}</Tag>
+    ),
+  },
+  { title: 'Leader', width: 10, cell: ({ leader }) => (leader === null ? '–' : `node ${leader}`) },
+  { title: 'Members', isWide: true, cell: (group) => <Members group={group} /> },
+  { title: 'Lag', kind: 'number', width: 10, cell: lagOf },
+  {
+    title: 'Writes/s',
+    kind: 'number',
+    width: 10,
+    cell: ({ writesPerSecond }) => (writesPerSecond === null ? '–' : figure(writesPerSecond)),
+  },
+  {
+    title: 'Sessions',
+    kind: 'number',
+    width: 10,
+    cell: ({ sessions }) => (sessions === null ? '–' : count(sessions)),
+  },
+];
+
+function Members({ group }: { readonly group: GroupRow }) {
+  return (
+    <span class="row">
+      {group.members.map((member) => {
+        const [tone, note] = conditionOf(member, group.leader);
+        return (
+          <span key={member.node} title={member.reason ?? undefined}>
+            <Tag tone={tone}>{note === '' ? member.node : `node ${member.node} ${note}`}</Tag>
+          </span>
+        );
+      })}
+    </span>
+  );
+}
+
+function conditionOf(member: GroupRow['members'][number], leader: number | null): [Tone, string] {
+  if (member.state === 'silent') return ['bad', 'down'];
+  if (member.state === 'waiting') return ['warn', 'waiting'];
+  if ((member.behind ?? 0) > 0) return ['warn', 'behind'];
+  if (member.node === leader) return ['accent', ''];
+  return ['plain', member.role === 'learner' ? 'learner' : ''];
+}
+
+/** The entries that the slowest reachable member lacks. */
+function lagOf({ members }: GroupRow): string {
+  const lags = members.flatMap(({ behind }) => behind ?? []);
+  return lags.length === 0 ? '–' : count(Math.max(...lags));
+}
