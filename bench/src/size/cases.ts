@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { FAULTS, type FaultName, type Stage } from '../failover/faults.ts';
 import { type RoundResult, runRound } from '../failover/round.ts';
 import { SETTLE_MS } from '../limits.ts';
+import { writesBesideDashboards } from './dashboards.ts';
 import { memoryMb, restartMs, writesBesideSnapshots } from './measure.ts';
 
 /** One round on a filled cluster. */
@@ -66,6 +67,14 @@ export const CASES: readonly Case[] = [
       const writes = await writesBesideSnapshots(ensemble.hosts[leader]!, seconds);
       await sleep(AFTER_WRITES_MS);
       return [writes.percentileUs(0.99) / 1_000, writes.maxUs / 1_000];
+    },
+  },
+  {
+    name: 'dashboards',
+    columns: ['write p50, us', 'with dashboards', 'write p99, us', 'with dashboards'],
+    measure: async ({ ensemble: { hosts, adminHosts }, leader, seconds }) => {
+      const both = await writesBesideDashboards(hosts[leader]!, adminHosts[leader]!, seconds);
+      return [0.5, 0.99].flatMap((share) => both.map((writes) => writes.percentileUs(share)));
     },
   },
 ];
