@@ -29,12 +29,14 @@ export const TIMING_DEFAULT: TimingConfig = DEFAULT_TIMING;
  */
 export const FOUR_LETTER_WORDS_DEFAULT: readonly string[] = ['fovr', 'hlth', 'srvr', 'view'];
 
-/** The defaults of ZooKeeper's Prometheus provider. */
+/** Up to `process`, these are the defaults of ZooKeeper's Prometheus provider. */
 export const METRICS_DEFAULT: MetricsConfig = {
   address: undefined,
   port: 7000,
   prefix: '',
   process: 'included',
+  groupsMax: 100,
+  otherGroups: 'basic',
 };
 
 /** The sizes in ZooKeeper's sample audit log configuration. */

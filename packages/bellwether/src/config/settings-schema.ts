@@ -1,4 +1,10 @@
-import { GROUP_NAME_RULE, isGroupName, isZone, ZONE_RULE } from '@bellwether/cluster/internal';
+import {
+  GROUP_LIMITS,
+  GROUP_NAME_RULE,
+  isGroupName,
+  isZone,
+  ZONE_RULE,
+} from '@bellwether/cluster/internal';
 import { z } from 'zod';
 import { isHost, PORT_MAX } from '../common/addresses.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../common/log/logger.ts';
@@ -17,6 +23,7 @@ import {
   isAdminPath,
   METRICS_PREFIX,
   NODE_ID_MAX,
+  OTHER_GROUPS_MODES,
   PREFIX_ERROR,
   REMOVE_DEAD_MS_MIN,
   REPLACE_DEAD_MS_MIN,
@@ -156,6 +163,8 @@ const metricsSchema = group({
     .regex(METRICS_PREFIX, { error: PREFIX_ERROR })
     .optional(),
   process: z.boolean({ error: 'true or false' }).optional(),
+  groupsMax: whole(0, GROUP_LIMITS.groupsMax).optional(),
+  otherGroups: oneOf(OTHER_GROUPS_MODES).optional(),
 });
 
 /** The TLS files, and the ports that use them. */

@@ -19,6 +19,8 @@ export const SPREAD_MODES = { cooperative: 'willing', idle: 'idle', off: 'off' }
 export const SASL_FAILURE_MODES = { disconnect: 'end', continue: 'goOn' } as const;
 export const EMPTY_VOTER_MODES = { wait: 'waits', vote: 'starts' } as const;
 
+export const OTHER_GROUPS_MODES = ['basic', 'none'] as const;
+
 export const METRICS_PREFIX = /^([A-Za-z_]\w*)?$/;
 export const PREFIX_ERROR = 'letters, digits and underscores, such as zk_';
 

@@ -27,6 +27,10 @@ export const METRICS_LIMITS = {
   headerBytesMax: 16 * 1024,
   requestMsMax: 10_000,
   idleMsMax: 5_000,
+  /** Groups beyond `metrics.groupsMax` that have their own series while they are unhealthy. */
+  unhealthyGroupsMax: 100,
+  /** A scrape judges this many groups in one turn of the event loop. */
+  groupsPerTurn: 250,
 } as const;
 
 export const HEALTH_LIMITS = {

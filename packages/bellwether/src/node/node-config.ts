@@ -134,6 +134,10 @@ export interface MetricsConfig extends ListenConfig {
   readonly prefix: string;
   /** Whether the process's memory and CPU metrics are exported. */
   readonly process: 'included' | 'excluded';
+  /** The number of named groups that have detailed series. */
+  readonly groupsMax: number;
+  /** basic: each further group still has four series. */
+  readonly otherGroups: 'basic' | 'none';
 }
 
 /** Scheduled backups of the whole cluster. */

@@ -5,6 +5,7 @@ import { Client } from '@bellwether/client';
 import { replacementOf } from '@bellwether/coordination';
 import { type Acl, Permission } from '@bellwether/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { METRICS_DEFAULT } from '../../src/config/defaults.ts';
 import { NodeCondition } from '../../src/node/probes/node-condition.ts';
 import { probeListener } from '../../src/node/probes/probe-routes.ts';
 import { askWord } from '../../src/remote/ask-word.ts';
@@ -108,7 +109,7 @@ describe('the Host and Origin rule', () => {
     const condition = new NodeCondition();
     condition.observe(visitor.server.replica);
     const place = { address: '127.0.0.1', port: 0 };
-    const metrics = visitor.server.metrics({ ...place, prefix: '', process: 'included' });
+    const metrics = visitor.server.metrics({ ...METRICS_DEFAULT, ...place });
     const health = probeListener(place, 1, condition, visitor.server.log);
     onTestFinished(async () => void (await Promise.all([metrics.close(), health.close()])));
     const routes = [

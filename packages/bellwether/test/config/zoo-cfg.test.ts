@@ -432,6 +432,8 @@ leaderServes=no\naudit.impl.class=org.X\n`;
     expect(load({ text: both }).config.metrics).toMatchObject({ port: 7001, process: 'excluded' });
     const named = `${text}metricsProvider.prefix=zk_\n`;
     expect(load({ text: named }).config.metrics?.prefix).toBe('zk_');
+    const few = `${text}metricsProvider.groupsMax=0\nmetricsProvider.otherGroups=none\n`;
+    expect(load({ text: few }).config.metrics).toMatchObject({ groupsMax: 0, otherGroups: 'none' });
     const wrong = `${text}metricsProvider.prefix=zk-\n`;
     expect(errorsOf({ text: wrong })).toEqual([[4, 'metricsProvider.prefix is "zk-"']]);
     expect(warningsOf({ text: both }).map(([line]) => line)).toEqual([4]);

@@ -6,6 +6,7 @@ import { whyNoCertificates, whyNoLoopbackAliases } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { CHANGE_HEADER } from '../../src/common/admin-headers.ts';
 import { createLogger } from '../../src/common/log/logger.ts';
+import { METRICS_DEFAULT } from '../../src/config/defaults.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import { type RunningNode, startNode } from '../../src/node/start-node.ts';
 import { ServerTls } from '../../src/remote/server-tls.ts';
@@ -101,7 +102,7 @@ class CounterCluster {
       removeDeadAfterMs: undefined,
       admin: { ...anyPort, commandPath: '/commands', changes: 'local' },
       health: anyPort,
-      metrics: { ...anyPort, prefix: 'toy_', process: 'included' },
+      metrics: { ...METRICS_DEFAULT, ...anyPort, prefix: 'toy_' },
       timing: { ...DEFAULT_TIMING, silenceMsMin: 2_000, silenceMsMax: 4_000 },
       log: { level: 'error', format: 'text' },
     };

@@ -1,9 +1,10 @@
+import { GROUP_LIMITS } from '@bellwether/cluster/internal';
 import { isHost, PORT_MAX } from '../../common/addresses.ts';
 import type { MetricsConfig } from '../../node/node-config.ts';
 import { METRICS_DEFAULT } from '../defaults.ts';
 import type { Findings } from '../findings.ts';
 import type { Property } from '../properties.ts';
-import { METRICS_PREFIX, PREFIX_ERROR } from '../value-rules.ts';
+import { METRICS_PREFIX, OTHER_GROUPS_MODES, PREFIX_ERROR } from '../value-rules.ts';
 import type { ZooSettings } from './zoo-settings.ts';
 
 const PROVIDER = /\.PrometheusMetricsProvider$/;
@@ -36,12 +37,15 @@ export function readZooMetrics(
     findings.error(prefix.place, what, `it must be ${PREFIX_ERROR}`);
   }
   const exportsProcess = settings.switch('metricsProvider.exportJvmInfo') !== false;
+  const groupsMax = settings.whole('metricsProvider.groupsMax', 0, GROUP_LIMITS.groupsMax);
+  const otherGroups = settings.choice('metricsProvider.otherGroups', OTHER_GROUPS_MODES);
   return {
-    ...METRICS_DEFAULT,
     address: address?.value,
     port: port ?? METRICS_DEFAULT.port,
     prefix: prefix?.value ?? METRICS_DEFAULT.prefix,
     process: exportsProcess ? 'included' : 'excluded',
+    groupsMax: groupsMax ?? METRICS_DEFAULT.groupsMax,
+    otherGroups: otherGroups ?? METRICS_DEFAULT.otherGroups,
   };
 }
 

@@ -1,4 +1,5 @@
 import type { AddressInfo } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Summary } from '@bellwether/basics';
 import { send } from '../http/bodies.ts';
 import { HttpListener, notFound, type Route } from '../http/http-listener.ts';
@@ -7,6 +8,8 @@ import type { MetricsConfig } from '../node-config.ts';
 import type { Replica } from '../replica.ts';
 import type { NodeReport } from '../reports/node-report.ts';
 import { Collections } from './collections.ts';
+import { GROUP_METRICS, selectGroups } from './group-metrics.ts';
+import { judgeGroups } from './group-quorums.ts';
 import { type Metric, secondsOf } from './metric.ts';
 import { NODE_METRICS } from './node-metrics.ts';
 import { processMetrics } from './process-metrics.ts';
@@ -14,8 +17,13 @@ import { PROMETHEUS_TYPE, prometheusText } from './prometheus-text.ts';
 
 const PATH = '/metrics';
 
-/** Formats a protocol's metrics. @param prefix the configured prefix of their names */
-export type MetricsText = (report: NodeReport, prefix: string) => string;
+/**
+ * Formats a protocol's metrics.
+ *
+ * @param prefix the configured prefix of their names
+ * @param groupsMax the number of named groups that have detailed series
+ */
+export type MetricsText = (report: NodeReport, prefix: string, groupsMax: number) => string;
 
 /** Serves Prometheus on a separate port, as ZooKeeper does. */
 export class MetricsServer {
@@ -27,12 +35,17 @@ export class MetricsServer {
   readonly #scrapeMs = new Summary();
   readonly #metrics: readonly Metric[];
   #timer: NodeJS.Timeout | undefined;
+  /** Concurrent requests share one scrape. */
+  #scraping: Promise<string> | undefined;
 
   constructor(config: MetricsConfig, replica: Replica, protocolText?: MetricsText) {
     const ofProcess = config.process === 'included' ? processMetrics(this.#collections) : [];
     const scrape: Route = {
       hosts: 'any',
-      serve: ({ response }) => send(response, 200, PROMETHEUS_TYPE, this.#scrape()),
+      serve: async ({ response }) => {
+        this.#scraping ??= this.#scrape().finally(() => (this.#scraping = undefined));
+        send(response, 200, PROMETHEUS_TYPE, await this.#scraping);
+      },
     };
     this.#config = config;
     this.#replica = replica;
@@ -56,7 +69,7 @@ export class MetricsServer {
   /** @throws the system's error, such as EADDRINUSE */
   async listen(): Promise<AddressInfo> {
     // The first scrape takes five times as long as later ones, so it runs before there is load.
-    this.#text();
+    await this.#text(() => Promise.resolve());
     const address = await this.#listener.listen();
     const { loopDelay } = this.#replica;
     const sample = (): void => loopDelay.onTimer(performance.now());
@@ -71,17 +84,33 @@ export class MetricsServer {
     return this.#listener.close();
   }
 
-  #scrape(): string {
-    const beganMs = performance.now();
-    const text = this.#text();
-    this.#scrapeMs.add(performance.now() - beganMs);
+  async #scrape(): Promise<string> {
+    let busyMs = -performance.now();
+    const text = await this.#text(async () => {
+      busyMs += performance.now();
+      await nextTurn();
+      busyMs -= performance.now();
+    });
+    this.#scrapeMs.add(busyMs + performance.now());
     return text;
   }
 
-  #text(): string {
+  /** @param pause called between the steps whose cost grows with the number of groups */
+  async #text(pause: () => Promise<void>): Promise<string> {
+    const { prefix, groupsMax } = this.#config;
     const report = this.#replica.report();
-    const ofProtocol = this.#protocolText?.(report, this.#config.prefix) ?? '';
-    return ofProtocol + prometheusText(this.#metrics, report, '');
+    let text = this.#protocolText?.(report, prefix, groupsMax) ?? '';
+    text += prometheusText(this.#metrics, report, '');
+    const names = [...this.#replica.catalogue.state.groups.keys()];
+    const step = names.length > METRICS_LIMITS.groupsPerTurn ? pause : () => Promise.resolve();
+    await step();
+    const quorums = await judgeGroups(this.#replica.fullView(), step);
+    const groups = selectGroups({ replicas: report.groups, quorums }, names, this.#config);
+    for (const metric of GROUP_METRICS) {
+      await step();
+      text += prometheusText([metric], groups, '');
+    }
+    return text;
   }
 }
 

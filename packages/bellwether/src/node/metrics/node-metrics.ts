@@ -7,7 +7,6 @@ import { BACKUP_METRICS } from './backup-metrics.ts';
 import { CERTIFICATE_METRICS } from './certificate-metric.ts';
 import { EVENT_LOOP_METRICS } from './event-loop-metrics.ts';
 import { FAILOVER_METRICS } from './failover-metrics.ts';
-import { GROUP_METRICS } from './group-metrics.ts';
 import { counter, gauge, type Metric, type Sample, samplesOf, secondsOf } from './metric.ts';
 import { REPAIR_METRICS } from './repair-metrics.ts';
 
@@ -37,7 +36,6 @@ export const NODE_METRICS: readonly Metric[] = [
     samples: () => [{ labels: { version: REPORTED_VERSION, node: process.version }, value: 1 }],
   },
   ...FAILOVER_METRICS,
-  ...GROUP_METRICS,
   gauge('bellwether_is_leader', '1 on the leader', ({ status }) => {
     return status && Number(status.leadership.role === 'leader');
   }),

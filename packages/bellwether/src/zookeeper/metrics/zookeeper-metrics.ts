@@ -1,3 +1,5 @@
+import type { NodeGroups } from '../../node/groups/node-groups.ts';
+import { groupDetailsText } from '../../node/metrics/group-details.ts';
 import { counter, type Metric } from '../../node/metrics/metric.ts';
 import type { MetricsText } from '../../node/metrics/metrics-server.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
@@ -11,6 +13,7 @@ import {
 } from './monitored-metric.ts';
 import { ZOOKEEPER_COUNTERS } from './zookeeper-counters.ts';
 import { ZOOKEEPER_GAUGES } from './zookeeper-gauges.ts';
+import { type InspectedService, ZOOKEEPER_GROUP_DETAILS } from './zookeeper-group-details.ts';
 import { ZOOKEEPER_SUMMARIES } from './zookeeper-summaries.ts';
 
 export const NO_SUCH_PART = 'always 0: Bellwether has no such component';
@@ -88,10 +91,18 @@ export const SERVICE_METRICS: readonly Metric<ServerReport>[] = [
   ),
 ];
 
-export const zookeeperMetricsText =
-  (inspection: Inspection): MetricsText =>
-  (node, prefix) => {
+/** @param inspection the default group's */
+export function zookeeperMetricsText(
+  inspection: Inspection,
+  groups?: Pick<NodeGroups<InspectedService>, 'records' | 'replicaOf'>,
+): MetricsText {
+  const detailsText = groups && groupDetailsText(groups, ZOOKEEPER_GROUP_DETAILS);
+  return (node, prefix, groupsMax) => {
     const report = inspection.report(node);
-    const compatible = prometheusText(ZOOKEEPER_METRICS, report, prefix);
-    return compatible + prometheusText(SERVICE_METRICS, report, '');
+    return (
+      prometheusText(ZOOKEEPER_METRICS, report, prefix) +
+      prometheusText(SERVICE_METRICS, report, '') +
+      (detailsText?.(groupsMax) ?? '')
+    );
   };
+}
