@@ -21,6 +21,28 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} is running but not serving writes'
+      - alert: BellwetherGroupDown
+        # Nodes also report the groups that run elsewhere. One that is cut off from a group may be wrong.
+        expr: >-
+          max by (job, group) (bellwether_group_is_down) == 1
+          unless max by (job, group) (bellwether_group_is_serving) == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: group {{ $labels.group }} accepts no writes
+      - alert: BellwetherGroupsNotServing
+        # A node opens its groups a few at a time.
+        expr: bellwether_groups_not_serving > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} is running but not serving {{ $value }} of its groups'
+      - alert: BellwetherGroupsDegraded
+        expr: max by (job) (bellwether_groups{state="degraded"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: a member is missing or lags in {{ $value }} of the groups
       - alert: BellwetherStalled
         expr: bellwether_stalled > 0
         for: 15s
@@ -28,10 +50,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is stalled by: {{ $labels.what }}'
       - alert: BellwetherStateDiffers
-        expr: increase(bellwether_state_mismatches_total[10m]) > 0
+        expr: >-
+          (increase(bellwether_state_mismatches_total[10m])
+          or increase(bellwether_group_state_mismatches_total[10m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: the state of {{ $labels.instance }} was found to differ from the leader's
+          summary: >-
+            the state of {{ with $labels.group }}group {{ . }} on {{ end }}{{ $labels.instance }} was
+            found to differ from the leader's
       - alert: BellwetherTwoHistories
         expr: bellwether_foreign_peers > 0
         for: 15s
@@ -73,6 +99,17 @@ groups:
           summary: >-
             the {{ $labels.disk }} disk of {{ $labels.instance }} has
             {{ $value | humanizePercentage }} left
+      - alert: BellwetherDiskFillsUp
+        # Logs grow until the next snapshot, so the trend counts only on a disk that is well filled.
+        expr: >-
+          predict_linear(bellwether_disk_free_bytes[1h], 4 * 3600) < 0
+          and bellwether_disk_free_bytes / bellwether_disk_size_bytes < 0.4
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            at its current rate, the {{ $labels.disk }} disk of {{ $labels.instance }} is full within
+            4 hours
       - alert: BellwetherManyFailovers
         expr: max by (job) (sum by (job, instance) (increase(bellwether_failover_seconds_count[15m]))) > 3
         labels: { severity: warning }
@@ -91,8 +128,11 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no connection to node {{ $labels.peer }}'
       - alert: BellwetherSlowDisk
+        # The default group may be idle while named groups write.
         expr: >-
           rate(bellwether_log_flush_seconds_sum[5m]) / rate(bellwether_log_flush_seconds_count[5m]) > 0.1
+          or sum without (group) (rate(bellwether_group_log_flush_seconds_total[5m]))
+          / sum without (group) (rate(bellwether_group_log_flushes_total[5m])) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -114,10 +154,14 @@ groups:
             {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the memory of its
             container or machine
       - alert: BellwetherConnectionsRejected
-        expr: increase(bellwether_connections_rejected_total[5m]) > 0
+        expr: >-
+          (increase(bellwether_connections_rejected_total[5m])
+          or increase(bellwether_group_connections_rejected_total[5m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} rejected clients because of its connection limit'
+          summary: >-
+            {{ $labels.instance }} rejected clients{{ with $labels.group }} of group {{ . }}{{ end }}
+            because of its connection limit
       - alert: BellwetherCertificateEnds
         expr: bellwether_certificate_expires_in_seconds < 1209600
         labels: { severity: warning }

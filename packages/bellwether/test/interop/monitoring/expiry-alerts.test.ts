@@ -1,15 +1,11 @@
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { it } from 'vitest';
 import { BACKUP_METRICS } from '../../../src/node/metrics/backup-metrics.ts';
 import { CERTIFICATE_METRICS } from '../../../src/node/metrics/certificate-metric.ts';
-import { scratchDirectory } from '../../support/scratch.ts';
 import { prometheus, titleOf } from '../requirements.ts';
-import { DEPLOY } from './queries.ts';
+import { expectRules, firingAt } from './rule-tests.ts';
 
 const [, LIST, CLIENT] = CERTIFICATE_METRICS.map(({ name }) => name);
 const [AGE, INTERVAL, FAILING] = BACKUP_METRICS.map(({ name }) => name);
-const FIRING = 'count by (alertname) (ALERTS{alertstate="firing"})';
 
 /** Counts down from this many hours, one sample a minute. */
 const countdown = (series: string, hours: number) => ({
@@ -17,16 +13,10 @@ const countdown = (series: string, hours: number) => ({
   values: `${hours * 3_600}-60x${hours * 60}`,
 });
 
-const firingAt = (time: string, ...alerts: readonly string[]) => ({
-  expr: FIRING,
-  eval_time: time,
-  exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
-});
-
 it.skipIf(prometheus.missing !== undefined)(
   `${titleOf(prometheus)} alerts on overdue revocation lists, client certificates and backups`,
   () => {
-    const tests = [
+    expectRules([
       {
         input_series: [countdown(`${LIST}{file="a.crl"}`, 24)],
         promql_expr_test: [firingAt('17h'), firingAt('19h', 'BellwetherRevocationListExpires')],
@@ -47,10 +37,6 @@ it.skipIf(prometheus.missing !== undefined)(
           firingAt('85m', 'BellwetherBackupFailing', 'BellwetherBackupOverdue'),
         ],
       },
-    ].map((each) => ({ interval: '1m', ...each }));
-    const plan = JSON.stringify({ rule_files: [join(DEPLOY, 'alerts.yaml')], tests });
-    const file = join(scratchDirectory({ 'tests.yaml': plan }), 'tests.yaml');
-    const outcome = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-    expect(outcome.status, outcome.stdout + outcome.stderr).toBe(0);
+    ]);
   },
 );

@@ -15,7 +15,7 @@ import { TestCluster } from '../cluster-fixture.ts';
 import { poll } from '../poll.ts';
 import { prometheus as requirement, RUNS_ALL, titleOfLong } from '../requirements.ts';
 import { Prometheus } from './prometheus.ts';
-import { DEPLOY, ownQueries, PUBLIC_QUERIES, type Query, valueIn } from './queries.ts';
+import { DEPLOY, ownQueries, PUBLIC_QUERIES, type Query, valuesIn } from './queries.ts';
 import { whyWithoutValue } from './without-value.ts';
 
 const NODES = 3;
@@ -144,7 +144,7 @@ describe.skipIf(missing !== undefined || !RUNS_ALL)(
         .flatMap(({ rules }) => rules.map(({ expr }) => expr))
         // These nodes have none of them; expiry-alerts.test.ts evaluates their rules.
         .filter((expr) => !/bellwether_(revocation_list|client_certificate|backup)_/.test(expr));
-      const ofRules = conditions.map((condition) => ({ from: RULES, text: valueIn(condition) }));
+      const ofRules = conditions.flatMap(valuesIn).map((text) => ({ from: RULES, text }));
       expect(ofRules.length).toBeGreaterThan(10);
       expect(await empty([...ownQueries(), ...ofRules])).toEqual([]);
       expect(await prometheus.badRules()).toEqual([]);

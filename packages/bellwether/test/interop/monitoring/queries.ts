@@ -24,6 +24,7 @@ const VARIABLES = {
   $__range: '1m',
   $job: '.*',
   $instance: '.*',
+  $group: '.*',
   '${prefix}': '',
 } as const;
 
@@ -52,8 +53,13 @@ export function ownQueries(): readonly Query[] {
 }
 
 /** What an alert compares. */
-export function valueIn(condition: string): string {
+function valueIn(condition: string): string {
   return condition.replace(COMPARISONS, '');
+}
+
+/** The same for each side of a condition that is narrowed by `and` or `unless`. */
+export function valuesIn(condition: string): readonly string[] {
+  return condition.split(/ and | unless (?=max )/).map(valueIn);
 }
 
 /** @param how now; a function and its window; mean, of a summary since its start or in a window */
