@@ -19,5 +19,5 @@ export { encodeMembers } from './membership/members-codec.ts';
 export { EMBEDDING_LIMITS } from './embedding/limits.ts';
 export { StateMachineService } from './state-machine-service.ts';
 export { GroupHost } from './groups/consensus/group-host.ts';
-export type { HostedGroup } from './groups/consensus/hosted-group.ts';
+export type { HostedGroup, HostedGroupOptions } from './groups/consensus/hosted-group.ts';
 export { raftConfig } from './channel/raft-config.ts';

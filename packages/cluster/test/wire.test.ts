@@ -48,6 +48,16 @@ const appendEntries: fc.Arbitrary<Message> = fc
 
 const type = <T extends PeerMessage['type']>(name: T): fc.Arbitrary<T> => fc.constant(name);
 
+const timeMs = fc.option(fc.double({ min: 1, max: 1e12, noNaN: true }), { nil: undefined });
+
+/** The messages of older releases are shorter by this many bytes. */
+const NEWER_BYTES: Partial<Record<PeerMessage['type'], readonly number[]>> = {
+  Vitals: [16, 24],
+  Heartbeat: [8],
+  HeartbeatResponse: [8],
+  HandOver: [1],
+};
+
 const message: fc.Arbitrary<PeerMessage> = fc.oneof(
   appendEntries,
   fc.record({ type: type('RequestPreVote'), ...envelope, lastIndex: count, lastTerm: count }),
@@ -69,8 +79,14 @@ const message: fc.Arbitrary<PeerMessage> = fc.oneof(
     hintTerm: count,
     commitsItself: fc.boolean(),
   }),
-  fc.record({ type: type('Heartbeat'), ...envelope, commit: count, round: count }),
-  fc.record({ type: type('HeartbeatResponse'), ...envelope, round: count }),
+  fc.record({
+    type: type('Heartbeat'),
+    ...envelope,
+    commit: count,
+    round: count,
+    leaseAskedMs: timeMs,
+  }),
+  fc.record({ type: type('HeartbeatResponse'), ...envelope, round: count, leaseEndMs: timeMs }),
   fc.record({ type: type('CommitNotice'), ...envelope, commit: count, flushed: count }),
   fc.record({
     type: type('InstallSnapshot'),
@@ -171,13 +187,21 @@ describe('messages between peers', () => {
     );
   });
 
+  it('of older releases ask for no lease, and promise none', () => {
+    const envelope = { from: 1, to: 2, term: 3, round: 4 };
+    const beat = { type: 'Heartbeat', ...envelope, commit: 5 } as const;
+    const response = { type: 'HeartbeatResponse', ...envelope } as const;
+    const older = (sent: PeerMessage) => readMessage(encode(sent).subarray(0, -8), 1, 2);
+    expect(older({ ...beat, leaseAskedMs: 7 })).toEqual(beat);
+    expect(older({ ...response, leaseEndMs: 7 })).toEqual(response);
+  });
+
   it('that are truncated are refused with a typed error', () => {
     fc.assert(
       fc.property(message, fc.nat(), (value, cut) => {
         const body = encode(value);
         const short = body.subarray(0, cut % body.length);
-        // The vitals of older releases end there.
-        fc.pre(value.type !== 'Vitals' || ![16, 24].includes(body.length - short.length));
+        fc.pre(NEWER_BYTES[value.type]?.includes(body.length - short.length) !== true);
         expect(() => readMessage(short, 1, 2)).toThrow(/frame|membership/i);
       }),
     );

@@ -40,6 +40,7 @@ export function assumePromises({ state }: Node, { term, floor }: Promises): void
   // Voting for itself keeps it from granting another vote in this term.
   if (isOpen) state.vote = state.id;
   if (state.config.leaseReads && floor.index > 0) state.leaderSilenceTicks = 0;
+  if (floor.index > 0) state.startPromise();
   state.amnesia = state.log.reaches(floor) ? undefined : { floor };
 }
 

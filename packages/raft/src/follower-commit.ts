@@ -14,7 +14,8 @@ const VOTERS_MAX = 3;
  */
 export function flushedFor(state: RaftState, peer: Progress): LogIndex {
   // A lease read would have to wait for the followers.
-  if (!peer.commitsItself || state.config.leaseReads) return 0;
+  const { leaseReads, demandLeases } = state.config;
+  if (!peer.commitsItself || leaseReads || demandLeases !== undefined) return 0;
   // Entries of earlier terms are not committed by counting (Raft section 5.4.2).
   if (!state.hasCommittedInTerm) return 0;
   const { log, memberships } = state;

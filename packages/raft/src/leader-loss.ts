@@ -30,6 +30,8 @@ export function campaign({ state }: Node): void {
   if (state.isLeader) return;
   if (!state.hasPromisedLease) return onLeaderMissed(state);
   becomeFollower(state, state.term, NO_NODE);
+  // A promise on demand does not end at a known tick, so the runtime has to call again.
+  if (!state.config.leaseReads) return;
   state.electionTimeoutTicks = state.config.electionTicksMin - state.leaderSilenceTicks;
 }
 

@@ -30,6 +30,9 @@ const LEASE_MARGIN_FRACTION = 0.25;
 /** Ticks are not synchronized between nodes, which can cost up to one tick on each side. */
 const LEASE_MARGIN_TICKS_MIN = 2;
 
+/** Share of a promise that a lease on demand uses: one clock may run twice as fast as another. */
+export const DEMAND_LEASE_FRACTION = 0.5;
+
 /**
  * Ticks for which a heartbeat round that a quorum answered lets the leader serve reads locally
  * (dissertation 6.4.1). Shorter than the followers' promise, electionTicksMin, by the margin above.
@@ -52,6 +55,7 @@ export function checkConfig(config: RaftConfig): void {
   assert(isPositive(config.uncommittedBytesMax), 'uncommittedBytesMax >= 1');
   assert(isPositive(config.committedBytesMax), 'committedBytesMax >= 1');
   if (config.leaseReads) {
+    assert(config.demandLeases === undefined, 'a node has one kind of lease');
     const lease = leaseTicks(config.electionTicksMin);
     assert(lease > config.heartbeatTicks, 'a lease outlives the time between two heartbeats');
   }

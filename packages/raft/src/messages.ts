@@ -77,11 +77,15 @@ export interface Heartbeat extends Envelope {
    * The leader's serial number of this round. The response confirms reads and the lease up to it.
    */
   readonly round: number;
+  /** The leader's clock, if it asks for a lease: see demand-lease.ts. */
+  readonly leaseAskedMs?: number | undefined;
 }
 
 export interface HeartbeatResponse extends Envelope {
   readonly type: 'HeartbeatResponse';
   readonly round: number;
+  /** The sender grants no vote before the leader's clock shows this time. */
+  readonly leaseEndMs?: number | undefined;
 }
 
 /**

@@ -3,7 +3,7 @@ import { Progress } from './progress.ts';
 import { jointValue } from './quorum.ts';
 import type { LogIndex, Membership, NodeId, RaftConfig } from './types.ts';
 
-type CountedField = 'match' | 'ackedRound' | 'heardTick';
+type CountedField = 'match' | 'ackedRound' | 'heardTick' | 'leaseEndMs';
 
 /**
  * The leader's Progress of every member, including itself while it is one. Empty in other roles.
@@ -75,6 +75,11 @@ export class ProgressTracker {
   /** The latest tick since which a quorum has been heard. */
   quorumHeardTick(): number {
     return this.#quorum('heardTick');
+  }
+
+  /** The time until which a quorum has promised not to vote. */
+  quorumLeaseEndMs(): number {
+    return this.#quorum('leaseEndMs');
   }
 
   #quorum(field: CountedField): number {

@@ -44,6 +44,8 @@ export class Progress {
   heardTick: number;
   /** Newest heartbeat round that it answered. */
   ackedRound = 0;
+  /** The member grants no vote before the leader's clock shows this time. */
+  leaseEndMs = -Infinity;
 
   constructor(nodeId: NodeId, next: LogIndex, tick: number, inflights: Inflights) {
     this.nodeId = nodeId;

@@ -63,6 +63,8 @@ export class RaftState {
   amnesia: { readonly floor: EntryId | undefined } | undefined;
   /** The newest pre-vote request, with its tick, if it was refused because the leader was alive. */
   refusedPreVote: { readonly request: RequestPreVote; readonly tick: number } | undefined;
+  /** This node grants no vote before its clock shows this time: see demand-lease.ts. */
+  promiseEndMs = -Infinity;
   /** The term of the node's own vote that the next Ready carries, or 0. */
   ownVoteTerm: Term = 0;
 
@@ -85,6 +87,10 @@ export class RaftState {
   transferElapsed = 0;
   /** Tick at which the newest round that a quorum answered was sent; NO_LEASE before the first. */
   leaseStartTick = NO_LEASE;
+  /** The next round asks for a lease on demand. */
+  isLeaseWanted = false;
+  /** When the last such round was sent. */
+  leaseAskedMs = NO_LEASE;
   /** There may be something to send to a follower. Checked when the next Ready is built. */
   appendsDue = false;
   /** A heartbeat round starts with the next Ready. */
@@ -124,6 +130,10 @@ export class RaftState {
     // A lease promised before the restart may not have expired yet.
     const mayHavePromised = config.leaseReads && this.term > 0;
     this.leaderSilenceTicks = mayHavePromised ? 0 : config.electionTicksMin;
+    // Only a voter holds a lease on demand, so none depends on the sole voter.
+    const { voters, votersOutgoing } = this.membership;
+    const isSoleVoter = voters.length === 1 && voters[0] === this.id && votersOutgoing.length === 0;
+    if (this.log.lastIndex > 0 && !isSoleVoter) this.startPromise();
   }
 
   /** The effective membership: the newest in the log, committed or not (Raft section 6). */
@@ -152,7 +162,15 @@ export class RaftState {
    * True if a lease may depend on this node, so it must not vote even if it suspects the leader.
    */
   get hasPromisedLease(): boolean {
-    return this.config.leaseReads && this.leaderSilenceTicks < this.config.electionTicksMin;
+    const { leaseReads, demandLeases, electionTicksMin } = this.config;
+    if (demandLeases !== undefined) return demandLeases.nowMs() < this.promiseEndMs;
+    return leaseReads && this.leaderSilenceTicks < electionTicksMin;
+  }
+
+  /** With leases on demand, refuses votes for the length of a promise from now. */
+  startPromise(): void {
+    const leases = this.config.demandLeases;
+    if (leases !== undefined) this.promiseEndMs = leases.nowMs() + leases.promiseMs;
   }
 
   priorityOf(id: NodeId): number {

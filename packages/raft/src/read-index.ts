@@ -1,3 +1,4 @@
+import { askForLease, holdsDemandLease, wantLease } from './demand-lease.ts';
 import { leaseTicks } from './limits.ts';
 import { isQuorumOfTwo } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
@@ -8,9 +9,11 @@ import type { LogIndex } from './types.ts';
 export function requestRead(state: RaftState, read: PendingRead): void {
   if (read.basis === 'lease' && state.hasCommittedInTerm && isLeaseValid(state)) {
     answer(state, read, state.log.commitIndex);
+    wantLease(state);
     return;
   }
   if (isConfirmedByAsking(state, read)) return answer(state, read, readIndexOf(state));
+  if (read.basis === 'lease') wantLease(state);
   state.reads.add(read);
   startRoundIfAwaited(state);
 }
@@ -42,6 +45,7 @@ export function startRound(state: RaftState): void {
   const { log, tracker } = state;
   const take = state.hasCommittedInTerm ? 'reads' : 'noReads';
   const round = state.reads.startRound(state.ticks, readIndexOf(state), take);
+  const leaseAskedMs = askForLease(state);
   for (const peer of tracker.peers) {
     state.outbox.send({
       type: 'Heartbeat',
@@ -50,6 +54,7 @@ export function startRound(state: RaftState): void {
       term: state.term,
       commit: Math.min(peer.match, log.commitIndex),
       round,
+      ...(leaseAskedMs !== undefined && { leaseAskedMs }),
     });
   }
   if (tracker.self !== undefined) tracker.self.ackedRound = round;
@@ -71,7 +76,7 @@ export function confirmRounds(state: RaftState): void {
  */
 export function isLeaseValid(state: RaftState): boolean {
   const { leaseReads, electionTicksMin } = state.config;
-  if (!leaseReads) return false;
+  if (!leaseReads) return holdsDemandLease(state);
   return state.ticks - state.leaseStartTick < leaseTicks(electionTicksMin);
 }
 

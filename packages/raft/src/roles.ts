@@ -123,6 +123,8 @@ function leaveRole(state: RaftState): void {
   state.transferTarget = NO_NODE;
   state.transferElapsed = 0;
   state.leaseStartTick = NO_LEASE;
+  state.isLeaseWanted = false;
+  state.leaseAskedMs = NO_LEASE;
   state.appendsDue = false;
   state.roundDue = false;
   state.resignationDue = false;

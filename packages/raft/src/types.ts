@@ -144,6 +144,15 @@ export interface RaftConfig {
    * the ticks: they must follow a monotonic clock, and missed ones must be made up before any read.
    */
   readonly leaseReads: boolean;
+  /** Allows lease reads without ticks, instead of `leaseReads`. May differ between nodes. */
+  readonly demandLeases?:
+    | {
+        /** A monotonic clock that keeps running while the node is paused. */
+        readonly nowMs: () => number;
+        /** How long this node refuses votes after a leader has asked it to, and after a restart. */
+        readonly promiseMs: number;
+      }
+    | undefined;
   /**
    * Lets a follower commit what both it and the leader have flushed, if the two are a majority and
    * leases are off. May differ between nodes. Default: false.

@@ -365,20 +365,33 @@ describe('command timestamps', () => {
 });
 
 describe('one lease holder', () => {
-  it('lets nodes hold a lease in turn', () => {
+  const leaderOf = (term: number, holdsLease: boolean) => ({
+    role: 'leader' as const,
+    term,
+    holdsLease,
+  });
+
+  it('lets nodes hold a lease in turn, also if one expires without an event', () => {
     const leases = new OneLeaseHolder();
-    leases.onState(1, 3, true);
-    leases.onState(2, 3, false);
-    leases.onState(1, 3, false);
-    leases.onState(2, 4, true);
+    const first = leaderOf(3, true);
+    leases.onState(1, first);
+    leases.onState(2, { role: 'follower', term: 4, holdsLease: false });
+    first.holdsLease = false;
+    leases.onState(2, leaderOf(4, true));
     leases.onEnded(2);
-    leases.onState(3, 5, true);
+    expect(() => leases.onState(3, leaderOf(5, true))).not.toThrow();
   });
 
   it('detects two holders at the same time', () => {
     const leases = new OneLeaseHolder();
-    leases.onState(1, 3, true);
-    expect(() => leases.onState(2, 4, true)).toThrow('node 1 of term 3 and node 2 of term 4');
+    leases.onState(2, leaderOf(4, true));
+    expect(() => leases.onState(1, leaderOf(3, true))).toThrow('of term 4 and node 1 of term 3');
+  });
+
+  it('detects a newer leader while a lease lasts', () => {
+    const leases = new OneLeaseHolder();
+    leases.onState(1, leaderOf(3, true));
+    expect(() => leases.onState(2, leaderOf(4, false))).toThrow('node 2 leads term 4 while node 1');
   });
 });
 

@@ -11,7 +11,7 @@ export type Placement = 'spread' | 'manual';
 /** The settings that a group does not share with its node. */
 export type GroupSettings = Pick<
   ConsensusOptions,
-  'members' | 'start' | 'incarnation' | 'retention' | 'stateMachineVersion'
+  'members' | 'start' | 'incarnation' | 'retention' | 'stateMachineVersion' | 'leaseReads'
 > & {
   /**
    * Decides what an empty log means. 'created': the group is younger than this process, so this

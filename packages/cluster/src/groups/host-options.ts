@@ -17,6 +17,12 @@ export interface HostOptions extends Omit<ClusterOptions, OfOneGroup> {
    * matter which node created it. Otherwise it opens only those for which `group` is called.
    */
   readonly stateMachineFor?: (name: string) => StateMachine<unknown, unknown, unknown>;
+  /**
+   * Allows reads with consistency 'lease' in every group. For a second after such a read, its group
+   * elects no new leader. The hosts may differ in this option: a group then confirms its reads with
+   * a quorum. To turn it off, leave a second between a host's stop and its start. Default: false.
+   */
+  readonly leaseReads?: boolean;
   /** With 'manual', this node never transfers leadership to balance load. Default: 'spread'. */
   readonly placement?: Placement;
   /**
@@ -62,6 +68,7 @@ export const HOST_OPTIONS: KnownOptions<HostOptions> = {
   tls: true,
   secret: true,
   timing: true,
+  leaseReads: true,
   compareReplicas: true,
   checkSnapshots: true,
   requestTimeoutMs: true,

@@ -31,6 +31,10 @@ type Codecs = {
   readonly [Type in PeerMessage['type']]: FieldsCodec<Extract<PeerMessage, { type: Type }>>;
 };
 
+/** 0 stands for none, and older builds end the message before it. */
+const readLeaseMs = (reader: ByteReader): number | undefined =>
+  reader.remaining === 0 ? undefined : reader.f64() || undefined;
+
 const CODECS: Codecs = {
   RequestPreVote: {
     write(writer, message) {
@@ -133,6 +137,7 @@ const CODECS: Codecs = {
       writer.f64(message.term);
       writer.f64(message.commit);
       writer.f64(message.round);
+      writer.f64(message.leaseAskedMs ?? 0);
     },
     read: (reader, type, from, to) => ({
       type,
@@ -141,12 +146,14 @@ const CODECS: Codecs = {
       term: reader.count(),
       commit: reader.count(),
       round: reader.count(),
+      leaseAskedMs: readLeaseMs(reader),
     }),
   },
   HeartbeatResponse: {
     write(writer, message) {
       writer.f64(message.term);
       writer.f64(message.round);
+      writer.f64(message.leaseEndMs ?? 0);
     },
     read: (reader, type, from, to) => ({
       type,
@@ -154,6 +161,7 @@ const CODECS: Codecs = {
       to,
       term: reader.count(),
       round: reader.count(),
+      leaseEndMs: readLeaseMs(reader),
     }),
   },
   CommitNotice: {

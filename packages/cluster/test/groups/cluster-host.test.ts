@@ -108,7 +108,7 @@ describe('a host', { timeout: 60_000 }, () => {
     await expect(host.createGroup('x', { node: [1] } as never)).rejects.toThrow('nodes');
     await expect(host.moveGroup('x', {})).rejects.toMatchObject({ code: 'NO_GROUP' });
     await expect(group.addNode(peers[1]!)).rejects.toThrow('moveGroup');
-    await expect(ClusterHost.start({ leaseReads: true } as never)).rejects.toThrow('leaseReads');
+    await expect(ClusterHost.start({ onLeadership() {} } as never)).rejects.toThrow('onLeadership');
     expect(host.groups.map(({ name }) => name)).toEqual(['orders']);
   });
 

@@ -13,6 +13,7 @@ export function handleHeartbeatResponse(state: RaftState, message: HeartbeatResp
   const peer = state.tracker.get(message.from);
   if (peer === undefined) return;
   peer.heardTick = state.ticks;
+  peer.leaseEndMs = Math.max(peer.leaseEndMs, message.leaseEndMs ?? -Infinity);
   peer.probeSent = false;
   if (peer.isUncertain) peer.probeAgain();
   if (peer.state === 'replicate' && peer.match < state.log.lastIndex) peer.mustSend = true;

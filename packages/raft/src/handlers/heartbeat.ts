@@ -1,3 +1,4 @@
+import { promiseLease } from '../demand-lease.ts';
 import type { Heartbeat } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
 import { acceptLeader } from './leader-contact.ts';
@@ -6,12 +7,14 @@ import { acceptLeader } from './leader-contact.ts';
 export function handleHeartbeat(state: RaftState, message: Heartbeat): void {
   if (!acceptLeader(state, message.from)) return;
   const { from, round } = message;
+  const leaseEndMs = promiseLease(state, message.leaseAskedMs);
   state.outbox.send({
     type: 'HeartbeatResponse',
     from: state.id,
     to: from,
     term: state.term,
     round,
+    ...(leaseEndMs !== undefined && { leaseEndMs }),
   });
   if (message.commit <= state.log.lastIndex) state.log.commitTo(message.commit);
   else reportLoss(state, message);

@@ -1,6 +1,6 @@
 import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/internal';
 import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
-import { GroupHost, type HostedGroup } from '@bellwether/cluster/testing';
+import { GroupHost, type HostedGroup, type HostedGroupOptions } from '@bellwether/cluster/testing';
 import { SharedLog, type GroupId, type LogStoreOptions } from '@bellwether/storage';
 import { ObservedTransport } from '../node/observed-transport.ts';
 import type { Observer, ProcessId } from '../node/observer.ts';
@@ -17,6 +17,8 @@ export interface ProcessParts {
   readonly createService: (id: ProcessId, observer: Observer) => ServiceHost;
   readonly onFatal: (error: unknown) => void;
 }
+
+type ReplicaSettings = Pick<HostedGroupOptions, 'age' | 'leaseReads'>;
 
 /** One incarnation of one group on one node. */
 export interface Replica {
@@ -49,13 +51,13 @@ export class ProcessGroups {
   }
 
   /** Call on the consensus thread. */
-  open(number: GroupId, observer: Observer, age: 'founded' | undefined): Replica {
+  open(number: GroupId, observer: Observer, settings: ReplicaSettings): Replica {
     const { options, random, createService } = this.#parts;
     const id = { nodeId: options.config.id, incarnation: random.below(2 ** 32) };
     const service = createService(id, observer);
     const group: HostedGroup = this.host.open({
+      ...settings,
       group: number,
-      age,
       config: { ...options.config, leaseReads: false },
       service: service.port(),
       incarnation: id.incarnation,

@@ -14,12 +14,21 @@ const OPEN_MS_MAX = 60;
 
 const voterAt = (id: NodeId): Member => ({ ...memberAt(id), role: 'voter', priority: 1, note: '' });
 
+/** In half of the runs, groups have leases: on all nodes or, as during an upgrade, on some. */
+export function nodesWithLeases(group: GroupId, { random, settings }: Stage): readonly NodeId[] {
+  if (random.fork('demand leases').chance(0.5)) return [];
+  const own = random.fork(`leases of ${group}`);
+  const share = own.pick([1, 1, 0.6]);
+  return settings.nodeIds.filter(() => own.chance(share));
+}
+
 /** One named group across all nodes, with its own invariants, workload and placement changes. */
 export class SimulatedGroup {
   readonly number: GroupId;
   readonly invariants: Invariants;
   readonly #stage: Stage;
   readonly #random: RandomSource;
+  readonly #leases: readonly NodeId[];
   #place: { readonly members: readonly Member[]; readonly version: number };
   #proposed = 0;
   #isFinished = false;
@@ -29,6 +38,7 @@ export class SimulatedGroup {
     this.invariants = new Invariants(stage.disturbances);
     this.#stage = stage;
     this.#random = stage.random.fork(`group ${number}`);
+    this.#leases = nodesWithLeases(number, stage);
     this.#place = { members: stage.settings.nodeIds.map(voterAt), version: 0 };
   }
 
@@ -38,6 +48,9 @@ export class SimulatedGroup {
     const random = this.#random;
     this.#openWhereMissing();
     this.#repeat(random.pick([25, 100, 500, 3000]), () => this.use(random.pick(nodes)));
+    if (this.#leases.length > 0) {
+      this.#repeat(random.pick([20, 200]), () => nodes.forEach((node) => this.#readOn(node)));
+    }
     this.#repeat(3000, () => {
       this.#onService(random.pick(nodes), ({ service }) => service.transferLeadership());
     });
@@ -79,6 +92,14 @@ export class SimulatedGroup {
     return nodes.map(({ id }, at) => `group ${this.number} on node ${id}: ${views[at]}`);
   }
 
+  /** Only a leader's own reads depend on its lease alone. */
+  #readOn(node: SimulatedNode): void {
+    this.#onService(node, ({ service }) => {
+      const leads = service.leadership?.role === 'leader';
+      if (leads && service.pendingReads < PENDING_MAX) service.readIndex('lease');
+    });
+  }
+
   #isDone(replica: Replica | undefined): boolean {
     if (replica === undefined) return false;
     const { leadership, pendingCommands, pendingReads } = replica.service;
@@ -112,7 +133,10 @@ export class SimulatedGroup {
       node.process?.consensus.run(() => {
         if (this.#replicaOn(node) !== undefined) return;
         const age = this.invariants.committed.lastIndex > 0 ? 'founded' : undefined;
-        node.process?.groups?.open(this.number, this.invariants, age).group.moveTo(this.#place);
+        const settings = { age, leaseReads: this.#leases.includes(node.id) } as const;
+        node.process?.groups
+          ?.open(this.number, this.invariants, settings)
+          .group.moveTo(this.#place);
       });
     }
     world.after(this.#random.range(1, OPEN_MS_MAX), () => this.#openWhereMissing());

@@ -134,7 +134,7 @@ export class Invariants implements Observer {
     if (core.state.amnesia !== undefined && core.lastIndex === 0) this.#promises.onDiskLost(nodeId);
     watched.ownState = checkNodeInvariants(core, watched.ownState);
     watched.monotonic.observe(core.term, core.commitIndex);
-    this.#leases.onState(nodeId, core.term, core.holdsLease);
+    this.#leases.onState(nodeId, core);
     this.#watchTenure(watched, core);
     // Until the pending Ready is processed, the log may lag behind the core.
     if (core.hasReady()) return;

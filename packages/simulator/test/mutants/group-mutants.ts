@@ -56,6 +56,38 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     ),
   ),
   ofGroups(
+    'group-lease-not-promised',
+    'a follower grants a lease, but votes as soon as it suspects the leader',
+    100,
+    patch('raft/src/demand-lease.ts', '  state.startPromise();\n', ''),
+  ),
+  ofGroups(
+    'group-lease-never-ends',
+    'a lease outlasts the promises that it rests on',
+    100,
+    patch(
+      'raft/src/demand-lease.ts',
+      'askedMs + leases.promiseMs * DEMAND_LEASE_FRACTION',
+      'askedMs + leases.promiseMs * 100',
+    ),
+  ),
+  ofGroups(
+    'group-lease-forgotten-at-restart',
+    'a node that restarts votes although it may have promised a lease',
+    600,
+    patch('raft/src/raft-state.ts', '!isSoleVoter) this.startPromise();', '!isSoleVoter) void 0;'),
+  ),
+  ofGroups(
+    'group-lease-without-promise',
+    'a leader takes any heartbeat response for a promise, as from an older release',
+    200,
+    patch(
+      'raft/src/handlers/heartbeat-response.ts',
+      'message.leaseEndMs ?? -Infinity',
+      'message.leaseEndMs ?? state.leaseAskedMs + (state.config.demandLeases?.promiseMs ?? 0) / 2',
+    ),
+  ),
+  ofGroups(
     'group-never-rests',
     'a group stays awake for a follower that is gone',
     30,

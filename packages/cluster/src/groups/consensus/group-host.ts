@@ -105,7 +105,7 @@ export class GroupHost implements SharedParts {
   /** Returns a group that has not been started. Throws if its data is unusable. */
   open(options: HostedGroupOptions): HostedGroup {
     assert(!this.groups.has(options.group), 'a group is open once');
-    assert(!options.config.leaseReads, 'a quiescent group has no leases: they would never expire');
+    assert(!options.config.leaseReads, 'a lease in ticks would never expire in a quiescent group');
     const shared = this.useLog();
     const { group: id, selfRepair } = options;
     const opened = selfRepair === false ? { log: shared.open(id) } : shared.openForRepair(id);

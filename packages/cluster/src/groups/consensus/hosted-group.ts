@@ -1,4 +1,10 @@
-import { type InstallSnapshot, type LogIndex, NO_NODE, type NodeId } from '@bellwether/raft';
+import {
+  type InstallSnapshot,
+  type LogIndex,
+  NO_NODE,
+  type NodeId,
+  type RaftConfig,
+} from '@bellwether/raft';
 import type { GroupId, Log, OpenedLog } from '@bellwether/storage';
 import type { DriverOptions } from '../../driver/driver-options.ts';
 import { ConsensusDriver } from '../../driver/driver.ts';
@@ -27,6 +33,8 @@ export interface HostedGroupOptions extends Pick<
 > {
   readonly group: GroupId;
   readonly age?: GroupSettings['age'];
+  /** Enables leases on demand, which need no ticks. The nodes may differ in this. */
+  readonly leaseReads?: boolean | undefined;
   /** Called once, when this node first serves as its leader. */
   readonly onFounded?: (() => void) | undefined;
   /** Called when the group's status has changed. */
@@ -81,6 +89,7 @@ export class HostedGroup {
     });
     this.driver = new ConsensusDriver({
       ...options,
+      config: configOf(options, node),
       log,
       history: {
         bootstrap: bootstrapOf(options, log),
@@ -221,6 +230,13 @@ export class HostedGroup {
     }
     return false;
   }
+}
+
+/** A promise lasts as long as the shortest election timeout, as in the default group. */
+function configOf({ config, leaseReads }: HostedGroupOptions, node: SharedParts): RaftConfig {
+  if (leaseReads !== true) return config;
+  const promiseMs = config.electionTicksMin * node.timing.tickMs;
+  return { ...config, demandLeases: { nowMs: () => node.clock.nowMs(), promiseMs } };
 }
 
 /** The bootstrap rule for an empty log. A group with an initial snapshot may always bootstrap. */

@@ -156,6 +156,7 @@ export class RunningGroups {
         selfRepair: this.#selfRepair,
         damagedFiles: this.#damagedFiles,
         stateMachineVersion,
+        leaseReads: settings.leaseReads,
         age: this.#emptyVoter === 'starts' ? 'created' : age,
         service: {
           deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),

@@ -25,6 +25,8 @@ export async function startCatalogue(
     // A different default, so that the directory of a plain Cluster is refused.
     clusterId: node.clusterId ?? 'bellwether-host',
     stateMachine: catalogue,
+    // Only the groups serve lease reads.
+    leaseReads: false,
     compareReplicas: 'off',
     checkSnapshots: false,
     // The host applies the timeout to its calls as a whole.

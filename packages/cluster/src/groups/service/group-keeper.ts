@@ -130,6 +130,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
       age: id > this.#newestAtStart ? 'created' : isFounded && 'founded',
       incarnation: newIncarnation(),
       retention: options.retention,
+      leaseReads: options.leaseReads,
       stateMachineVersion: options.stateMachineVersion,
     };
     const channel = channels.channelOf(id, settings, onClosed);
