@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { GroupHealth } from '../../src/remote/cluster-check/group-health.ts';
-import { groupRows, groupsPage } from '../../src/zookeeper/dashboard/groups.ts';
+import { ClusterWatch } from '../../src/zookeeper/dashboard/cluster-watch.ts';
+import { groupRows, groupsPage, sortedByName } from '../../src/zookeeper/dashboard/groups.ts';
 
 function group(name: string, more: Partial<GroupHealth> = {}): GroupHealth {
   return { name, state: 'healthy', applied: 10, sessions: 0, ...more } as GroupHealth;
@@ -19,6 +20,16 @@ describe("the dashboard's list of groups", () => {
       groupRows({ atMs, groups }, before).map(({ writesPerSecond }) => writesPerSecond);
     expect(rates(2_000)).toEqual([50, null, null, null]);
     expect(rates(3_600_000)).toEqual([null, null, null, null]);
+  });
+
+  it('is not mistaken for an empty one when no node reports it', async () => {
+    const watch = new ClusterWatch(() => Promise.resolve({ list: undefined, answers: [] }));
+    expect(await watch.look()).toBeDefined();
+    expect(await watch.groups()).toBeUndefined();
+  });
+
+  it('sorts the numbers in names by their values', () => {
+    expect(sortedByName(['s-10', 'S-3', 'a', 's-2'], String)).toEqual(['a', 's-2', 'S-3', 's-10']);
   });
 
   it('pages through 1,000 groups with the problems first, filters and sorts them', () => {

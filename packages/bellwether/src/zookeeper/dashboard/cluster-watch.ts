@@ -40,7 +40,7 @@ export class ClusterWatch {
    * here.
    */
   readonly #pages = new Map<number, PagesAddress>();
-  /** The named groups of the last two queries, newest first. */
+  /** The named groups of the last two queries that had them, newest first. */
   #groups: readonly (GroupsSeen | undefined)[] = [];
 
   constructor(observe: Observe) {
@@ -53,13 +53,16 @@ export class ClusterWatch {
     return this.#asking;
   }
 
-  /** The named groups by name, from a query that viewers have caused anyway, or else a new one. */
+  /**
+   * The named groups by name, from a query that viewers have caused anyway, or else a new one.
+   * Undefined if no node has reported them recently.
+   */
   async groups(): Promise<readonly GroupRow[] | undefined> {
-    const ageMs = realTime.nowMs() - (this.#groups[0]?.atMs ?? -Infinity);
-    const isRecent = ageMs < 1.5 * DASHBOARD_LIMITS.clusterEveryMs;
-    if (!isRecent && (await this.look()) === undefined) return undefined;
+    const ageMs = (): number => realTime.nowMs() - (this.#groups[0]?.atMs ?? -Infinity);
+    if (ageMs() > 1.5 * DASHBOARD_LIMITS.clusterEveryMs) await this.look();
     const [newest, previous] = this.#groups;
-    return newest && groupRows(newest, previous);
+    if (newest === undefined || ageMs() > DASHBOARD_LIMITS.groupsAgeMsMax) return undefined;
+    return groupRows(newest, previous);
   }
 
   /** Every dashboard address that a node has ever reported. */
@@ -71,8 +74,8 @@ export class ClusterWatch {
     try {
       const observation = await this.#observe(DASHBOARD_LIMITS.clusterMsMax);
       if (observation === undefined) return undefined;
-      const { groups = [], ...health } = await healthIn(observation);
-      this.#groups = [{ atMs: realTime.nowMs(), groups }, this.#groups[0]];
+      const { groups, ...health } = await healthIn(observation);
+      if (groups) this.#groups = [{ atMs: realTime.nowMs(), groups }, this.#groups[0]];
       const nodes = observation.answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);
       return { health, nodes };

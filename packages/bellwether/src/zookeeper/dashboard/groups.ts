@@ -1,4 +1,5 @@
 /* The dashboard's list of named groups. */
+import { byCodeUnits } from '../../common/first-items.ts';
 import type { GroupHealth } from '../../remote/cluster-check/group-health.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 
@@ -46,13 +47,22 @@ const rankByState = ({ state }: GroupRow): number => STATES.indexOf(state);
 /** @returns the rows by name */
 export function groupRows(newest: GroupsSeen, previous: GroupsSeen | undefined): GroupRow[] {
   const elapsedMs = newest.atMs - (previous?.atMs ?? -Infinity);
-  const isComparable = elapsedMs > 0 && elapsedMs <= DASHBOARD_LIMITS.rateSpanMsMax;
+  const isComparable = elapsedMs > 0 && elapsedMs <= DASHBOARD_LIMITS.groupsAgeMsMax;
   const earlier = new Map(isComparable ? previous?.groups.map((it) => [it.name, it.applied]) : []);
   const rows = newest.groups.map((group): GroupRow => {
     const entries = (group.applied ?? NaN) - (earlier.get(group.name) ?? NaN);
     return { ...group, writesPerSecond: entries >= 0 ? (entries * 1_000) / elapsedMs : null };
   });
-  return rows.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return sortedByName(rows, ({ name }) => name);
+}
+
+/** Ignores letter case, and puts `shard-2` before `shard-10`. */
+export function sortedByName<Item>(items: Iterable<Item>, nameOf: (item: Item) => string): Item[] {
+  const keyOf = (name: string): string =>
+    name.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(10, '0'));
+  return Array.from(items, (item) => ({ item, key: keyOf(nameOf(item)) }))
+    .sort((a, b) => byCodeUnits(a.key, b.key))
+    .map(({ item }) => item);
 }
 
 /** @param rows by name */

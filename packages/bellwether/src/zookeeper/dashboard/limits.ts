@@ -14,8 +14,8 @@ export const DASHBOARD_LIMITS = {
   /** Rows of a list in one response. */
   rowsMax: 200,
   groupsPerPage: 50,
-  /** A group's write rate is not computed from two checks that are further apart. */
-  rateSpanMsMax: 15_000,
+  /** An older list of groups is neither shown, nor used for their write rates. */
+  groupsAgeMsMax: 15_000,
   /** Znodes visited before yielding to the event loop, and in one search. */
   znodesAtOnce: 5_000,
   znodesSearchedMax: 2_000_000,

@@ -5,7 +5,7 @@ import { failoversJson } from '../../node/reports/failover-report.ts';
 import type { RecipeQuestion } from '../recipes/recipe-reports.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { GroupView } from './group-view.ts';
-import { groupsPage } from './groups.ts';
+import { groupsPage, sortedByName } from './groups.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
 import { searchZnodes } from './search.ts';
 import { sessionRows, sessionsPage } from './sessions.ts';
@@ -49,10 +49,10 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     const span = visit.text('span') === 'hour' ? 'hour' : 'recent';
     return view.shared(span, async () => JSON.stringify(await server.clusterLoad.report(span)));
   },
-  'group-names': ({ groups }) => ({ names: [...(groups?.records.keys() ?? [])].sort() }),
+  'group-names': ({ groups }) => ({ names: sortedByName(groups?.records.keys() ?? [], String) }),
   groups: async ({ view }, visit) => {
     const rows = await view.shared('groups', () => view.cluster.groups());
-    if (rows === undefined) throw new Refusal(503, 'this node cannot query the cluster yet');
+    if (rows === undefined) throw new Refusal(503, 'no node has reported its groups in time');
     const [text, order] = [visit.text('text'), visit.text('order')];
     return groupsPage(rows, { text, order, offset: visit.whole('offset', 0) });
   },
