@@ -32,6 +32,11 @@ heapSize: 0 # MiB; 0: Node.js decides
 # Settings of docs/reference/configuration.md. They override the generated ones.
 configuration: {}
 
+# Named groups. The chart creates the missing ones and exposes their ports, but never removes a group.
+# - { name: kafka, port: 2191 }
+# - { name: solr, port: 2201, nodes: [0, 1, 2] }
+groups: []
+
 tls:
   enabled: false
   clients: required # required: TLS only; accepted: the plaintext port stays open

@@ -28,6 +28,12 @@ client:
   {{- if not (include "bellwether.onlyTls" .) }}
   port: 2181
   {{- end }}
+{{- if .Values.groups }}
+groups:
+  {{- range (include "bellwether.groups" . | fromJson).list }}
+  - {{ set (pick . "name" "nodes") "port" .podPort | toJson }}
+  {{- end }}
+{{- end }}
 admin: { port: 8080 }
 health: { port: 8090 }
 {{- if .Values.metrics.enabled }}

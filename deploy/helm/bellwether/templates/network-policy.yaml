@@ -11,7 +11,14 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "bellwether.nodeLabels" . | nindent 14 }}
-    - ports: [{ port: 2181 }, { port: 2281 }]
+    - ports:
+        - { port: 2181 }
+        - { port: 2281 }
+        {{- range (include "bellwether.groups" . | fromJson).list }}
+        {{- range .policyPorts }}
+        - { port: {{ int . }} }
+        {{- end }}
+        {{- end }}
       {{- if not .Values.networkPolicy.allowExternal }}
       from:
         - podSelector:

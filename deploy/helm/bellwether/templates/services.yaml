@@ -1,3 +1,4 @@
+{{- $groups := (include "bellwether.groups" . | fromJson).list -}}
 apiVersion: v1
 kind: Service
 {{ include "bellwether.metadata" (dict "root" . "annotations" .Values.service.annotations) }}
@@ -10,6 +11,9 @@ spec:
     {{- end }}
     {{- if .Values.tls.enabled }}
     - { name: client-tls, port: {{ .Values.service.ports.tls }}, targetPort: client-tls, appProtocol: tcp }
+    {{- end }}
+    {{- range $groups }}
+    - { name: {{ .portName }}, port: {{ int .port }}, targetPort: {{ .portName }}, appProtocol: tcp }
     {{- end }}
 ---
 apiVersion: v1
@@ -25,6 +29,11 @@ spec:
     - { name: client, port: 2181, appProtocol: tcp }
     - { name: client-tls, port: 2281, appProtocol: tcp }
     - { name: peer, port: 2888, appProtocol: tcp }
+    {{- range $groups }}
+    {{- if not (has (int .podPort) (list 2181 2281)) }}
+    - { name: {{ .portName }}, port: {{ int .podPort }}, appProtocol: tcp }
+    {{- end }}
+    {{- end }}
     {{- if .Values.metrics.enabled }}
     - { name: metrics, port: 7000, appProtocol: http }
     {{- end }}

@@ -65,6 +65,9 @@ spec:
             {{- if .Values.tls.enabled }}
             - { name: client-tls, containerPort: 2281 }
             {{- end }}
+            {{- range (include "bellwether.groups" . | fromJson).list }}
+            - { name: {{ .portName }}, containerPort: {{ int .podPort }} }
+            {{- end }}
             - { name: peer, containerPort: 2888 }
             - { name: health, containerPort: 8090 }
             {{- if .Values.metrics.enabled }}

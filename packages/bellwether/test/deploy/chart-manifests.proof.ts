@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { packageVersion } from '../../src/common/release.ts';
 import { ROOT } from '../docs/blocks.ts';
 import { outcomeOf } from '../support/outcome.ts';
@@ -23,8 +23,11 @@ const CUSTOM: Readonly<Record<string, string>> = {
 const MONITORED = ['', 'serviceMonitor.', 'prometheusRule.', 'dashboard.'].map(
   (part) => `metrics.${part}enabled=true`,
 );
+const KAFKA = 'groups[0].name=kafka,groups[0].port=2191';
+const GROUPS = `${KAFKA},groups[1].name=Solr_9.x,groups[1].port=2201,groups[1].nodes={0,2}`;
 const EVERYTHING = [
   ...MONITORED,
+  GROUPS,
   'replicaCount=5,pdb.maxUnavailable=2,scaling.guard=true,upgradeCheck.spare=0,heapSize=2048',
   'tls.enabled=true,networkPolicy.allowExternal=false,auth.superPassword=word',
   'persistence.storageClass=-,persistence.dataLogDir.enabled=true,persistence.annotations.a=b',
@@ -42,6 +45,20 @@ const LITTLE = [
   'tls.enabled=true,tls.clients=accepted,tls.certManager.issuerRef.name=ours',
   'backups.enabled=true,persistence.backups.enabled=true',
 ];
+
+interface Port {
+  readonly name: string;
+  readonly port?: number;
+  readonly targetPort?: string;
+  readonly containerPort?: number;
+}
+
+/** Where a Service, a StatefulSet and a NetworkPolicy list ports. */
+interface PortsOfSpec {
+  readonly ports: readonly Port[];
+  readonly template: { spec: { containers: [{ ports: readonly Port[] }] } };
+  readonly ingress: readonly [peers: object, clients: { ports: readonly Port[]; from?: object }];
+}
 
 /** A directory with schemas that are complete in themselves: the package's refer to each other by URL. */
 function schemasFor(manifests: string, version: string): string {
@@ -139,8 +156,88 @@ describe('the chart', () => {
     ['auth.client.enabled=true', 'client'],
     ['pdb.maxUnavailable=2', 'lose their quorum'],
     ['metrics.serviceMonitor.enabled=true', 'set metrics.enabled=true'],
+    ['groups[0].name=kafka', 'port'],
+    ['groups[0].name=a/b,groups[0].port=2191', 'name'],
+    ['groups[0].name=kafka,groups[0].port=2888', 'used by peers'],
+    ['groups[0].name=kafka,groups[0].port=7980,tls.enabled=true', '8080 .* the admin server'],
+    [`${KAFKA},service.ports.client=2191`, 'used by the default group'],
+    [`${KAFKA},groups[1].name=solr,groups[1].port=2191`, 'used by group kafka'],
+    [`${KAFKA},groups[1].name=kafka,groups[1].port=2201`, 'listed twice'],
+    [`${KAFKA},groups[0].nodes={3}`, 'there is no node 3'],
+    [`${KAFKA},configuration.groups[0].name=solr`, 'not both'],
   ])('refuses %s', (value, words) => {
     expect(() => render(value)).toThrow(new RegExp(`Error: [^]*${words}`));
+  });
+});
+
+describe('the chart with groups', () => {
+  /** The groups' ports in each object that names them. */
+  function portsWith(...values: readonly string[]) {
+    const manifests = render(...values);
+    const specOf = (kind: string, name = 'zk') =>
+      (objectIn(manifests, kind, name) as { spec: PortsOfSpec }).spec;
+    const ofGroups = (ports: readonly Port[]) =>
+      ports.filter(({ name }) => name.startsWith('group-'));
+    const pod = ofGroups(specOf('StatefulSet').template.spec.containers[0].ports);
+    const targetOf = ({ targetPort }: Port) => pod.find(({ name }) => name === targetPort);
+    const { data } = objectIn(manifests, 'Secret', 'zk-config') as Secret;
+    const clients = specOf('NetworkPolicy').ingress[1];
+    return {
+      settings: (parse(atob(data['node.yaml']!)) as { groups?: unknown }).groups,
+      service: ofGroups(specOf('Service').ports).map((it) => [
+        it.port,
+        targetOf(it)?.containerPort,
+      ]),
+      headless: ofGroups(specOf('Service', 'zk-headless').ports).map(({ port }) => port),
+      policy: clients.ports.map(({ port }) => port).slice(2),
+      isRestricted: clients.from !== undefined,
+    };
+  }
+
+  it('creates them, and admits the same clients as to the default group', () => {
+    expect(portsWith(GROUPS, 'networkPolicy.allowExternal=false')).toEqual({
+      settings: [
+        { name: 'kafka', port: 2191 },
+        { name: 'Solr_9.x', port: 2201, nodes: [0, 2] },
+      ],
+      service: [
+        [2191, 2191],
+        [2201, 2201],
+      ],
+      headless: [2191, 2201],
+      policy: [2191, 2201],
+      isRestricted: true,
+    });
+  });
+
+  it.each([
+    ['accepted', 2191],
+    ['required', 2291],
+  ])("keeps the Service's port when TLS is %s", (mode, podPort) => {
+    expect(portsWith(KAFKA, `tls.enabled=true,tls.clients=${mode}`)).toEqual({
+      settings: [{ name: 'kafka', port: podPort }],
+      service: [[2191, podPort]],
+      headless: [podPort],
+      policy: [2191, 2291],
+      isRestricted: false,
+    });
+  });
+
+  it('exposes those of `configuration` that have a port', () => {
+    const given = `configuration.${KAFKA.replace(',', ',configuration.')}`;
+    expect(portsWith(given, 'configuration.groups[1].name=solr')).toMatchObject({
+      settings: [{ name: 'kafka', port: 2191 }, { name: 'solr' }],
+      service: [[2191, 2191]],
+      policy: [2191],
+    });
+  });
+
+  it('renders the values of an older release, which lack `groups`', () => {
+    expect(portsWith('groups=null')).toMatchObject({
+      settings: undefined,
+      service: [],
+      policy: [],
+    });
   });
 });
 
