@@ -130,6 +130,20 @@ describe('bellwether import --group', () => {
     expect(ofZookeeper.err).toContain('omit --group');
   });
 
+  test("inspect finds a group next to ZooKeeper's former files, and none in a snapshot", async () => {
+    const dataDir = copyOf('3.9.3');
+    await add(join(dataDir, 'bellwether'), KAFKA, '--group=kafka');
+    const report = await jsonOf('inspect', dataDir, '--group=kafka');
+    expect(report).toMatchObject({ system: 'Bellwether', group: 'kafka' });
+    const snapshot = readdirSync(join(dataDir, 'version-2')).find((it) => it.startsWith('snap'))!;
+    const single = await outcomeOf(
+      'inspect',
+      join(dataDir, 'version-2', snapshot),
+      '--group=kafka',
+    );
+    expect(single).toMatchObject({ code: 2, err: expect.stringContaining('omit --group') });
+  });
+
   test('fills groups of a running and of a new cluster', { timeout: 120_000 }, () =>
     withCluster(async (cluster) => {
       const [first, , last] = cluster.nodes;

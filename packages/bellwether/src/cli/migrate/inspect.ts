@@ -6,7 +6,7 @@ import { someNames } from '../../tools/migrate/group-names.ts';
 import { withStreamsRead } from '../../tools/migrate/input-file.ts';
 import { inspect, type InspectionReport } from '../../tools/migrate/inspect.ts';
 import type { PathEvent } from '../../tools/migrate/path-history.ts';
-import { findSources, type Source } from '../../tools/migrate/sources.ts';
+import { findSources, ownIn, type Source } from '../../tools/migrate/sources.ts';
 import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import {
   clusterBackupAmong,
@@ -57,6 +57,9 @@ function onlySource(inputs: readonly (string | InputFile)[], group: string | und
     throw new UserError(message, EXIT_USAGE);
   }
   if (group === undefined || source.kind === 'bellwether') return source;
+  // A node that was started from a zoo.cfg keeps its data next to ZooKeeper's former files.
+  const own = ownIn(source.name);
+  if (own !== undefined) return own;
   const message = `${source.name} holds one tree in ZooKeeper's format, without groups: omit --group`;
   throw new UserError(message, EXIT_USAGE);
 }

@@ -147,7 +147,8 @@ export function ownTargetIn(path: string): string {
   return isBare ? join(directory, OWN_SUBDIRECTORY) : directory;
 }
 
-function ownIn(directory: string): BellwetherSource | undefined {
+/** Bellwether's data in this directory or in its subdirectory, if there is any. */
+export function ownIn(directory: string): BellwetherSource | undefined {
   const name = [directory, join(directory, OWN_SUBDIRECTORY)].find((each) =>
     namesIn(each).some((file) => OWN_FILE.test(file)),
   );
@@ -155,7 +156,7 @@ function ownIn(directory: string): BellwetherSource | undefined {
 }
 
 const namesIn = (directory: string): readonly string[] =>
-  existsSync(directory) ? readdirSync(directory) : [];
+  existsSync(directory) && statSync(directory).isDirectory() ? readdirSync(directory) : [];
 
 const filesIn = (directory: string): readonly string[] =>
   namesIn(directory)
