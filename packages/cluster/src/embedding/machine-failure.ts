@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { NodeId } from '@bellwether/raft';
-import { ClusterError, type FailedEntry } from '../errors.ts';
+import { ClusterError, isClusterError, type FailedEntry } from '../errors.ts';
 import type { CommittedBatch } from '../service.ts';
 import { readFramedCommand } from './command-frame.ts';
 import { VersionTooLow } from './machine.ts';
@@ -42,6 +42,8 @@ export const SNAPSHOT_CHECK: FailureSite = {
 };
 
 export function machineFailure(nodeId: NodeId, site: FailureSite, cause: unknown): ClusterError {
+  // Only the catalogue of a host throws this, which is no fault of the user's state machine.
+  if (isClusterError(cause, 'newerFormat')) return cause;
   const { where, remedy = 'Fix the state machine and start the node again', entry } = site;
   const stopped = 'The node has stopped, and its data directory is intact';
   const what =

@@ -5,7 +5,8 @@
  * - entry: byte 128 | a CatalogueCommand as JSON
  * - snapshot: chunks of byte 128 | a piece of the catalogue as JSON, before the protocol's chunks
  *
- * A cluster that never had a named group writes neither.
+ * The JSON carries the format's version, as in a ClusterHost: see the cluster package's
+ * catalogue-version.ts. A cluster that never had a named group writes neither.
  */
 import { type Catalogue, isClusterError } from '@bellwether/cluster/internal';
 

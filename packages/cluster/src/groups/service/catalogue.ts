@@ -5,6 +5,7 @@ import { CommandRejected } from '../../errors.ts';
 import type { Member } from '../../membership/members.ts';
 import type { RestoreSink, StateMachine } from '../../state-machine.ts';
 import { GROUP_LIMITS } from '../limits.ts';
+import { withFormat, withoutFormat } from './catalogue-version.ts';
 
 /** The parameters with which a group is created. */
 export interface GroupPlan {
@@ -65,9 +66,14 @@ interface State {
   readonly groups: readonly GroupRecord[];
 }
 
+const JSON_CODEC = jsonCodec<CatalogueCommand>();
+
 /** The replicated list of groups and their placement. A command returns the group it affects. */
 export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | undefined> {
-  readonly codec = jsonCodec<CatalogueCommand>();
+  readonly codec: typeof JSON_CODEC = {
+    encode: (command) => JSON_CODEC.encode(withFormat(command)),
+    decode: (bytes) => withoutFormat(JSON_CODEC.decode(bytes)),
+  };
   onChange: () => void = () => {};
   #groups: Map<string, GroupRecord>;
   #newest: GroupId;
@@ -110,11 +116,12 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
 
   snapshot(): Iterable<Uint8Array> {
     const state: State = { newest: this.#newest, groups: [...this.#groups.values()] };
-    return jsonSnapshot(state);
+    return jsonSnapshot(withFormat(state));
   }
 
   restore(): RestoreSink {
-    return jsonRestore<State>(({ newest, groups }) => {
+    return jsonRestore<State>((stored) => {
+      const { newest, groups } = withoutFormat(stored);
       this.#newest = newest;
       this.#groups = new Map(groups.map((group) => [group.name, group]));
       this.onChange();
