@@ -21,3 +21,6 @@ export { StateMachineService } from './state-machine-service.ts';
 export { GroupHost } from './groups/consensus/group-host.ts';
 export type { HostedGroup, HostedGroupOptions } from './groups/consensus/hosted-group.ts';
 export { raftConfig } from './channel/raft-config.ts';
+export { GroupReconciler } from './groups/service/group-reconciler.ts';
+export { membersOfGroup } from './groups/service/group-plans.ts';
+export type { GroupControl } from './groups/control-messages.ts';

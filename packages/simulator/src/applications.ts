@@ -1,4 +1,5 @@
 import { formationApplication } from './formation/simulate-formation.ts';
+import { catalogueApplication } from './groups/catalogue-application.ts';
 import { groupsApplication } from './groups/groups-application.ts';
 import { registerApplication } from './services/register-application.ts';
 import {
@@ -13,6 +14,7 @@ export const APPLICATIONS = {
   linearizable: linearizableApplication,
   register: registerApplication,
   groups: groupsApplication,
+  catalogue: catalogueApplication,
   disasters: disastersApplication,
   formation: formationApplication,
 } as const;

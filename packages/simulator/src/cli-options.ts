@@ -32,6 +32,7 @@ export const USAGE = `simulate: runs clusters in a deterministic world and check
   --nodes 3|5|3,5   voters in the cluster (default 3,5)
   --application A   zookeeper (default), linearizable (zookeeper with linearizable reads), register,
                     groups (registers in several groups on the same nodes),
+                    catalogue (groups that are created, moved and removed),
                     disasters (register, with any number of disks lost),
                     or formation (replicas that find each other, through deploys and crashes)
   --faults A,B,..   only these: ${wrapped(ALL_FAULTS.map(({ name }) => name))}

@@ -18,3 +18,11 @@ it('the node that is paused at the end stays paused, even if a fault had paused 
   expectSeedsToPass({ first: 54, last: 54 }, { nodes: 3, onLine }, APPLICATIONS.groups);
   expect(notes.slice(-2).join('\n')).toMatch(/pauses.*\n.*everything heals/);
 }, 60_000);
+
+it('3 seeds pass while the catalogue creates, moves and removes groups', () => {
+  const done = new Set<string>();
+  const onLine = (line: string): void => void done.add(/"type":"(\w+)"/.exec(line)?.[1] ?? 'other');
+  const options = { nodes: 3, safetyMs: 2500, onLine };
+  expectSeedsToPass({ first: 1, last: 3 }, options, APPLICATIONS.catalogue);
+  expect([...done].sort()).toEqual(['create', 'move', 'other', 'placed', 'remove']);
+}, 120_000);

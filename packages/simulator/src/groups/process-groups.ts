@@ -1,6 +1,7 @@
 import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/internal';
 import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
 import { GroupHost, type HostedGroup, type HostedGroupOptions } from '@bellwether/cluster/testing';
+import type { RaftConfig } from '@bellwether/raft';
 import { SharedLog, type GroupId, type LogStoreOptions } from '@bellwether/storage';
 import { ObservedTransport } from '../node/observed-transport.ts';
 import type { Observer, ProcessId } from '../node/observer.ts';
@@ -18,7 +19,13 @@ export interface ProcessParts {
   readonly onFatal: (error: unknown) => void;
 }
 
-type ReplicaSettings = Pick<HostedGroupOptions, 'age' | 'leaseReads'>;
+export interface ReplicaSettings extends Pick<
+  HostedGroupOptions,
+  'age' | 'leaseReads' | 'onFounded' | 'onPlaced'
+> {
+  /** The differences from the default group. */
+  readonly config: Partial<RaftConfig>;
+}
 
 /** One incarnation of one group on one node. */
 export interface Replica {
@@ -58,13 +65,13 @@ export class ProcessGroups {
     const group: HostedGroup = this.host.open({
       ...settings,
       group: number,
-      config: { ...options.config, leaseReads: false },
+      config: { ...options.config, ...settings.config, leaseReads: false },
       service: service.port(),
       incarnation: id.incarnation,
       retention: options.retention,
       observe: (transport) =>
         new ObservedTransport(transport, (message) => {
-          if (this.replicas.has(number)) observer.onSend(id, group.driver, message);
+          if (this.replicas.get(number)?.id === id) observer.onSend(id, group.driver, message);
         }),
     });
     const replica = { id, group, service, observer };
@@ -73,6 +80,16 @@ export class ProcessGroups {
     this.replicas.set(number, replica);
     group.start();
     return replica;
+  }
+
+  /** Call on the consensus thread. The group may be reopened after `onClosed`. */
+  close(number: GroupId, onClosed: () => void): void {
+    const replica = this.replicas.get(number);
+    if (replica === undefined) return onClosed();
+    this.replicas.delete(number);
+    replica.service.close();
+    replica.observer.onEnded(replica.id);
+    this.host.close(replica.group, onClosed);
   }
 
   /** Checks the invariants after each event. Only awake groups can have changed. */

@@ -32,6 +32,7 @@ export class ServiceHost implements Consensus {
   readonly #channel: SimulatedChannel;
   readonly #client: ConsensusClient;
   #driver: ConsensusDriver | undefined;
+  #isClosed = false;
   #sequence = 0;
   /** Local commands up to here have been applied or abandoned. */
   #ownSeen = 0;
@@ -109,6 +110,11 @@ export class ServiceHost implements Consensus {
     this.#driver = driver;
   }
 
+  /** Drops the messages that are still under way, when a group closes in a running process. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
   // --- called by the service ---
 
   propose(payload: Uint8Array): number {
@@ -172,6 +178,7 @@ export class ServiceHost implements Consensus {
   }
 
   #onAsked(message: ToConsensus): void {
+    if (this.#isClosed) return;
     assert(this.#driver !== undefined, 'the driver is there before the service asks');
     assert(message.type !== 'stop', 'a simulated node is stopped by its world');
     assert(message.type !== 'renewCertificates', 'a simulated network has no TLS');
@@ -183,6 +190,7 @@ export class ServiceHost implements Consensus {
   }
 
   #onDelivered(message: ToService, handle: () => void): void {
+    if (this.#isClosed) return;
     const { process, observer } = this.#options;
     switch (message.type) {
       case 'committed':

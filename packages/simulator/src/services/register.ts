@@ -1,6 +1,6 @@
 import type { Leadership } from '@bellwether/cluster';
 import type { CommittedBatch } from '@bellwether/cluster/internal';
-import type { LogIndex } from '@bellwether/raft';
+import type { LogIndex, RequestId } from '@bellwether/raft';
 import { hashBytes } from '../random.ts';
 import type { SimulatedService } from '../application.ts';
 
@@ -31,7 +31,7 @@ export class Register implements SimulatedService {
     void leadership;
   }
 
-  onReadIndex(): void {}
+  onReadIndex(_requestId: RequestId, _index: LogIndex): void {}
 
   onMembersOutcome(): void {}
 
@@ -69,10 +69,13 @@ export class Register implements SimulatedService {
     throw error;
   }
 
+  protected onCommand(_payload: Uint8Array): void {}
+
   #apply(batch: CommittedBatch): void {
     const { index, kind, origin, sequence, timeMs, payload } = batch;
     this.#appliedIndex = index;
     if (kind !== 'command') return;
+    this.onCommand(payload);
     const text = Buffer.from(payload).toString('latin1');
     const record = `${index} ${origin} ${sequence} ${timeMs} ${text}`;
     this.#count += 1;

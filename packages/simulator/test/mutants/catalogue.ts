@@ -1,5 +1,5 @@
 import { FOLLOWER_COMMIT_MUTANTS } from './follower-commit-mutants.ts';
-import { GROUP_MUTANTS } from './group-mutants.ts';
+import { CATALOGUE_MUTANTS, GROUP_MUTANTS } from './group-mutants.ts';
 import { HISTORY_MUTANTS } from './history-mutants.ts';
 import { CAUTIOUS_LEADER, type Mutant, patch } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
@@ -15,6 +15,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STORAGE_MUTANTS,
   ...SESSION_MUTANTS,
   ...GROUP_MUTANTS,
+  ...CATALOGUE_MUTANTS,
   ...HISTORY_MUTANTS,
 ];
 

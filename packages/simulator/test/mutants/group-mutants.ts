@@ -98,3 +98,30 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     ),
   ),
 ];
+
+const RECONCILER = 'cluster/src/groups/service/group-reconciler.ts';
+
+const ofCatalogue = (...parts: Parameters<typeof ofGroups>): Mutant => ({
+  ...ofGroups(...parts),
+  application: 'catalogue',
+});
+
+/** Bugs in how a node acts on the catalogue. */
+export const CATALOGUE_MUTANTS: readonly Mutant[] = [
+  ofCatalogue(
+    'catalogue-founded-by-newcomer',
+    'the nodes that a group moves to bootstrap it again',
+    40,
+    patch(
+      RECONCILER,
+      "members,\n      start: isInitialMember ? 'founds' : 'joins',",
+      "members: isInitialMember ? members : members.slice(0, 1).map((it) => ({ ...it, id: nodeId })),\n      start: 'founds',",
+    ),
+  ),
+  ofCatalogue(
+    'catalogue-never-erases',
+    'the data of a removed group stays until the next start',
+    40,
+    patch(RECONCILER, 'this.#closing.delete(id);', 'this.#closing.add(id);'),
+  ),
+];

@@ -17,7 +17,8 @@ export interface Mutant {
   /** Seeds within which the simulator must find it: several times the number first needed. */
   readonly seedsMax: number;
   /** The simulated application. Default: 'register'. */
-  readonly application?: 'register' | 'zookeeper' | 'linearizable' | 'groups' | 'disasters';
+  readonly application?:
+    'register' | 'zookeeper' | 'linearizable' | 'groups' | 'catalogue' | 'disasters';
   /** Restricts the faults, for bugs that need many of one kind together. Default: all. */
   readonly faults?: readonly string[];
 }

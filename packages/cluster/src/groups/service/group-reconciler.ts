@@ -1,0 +1,172 @@
+import type { NodeId } from '@bellwether/raft';
+import type { GroupId } from '@bellwether/storage';
+import { bootstrapCommand, hasFounders } from '../../backup/restored-groups.ts';
+import { problemsInMembers } from '../../membership/members-check.ts';
+import type { Member } from '../../membership/members.ts';
+import type { NodeStatus } from '../../service.ts';
+import type { GroupControl, GroupSettings, Outcome } from '../control-messages.ts';
+import { livesOn, type Catalogue, type CatalogueCommand, type GroupRecord } from './catalogue.ts';
+
+export interface ReconcilerOptions {
+  readonly catalogue: Catalogue;
+  readonly channels: {
+    order(order: GroupControl): void;
+    soon(action: () => void): void;
+  };
+  readonly defaultGroup: {
+    readonly nodeId: NodeId;
+    readonly status: Pick<NodeStatus, 'members' | 'raft'>;
+  };
+  /** Computes a group's target members from those of the cluster. */
+  readonly membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[];
+  readonly propose: (command: CatalogueCommand) => void;
+  /** Called when a group is found at startup, created, moved or removed. */
+  readonly onChange: (before: GroupRecord | undefined, after: GroupRecord | undefined) => void;
+}
+
+/** This node's replicas, from the request to open them until their consensus has closed. */
+export interface OpenReplicas {
+  has(id: GroupId): boolean;
+  /** Calls `onClosed` once none of them is open. */
+  close(ids: readonly GroupId[], onClosed: () => void): void;
+}
+
+/**
+ * Reconciles this node's replicas with the catalogue: sets each one's target members, stops those
+ * that were removed or have moved away, and erases the data of removed groups.
+ *
+ * The same class runs in production and in the simulator, so it uses no promises.
+ */
+export class GroupReconciler {
+  readonly #options: ReconcilerOptions;
+  readonly #replicas: OpenReplicas;
+  #known = new Map<GroupId, GroupRecord>();
+  /** Removed groups whose replicas have not closed yet. */
+  readonly #closing = new Set<GroupId>();
+  /** The newest group id at the time when the catalogue became current. */
+  #newestAtStart = Infinity;
+  #phase: 'behind' | 'current' | 'stopping' = 'behind';
+  #isReconcilePlanned = false;
+  #membersVersion: number | undefined;
+
+  constructor(options: ReconcilerOptions, replicas: OpenReplicas) {
+    this.#options = options;
+    this.#replicas = replicas;
+    options.catalogue.onChange = () => this.#planReconcile();
+  }
+
+  get isStopping(): boolean {
+    return this.#phase === 'stopping';
+  }
+
+  /** Call once the catalogue is current. During replay it lists groups that are long gone. */
+  begin(): void {
+    if (this.#phase !== 'behind') return;
+    this.#phase = 'current';
+    this.#newestAtStart = this.#options.catalogue.newest;
+    this.#isReconcilePlanned = true;
+    this.reconcile();
+    this.#eraseRemoved();
+    this.#bootstrapRestored();
+  }
+
+  stop(): void {
+    this.#phase = 'stopping';
+  }
+
+  /** Decides whether this node's replica may bootstrap the group if its log is empty. */
+  settingsOf(group: GroupRecord): Pick<GroupSettings, 'members' | 'start' | 'age'> {
+    const { nodeId } = this.#options.defaultGroup;
+    const { id, founders: members, left, isFounded } = group;
+    const isInitialMember = members.some((it) => it.id === nodeId) && !left.includes(nodeId);
+    return {
+      members,
+      start: isInitialMember ? 'founds' : 'joins',
+      age: id > this.#newestAtStart ? 'created' : isFounded && 'founded',
+    };
+  }
+
+  /** A replica has started. The group may have moved meanwhile. */
+  onOpened(group: GroupRecord): void {
+    this.#place(this.#known.get(group.id) ?? group);
+  }
+
+  /** Acts on the catalogue's changes now, instead of in the next turn. */
+  reconcile(): void {
+    if (this.#phase !== 'current' || !this.#isReconcilePlanned) return;
+    this.#isReconcilePlanned = false;
+    const { catalogue, defaultGroup, onChange } = this.#options;
+    const before = this.#known;
+    const founded = [...catalogue.groups.values()].filter(hasFounders);
+    this.#known = new Map(founded.map((group) => [group.id, group]));
+    const removed = [...before.values()].filter(({ id }) => !this.#known.has(id));
+    if (removed.length > 0) this.#closeRemoved(removed.map(({ id }) => id));
+    for (const group of removed) onChange(group, undefined);
+    for (const [id, group] of this.#known) {
+      if (group === before.get(id)) continue;
+      if (!livesOn(group, defaultGroup.nodeId)) this.#replicas.close([id], () => {});
+      else if (before.has(id)) this.#place(group);
+      onChange(before.get(id), group);
+    }
+  }
+
+  /** The default group has reported its status. */
+  onStatus(): void {
+    const { members, raft } = this.#options.defaultGroup.status;
+    if (members === undefined || members.version > raft.commitIndex) return;
+    if (members.version === this.#membersVersion) return;
+    this.#membersVersion = members.version;
+    for (const group of this.#known.values()) this.#place(group);
+    this.#bootstrapRestored();
+  }
+
+  /** Records in the catalogue what a group that this node leads has reached. */
+  onOutcome(outcome: Exclude<Outcome, { type: 'left' }>): void {
+    const group = this.#known.get(outcome.group);
+    if (group === undefined) return;
+    const { propose } = this.#options;
+    const command = { type: 'placed', name: group.name, id: group.id } as const;
+    if (outcome.type === 'placed') {
+      if (group.leaving !== undefined) propose({ ...command, version: outcome.version });
+    } else if (group.isFounded !== true) propose({ ...command, version: -1, isFounded: true });
+  }
+
+  #planReconcile(): void {
+    if (!this.#isReconcilePlanned) this.#options.channels.soon(() => this.reconcile());
+    this.#isReconcilePlanned = true;
+  }
+
+  #bootstrapRestored(): void {
+    const { catalogue, defaultGroup, membersOf, propose } = this.#options;
+    const members = defaultGroup.status.members?.members;
+    if (this.#phase !== 'current' || members === undefined) return;
+    for (const group of catalogue.groups.values()) {
+      if (!hasFounders(group)) propose(bootstrapCommand(group, members, membersOf));
+    }
+  }
+
+  #place(group: GroupRecord): void {
+    const { defaultGroup, channels, membersOf } = this.#options;
+    if (!this.#replicas.has(group.id)) return;
+    const members = membersOf(group, defaultGroup.status.members?.members ?? []);
+    // All its voters were removed from the cluster: the group stays unchanged until it is moved.
+    if (problemsInMembers(members).length > 0) return;
+    channels.order({ type: 'place', group: group.id, place: { members, version: group.version } });
+  }
+
+  #closeRemoved(ids: readonly GroupId[]): void {
+    for (const id of ids) this.#closing.add(id);
+    this.#replicas.close(ids, () => {
+      for (const id of ids) this.#closing.delete(id);
+      this.#eraseRemoved();
+    });
+  }
+
+  /** Spares a replica that may still be about to open: without its data, it could vote twice. */
+  #eraseRemoved(): void {
+    const { catalogue, channels } = this.#options;
+    const listed = [...catalogue.groups.values()].map(({ id }) => id);
+    const groups = [...new Set([...listed, ...this.#known.keys(), ...this.#closing])];
+    if (catalogue.newest > 0) channels.order({ type: 'keep', groups, newest: catalogue.newest });
+  }
+}
