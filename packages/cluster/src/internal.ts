@@ -57,6 +57,7 @@ export type { CatalogueCommand, GroupPlan, GroupRecord } from './groups/service/
 export { GroupChannels } from './groups/service/group-channels.ts';
 export { GroupKeeper } from './groups/service/group-keeper.ts';
 export * from './groups/service/group-plans.ts';
+export * from './membership/group-quorums.ts';
 export { WorkerChannel } from './channel/worker-channel.ts';
 export { LIMITS } from './limits.ts';
 export type * from './log-note.ts';

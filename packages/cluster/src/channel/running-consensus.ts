@@ -224,6 +224,7 @@ export class RunningConsensus {
           openLog: (events) => openSharedLog(options, events, onEvent),
           repairLog: { onEvent, damagedFiles },
           defaultGroup,
+          onPinnedGroups: (groups) => this.#driver.membership.onPinnedGroups(groups),
           handler: this.#guarded(defaultGroup),
           post: (message) => this.#post(message),
           connect: (router) => {

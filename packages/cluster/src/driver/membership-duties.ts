@@ -5,6 +5,7 @@ import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { PromotionRule } from '../membership/catch-up-watch.ts';
 import type { DeadVoterRules } from '../membership/dead-voter-watch.ts';
+import type { PlacedGroup } from '../membership/group-quorums.ts';
 import { decodeMembersMessage, encodeMembersMessage } from '../membership/members-message.ts';
 import { problemsInMembers } from '../membership/members-check.ts';
 import type { MembersMessage } from '../membership/members-message.ts';
@@ -126,6 +127,11 @@ export class MembershipDuties {
     const message = problemsInMembers(change.members).join('; ');
     if (message === '' || members === undefined) return this.#pending.add(requestId, change);
     this.#onOutcome(requestId, { outcome: 'refused', reason: 'badMembers', message, members });
+  }
+
+  /** The named groups that do not simply follow the members have changed. */
+  onPinnedGroups(groups: readonly PlacedGroup[]): void {
+    this.#leader.pinnedGroups = groups;
   }
 
   onMessage(from: NodeId, bytes: Uint8Array): void {

@@ -8,6 +8,7 @@ import {
   DeadVoterWatch,
   type Remedy,
 } from '../membership/dead-voter-watch.ts';
+import { type PlacedGroup, refusalOfMembers } from '../membership/group-quorums.ts';
 import { problemsInMembers } from '../membership/members-check.ts';
 import { encodeMembers } from '../membership/members-codec.ts';
 import type { ChangeRequest, SendMembersMessage } from '../membership/members-message.ts';
@@ -33,6 +34,8 @@ interface Waiter {
  * membership, even if an earlier leader decided it.
  */
 export class MembershipLeader {
+  /** For automatic changes. A requested one is judged by the requester's current catalogue. */
+  pinnedGroups: readonly PlacedGroup[] = [];
   readonly #owner: LocalNode;
   readonly #members: () => Members | undefined;
   readonly #send: SendMembersMessage;
@@ -45,6 +48,8 @@ export class MembershipLeader {
   #waiters: Waiter[] = [];
   /** True once the last change decided here is complete and has been logged. */
   #isComplete = true;
+  /** The last logged reason for keeping a dead voter. */
+  #keptBecause: string | undefined;
 
   constructor(
     owner: LocalNode,
@@ -132,12 +137,24 @@ export class MembershipLeader {
     const isReady = (id: NodeId): boolean => isAlive(id) && this.#catchUp.hasKeptUp(id);
     const remedy = this.#deadVoters.remedy(current.members, isReady, this.#clock.nowMs());
     if (remedy === undefined || problemsInMembers(remedy.members).length > 0) return;
+    if (this.#harmsGroup(remedy, current.members)) return;
     const { dead, members } = remedy;
     // Swap in one step: a standby that failed between two steps would block the choice of another.
     const step = stepTo(membership, members, isReady);
     if (!this.#hasCurrentQuorum(step)) return;
     const change = { changeId: `dead.${dead}.${current.version}`, members };
     if (this.#decide(change, step, current) !== undefined) this.#reportRemedy(remedy);
+  }
+
+  #harmsGroup({ dead, members }: Remedy, current: readonly Member[]): boolean {
+    const up = current.map(({ id }) => id).filter(this.#livenessOfVoters());
+    const groups = this.pinnedGroups.map((group) => ({ ...group, up }));
+    const reason = refusalOfMembers(groups, current, members)?.message;
+    if (reason !== undefined && reason !== this.#keptBecause) {
+      this.#log(`node ${dead} is down, but stays a voter: ${reason}`);
+    }
+    this.#keptBecause = reason;
+    return reason !== undefined;
   }
 
   #reportRemedy({ dead, standby }: Remedy): void {

@@ -18,6 +18,13 @@ import {
   type WithDiscovery,
 } from '../formation/library-start.ts';
 import { LIMITS } from '../limits.ts';
+import {
+  type GroupRefusal,
+  nodesUp,
+  pinnedGroups,
+  refusalOfMembers,
+  refusalOfMove,
+} from '../membership/group-quorums.ts';
 import { participants, type Member } from '../membership/members.ts';
 import { checkOptions } from '../options-check.ts';
 import type { ClusterOptions } from '../options.ts';
@@ -34,12 +41,7 @@ import {
 import { startCatalogue, type CatalogueCluster } from './service/catalogue-cluster.ts';
 import { Catalogue, livesOn, type GroupRecord } from './service/catalogue.ts';
 import { GroupKeeper } from './service/group-keeper.ts';
-import {
-  checkGroupName,
-  checkGroupNodes,
-  checkNoneStranded,
-  membersOfGroup,
-} from './service/group-plans.ts';
+import { checkGroupName, checkGroupNodes, membersOfGroup } from './service/group-plans.ts';
 
 type AnyMachine = StateMachine<unknown, unknown, unknown>;
 type AnyGroup = Cluster<unknown, unknown, unknown>;
@@ -188,13 +190,16 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    * Moves a group to other nodes. It keeps serving: new replicas catch up before old ones leave.
    *
    * @returns a promise that resolves when the move is complete
-   * @throws ClusterError NO_GROUP; as `createGroup`
+   * @throws ClusterError NO_GROUP; MEMBERS_REFUSED if the group has no quorum, or would have none;
+   *   as `createGroup`
    */
   moveGroup(name: string, options: GroupOptions): Promise<GroupInfo> {
     return this.#change(name, options, async (signal) => {
       const members = await this.#currentMembers(signal);
       const { nodes } = options;
       checkGroupNodes(nodes, members);
+      const group = { ...this.#recordOf(name), up: nodesUp(this.status) };
+      throwIfRefused(refusalOfMove(group, members, nodes));
       const all = members.map(({ id }) => id);
       await this.#cluster.propose({ type: 'move', name, nodes, all }, { signal });
       await this.#until(() => this.#recordOf(name).leaving === undefined, signal);
@@ -218,10 +223,18 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     });
   }
 
-  /** Like `Cluster.addNode`. Groups placed on all nodes add the new node automatically. */
+  /**
+   * Like `Cluster.addNode`. Groups placed on all nodes add the new node automatically. A demotion
+   * is refused if it would cost a group its quorum or its last voter.
+   */
   addNode(node: ConsensusMember, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
     const add: Steps<ReportedMembers> = async (signal) => {
       checkManualMembers(this.#discovered, 'addNode');
+      if (node?.role === 'learner') {
+        await this.#checkGroups(signal, (members) =>
+          members.map((it) => (it.id === node.id ? { ...it, role: 'learner' } : it)),
+        );
+      }
       return this.#cluster.addNode(node, { signal });
     };
     return this.#inSteps('the membership change', options, add);
@@ -230,13 +243,15 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   /**
    * Like `Cluster.removeNode`, but also waits until the groups that are open here have removed the
    * node. Call it on another node than the one that leaves, and stop that one afterwards.
+   *
+   * @throws ClusterError MEMBERS_REFUSED also if a group cannot do without the node
    */
   removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
     const isIn = ({ status, failure }: AnyGroup): boolean =>
       failure === undefined && participants(status.raft.membership).has(id);
     return this.#inSteps(`the removal of node ${id}`, options, async (signal) => {
       checkManualMembers(this.#discovered, 'removeNode');
-      checkNoneStranded(this.#catalogue.groups.values(), await this.#currentMembers(signal), id);
+      await this.#checkGroups(signal, (members) => members.filter((it) => it.id !== id));
       const members = await this.#cluster.removeNode(id, { signal });
       await this.#until(() => id === this.id || ![...this.#open.values()].some(isIn), signal);
       return members;
@@ -296,6 +311,16 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     this.#keeper.begin();
     await this.#until(() => this.members !== undefined, signal);
     return this.members?.members ?? [];
+  }
+
+  async #checkGroups(
+    signal: AbortSignal,
+    change: (members: readonly Member[]) => readonly Member[],
+  ): Promise<void> {
+    const members = await this.#currentMembers(signal);
+    const up = nodesUp(this.status);
+    const groups = pinnedGroups(this.#catalogue.groups.values()).map((it) => ({ ...it, up }));
+    throwIfRefused(refusalOfMembers(groups, members, change(members)));
   }
 
   async #create(name: string, { nodes }: GroupOptions, signal: AbortSignal): Promise<void> {
@@ -406,6 +431,10 @@ function checkedNodeSettings(options: HostOptions): NodeSettings {
     throw new ClusterError('BAD_OPTIONS', 'stateMachineFor: must be a function');
   }
   return node;
+}
+
+function throwIfRefused(refusal: GroupRefusal | undefined): void {
+  if (refusal !== undefined) throw new ClusterError('MEMBERS_REFUSED', refusal.message);
 }
 
 type Steps<T> = (signal: AbortSignal) => Promise<T>;

@@ -2,6 +2,7 @@
 import { deserialize, serialize } from 'node:v8';
 import type { GroupId } from '@bellwether/storage';
 import type { ConsensusOptions } from '../consensus-options.ts';
+import type { PlacedGroup } from '../membership/group-quorums.ts';
 import type { Member } from '../membership/members.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 
@@ -32,6 +33,8 @@ export type GroupControl =
   | { readonly type: 'place'; readonly group: GroupId; readonly place: Place }
   /** Erases the data of all other groups with ids up to `newest`. */
   | { readonly type: 'keep'; readonly groups: readonly GroupId[]; readonly newest: GroupId }
+  /** The groups that the automatic removal of a dead voter must consider. */
+  | { readonly type: 'pinned'; readonly groups: readonly PlacedGroup[] }
   | { readonly type: 'placement'; readonly placement: Placement }
   /** The node is about to stop, and must hand over its leaderships. */
   | { readonly type: 'leave' };

@@ -18,6 +18,10 @@ export const GROUP_LIMITS = {
   stuckTicks: 10,
   /** A refused change of a group's members is retried after this long. */
   placeRetryTicks: 50,
+  /** A membership change does not count on a peer that has been silent for longer. */
+  upSilenceMsMax: 2_000,
+  /** Further groups that the refusal of a membership change names. */
+  namesShownMax: 10,
   /** Interval between checks whether the shared log can be compacted. */
   compactionTicks: 20,
   /** Groups that report their status in one tick. */

@@ -92,6 +92,8 @@ export class SimulatedKeeper {
 
   #obey(order: GroupControl): void {
     const { host } = this.#groups;
+    const { membership } = this.#parts.process.driver;
+    if (order.type === 'pinned') return membership.onPinnedGroups(order.groups);
     if (order.type === 'keep') return host.keepOnly(new Set(order.groups), order.newest);
     assert(order.type === 'place', 'the reconciler gives no other orders');
     this.#parts.groupOf(order.group).invariants.onChangeRequested();

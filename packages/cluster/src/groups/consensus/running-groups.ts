@@ -10,6 +10,7 @@ import { raftConfig } from '../../channel/raft-config.ts';
 import type { ConsensusOptions, ConsensusTiming } from '../../consensus-options.ts';
 import type { ConnectingDriver } from '../../driver/driver-options.ts';
 import { retentionFor } from '../../driver/snapshot-taker.ts';
+import type { PlacedGroup } from '../../membership/group-quorums.ts';
 import { fatalMessage, type ServiceRequest, type ToService } from '../../messages.ts';
 import { REPAIR_LIMITS } from '../../repair/limits.ts';
 import { Bundle, forEachItem, THE_NODE } from '../bundle.ts';
@@ -30,6 +31,8 @@ interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTur
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
   readonly storage?: ConsensusOptions['storage'];
   readonly openLog: (events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>) => SharedLog;
+  /** Receives the groups that an automatic change of the cluster's members must consider. */
+  readonly onPinnedGroups?: (groups: readonly PlacedGroup[]) => void;
   /** Sends to the service. */
   readonly post: (message: ToService) => void;
 }
@@ -37,6 +40,7 @@ interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTur
 /** A node's named groups in production: the GroupHost and its channel to the service. */
 export class RunningGroups {
   readonly host: GroupHost;
+  readonly #onPinnedGroups: RunningGroupsOptions['onPinnedGroups'];
   readonly #timing: ConsensusTiming;
   readonly #selfRepair: boolean | undefined;
   readonly #emptyVoter: RunningGroupsOptions['emptyVoter'];
@@ -56,6 +60,7 @@ export class RunningGroups {
     selfRepair,
     emptyVoter,
     storage,
+    onPinnedGroups,
     ...options
   }: RunningGroupsOptions) {
     const onFatal = (error: Error): void => {
@@ -67,6 +72,7 @@ export class RunningGroups {
       const text = `cannot compact the groups' log: ${String(error)}`;
       post({ type: 'event', text, note: { event: 'snapshotFailed' } });
     };
+    this.#onPinnedGroups = onPinnedGroups;
     this.#timing = options.timing;
     this.#selfRepair = selfRepair;
     this.#emptyVoter = emptyVoter;
@@ -134,6 +140,8 @@ export class RunningGroups {
         return this.host.groups.get(order.group)?.moveTo(order.place);
       case 'keep':
         return this.host.keepOnly(new Set(order.groups), order.newest);
+      case 'pinned':
+        return this.#onPinnedGroups?.(order.groups);
       case 'placement':
         this.host.placement = order.placement;
         return;

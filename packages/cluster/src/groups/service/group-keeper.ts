@@ -17,7 +17,7 @@ export interface GroupKeeperOptions extends ReconcilerOptions {
   readonly defaultGroup: ConsensusClient;
 }
 
-/** Starts and stops this node's replicas. Its GroupReconciler decides what the catalogue requires. */
+/** Starts and stops this node's replicas. GroupReconciler decides what the catalogue requires. */
 export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   readonly #options: GroupKeeperOptions;
   readonly #opening = new Semaphore(GROUP_LIMITS.openingMax);

@@ -35,20 +35,6 @@ export function checkGroupNodes(nodes: GroupPlan['nodes'], members: readonly Mem
   if (problems.length > 0) throw new ClusterError('MEMBERS_REFUSED', problems.join('; '));
 }
 
-/** Throws ClusterError MEMBERS_REFUSED if a group would have no voter without node `gone`. */
-export function checkNoneStranded(
-  groups: Iterable<GroupPlan>,
-  members: readonly Member[],
-  gone: NodeId,
-): void {
-  const voters = members.filter(({ id, role }) => id !== gone && role === 'voter');
-  for (const { name, nodes } of groups) {
-    if (nodes?.includes(gone) !== true || voters.some(({ id }) => nodes.includes(id))) continue;
-    const message = `group ${name} has no voter other than node ${gone}: move it first`;
-    throw new ClusterError('MEMBERS_REFUSED', message);
-  }
-}
-
 /**
  * Derives a group's members from the cluster's. Each group ranks nodes of equal priority
  * differently, so that the groups of a failed node do not all elect the same successor.

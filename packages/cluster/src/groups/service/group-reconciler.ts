@@ -1,6 +1,7 @@
 import type { NodeId } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import { bootstrapCommand, hasFounders } from '../../backup/restored-groups.ts';
+import { pinnedGroups } from '../../membership/group-quorums.ts';
 import { problemsInMembers } from '../../membership/members-check.ts';
 import type { Member } from '../../membership/members.ts';
 import type { NodeStatus } from '../../service.ts';
@@ -48,6 +49,7 @@ export class GroupReconciler {
   #phase: 'behind' | 'current' | 'stopping' = 'behind';
   #isReconcilePlanned = false;
   #membersVersion: number | undefined;
+  #pinnedText = '[]';
 
   constructor(options: ReconcilerOptions, replicas: OpenReplicas) {
     this.#options = options;
@@ -99,6 +101,7 @@ export class GroupReconciler {
     const before = this.#known;
     const founded = [...catalogue.groups.values()].filter(hasFounders);
     this.#known = new Map(founded.map((group) => [group.id, group]));
+    this.#reportPinned();
     const removed = [...before.values()].filter(({ id }) => !this.#known.has(id));
     if (removed.length > 0) this.#closeRemoved(removed.map(({ id }) => id));
     for (const group of removed) onChange(group, undefined);
@@ -134,6 +137,13 @@ export class GroupReconciler {
   #planReconcile(): void {
     if (!this.#isReconcilePlanned) this.#options.channels.soon(() => this.reconcile());
     this.#isReconcilePlanned = true;
+  }
+
+  #reportPinned(): void {
+    const groups = pinnedGroups(this.#known.values());
+    const text = JSON.stringify(groups);
+    if (text !== this.#pinnedText) this.#options.channels.order({ type: 'pinned', groups });
+    this.#pinnedText = text;
   }
 
   #bootstrapRestored(): void {
