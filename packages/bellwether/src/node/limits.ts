@@ -34,6 +34,8 @@ export const METRICS_LIMITS = {
 } as const;
 
 export const HEALTH_LIMITS = {
+  /** How long a probe waits for a named group to catch up; Kubernetes allows a probe 1 s. */
+  catchUpMsMax: 500,
   connectionsMax: 2_000,
   /** Above this many connections, each is closed after its response. */
   connectionsKeptMax: 1_000,
@@ -56,6 +58,8 @@ export const SERVER_GROUP_LIMITS = {
   changeMsMax: 10_000,
   /** The time for all members to confirm that they support groups. */
   featureCheckMsMax: 2_000,
+  /** The time for a peer to report its groups. */
+  peerReportMsMax: 500,
   /** The retry interval for a port in use, and for a configured group that was refused. */
   retryMs: 3_000,
   /** Free ports for groups are tried in steps of this size, from the node's client port. */

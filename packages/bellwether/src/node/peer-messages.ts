@@ -19,6 +19,8 @@ export const MessageKind = {
   groupsAnswer: -41,
   rightsQuestion: -42,
   rightsAnswer: -43,
+  reportsQuestion: -44,
+  reportsAnswer: -45,
   /** The format is defined in the package `cluster`. */
   backupStream: -50,
   backupRecord: -70,

@@ -19,7 +19,7 @@ import {
 } from '@bellwether/raft';
 import type { Logger } from '../common/log/logger.ts';
 import type { Server } from '../remote/ask-word.ts';
-import type { GroupReport } from '../remote/reports/group-report.ts';
+import type { GroupReport, RelayedGroups } from '../remote/reports/group-report.ts';
 import type {
   AdminAddress,
   BackupStatus,
@@ -60,6 +60,7 @@ export interface NodeFacts {
   readonly adminAddress?: (() => Omit<AdminAddress, 'path'> | undefined) | undefined;
   readonly groups?: () => readonly GroupFigures[];
   readonly groupReports?: () => readonly GroupReport[];
+  readonly peerGroups?: () => Promise<readonly RelayedGroups[]>;
   readonly backups?: () => BackupStatus | undefined;
 }
 

@@ -109,7 +109,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     );
     this.groups = new NodeGroups({ ...shared, defaultGroup: this.defaultGroup, createService });
     this.#extension = protocol.extend(this.defaultGroup, this.groups);
-    condition.observe(this.defaultGroup);
+    condition.observe(this.defaultGroup, this.groups);
   }
 
   get clientAddress(): AddressInfo {
@@ -172,6 +172,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
       adminAddress: () => this.#admin?.reportedAddress,
       groups: () => this.groups.figures(),
       groupReports: () => this.groups.report(),
+      peerGroups: () => this.groups.peers.fetch(),
       backups: () => this.#schedule?.status,
     };
   }

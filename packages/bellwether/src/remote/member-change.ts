@@ -2,13 +2,21 @@ import { isClientError, type ReconfigChange } from '@bellwether/client';
 import { readZooServer } from '../common/server-line.ts';
 import { UserError } from '../common/user-error.ts';
 import { nameOf, type Server } from './ask-word.ts';
-import { describeOutage } from './cluster-check/cluster-health.ts';
+import { type ClusterHealth, describeOutage } from './cluster-check/cluster-health.ts';
+import { groupObstacleTo, type RoleChange } from './cluster-check/member-verdict.ts';
+import { groupOutages } from './cluster-check/group-problems.ts';
 import { findMembers, type ReportedMember } from './cluster-check/members-report.ts';
 
 /** A validated membership change, with notes for the user. */
 export interface MemberChange {
   readonly change: ReconfigChange;
+  readonly roles: RoleChange;
   readonly notes: readonly string[];
+}
+
+/** A change that no named group prevents, with the cluster's health before it. */
+export interface CheckedChange extends MemberChange {
+  readonly health: ClusterHealth;
 }
 
 /** The settings of a new member. */
@@ -23,14 +31,24 @@ export interface Joining {
 /** Timeout of the quorum check that precedes a change. */
 const CHECK_MS_MAX = 1_000;
 
-/** Returns the current members. @throws UserError without waiting if there is no quorum */
-export async function currentMembers(
+/**
+ * Plans a change of the current members, and checks it against the named groups. The server checks
+ * it too, but ZooKeeper's protocol cannot carry its reason.
+ *
+ * @throws UserError without waiting if there is no quorum, or if a group prevents the change
+ */
+export async function checkedChange(
   servers: readonly Server[],
   timeoutMs: number,
-): Promise<readonly ReportedMember[]> {
+  plan: (members: readonly ReportedMember[]) => MemberChange,
+): Promise<CheckedChange> {
   const { health, report } = await findMembers(servers, Math.min(timeoutMs, CHECK_MS_MAX));
   if (health.leader === null) throw new UserError(describeOutage(health));
-  return report?.members ?? [];
+  const planned = plan(report?.members ?? []);
+  const obstacle = groupObstacleTo(health, planned.roles);
+  if (obstacle) throw new UserError(`refused: ${obstacle.reason}\n  ${obstacle.advice}`);
+  const outages = groupOutages(health.groups ?? []).map(({ what }) => `warning: ${what}`);
+  return { ...planned, notes: [...planned.notes, ...outages], health };
 }
 
 /**
@@ -55,7 +73,11 @@ export function planJoin(
   const then = learner ? 'is a learner' : 'votes once it has kept up for two seconds';
   const replaced = replace === undefined ? [] : [replace];
   const notes = [`node ${id} is a member: it ${then}`, ...nonMemberNotes(replaced, members)];
-  return { change: { joining: `server.${id}=${line}`, ...leavingOf(replaced) }, notes };
+  const roles: RoleChange = {
+    joining: [{ id, role: learner ? 'learner' : 'voter' }],
+    leaving: replaced,
+  };
+  return { change: { joining: `server.${id}=${line}`, ...leavingOf(replaced) }, roles, notes };
 }
 
 /** An unknown id is not an error: a removal may be repeated after a lost response. */
@@ -66,7 +88,7 @@ export function planRemoval(
   const unknown = nonMemberNotes(ids, members);
   const gone = `removed: ${ids.join(',')}; stop these nodes if they are still running`;
   const notes = unknown.length === ids.length ? unknown : [gone, ...unknown];
-  return { change: leavingOf(ids), notes };
+  return { change: leavingOf(ids), roles: { leaving: ids }, notes };
 }
 
 const leavingOf = (ids: readonly number[]): ReconfigChange =>
@@ -86,6 +108,9 @@ export function explainReconfigError(error: Error): string | undefined {
   }
   if (isClientError(error, 'newConfigNoQuorum')) {
     return 'refused: a majority of the new voters is not up';
+  }
+  if (isClientError(error, 'reconfigInProgress')) {
+    return 'refused: another change, or the move of a group, is not complete';
   }
   if (isClientError(error, 'unimplemented'))
     return 'this server is standalone: it has no peer port';

@@ -6,6 +6,7 @@ import { assert } from '../common/assert.ts';
 import type { Logger } from '../common/log/logger.ts';
 import { NODE_LIMITS } from '../node/limits.ts';
 import type { Replica } from '../node/replica.ts';
+import { PEER_GROUPS_WORD } from '../remote/reports/group-report.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { ClientSocket } from './connections/client-socket.ts';
 import type { ConnectionEvents } from './connections/connection-events.ts';
@@ -16,6 +17,8 @@ import type { ServerStats } from './connections/server-stats.ts';
 import { SERVER_LIMITS } from './limits.ts';
 import {
   answerWord,
+  isEnabled,
+  peerGroupsLine,
   refusalOf,
   SET_TRACE_MASK,
   TRACE_MASK_BYTES,
@@ -325,7 +328,13 @@ export class ClientSide implements ConnectionEvents {
     this.#stats.packetsReceived++;
     connection.traffic.received++;
     const { inspection, settings, log } = this.#parts;
-    if (!settings.fourLetterWords.includes(word)) return connection.end(refusalOf(word));
+    if (!isEnabled(word, settings.fourLetterWords)) return connection.end(refusalOf(word));
+    if (word === PEER_GROUPS_WORD) {
+      // No further input is parsed while the peers are asked.
+      return connection.takeRaw(0, rest, () => {
+        void peerGroupsLine(inspection).then((line) => connection.end(line));
+      });
+    }
     const { credentials } = connection;
     const { requiredSchemes = [] } = settings;
     const isAdmitted = requiredSchemes.length === 0 || credentials.hasAnyOf(requiredSchemes);

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { decodeArchive, type Image, type Manifest } from '@bellwether/cluster/internal';
 import { UserError } from '../../common/user-error.ts';
-import type { GroupReport } from '../../remote/reports/group-report.ts';
+import type { ListedGroup } from '../../remote/cluster-check/group-health.ts';
 import { type AdminEndpoint, withoutTls } from '../../remote/admin/admin-endpoint.ts';
 import {
   type AdminRequest,
@@ -136,10 +136,11 @@ export class AdminLink {
   }
 
   /** Applies the change in `query`, if any, and returns all groups. */
-  async groups(query = new URLSearchParams()): Promise<readonly GroupReport[]> {
-    const response = await this.#ask(query.size > 0 ? 'POST' : 'GET', `groups?${query.toString()}`);
+  async groups(query = new URLSearchParams()): Promise<readonly ListedGroup[]> {
+    const method = query.size === 0 || query.has('health') ? 'GET' : 'POST';
+    const response = await this.#ask(method, `groups?${query.toString()}`);
     const fields = await fieldsOf(response);
-    if (Array.isArray(fields['groups'])) return fields['groups'] as GroupReport[];
+    if (Array.isArray(fields['groups'])) return fields['groups'] as ListedGroup[];
     if (response.statusCode !== 200) throw this.#refusal(response, fields);
     throw new UserError(
       `${this.name}: this server does not support groups: it is too old, or it is ZooKeeper`,

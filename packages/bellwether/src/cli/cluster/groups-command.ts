@@ -23,7 +23,9 @@ export function addGroups(program: Command, onExitCode: (code: number) => void):
     .addHelpText('after', GROUPS_HELP);
   const list = groups
     .command('list', { isDefault: true })
-    .description('show the groups; exit code 1 if one is not serving on the contacted node');
+    .description(
+      'show the groups; exit code 1 if one is down, or not serving on the contacted node',
+    );
   const add = groups
     .command('add <NAME>')
     .description('create a group, and wait until it serves')

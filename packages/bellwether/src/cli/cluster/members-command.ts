@@ -13,6 +13,10 @@ Start the node with "join: true" in its configuration, before or after this. A n
 as a learner, and is promoted once it has kept up for two seconds. For an existing member, this
 changes its address or role.`;
 
+const REMOVE_HELP = `
+The change is refused if a named group would lose its quorum or its last voter: move that group
+first. The command returns when the groups no longer need the removed nodes.`;
+
 export function addMembers(program: Command, onExitCode: (code: number) => void): void {
   const members = program
     .command('members')
@@ -50,6 +54,7 @@ export function addMembers(program: Command, onExitCode: (code: number) => void)
   )
     .description('remove members, whether or not they are running')
     .argument('<id...>', 'their nodeIds', memberIdsArgument)
+    .addHelpText('after', REMOVE_HELP)
     .action(async (ids: readonly number[], options: MembersOptions) => {
       const { removeMembers } = await import('./members.ts');
       onExitCode(await removeMembers(ids, options));

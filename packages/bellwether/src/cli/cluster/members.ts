@@ -1,16 +1,19 @@
 import { UserError } from '../../common/user-error.ts';
 import { type ClusterHealth, describeOutage } from '../../remote/cluster-check/cluster-health.ts';
 import { type MemberList, readMemberList } from '../../remote/cluster-check/configuration-text.ts';
+import { stillInGroups } from '../../remote/cluster-check/member-verdict.ts';
 import { findMembers, membersText } from '../../remote/cluster-check/members-report.ts';
+import type { Obstacle } from '../../remote/cluster-check/stop-verdict.ts';
 import {
-  currentMembers,
+  type CheckedChange,
+  checkedChange,
   type Joining,
-  type MemberChange,
   planJoin,
   planRemoval,
   explainReconfigError,
 } from '../../remote/member-change.ts';
 import { type ClientOptions, withClient } from '../with-client.ts';
+import { awaitMembers, INCOMPLETE } from './await-members.ts';
 
 export interface MembersOptions extends ClientOptions {
   readonly json: boolean;
@@ -38,28 +41,53 @@ function whyUnknown(health: ClusterHealth): string {
 export async function addMember(id: number, address: string, options: AddOptions): Promise<number> {
   // Report invalid arguments before contacting a server.
   planJoin(id, address, options, []);
-  const members = await currentMembers(options.server, options.timeout);
-  return await decide(planJoin(id, address, options, members), options);
+  const checked = await checkedChange(options.server, options.timeout, (members) => {
+    return planJoin(id, address, options, members);
+  });
+  return printChange(checked, await reconfigure(checked, options), options);
 }
 
-/** @throws UserError if the change is invalid or the cluster rejects it */
+/**
+ * Returns when no named group needs the removed nodes any more.
+ *
+ * @throws UserError if the change is invalid, rejected, or incomplete at the timeout
+ */
 export async function removeMembers(
   ids: readonly number[],
   options: MembersOptions,
 ): Promise<number> {
-  return await decide(
-    planRemoval(ids, await currentMembers(options.server, options.timeout)),
-    options,
-  );
+  const { server, timeout } = options;
+  const checked = await checkedChange(server, timeout, (members) => planRemoval(ids, members));
+  const list = await reconfigure(checked, options);
+  const { nodes, groups = [] } = checked.health;
+  const isDown = (id: number): boolean =>
+    nodes.some(({ node, state }) => node === id && state === 'silent');
+  const obstacleIn = (health: ClusterHealth): Obstacle | undefined =>
+    stillInGroups(health, (node) => ids.includes(node) && !isDown(node));
+  // The wait is short and expected, so it is not announced.
+  if (groups.length > 0) {
+    await awaitMembers({ ...options, wait: timeout }, INCOMPLETE, obstacleIn, () => {});
+  }
+  return printChange(checked, list, options);
 }
 
-async function decide({ change, notes }: MemberChange, options: MembersOptions): Promise<number> {
+async function reconfigure(
+  { change }: CheckedChange,
+  options: MembersOptions,
+): Promise<MemberList> {
   const { data } = await withClient(
     options,
     (client) => client.reconfig(change),
     explainReconfigError,
   );
-  const { version, members } = readMemberList(Buffer.from(data ?? []).toString()) ?? NO_MEMBERS;
+  return readMemberList(Buffer.from(data ?? []).toString()) ?? NO_MEMBERS;
+}
+
+function printChange(
+  { notes }: CheckedChange,
+  { version, members }: MemberList,
+  options: MembersOptions,
+): number {
   const ids = members.map(({ id }) => id);
   const text = options.json
     ? JSON.stringify({ versionText: version, version, members: ids }, undefined, 2)

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ADMIN_PATH_DEFAULT } from '../../common/addresses.ts';
 import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
-import { VOTERS_FOR_RESTARTS } from '../../remote/cluster-check/resize-verdict.ts';
+import { type StopVerdict, VOTERS_FOR_RESTARTS } from '../../remote/cluster-check/stop-verdict.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import { askServer } from '../../remote/server-answer.ts';
 import type { AdminOptions } from '../admin/admin-options.ts';
@@ -14,6 +14,8 @@ export type PrepareStopOptions = Omit<UpgradeCheckOptions, 'node'> & AdminOption
 /** Under load, a successor may lag briefly. */
 const HAND_OVER_MS_MAX = 5_000;
 const AGAIN_MS = 200;
+
+const isFinal = ({ canStop, isPermanent }: StopVerdict): boolean => canStop || isPermanent === true;
 
 /**
  * Prepares for a stop that can be delayed but not prevented.
@@ -30,7 +32,7 @@ export async function prepareStop(options: PrepareStopOptions): Promise<number> 
   const view = await fetchView();
   const isWorthWaiting =
     view !== undefined && view.mode !== null && view.voters.length >= VOTERS_FOR_RESTARTS;
-  const reason = isWorthWaiting ? (await awaitVerdict(options)).reason : null;
+  const reason = isWorthWaiting ? (await awaitVerdict(options, isFinal)).reason : null;
   const handedTo = await handOver(await fetchView(), options);
   const ready = reason === null;
   const words = ready ? 'ready to stop' : `the cluster still needs it: ${reason}`;

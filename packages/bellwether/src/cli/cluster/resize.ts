@@ -1,15 +1,15 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { readSuperLogin } from '../../config/yaml/yaml-super-password.ts';
 import { namedNodes } from '../../node/discovery/named-nodes.ts';
 import { nameOf, type Server } from '../../remote/ask-word.ts';
 import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts';
-import { findMembers, type FoundMembers } from '../../remote/cluster-check/members-report.ts';
+import { stillInGroups } from '../../remote/cluster-check/member-verdict.ts';
 import { resizeObstacle, restartObstacle } from '../../remote/cluster-check/resize-verdict.ts';
 import type { Obstacle } from '../../remote/cluster-check/stop-verdict.ts';
 import { planJoin, explainReconfigError } from '../../remote/member-change.ts';
 import { withClient } from '../with-client.ts';
+import { awaitMembers, INCOMPLETE } from './await-members.ts';
 import type { MembersOptions } from './members.ts';
 
 interface ResizeOptions extends MembersOptions {
@@ -45,9 +45,6 @@ interface Resized {
   readonly removed: readonly number[];
 }
 
-const AGAIN_MS = 500;
-const CHECK_MS_MAX = 3_000;
-
 /** Sets the members to `count` nodes with consecutive ids. @throws UserError if refused */
 export async function scaleMembers(count: number, options: ScaleOptions): Promise<number> {
   const { firstId, address, client, server } = options;
@@ -68,7 +65,7 @@ export async function syncMembers(name: string, options: SyncOptions): Promise<n
 async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promise<Resized> {
   const login = loginOf(options);
   const members = wanted.map(({ id }) => id);
-  const { health, report } = await waitFor(options, 'refused', (now) => {
+  const { health, report } = await awaitMembers(options, 'refused', (now) => {
     const restart = options.upgradeCheck ? restartObstacle(now, members, options.spare) : undefined;
     return resizeObstacle(now, members) ?? restart;
   });
@@ -93,7 +90,7 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
       explainReconfigError,
     );
   }
-  await waitFor(options, 'accepted, but not yet complete', (now) => stillVoting(now, members));
+  await awaitMembers(options, INCOMPLETE, (now) => stillVoting(now, members));
   return resized;
 }
 
@@ -131,24 +128,10 @@ function stillVoting(health: ClusterHealth, members: readonly number[]): Obstacl
   const removedVoter = [health.leader, ...voting].find(
     ({ node }) => node !== null && !members.includes(node),
   );
-  return removedVoter && { reason: `node ${removedVoter.node} still votes`, advice };
-}
-
-async function waitFor(
-  { server, timeout, wait }: ResizeOptions,
-  otherwise: string,
-  obstacleIn: (health: ClusterHealth) => Obstacle | undefined,
-): Promise<FoundMembers> {
-  const untilMs = performance.now() + wait;
-  for (let lastReason = ''; ; await sleep(AGAIN_MS)) {
-    const found = await findMembers(server, Math.min(timeout, CHECK_MS_MAX));
-    const obstacle = obstacleIn(found.health);
-    if (obstacle === undefined) return found;
-    const { reason, advice } = obstacle;
-    if (performance.now() > untilMs) throw new UserError(`${otherwise}: ${reason}\n  ${advice}`);
-    if (reason !== lastReason) process.stderr.write(`waiting: ${reason}\n`);
-    lastReason = reason;
-  }
+  if (removedVoter) return { reason: `node ${removedVoter.node} still votes`, advice };
+  // A group that was stranded earlier must not make every later run fail.
+  const groups = health.groups?.filter(({ state }) => state !== 'down') ?? [];
+  return stillInGroups({ ...health, groups }, (node) => !members.includes(node));
 }
 
 function printResult(resized: Resized, { json, dryRun }: ResizeOptions): number {

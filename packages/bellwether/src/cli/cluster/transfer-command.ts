@@ -4,7 +4,7 @@ import { withAdminAccess } from '../admin/admin-options.ts';
 import { memberIdArgument, serversArgument, timeoutArgument } from '../arguments.ts';
 import { serverOption } from '../server-option.ts';
 import type { TransferOptions } from './transfer.ts';
-import { spareOption, waitArgument } from '../status/upgrade-check-command.ts';
+import { allowOutageOption, spareOption, waitArgument } from '../status/upgrade-check-command.ts';
 import type { PrepareStopOptions } from './prepare-stop.ts';
 
 const USUAL_ADMIN = { host: '127.0.0.1', port: ADMIN_PORT_DEFAULT };
@@ -40,8 +40,9 @@ export function addTransfer(program: Command, onExitCode: (code: number) => void
 const PREPARE_STOP_HELP = `
 For a shutdown hook that can delay a node's stop but not prevent it, such as a pod's preStop.
 Waits until upgrade-check passes, unless the node is not serving or there are fewer than three
-voters. A leader then transfers leadership to the voter with the lowest id, which a StatefulSet
-restarts last; this needs the node's admin server.
+voters. A named group with fewer than three voters causes no wait either, but exit code 1.
+A leader then transfers leadership to the voter with the lowest id, which a StatefulSet restarts
+last; this needs the node's admin server.
 Exit codes: 0 ready, 1 the cluster still needs the node, 2 invalid arguments.`;
 
 export function addPrepareStop(program: Command, onExitCode: (code: number) => void): void {
@@ -49,6 +50,7 @@ export function addPrepareStop(program: Command, onExitCode: (code: number) => v
     .description('wait until a node can be stopped safely, and transfer its leadership')
     .addOption(serverOption('the node to be stopped'))
     .addOption(spareOption())
+    .addOption(allowOutageOption())
     .option('--wait <ms>', 'maximum time to wait', waitArgument, 60_000)
     .option('--json', 'print JSON', false)
     .option('--timeout <ms>', 'timeout of each check', timeoutArgument, 3_000)

@@ -11,13 +11,14 @@ One server is enough, because it lists the others. Give several in case one is d
 reports less, so list all of its servers.
 
 Exit codes follow the Nagios convention: 0 healthy, 1 degraded (serving, but with a problem),
-2 down (no writes are possible, or no server answers), 3 invalid arguments.`;
+2 down (some group accepts no writes, or no server answers), 3 invalid arguments or no such group.`;
 
 export function addHealth(program: Command, onExitCode: (code: number) => void): void {
   program
     .command('health')
     .description('check the whole cluster: its leader, lagging nodes, problems and their remedies')
     .addOption(serverOption())
+    .option('--group <name>', 'check only this named group')
     .option('--json', 'print JSON', false)
     .option('--timeout <ms>', 'overall timeout', timeoutArgument, TIMEOUT_MS_DEFAULT)
     .addHelpText('after', HEALTH_HELP)

@@ -1,17 +1,35 @@
 import { HEALTH_EXIT_CODES } from '../../common/exit-codes.ts';
-import { clusterHealth } from '../../remote/cluster-check/cluster-health.ts';
+import { UserError } from '../../common/user-error.ts';
+import { type ClusterHealth, clusterHealth } from '../../remote/cluster-check/cluster-health.ts';
 import { healthText } from '../../remote/cluster-check/health-text.ts';
+import { healthOfGroup } from '../../remote/cluster-check/one-group.ts';
 import type { ServerOptions } from '../server-option.ts';
 
 export interface HealthOptions extends ServerOptions {
+  readonly group?: string;
   readonly json: boolean;
   /** For the whole command, milliseconds. */
   readonly timeout: number;
 }
 
 /** Prints the cluster's health. The exit code is meant for monitoring systems. */
-export async function showHealth({ server, timeout, json }: HealthOptions): Promise<number> {
-  const health = await clusterHealth(server, timeout);
+export async function showHealth(options: HealthOptions): Promise<number> {
+  const { server, group, timeout, json } = options;
+  const cluster = await clusterHealth(server, timeout);
+  const health = group === undefined ? cluster : narrowed(cluster, group);
   process.stdout.write(json ? `${JSON.stringify(health, undefined, 2)}\n` : healthText(health));
   return HEALTH_EXIT_CODES[health.status];
+}
+
+/** Without a leader the list of groups may be incomplete, so the cluster's outage is the answer. */
+function narrowed(cluster: ClusterHealth, name: string): ClusterHealth {
+  const group = cluster.groups?.find((one) => one.name === name);
+  if (group !== undefined) return healthOfGroup(cluster, group);
+  if (cluster.leader === null) return cluster;
+  const message =
+    cluster.groups === undefined
+      ? 'these servers report no groups: give --server the client port of the default group, ' +
+        "or the group's own port without --group"
+      : `there is no group ${name}: "bellwether groups list" shows the groups`;
+  throw new UserError(message, HEALTH_EXIT_CODES.unknown);
 }

@@ -10,8 +10,8 @@ const UPGRADE_CHECK_HELP = `
 Run this on a node before you stop, restart or upgrade it:
   bellwether upgrade-check --wait 600000 && systemctl restart bellwether
 
-yes: the other voters are up, have all committed entries, and can continue without the node.
-no: writes would stop while it is down, or the cluster would tolerate fewer failures than usual.
+yes: in every group, the other voters are up, have all committed entries, and can do without it.
+no: a group is down, would be down without the node, or would tolerate fewer failures than usual.
 Restart the leader last; --json lists the order. Exit codes: 0 yes, 1 no or unknown, 2 invalid arguments.`;
 
 export function addUpgradeCheck(program: Command, onExitCode: (code: number) => void): void {
@@ -21,6 +21,7 @@ export function addUpgradeCheck(program: Command, onExitCode: (code: number) => 
     .addOption(serverOption('the node to be stopped'))
     .option('--node <id>', 'the node to be stopped, if --server names others', memberIdArgument)
     .addOption(spareOption())
+    .addOption(allowOutageOption())
     .option('--wait <ms>', 'retry for up to this long until it can be stopped', waitArgument, 0)
     .option('--json', 'print JSON', false)
     .option('--timeout <ms>', 'timeout of each check', timeoutArgument, TIMEOUT_MS_DEFAULT)
@@ -36,6 +37,13 @@ export function spareOption(): Option {
     '--spare <n>',
     'further failures to tolerate while it is down (default: as many as with all others healthy)',
   ).argParser((text) => wholeArgument(text, 0, 1_000));
+}
+
+export function allowOutageOption(): Option {
+  return new Option(
+    '--allow-outage [group,...]',
+    'ignore these named groups; without names, all with fewer than three voters',
+  ).argParser((text) => text.split(','));
 }
 
 export const waitArgument = (text: string): number => wholeArgument(text, 0, WAIT_MS_MAX);

@@ -6,19 +6,26 @@ import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster
 import { HEARD_MS_MAX, type NodeHealth } from '../../remote/cluster-check/node-health.ts';
 import { type Observation, observe } from '../../remote/cluster-check/observation.ts';
 import { nodeName } from '../../remote/cluster-check/problems.ts';
-import { stopVerdict, type StopVerdict } from '../../remote/cluster-check/stop-verdict.ts';
+import {
+  type AllowedOutages,
+  stopVerdict,
+  type StopVerdict,
+} from '../../remote/cluster-check/stop-verdict.ts';
 import type { ServerOptions } from '../server-option.ts';
 
 export interface UpgradeCheckOptions extends ServerOptions {
   /** Id of the node to be stopped; the one server that is named when undefined. */
   readonly node?: number;
   readonly spare?: number;
+  readonly allowOutage?: AllowedOutages;
   /** How long to retry, in milliseconds. */
   readonly wait: number;
   readonly json: boolean;
   /** Timeout of each check, in milliseconds. */
   readonly timeout: number;
 }
+
+type IsFinal = (verdict: StopVerdict) => boolean;
 
 const AGAIN_MS = 1_000;
 
@@ -36,16 +43,19 @@ export async function upgradeCheck(options: UpgradeCheckOptions): Promise<number
 }
 
 /**
- * Returns the first yes, or the last no when the wait expires. Prints the reasons to standard
- * error.
+ * Returns the first final verdict, or the last one when the wait expires. Prints the reasons to
+ * standard error.
  */
-export async function awaitVerdict(options: UpgradeCheckOptions): Promise<StopVerdict> {
+export async function awaitVerdict(
+  options: UpgradeCheckOptions,
+  isFinal: IsFinal = ({ canStop }) => canStop,
+): Promise<StopVerdict> {
   const untilMs = performance.now() + options.wait;
   let lastReason: string | null = null;
   for (;;) {
-    const verdict = await judgeTwice(options);
-    const { canStop, reason } = verdict;
-    if (canStop || performance.now() + AGAIN_MS > untilMs) return verdict;
+    const verdict = await judgeTwice(options, isFinal);
+    const { reason } = verdict;
+    if (isFinal(verdict) || performance.now() + AGAIN_MS > untilMs) return verdict;
     if (reason !== lastReason) process.stderr.write(`waiting: ${reason}\n`);
     lastReason = reason;
     await sleep(AGAIN_MS);
@@ -53,14 +63,15 @@ export async function awaitVerdict(options: UpgradeCheckOptions): Promise<StopVe
 }
 
 /** A node that just died may still count as reachable, so a yes must hold for longer than that. */
-async function judgeTwice(options: UpgradeCheckOptions): Promise<StopVerdict> {
+async function judgeTwice(options: UpgradeCheckOptions, isFinal: IsFinal): Promise<StopVerdict> {
   const first = await judge(options);
-  if (!first.canStop) return first;
+  if (!isFinal(first)) return first;
   await sleep(HEARD_MS_MAX);
   return await judge(options);
 }
 
-async function judge({ server, node, spare, timeout }: UpgradeCheckOptions): Promise<StopVerdict> {
+async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
+  const { server, node, spare, allowOutage, timeout } = options;
   const [first, ...more] = server;
   if (first === undefined || (node === undefined && more.length > 0)) {
     throw new UserError(
@@ -82,7 +93,7 @@ async function judge({ server, node, spare, timeout }: UpgradeCheckOptions): Pro
       );
     throw new UserError(`there is no node ${node}: the members are ${ids}`);
   }
-  return stopVerdict(health, found, spare);
+  return stopVerdict(health, found, spare, allowOutage);
 }
 
 /** Matches by id where possible, since the user may have used another name than the member list. */

@@ -2,6 +2,10 @@ import { isClusterError } from '@bellwether/cluster';
 import { PORT_MAX } from '../../common/addresses.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { nodeIdOf, serverIdOf, withServerIds } from '../../common/server-id.ts';
+import { healthIn } from '../../remote/cluster-check/cluster-health.ts';
+import { memberListOf } from '../../remote/cluster-check/configuration-text.ts';
+import type { ListedGroup } from '../../remote/cluster-check/group-health.ts';
+import { answerFromView } from '../../remote/server-answer.ts';
 import type { NodeGroups } from '../groups/node-groups.ts';
 import type { GroupConfig } from '../node-config.ts';
 import { checkBackupAccess } from './access.ts';
@@ -9,7 +13,10 @@ import type { AdminCall, AdminCommand, JsonFields } from './command.ts';
 
 type Change = 'add' | 'move' | 'remove';
 
-/** `groups`: GET lists them; POST with ?add=NAME, ?move=NAME or ?remove=NAME changes one. */
+/**
+ * `groups`: GET lists them, with ?health=true also their quorums; POST with ?add=NAME, ?move=NAME
+ * or ?remove=NAME changes one.
+ */
 export function groupCommands(groups: NodeGroups): readonly AdminCommand[] {
   const { settings, log } = groups.defaultGroup.options;
   const list = (): JsonFields => ({ node: serverIdOf(settings.nodeId), groups: groups.report() });
@@ -28,8 +35,28 @@ export function groupCommands(groups: NodeGroups): readonly AdminCommand[] {
   });
   return [
     ...(['add', 'move', 'remove'] as const).map(changeCommand),
+    {
+      names: ['groups'],
+      parameter: 'health',
+      access: 'public',
+      run: async () => ({ ...list(), groups: await withHealth(groups) }),
+    },
     { names: ['groups'], access: 'public', run: list },
   ];
+}
+
+/** One node cannot judge a group that runs elsewhere, so its peers are asked. */
+async function withHealth(groups: NodeGroups): Promise<readonly ListedGroup[]> {
+  const relayed = await groups.peers.fetch();
+  const { clientAddress } = groups.defaultGroup;
+  const [view, reports] = [groups.defaultGroup.view(), groups.report()];
+  if (clientAddress === undefined) return reports;
+  const answers = [{ ...answerFromView(clientAddress, view), groups: reports }];
+  // One round of reports cannot tell lag from writes in flight.
+  const groupTargets = new Map<string, number>();
+  const health = await healthIn({ list: memberListOf(view), answers, relayed, groupTargets });
+  const byName = new Map(health.groups?.map((group) => [group.name, group]));
+  return reports.map((report) => ({ ...report, health: byName.get(report.name) }));
 }
 
 async function runChange(

@@ -7,6 +7,8 @@ import {
   checkGroupNodes,
   GROUP_LIMITS,
   type GroupRecord,
+  nodesUp,
+  refusalOfMove,
 } from '@bellwether/cluster/internal';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
@@ -42,8 +44,11 @@ export class GroupChanges {
 
   /** Resolves when the move is committed; the replicas then move in the background. */
   async move({ name, nodes }: GroupConfig): Promise<void> {
-    await this.#expect(name);
+    const group = await this.#expect(name);
     checkGroupNodes(nodes, this.#members);
+    const up = nodesUp(this.#defaultGroup.options.consensus.status);
+    const refusal = refusalOfMove({ ...group, up }, this.#members, nodes);
+    if (refusal !== undefined) throw new Refusal(409, refusal.message);
     const all = this.#members.map(({ id }) => id);
     await this.#commit({ type: 'move', name, nodes, all });
   }
@@ -113,10 +118,12 @@ export class GroupChanges {
     return this.#groups.get(name) as GroupRecord;
   }
 
-  async #expect(name: string): Promise<void> {
+  async #expect(name: string): Promise<GroupRecord> {
     checkGroupName(name);
     await this.#catchUp();
-    if (!this.#groups.has(name)) throw new Refusal(404, `there is no group ${name}`);
+    const group = this.#groups.get(name);
+    if (group === undefined) throw new Refusal(404, `there is no group ${name}`);
+    return group;
   }
 
   async #catchUp(): Promise<void> {

@@ -11,12 +11,14 @@ import { GroupChanges } from './group-changes.ts';
 import { endpointsOf, serversOfGroup } from './group-ports.ts';
 import { GroupReplica, type NodeParts } from './group-replica.ts';
 import { figuresOf, reportOf } from './group-report.ts';
+import { PeerGroups } from './peer-groups.ts';
 import { RemovalRights } from './removal-rights.ts';
 
 /** The named groups of a node: opens the replicas that the catalogue assigns to it. */
 export class NodeGroups<S extends ProtocolService = ProtocolService> {
   readonly defaultGroup: Replica<S>;
   readonly removalRights: RemovalRights;
+  readonly peers: PeerGroups;
   readonly #parts: NodeParts<S>;
   readonly #keeper: GroupKeeper<GroupReplica<S>>;
   readonly #open = new Map<string, GroupReplica<S>>();
@@ -31,6 +33,7 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     this.#parts = parts;
     this.defaultGroup = defaultGroup;
     this.removalRights = new RemovalRights(defaultGroup, (name) => this.replicaOf(name));
+    this.peers = new PeerGroups(defaultGroup, () => this.report());
     this.#featureCheck = new FeatureCheck(defaultGroup, {
       question: MessageKind.groupsQuestion,
       answer: MessageKind.groupsAnswer,

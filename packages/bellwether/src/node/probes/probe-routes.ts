@@ -2,6 +2,7 @@ import { type Stall, stallOf } from '@bellwether/cluster/internal';
 import { NO_NODE, type NodeId, type Term } from '@bellwether/raft';
 import type { ListenConfig } from '../../common/addresses.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
 import type { PeerView } from '../../remote/reports/node-view.ts';
 import { send, TEXT } from '../http/bodies.ts';
@@ -14,14 +15,14 @@ import {
 } from '../http/http-listener.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
 import { peerViewOf } from '../reports/node-view.ts';
+import { GroupConditions } from './group-conditions.ts';
 import type { NodeCondition } from './node-condition.ts';
-import { type Phase } from './node-condition.ts';
+import type { Condition, Phase } from './replica-condition.ts';
 
-type Probe = (condition: NodeCondition) => boolean;
+type Probe = (condition: Condition) => boolean;
 
-/** Each answers 200 for yes and 503 for no. */
+/** Each answers 200 for yes and 503 for no, for the default group or for `?group=NAME`. */
 const PROBES: Readonly<Record<string, Probe>> = {
-  '/live': ({ isAlive }) => isAlive,
   '/ready': ({ phase }) => phase === 'serving',
   '/leader': (condition) => condition.serves('leader'),
   '/follower': (condition) => condition.serves('follower'),
@@ -41,22 +42,32 @@ export function probeListener(
   log: Logger,
 ): HttpListener {
   const routes = new Map<string, Route>();
-  const add = (path: string, respond: (exchange: Exchange) => void): void => {
-    const serve = (exchange: Exchange): void => {
+  const groups = new GroupConditions(condition);
+  const add = (path: string, respond: Route['serve']): void => {
+    const serve: Route['serve'] = (exchange) => {
       checkMethod(exchange, METHODS);
-      respond(exchange);
+      return respond(exchange);
     };
     routes.set(path, { hosts: 'any', serve });
   };
-  add('/heartbeat', ({ response }) => {
-    const heartbeat = heartbeatOf(condition, nodeId);
-    send(response, 200, 'application/json', `${JSON.stringify(heartbeat)}\n`);
+  const subjectOf = async ({ query }: Exchange): Promise<Condition> => {
+    const [name, ...others] = query.getAll('group');
+    if (others.length > 0) throw new Refusal(400, 'a probe checks one group: give "group" once');
+    return name === undefined ? condition : await groups.of(name);
+  };
+  add('/heartbeat', async (exchange) => {
+    const heartbeat = heartbeatOf(await subjectOf(exchange), condition, nodeId);
+    send(exchange.response, 200, 'application/json', `${JSON.stringify(heartbeat)}\n`);
+  });
+  // All groups share the process, so they share its liveness.
+  add('/live', (exchange) => {
+    const { isAlive } = condition;
+    answer(exchange, isAlive, isAlive ? 'the node is running' : condition.text);
   });
   for (const [path, probe] of Object.entries(PROBES)) {
-    add(path, ({ response }) => {
-      const passes = probe(condition);
-      const reason = path === '/live' && passes ? 'the node is running' : condition.text;
-      send(response, passes ? 200 : 503, TEXT, `${passes ? 'yes' : 'no'}: ${reason}\n`);
+    add(path, async (exchange) => {
+      const subject = await subjectOf(exchange);
+      answer(exchange, probe(subject), subject.text);
     });
   }
   const unknown = notFound('any', `the paths are ${[...routes.keys()].join(' ')}`);
@@ -93,7 +104,15 @@ export interface Heartbeat {
   readonly peers: readonly PeerView[];
 }
 
-function heartbeatOf({ phase, isAlive, replica }: NodeCondition, nodeId: NodeId): Heartbeat {
+function answer({ response }: Exchange, passes: boolean, reason: string): void {
+  send(response, passes ? 200 : 503, TEXT, `${passes ? 'yes' : 'no'}: ${reason}\n`);
+}
+
+function heartbeatOf(
+  { phase, replica }: Condition,
+  { isAlive }: NodeCondition,
+  nodeId: NodeId,
+): Heartbeat {
   const report = replica?.report();
   const { leaderId = NO_NODE, term = 0, role = 'follower' } = report?.leadership ?? {};
   const status = phase === 'starting' ? undefined : report?.status;

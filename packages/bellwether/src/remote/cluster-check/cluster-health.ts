@@ -31,6 +31,8 @@ export interface LeaderHealth {
 export interface ClusterHealth extends Quorum {
   /** well: healthy. impaired: serving, but degraded. down: some group accepts no writes. */
   readonly status: 'well' | 'impaired' | 'down';
+  /** Present in the report of one named group: its quorum, leader and replicas. */
+  readonly group?: string;
   /** null while the default group is down. */
   readonly leader: LeaderHealth | null;
   /** In order of their ids. */
@@ -70,7 +72,7 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const all = nodes.map(({ health }) => health);
   const isServing = all.some(({ state }) => state === 'serving');
   const quorum = quorumOf(all, isServing ? 'led' : 'electing');
-  const groups = groupsHealth(nodes, observation.groupTargets);
+  const groups = groupsHealth(nodes, observation.relayed ?? [], observation.groupTargets);
   const outages = groupOutages(groups ?? []);
   const problems = [
     ...problemsOf(nodes, quorum, outages),

@@ -1,5 +1,5 @@
 /* The quorum of every named group, judged by the rules of the default group. */
-import type { GroupReport } from '../reports/group-report.ts';
+import type { GroupReport, RelayedGroups } from '../reports/group-report.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import { lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
 import { type AppliedIndexes, appliedIndexes } from './group-progress.ts';
@@ -37,6 +37,11 @@ export interface GroupHealth extends Quorum {
   readonly applied: number | null;
 }
 
+/** A group as one node sees it, with the verdict of all nodes if it was asked for. */
+export interface ListedGroup extends GroupReport {
+  readonly health?: GroupHealth | undefined;
+}
+
 /** A node of the cluster, with its reports by group; undefined if it gave none. */
 interface Host {
   readonly health: NodeHealth;
@@ -55,17 +60,19 @@ export const NOT_A_MEMBER = 'not a member of the cluster';
  */
 export function groupsHealth(
   nodes: readonly { readonly health: NodeHealth; readonly answer: ServerAnswer | undefined }[],
+  relayed: readonly RelayedGroups[],
   targets?: AppliedIndexes,
 ): readonly GroupHealth[] | undefined {
   const answers = nodes.flatMap(({ health, answer }) => (health.role && answer) ?? []);
   const catalogue = newestCatalogue(answers);
   const hosts = new Map<number, Host>();
   for (const { health, answer } of nodes) {
-    const reports = answer?.groups && new Map(answer.groups.map((it) => [it.name, it]));
+    const groups = answer?.groups ?? relayed.find(({ node }) => node === health.node)?.groups;
+    const reports = groups && new Map(groups.map((it) => [it.name, it]));
     if (health.node === null || hosts.has(health.node)) continue;
     hosts.set(health.node, { health, reports });
   }
-  const indexes = targets ?? appliedIndexes(answers);
+  const indexes = targets ?? appliedIndexes([...answers, ...relayed]);
   return catalogue?.map((group) => groupHealth(group, hosts, indexes.get(group.name)));
 }
 
@@ -77,7 +84,7 @@ function newestCatalogue(answers: readonly ServerAnswer[]): readonly GroupReport
 }
 
 function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefined): GroupHealth {
-  const { name, nodes, servers, placedOn, leaving } = group;
+  const { name, nodes, placedOn, leaving } = group;
   const replicas = replicasOf(name, hosts);
   const [best] = replicas;
   const members = rolesOf(group, best, hosts).map(({ node, role }): GroupMember => {
@@ -98,12 +105,22 @@ function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefine
     ...quorum,
     members,
     nodes,
-    servers,
+    servers: serversOf(group, hosts),
     isPinned: placedOn !== undefined || nodes.length < memberCount,
     isMoving: leaving !== undefined,
     sessions: best?.sessions ?? null,
     applied: applied.length === 0 ? null : Math.max(...applied),
   };
+}
+
+/** A node may have to guess the ports of its peers, but it knows its own. */
+function serversOf({ name, nodes, servers }: GroupReport, hosts: Hosts): string {
+  const guesses = servers.split(',');
+  const addresses = nodes.map((node, at) => {
+    const own = hosts.get(node)?.reports?.get(name);
+    return own?.servers.split(',')[own.nodes.indexOf(node)] ?? guesses[at];
+  });
+  return addresses.join(',');
 }
 
 const isStaying = ({ role, phase }: NodeHealth): boolean => role !== null && phase !== 'leaves';
@@ -149,6 +166,13 @@ const WAITS_FOR: Partial<Record<GroupReport['state'], string | null>> = {
   noPort: 'its client port is in use',
 };
 const NOT_OPEN: Condition = { state: 'waiting', behind: null, reason: 'its replica is not open' };
+
+/** A replica votes also without a leader or a client port. */
+export const canVote = ({ state, reason }: GroupMember): boolean =>
+  state !== 'silent' && reason !== NOT_OPEN.reason;
+
+export const votersOf = ({ members }: GroupHealth): readonly number[] =>
+  members.filter(({ role }) => role === 'voter').map(({ node }) => node);
 
 function conditionOf(
   name: string,

@@ -24,12 +24,25 @@ export function groupOutages(groups: readonly GroupHealth[]): readonly Problem[]
   });
 }
 
-/** The replicas that are impaired although their group is not down. A silent node is reported once. */
+/** The impaired replicas of groups that are not down. A silent node is reported only once. */
 export function replicaProblems(groups: readonly GroupHealth[]): readonly Problem[] {
   const degraded = groups.filter(({ state }) => state === 'degraded' || state === 'unknown');
   return byCause(degraded, ({ members }) => members.flatMap(problemsOfReplica)).map((problem) => {
     return { what: `${groupNames(problem.names)}: ${problem.what}`, advice: problem.advice };
   });
+}
+
+/** For the report of a single group, which has no problems of nodes. */
+export function silentReplicas({ state, members }: GroupHealth): readonly Problem[] {
+  if (state === 'unknown') {
+    return [{ what: 'none of its nodes could be asked', advice: 'list them in --server' }];
+  }
+  return members
+    .filter((member) => member.state === 'silent' && member.reason !== NOT_A_MEMBER)
+    .map(({ node, reason }) => ({
+      what: `node ${node} does not answer${reason === null ? '' : `: ${reason}`}`,
+      advice: 'start it, or check its machine, network and log',
+    }));
 }
 
 function byCause(
@@ -48,9 +61,11 @@ function byCause(
   return [...causes.values()];
 }
 
-const IF_LOST =
-  'if the group is lost for good, run "bellwether groups remove NAME --yes" as a super user ' +
-  '(docs/operating/membership.md)';
+export const ifLost = (group: string): string =>
+  'if the group is lost for good, back up any surviving copy (docs/operating/recovery.md), then ' +
+  `run "bellwether groups remove ${group} --yes" as a super user`;
+
+const IF_LOST = ifLost('NAME');
 
 const SEE_LOG = 'if the node just started, wait; otherwise check its log';
 

@@ -1,10 +1,12 @@
 import type { ServerAnswer } from '../server-answer.ts';
 
+type Reports = Pick<ServerAnswer, 'groups'>;
+
 /** An applied index for each named group. */
 export type AppliedIndexes = ReadonlyMap<string, number>;
 
 /** The highest index that any replica of each group has applied. */
-export function appliedIndexes(answers: readonly ServerAnswer[]): AppliedIndexes {
+export function appliedIndexes(answers: readonly Reports[]): AppliedIndexes {
   const indexes = new Map<string, number>();
   for (const { name, replica } of answers.flatMap(({ groups = [] }) => groups)) {
     if (replica !== undefined) indexes.set(name, Math.max(replica.applied, indexes.get(name) ?? 0));
@@ -13,7 +15,7 @@ export function appliedIndexes(answers: readonly ServerAnswer[]): AppliedIndexes
 }
 
 /** True if a replica on this node is opening, lags, or could soon have a leader again. */
-export function hasUnsettledGroup({ groups = [] }: ServerAnswer, targets: AppliedIndexes): boolean {
+export function hasUnsettledGroup({ groups = [] }: Reports, targets: AppliedIndexes): boolean {
   return groups.some(({ name, state, replica }) => {
     if (replica === undefined) return state === 'opening';
     const { applied, voters, disconnected = [] } = replica;

@@ -5,6 +5,7 @@ import type { ClusterHealth } from './cluster-health.ts';
 import { groupNames } from './group-problems.ts';
 import { linksText } from './plaintext-links.ts';
 import { type NodeHealth, stateText } from './node-health.ts';
+import type { Problem } from './problem.ts';
 import { nodeName } from './problems.ts';
 import { toleranceText } from './quorum.ts';
 import { withZoneColumn, zoneLines } from './zones-report.ts';
@@ -14,15 +15,23 @@ const HEADINGS = ['node', 'clients', 'role', 'behind', 'state'];
 /** Renders the report for a terminal, most important facts first. */
 export function healthText(health: ClusterHealth, nowMs = Date.now()): string {
   const { nodes, problems } = health;
-  const table = textTable(withZoneColumn([HEADINGS, ...nodes.map(cellsOf)], nodes));
-  const advice = problems.flatMap(({ what, advice: todo }) => [`! ${what}`, `  ${todo}`]);
+  const table = textTable(
+    withZoneColumn([HEADINGS, ...nodes.map((node) => cellsOf(node, health))], nodes),
+  );
   const links = linksText(health.plaintextLinks);
-  return [leaderLine(health, nowMs), toleranceLine(health), ...groupsLine(health)]
+  const subject = health.group === undefined ? '' : `group ${health.group} is `;
+  return [subject + leaderLine(health, nowMs), toleranceLine(health), ...groupsLine(health)]
     .concat(links === undefined ? [] : [links], health.expiring ?? [], '', table)
-    .concat(advice.length === 0 ? [] : ['', ...advice])
+    .concat(problemLines(problems))
     .concat(health.leader === null ? [] : zoneLines(health.placement))
     .map((line) => `${line}\n`)
     .join('');
+}
+
+/** A paragraph with each problem and its remedy; empty without problems. */
+export function problemLines(problems: readonly Problem[]): readonly string[] {
+  const lines = problems.flatMap(({ what, advice }) => [`! ${what}`, `  ${advice}`]);
+  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } as const;
@@ -44,7 +53,8 @@ function leaderLine({ leader, nodes, status, groups = [] }: ClusterHealth, nowMs
 
 function toleranceLine(health: ClusterHealth): string {
   const { nodes, voters, votersAlive, tolerance, toleranceMax } = health;
-  if (nodes.every(({ state }) => state === 'silent')) return 'no server answers';
+  const isSilent = nodes.every(({ state }) => state === 'silent');
+  if (isSilent && health.group === undefined) return 'no server answers';
   const alive = `${votersAlive} of ${voters} voters up`;
   if (tolerance < 0) return `${alive}; no quorum`;
   const tolerated = toleranceText(tolerance);
@@ -67,14 +77,14 @@ function groupsLine({ groups = [] }: ClusterHealth): readonly string[] {
 
 const ROLES: Readonly<Record<string, string>> = { observer: 'learner' };
 
-function cellsOf(node: NodeHealth): readonly string[] {
-  const { clients, mode, phase, behind } = node;
+function cellsOf(node: NodeHealth, { group }: ClusterHealth): readonly string[] {
+  const { clients, mode, phase, behind, state, reason } = node;
   const role = mode === null ? (node.role ?? '-') : (ROLES[mode] ?? mode);
   return [
     node.node === null ? '-' : String(node.node),
     clients ?? '-',
     phase === 'joins' || phase === 'leaves' ? `${role}, ${phase}` : role,
     behind === null ? '-' : digits(behind),
-    stateText(node),
+    (group !== undefined && state === 'waiting' ? reason : null) ?? stateText(node),
   ];
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { prepareNames } from '@bellwether/basics';
 import { nameOf, type Server } from '../ask-word.ts';
+import type { RelayedGroups } from '../reports/group-report.ts';
 import { askServer, entriesBehind, leftMs, type ServerAnswer } from '../server-answer.ts';
 import type { ServerTls } from '../server-tls.ts';
 import {
@@ -11,6 +12,7 @@ import {
   withUsualPort,
 } from './configuration-text.ts';
 import { type AppliedIndexes, appliedIndexes, hasUnsettledGroup } from './group-progress.ts';
+import { relayedGroups } from './relayed-groups.ts';
 import type { ZoneLayout } from './zone-layout.ts';
 
 /** The answers of a cluster's servers, as seen from this machine. */
@@ -18,6 +20,8 @@ export interface Observation {
   /** Undefined for a standalone server, or if no server reports it. */
   readonly list: MemberList | undefined;
   readonly answers: readonly ServerAnswer[];
+  /** The groups of the nodes that could be asked only through a peer. */
+  readonly relayed?: readonly RelayedGroups[];
   /** How far each named group was in the first answers. A replica below that index lags. */
   readonly groupTargets?: AppliedIndexes;
 }
@@ -50,10 +54,15 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
     survey.askMembers(list);
     answers = await survey.answers();
   }
-  const groupTargets = appliedIndexes(answers);
-  answers = await settle(answers, list, Math.min(untilMs, performance.now() + SETTLE_MS_MAX));
+  let relayed = await relayedGroups(answers, untilMs);
+  const groupTargets = appliedIndexes([...answers, ...relayed]);
+  const settledMs = Math.min(untilMs, performance.now() + SETTLE_MS_MAX);
+  [answers, relayed] = await Promise.all([
+    settle(answers, list, groupTargets, settledMs),
+    settleRelayed(relayed, answers, groupTargets, settledMs),
+  ]);
   answers = await withFreshWitness(answers, untilMs);
-  return { list: newestList(answers) ?? list, answers, groupTargets };
+  return { list: newestList(answers) ?? list, answers, relayed, groupTargets };
 }
 
 type Ask = (server: Server, untilMs: number) => Promise<ServerAnswer>;
@@ -66,8 +75,9 @@ export async function observeWith(
 ): Promise<Observation> {
   const untilMs = performance.now() + Math.min(timeoutMs, SETTLE_MS_MAX);
   const first = await Promise.all(servers.map((server) => ask(server, untilMs)));
-  const answers = await settle(first, newestList(first), untilMs, ask);
-  return { list: newestList(answers), answers, groupTargets: appliedIndexes(first) };
+  const groupTargets = appliedIndexes(first);
+  const answers = await settle(first, newestList(first), groupTargets, untilMs, ask);
+  return { list: newestList(answers), answers, groupTargets };
 }
 
 /**
@@ -181,12 +191,12 @@ async function listForClients(
 async function settle(
   first: readonly ServerAnswer[],
   list: MemberList | undefined,
+  groupTargets: AppliedIndexes,
   untilMs: number,
   ask: Ask = askServer,
 ): Promise<readonly ServerAnswer[]> {
   let answers = first;
   let leader = leaderAmong(answers);
-  const groupTargets = appliedIndexes(first);
   while (performance.now() < untilMs && (leader !== undefined || mayElect(answers, list))) {
     const term = Math.max(...answers.filter(({ state }) => state === 'serving').map(termOf));
     const isUnsettled = (answer: ServerAnswer): boolean =>
@@ -196,7 +206,7 @@ async function settle(
       (leader !== undefined && behind(leader, answer) > 0) ||
       hasUnsettledGroup(answer, groupTargets);
     if (!answers.some(isUnsettled)) break;
-    await sleep(Math.min(POLL_MS + POLL_MS_PER_GROUP * groupTargets.size, leftMs(untilMs)));
+    await pause(groupTargets, untilMs);
     answers = await Promise.all(
       answers.map(async (answer) =>
         isUnsettled(answer) ? await askAgain(answer, untilMs, ask) : answer,
@@ -207,6 +217,26 @@ async function settle(
   }
   return withPositionOf(leader, answers);
 }
+
+/** Like `settle`. A peer's previous report is kept if it does not answer again in time. */
+async function settleRelayed(
+  first: readonly RelayedGroups[],
+  answers: readonly ServerAnswer[],
+  groupTargets: AppliedIndexes,
+  untilMs: number,
+): Promise<readonly RelayedGroups[]> {
+  let relayed = first;
+  const isUnsettled = (peer: RelayedGroups): boolean => hasUnsettledGroup(peer, groupTargets);
+  while (performance.now() < untilMs && relayed.some(isUnsettled)) {
+    await pause(groupTargets, untilMs);
+    const newer = await relayedGroups(answers, untilMs);
+    relayed = relayed.map((peer) => newer.find(({ node }) => node === peer.node) ?? peer);
+  }
+  return relayed;
+}
+
+const pause = (groups: AppliedIndexes, untilMs: number): Promise<void> =>
+  sleep(Math.min(POLL_MS + POLL_MS_PER_GROUP * groups.size, leftMs(untilMs)));
 
 /** The leader may have been asked again because of a group, and has advanced since. */
 function withPositionOf(

@@ -1,8 +1,14 @@
 import type { ClusterHealth } from './cluster-health.ts';
-import { obstacleOf, leaderless, type Obstacle, stopVerdict } from './stop-verdict.ts';
-
-/** With fewer voters, every stop causes an outage, so waiting for a better moment is pointless. */
-export const VOTERS_FOR_RESTARTS = 3;
+import { votersOf } from './group-health.ts';
+import { groupObstacleTo } from './member-verdict.ts';
+import type { Participant } from './node-health.ts';
+import {
+  leaderless,
+  type Obstacle,
+  obstacleOf,
+  stopVerdict,
+  VOTERS_FOR_RESTARTS,
+} from './stop-verdict.ts';
 
 /**
  * Returns what prevents changing the members to `wanted`, if anything.
@@ -16,6 +22,23 @@ export function resizeObstacle(
 ): Obstacle | undefined {
   if (health.leader === null) return leaderless(health);
   const members = health.nodes.filter(({ role }) => role !== null);
+  const ids = members.flatMap(({ node }) => node ?? []);
+  const leaving = ids.filter((id) => !wanted.includes(id));
+  const joining = wanted.filter((id) => !ids.includes(id)).map(asVoter);
+  return (
+    obstacleInGroup(health, members, wanted) ??
+    groupObstacleTo(health, { joining, leaving }) ??
+    obstacleInNamedGroups(health, leaving, wanted)
+  );
+}
+
+const asVoter = (id: number) => ({ id, role: 'voter' }) as const;
+
+function obstacleInGroup(
+  health: ClusterHealth,
+  members: readonly Participant[],
+  wanted: readonly number[],
+): Obstacle | undefined {
   const staying = members.filter(({ node }) => node !== null && wanted.includes(node));
   const voters = members.filter(({ role }) => role === 'voter');
   if (voters.every((voter) => staying.includes(voter))) return undefined;
@@ -23,7 +46,7 @@ export function resizeObstacle(
     const ids = voters.map(({ node }) => node).join(', ');
     return { reason: `none of the voters ${ids} would stay`, advice: 'are these the right ids?' };
   }
-  const [obstacle] = staying.flatMap((node) => obstacleOf(node) ?? []);
+  const [obstacle] = staying.flatMap((node) => obstacleOf(health, node) ?? []);
   return (
     obstacle && {
       ...obstacle,
@@ -32,9 +55,22 @@ export function resizeObstacle(
   );
 }
 
+function obstacleInNamedGroups(
+  health: ClusterHealth,
+  leaving: readonly number[],
+  wanted: readonly number[],
+): Obstacle | undefined {
+  for (const group of health.groups ?? []) {
+    const shrinks = votersOf(group).some((node) => leaving.includes(node));
+    const obstacle = shrinks ? obstacleInGroup(health, group.members, wanted) : undefined;
+    if (obstacle) return { ...obstacle, reason: `group ${group.name}: ${obstacle.reason}` };
+  }
+  return undefined;
+}
+
 /**
  * Runs `upgrade-check` for a rolling restart that starts at the highest id, as a StatefulSet's
- * does.
+ * does. A group with too few voters for any restart does not prevent it.
  */
 export function restartObstacle(
   health: ClusterHealth,
@@ -45,7 +81,7 @@ export function restartObstacle(
   // If voters are removed, `resizeObstacle` already requires all remaining nodes to be healthy.
   const allStay = voters.every(({ node }) => node !== null && wanted.includes(node));
   if (!allStay || voters.length < VOTERS_FOR_RESTARTS) return undefined;
-  const { node, reason, advice } = stopVerdict(health, voters.at(-1), spare);
+  const { node, reason, advice } = stopVerdict(health, voters.at(-1), spare, true);
   if (reason === null) return undefined;
   return { reason: `node ${node} can't be restarted: ${reason}`, advice: advice ?? '' };
 }

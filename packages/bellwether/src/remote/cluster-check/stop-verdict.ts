@@ -1,7 +1,12 @@
 import { digits } from '../../common/text/digits.ts';
 import type { ClusterHealth } from './cluster-health.ts';
-import type { NodeHealth } from './node-health.ts';
+import type { GroupHealth, GroupMember } from './group-health.ts';
+import { groupNames, groupOutages } from './group-problems.ts';
+import type { NodeHealth, Participant } from './node-health.ts';
 import { nodeName, waitingGroups } from './problems.ts';
+
+/** With fewer voters, every stop causes an outage, so waiting for a better moment is pointless. */
+export const VOTERS_FOR_RESTARTS = 3;
 
 /** The result of `upgrade-check`. */
 export interface StopVerdict {
@@ -17,6 +22,10 @@ export interface StopVerdict {
   readonly advice: string | null;
   /** The recommended restart order: learners, followers, the leader. */
   readonly order: readonly number[];
+  /** The named groups that are down, or cannot do without the node. Absent if there are none. */
+  readonly groups?: readonly string[];
+  /** Present if waiting cannot help: the only obstacle is that groups have too few voters. */
+  readonly isPermanent?: true;
 }
 
 export interface Obstacle {
@@ -24,22 +33,41 @@ export interface Obstacle {
   readonly advice: string;
 }
 
+/** The groups whose outage is acceptable: by name, or `true` for all with too few voters. */
+export type AllowedOutages = readonly string[] | true;
+
 /**
- * Decides whether the cluster can do without `node`.
+ * Decides whether every group can do without `node`.
  *
  * @param node undefined if no server answers
  * @param spare further failures to tolerate while it is down; by default, as many as with all other
- *   voters healthy
+ *   voters healthy. A named group need not tolerate more than its size allows.
  */
 export function stopVerdict(
   health: ClusterHealth,
   node: NodeHealth | undefined,
   spare?: number,
+  allowed: AllowedOutages = [],
 ): StopVerdict {
-  const obstacle =
+  const judged = (health.groups ?? []).filter((group) =>
+    allowed === true ? !isSmall(group) : !allowed.includes(group.name),
+  );
+  const own =
     node === undefined || health.leader === null
       ? leaderless(health)
-      : obstacleTo(health.nodes, node, spare);
+      : obstacleTo(health, health.nodes, node, spare);
+  const down = judged.filter(({ state }) => state === 'down');
+  const replicas = judged.flatMap((group) => {
+    const replica = group.members.find((member) => member.node === node?.node);
+    return replica?.role === 'voter' && group.state !== 'down' ? [{ group, replica }] : [];
+  });
+  const small = replicas.map(({ group }) => group).filter(isSmall);
+  const unready = replicas.flatMap(({ group, replica }) => {
+    return isSmall(group) ? [] : (unreadyVoter(health, group, replica, spare) ?? []);
+  });
+  const passing = withOutages(own, down) ?? obstacleAmong(unready);
+  const obstacle = passing ?? tooSmall(small);
+  const groups = [...down, ...unready.map(({ group }) => group), ...small].map(({ name }) => name);
   return {
     node: node?.node ?? null,
     clients: node?.clients ?? null,
@@ -48,24 +76,92 @@ export function stopVerdict(
     reason: obstacle?.reason ?? null,
     advice: obstacle?.advice ?? null,
     order: orderOf(health),
+    ...(groups.length > 0 && { groups }),
+    ...(obstacle !== passing && { isPermanent: true }),
   };
 }
 
-function obstacleTo(
-  nodes: readonly NodeHealth[],
-  node: NodeHealth,
+const isSmall = ({ voters }: GroupHealth): boolean => voters < VOTERS_FOR_RESTARTS;
+
+/** An obstacle, with the voter that causes it if there is one. */
+interface Cause<P extends Participant> extends Obstacle {
+  readonly voter?: P;
+}
+
+/** The rule for every group. @param members the group's members, among them `node` */
+function obstacleTo<P extends Participant>(
+  health: ClusterHealth,
+  members: readonly P[],
+  node: P,
   wantedSpare: number | undefined,
-): Obstacle | undefined {
+): Cause<P> | undefined {
   if (node.role !== 'voter') return undefined;
-  const voters = nodes.filter(({ role }) => role === 'voter');
-  const others = voters.filter((one) => one !== node);
-  const majority = Math.floor(voters.length / 2) + 1;
-  if (others.length < majority) return tooFewVoters(voters.length);
-  const spareMax = others.length - majority;
+  const voters = members.filter(({ role }) => role === 'voter');
+  if (voters.length < VOTERS_FOR_RESTARTS) return tooFewVoters(voters.length);
+  const spareMax = spareMaxOf(voters.length);
   const spare = wantedSpare ?? spareMax;
   if (spare > spareMax) return tooMuchSpare(voters.length, spareMax);
-  const obstacles = others.flatMap((one) => obstacleOf(one) ?? []);
-  return others.length - obstacles.length >= majority + spare ? undefined : obstacles[0];
+  const causes = voters.flatMap((voter) => {
+    const obstacle = voter === node ? undefined : obstacleOf(health, voter);
+    return obstacle === undefined ? [] : [{ ...obstacle, voter }];
+  });
+  return causes.length <= spareMax - spare ? undefined : causes[0];
+}
+
+/** The failures that are tolerated while one voter is stopped. */
+const spareMaxOf = (voters: number): number => Math.ceil(voters / 2) - 2;
+
+type Unready = Cause<GroupMember> & { readonly group: GroupHealth };
+
+function unreadyVoter(
+  health: ClusterHealth,
+  group: GroupHealth,
+  replica: GroupMember,
+  spare = Infinity,
+): Unready | undefined {
+  const possible = Math.min(spare, spareMaxOf(group.voters));
+  const cause = obstacleTo(health, group.members, replica, possible);
+  return cause && { ...cause, group };
+}
+
+/** Describes the first cause, with all groups that share it. */
+function obstacleAmong(unready: readonly Unready[]): Obstacle | undefined {
+  const [first] = unready;
+  if (first === undefined) return undefined;
+  const { reason, advice, voter } = first;
+  const alike = unready.filter(
+    (one) => one.reason === reason && one.voter?.reason === voter?.reason,
+  );
+  const names = groupNames(alike.map(({ group }) => group.name));
+  if (voter?.state !== 'waiting') return { reason: `${names}: ${reason}`, advice };
+  const what = `node ${voter.node} does not serve ${digits(alike.length)} of its groups`;
+  return { reason: `${what} (${names}): ${voter.reason ?? 'it has no leader yet'}`, advice };
+}
+
+/** The default group's obstacle comes first, since it usually is the cause of the outages. */
+function withOutages(
+  own: Obstacle | undefined,
+  down: readonly GroupHealth[],
+): Obstacle | undefined {
+  const [outage] = groupOutages(down);
+  if (outage === undefined) return own;
+  if (own === undefined) return { reason: outage.what, advice: outage.advice };
+  const names = groupNames(down.map(({ name }) => name));
+  return { ...own, reason: `${own.reason}; ${names} ${down.length === 1 ? 'is' : 'are'} down` };
+}
+
+function tooSmall(groups: readonly GroupHealth[]): Obstacle | undefined {
+  const [first, ...others] = groups;
+  if (first === undefined) return undefined;
+  const names = groupNames(groups.map(({ name }) => name));
+  const [has, name, flag] =
+    others.length === 0 ? ['has', first.name, ` ${first.name}`] : ['have', 'NAME', ''];
+  return {
+    reason: `${names} ${has} fewer than three voters, and would be down while this node is`,
+    advice:
+      `spread the voters with "bellwether groups move ${name} --nodes ID,...", ` +
+      `or accept the outage with --allow-outage${flag}`,
+  };
 }
 
 export function leaderless({ problems }: ClusterHealth): Obstacle {
@@ -99,10 +195,13 @@ const unknownState = (name: string): Obstacle => ({
 });
 
 /** Returns why a voter cannot be relied on while another is down; undefined if it is healthy. */
-export function obstacleOf(voter: NodeHealth): Obstacle | undefined {
+export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle | undefined {
   const name = nodeName(voter);
   const { state, behind, reason } = voter;
-  const [groups] = waitingGroups(voter);
+  // An older release only counts the groups that it does not serve.
+  const isCounted = health.groups === undefined || state === 'unknown';
+  const hosts = isCounted ? health.nodes.filter(({ node }) => node === voter.node) : [];
+  const [groups] = hosts.flatMap(waitingGroups);
   if (groups !== undefined) return { reason: groups.what, advice: groups.advice };
   switch (state) {
     case 'serving':

@@ -3,10 +3,10 @@ import { isClientError } from '@bellwether/client';
 import { mayDelete } from '@bellwether/coordination';
 import { z } from 'zod';
 import { Refusal } from '../../common/refusal.ts';
+import { UserError } from '../../common/user-error.ts';
 import { transfer } from '../../node/admin/node-commands.ts';
 import {
-  currentMembers,
-  type MemberChange,
+  checkedChange,
   planJoin,
   planRemoval,
   explainReconfigError,
@@ -54,11 +54,12 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     const { clientAddress } = server.replica;
     if (clientAddress === undefined) throw new Refusal(503, 'the node is starting');
     const wanted = parsed(MEMBERS, body);
-    const members = await currentMembers([{ ...clientAddress }], DASHBOARD_LIMITS.changeMsMax);
-    const { change, notes }: MemberChange =
+    const servers = [{ ...clientAddress }];
+    const { change, notes } = await checkedChange(servers, DASHBOARD_LIMITS.changeMsMax, (all) =>
       wanted.change === 'remove'
-        ? planRemoval(wanted.ids, members)
-        : planJoin(wanted.id, wanted.address, wanted, members);
+        ? planRemoval(wanted.ids, all)
+        : planJoin(wanted.id, wanted.address, wanted, all),
+    );
     await asClientOf(server, visit.person, (client) => client.reconfig(change));
     return { notes };
   },
@@ -90,7 +91,7 @@ function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
 /** Converts the cluster's rejection of a change to a Refusal; returns any other error unchanged. */
 export function refusalOfChange(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
-  const why = explainReconfigError(error);
+  const why = error instanceof UserError ? error.message : explainReconfigError(error);
   if (why !== undefined) return new Refusal(409, why);
   if (isClientError(error, 'noAuth')) {
     return new Refusal(403, 'permission denied: log in as a user in the ACL');

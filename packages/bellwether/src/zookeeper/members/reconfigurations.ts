@@ -1,5 +1,13 @@
-import type { Members } from '@bellwether/cluster';
-import type { Consensus, MembersOutcome, MembersRefusal } from '@bellwether/cluster/internal';
+import type { Member, Members } from '@bellwether/cluster';
+import {
+  type Consensus,
+  type GroupRefusal,
+  type MembersOutcome,
+  type MembersRefusal,
+  nodesUp,
+  pinnedGroups,
+  refusalOfMembers,
+} from '@bellwether/cluster/internal';
 import type { Coordinator } from '@bellwether/coordination';
 import {
   ErrorCode,
@@ -13,6 +21,7 @@ import type { RequestId } from '@bellwether/raft';
 import { assert } from '../../common/assert.ts';
 import { withServerIds } from '../../common/server-id.ts';
 import type { KnownMembers } from '../../node/members/known-members.ts';
+import type { Replica } from '../../node/replica.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { WaitingRequest } from '../connections/waiting-request.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
@@ -20,10 +29,13 @@ import { membersAskedFor } from './reconfig-request.ts';
 
 const ANY_VERSION = -1;
 
-const CODES: Readonly<Record<MembersRefusal, ErrorCode>> = {
+const CODES: Readonly<Record<MembersRefusal | GroupRefusal['reason'], ErrorCode>> = {
   versionMismatch: ErrorCode.badVersion,
   noQuorum: ErrorCode.newConfigNoQuorum,
   badMembers: ErrorCode.badArguments,
+  noVoter: ErrorCode.badArguments,
+  moving: ErrorCode.reconfigInProgress,
+  down: ErrorCode.newConfigNoQuorum,
 };
 
 interface Reconfiguration {
@@ -36,6 +48,7 @@ export class Reconfigurations {
   readonly #rule: 'refused' | 'allowed';
   readonly #coordinator: Coordinator;
   readonly #members: KnownMembers;
+  readonly #catalogue: Replica['catalogue'];
   readonly #onDecided: (request: WaitingRequest) => void;
   readonly #onRefused: (why: string) => void;
   readonly #audit: AuditLog | undefined;
@@ -51,6 +64,7 @@ export class Reconfigurations {
     readonly options: Pick<ZookeeperServerOptions, 'consensus' | 'settings' | 'log' | 'audit'>;
     readonly coordinator: Coordinator;
     readonly members: KnownMembers;
+    readonly replica: Pick<Replica, 'catalogue'>;
     readonly onDecided: (request: WaitingRequest) => void;
   }) {
     const { consensus, settings, log, audit } = parts.options;
@@ -58,6 +72,7 @@ export class Reconfigurations {
     this.#rule = settings.reconfig;
     this.#coordinator = parts.coordinator;
     this.#members = parts.members;
+    this.#catalogue = parts.replica.catalogue;
     this.#onDecided = parts.onDecided;
     this.#onRefused = (why) => {
       log.event('reconfigRefused', 'reconfig refused', { why: withServerIds(why) });
@@ -135,8 +150,19 @@ export class Reconfigurations {
       return this.#decide(waiting, ErrorCode.badArguments);
     }
     if (!mayChange) return this.#decide(waiting, ErrorCode.noAuth);
+    const refusal = this.#refusalByGroups(members, reading.members);
+    if (refusal !== undefined) {
+      this.#onRefused(refusal.message);
+      return this.#decide(waiting, CODES[refusal.reason]);
+    }
     const wish = { ifVersion: version, members: reading.members };
     this.#underway.set(this.#consensus.changeMembers(wish), it);
+  }
+
+  #refusalByGroups(before: readonly Member[], after: readonly Member[]): GroupRefusal | undefined {
+    const up = nodesUp(this.#consensus.status);
+    const groups = pinnedGroups(this.#catalogue.state.groups.values()).map((it) => ({ ...it, up }));
+    return refusalOfMembers(groups, before, after);
   }
 
   /** Whether the client may read /zookeeper/config. */

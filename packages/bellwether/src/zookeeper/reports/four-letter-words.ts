@@ -9,6 +9,7 @@ import { memberLines } from '../../node/members/member-note.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import { healthLines } from '../../node/reports/health-report.ts';
 import { certificateDaysLeft } from '../../node/reports/node-report.ts';
+import { PEER_GROUPS_WORD } from '../../remote/reports/group-report.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import { configuration, quorumConfiguration } from './configuration-report.ts';
 import { environment } from './environment.ts';
@@ -81,7 +82,16 @@ export function wordOf(length: number): string | undefined {
     (length >>> 8) & 0xff,
     length & 0xff,
   );
-  return FOUR_LETTER_WORDS.includes(word) ? word : undefined;
+  return FOUR_LETTER_WORDS.includes(word) || word === PEER_GROUPS_WORD ? word : undefined;
+}
+
+export function isEnabled(word: string, whitelist: readonly string[]): boolean {
+  return whitelist.includes(word === PEER_GROUPS_WORD ? 'view' : word);
+}
+
+/** The answer to `grps`, the only word that waits for other nodes. */
+export async function peerGroupsLine({ replica }: Inspection): Promise<string> {
+  return `${JSON.stringify({ peers: (await replica.options.node?.peerGroups?.()) ?? [] })}\n`;
 }
 
 /** The answer to a word that is not whitelisted. */

@@ -1,0 +1,48 @@
+import type { ClusterHealth } from './cluster-health.ts';
+import type { GroupHealth, GroupMember } from './group-health.ts';
+import { groupOutages, replicaProblems, silentReplicas } from './group-problems.ts';
+import type { NodeHealth } from './node-health.ts';
+
+const STATUS = {
+  healthy: 'well',
+  degraded: 'impaired',
+  down: 'down',
+  unknown: 'impaired',
+} as const;
+
+/** The health of one named group, in the form that the default group's has. */
+export function healthOfGroup(cluster: ClusterHealth, group: GroupHealth): ClusterHealth {
+  const { name, state, leader, voters, votersAlive, tolerance, toleranceMax } = group;
+  const nodes = group.members.map((member) => replicaHealth(member, group, cluster.nodes));
+  const clients = nodes.find(({ node }) => node === leader)?.clients ?? null;
+  return {
+    status: STATUS[state],
+    group: name,
+    leader: state === 'down' ? null : { node: leader, clients, sinceMs: null },
+    voters,
+    votersAlive,
+    tolerance,
+    toleranceMax,
+    nodes,
+    plaintextLinks: null,
+    linksInClear: null,
+    placement: null,
+    problems: [...groupOutages([group]), ...silentReplicas(group), ...replicaProblems([group])],
+  };
+}
+
+function replicaHealth(
+  member: GroupMember,
+  { nodes, servers, leader }: GroupHealth,
+  hosts: readonly NodeHealth[],
+): NodeHealth {
+  const { node, role, state } = member;
+  const mode = node === leader ? 'leader' : role === 'voter' ? 'follower' : 'observer';
+  return {
+    ...member,
+    zone: hosts.find((host) => host.node === node)?.zone ?? null,
+    clients: servers.split(',')[nodes.indexOf(node)] ?? null,
+    phase: nodes.includes(node) ? 'member' : 'leaves',
+    mode: state === 'serving' ? mode : null,
+  };
+}
