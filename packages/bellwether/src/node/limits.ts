@@ -29,8 +29,11 @@ export const METRICS_LIMITS = {
   idleMsMax: 5_000,
   /** Groups beyond `metrics.groupsMax` that have their own series while they are unhealthy. */
   unhealthyGroupsMax: 100,
-  /** A scrape judges this many groups in one turn of the event loop. */
-  groupsPerTurn: 250,
+  /** A scrape yields to the event loop after this long. It checks between slices of groups. */
+  turnMs: 5,
+  groupsPerSlice: 100,
+  /** After pauses of this total, it finishes in one turn: Prometheus gives up after 10 seconds. */
+  pausedMsMax: 3_000,
 } as const;
 
 export const HEALTH_LIMITS = {

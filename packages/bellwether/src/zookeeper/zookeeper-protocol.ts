@@ -38,7 +38,7 @@ export function zookeeperProtocol(
       return {
         commands: zookeeperCommands(backups),
         createPages: () => new Dashboard(service, predict, serverHosting(groups)),
-        metricsText: zookeeperMetricsText(service.inspection),
+        metricsText: zookeeperMetricsText(service.inspection, groups),
         saveBackup: (file) => backups.save(file),
         onStarted: (result) => audit?.onStarted(result),
         close: () => audit?.close(),

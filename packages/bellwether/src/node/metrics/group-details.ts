@@ -1,18 +1,29 @@
 /* The load of the named groups: own series for the oldest ones, and one more for all the others. */
-import type { NodeGroups } from '../groups/node-groups.ts';
-import type { ProtocolService } from '../protocol-service.ts';
 import type { Replica } from '../replica.ts';
 import { type Labels, type Metric, type Sample, totalSamples } from './metric.ts';
 import { prometheusText } from './prometheus-text.ts';
+import type { ScrapeTurns } from './scrape-turns.ts';
 
 /** The label of the groups beyond the limit. No group can have this name. */
 const OTHERS = { group: '(others)' };
 
+export interface GroupScrape {
+  /** The number of named groups that have their own series. */
+  readonly groupsMax: number;
+  readonly turns: ScrapeTurns;
+}
+
+export interface Groups<R> {
+  /** All groups of the cluster, in order of creation. */
+  readonly records: ReadonlyMap<string, unknown>;
+  replicaOf(name: string): R | undefined;
+}
+
 /** A metric of one group's replica. */
 export interface GroupDetail<R> extends Omit<Metric, 'samples'> {
   readonly samples: (replica: R, labels: Labels) => readonly Sample[];
-  /** Creates the function that combines the groups beyond the limit. Summaries have none. */
-  readonly combiner?: () => (replicas: readonly R[]) => number;
+  /** Creates the function that adds a group beyond the limit to the total. Summaries have none. */
+  readonly combiner?: () => (total: number, replica: R) => number;
 }
 
 /** `valueOf` runs for every group at every scrape, so it must take constant time. */
@@ -26,7 +37,7 @@ export const groupGauge = <R>(
   type: 'gauge',
   help,
   samples: (replica, labels) => [{ labels, value: valueOf(replica) }],
-  combiner: () => (replicas) => replicas.reduce((total, one) => combine(total, valueOf(one)), 0),
+  combiner: () => (total, replica) => combine(total, valueOf(replica)),
 });
 
 /**
@@ -42,52 +53,41 @@ export const groupCounter = <R extends object>(
   type: 'counter',
   combiner: () => {
     const counted = new WeakMap<R, number>();
-    let total = 0;
-    return (replicas) => {
-      for (const replica of replicas) {
-        const value = valueOf(replica);
-        const before = counted.get(replica) ?? 0;
-        // An operator can reset a replica's counters.
-        total += value < before ? value : value - before;
-        if (value !== before) counted.set(replica, value);
-      }
-      return total;
+    return (total, replica) => {
+      const value = valueOf(replica);
+      const before = counted.get(replica) ?? 0;
+      if (value !== before) counted.set(replica, value);
+      // An operator can reset a replica's counters.
+      return total + (value < before ? value : value - before);
     };
   },
 });
 
-/** Formats the details of one node's groups. */
-export function groupDetailsText<S extends ProtocolService>(
-  groups: Pick<NodeGroups<S>, 'records' | 'replicaOf'>,
-  details: readonly GroupDetail<Replica<S>>[],
-): (groupsMax: number) => string {
-  const metrics = details.map(metricOf);
-  return (groupsMax) => {
+/** Returns the function that formats the details of one node's groups. Calls must not overlap. */
+export function groupDetailsText<R>(
+  groups: Groups<R>,
+  details: readonly GroupDetail<R>[],
+): (scrape: GroupScrape) => Promise<string> {
+  const series = details.map((detail) => ({ detail, combine: detail.combiner?.(), total: 0 }));
+  return async ({ groupsMax, turns }) => {
     const names = [...groups.records.keys()];
-    const own = names.slice(0, groupsMax).flatMap((group) => {
-      const replica = groups.replicaOf(group);
-      return replica === undefined ? [] : [{ replica, labels: { group } }];
-    });
-    const beyond = names.slice(groupsMax).map((name) => groups.replicaOf(name));
-    const others = beyond.length === 0 ? undefined : beyond.filter((it) => it !== undefined);
-    return prometheusText(metrics, { own, others }, '');
-  };
-}
-
-interface Replicas<R> {
-  readonly own: readonly { readonly replica: R; readonly labels: Labels }[];
-  /** Undefined if all groups of the cluster are within the limit. */
-  readonly others: readonly R[] | undefined;
-}
-
-function metricOf<R>({ samples, combiner, ...description }: GroupDetail<R>): Metric<Replicas<R>> {
-  const combine = combiner?.();
-  return {
-    ...description,
-    samples: ({ own, others }) => [
-      ...own.flatMap(({ replica, labels }) => samples(replica, labels)),
-      ...(combine && others ? [{ labels: OTHERS, value: combine(others) }] : []),
-    ],
+    for (const one of series) if (one.detail.type === 'gauge') one.total = 0;
+    for await (const slice of turns.slices(names.slice(groupsMax))) {
+      const replicas = slice.flatMap((name) => groups.replicaOf(name) ?? []);
+      for (const one of series)
+        if (one.combine) one.total = replicas.reduce(one.combine, one.total);
+    }
+    let text = '';
+    for (const { detail, combine, total } of series) {
+      await turns.pause();
+      const samples = names.slice(0, groupsMax).flatMap((group) => {
+        const replica = groups.replicaOf(group);
+        return replica === undefined ? [] : detail.samples(replica, { group });
+      });
+      if (combine && names.length > groupsMax) samples.push({ labels: OTHERS, value: total });
+      text += prometheusText([{ ...detail, samples: () => samples }], undefined, '');
+    }
+    return text;
   };
 }
 

@@ -1,5 +1,4 @@
 import type { AddressInfo } from 'node:net';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Summary } from '@bellwether/basics';
 import { send } from '../http/bodies.ts';
 import { HttpListener, notFound, type Route } from '../http/http-listener.ts';
@@ -7,23 +6,25 @@ import { METRICS_LIMITS, NODE_LIMITS } from '../limits.ts';
 import type { MetricsConfig } from '../node-config.ts';
 import type { Replica } from '../replica.ts';
 import type { NodeReport } from '../reports/node-report.ts';
+import { viewOf } from '../reports/node-view.ts';
 import { Collections } from './collections.ts';
+import type { GroupScrape } from './group-details.ts';
 import { GROUP_METRICS, selectGroups } from './group-metrics.ts';
 import { judgeGroups } from './group-quorums.ts';
 import { type Metric, secondsOf } from './metric.ts';
 import { NODE_METRICS } from './node-metrics.ts';
 import { processMetrics } from './process-metrics.ts';
 import { PROMETHEUS_TYPE, prometheusText } from './prometheus-text.ts';
+import { ScrapeTurns } from './scrape-turns.ts';
 
 const PATH = '/metrics';
 
-/**
- * Formats a protocol's metrics.
- *
- * @param prefix the configured prefix of their names
- * @param groupsMax the number of named groups that have detailed series
- */
-export type MetricsText = (report: NodeReport, prefix: string, groupsMax: number) => string;
+/** Formats a protocol's metrics. @param prefix the configured prefix of their names */
+export type MetricsText = (
+  report: NodeReport,
+  prefix: string,
+  groups: GroupScrape,
+) => string | Promise<string>;
 
 /** Serves Prometheus on a separate port, as ZooKeeper does. */
 export class MetricsServer {
@@ -69,7 +70,7 @@ export class MetricsServer {
   /** @throws the system's error, such as EADDRINUSE */
   async listen(): Promise<AddressInfo> {
     // The first scrape takes five times as long as later ones, so it runs before there is load.
-    await this.#text(() => Promise.resolve());
+    await this.#text(new ScrapeTurns());
     const address = await this.#listener.listen();
     const { loopDelay } = this.#replica;
     const sample = (): void => loopDelay.onTimer(performance.now());
@@ -85,30 +86,30 @@ export class MetricsServer {
   }
 
   async #scrape(): Promise<string> {
-    let busyMs = -performance.now();
-    const text = await this.#text(async () => {
-      busyMs += performance.now();
-      await nextTurn();
-      busyMs -= performance.now();
-    });
-    this.#scrapeMs.add(busyMs + performance.now());
+    const turns = new ScrapeTurns();
+    const text = await this.#text(turns);
+    this.#scrapeMs.add(turns.busyMs);
     return text;
   }
 
-  /** @param pause called between the steps whose cost grows with the number of groups */
-  async #text(pause: () => Promise<void>): Promise<string> {
+  async #text(turns: ScrapeTurns): Promise<string> {
     const { prefix, groupsMax } = this.#config;
     const report = this.#replica.report();
-    let text = this.#protocolText?.(report, prefix, groupsMax) ?? '';
-    text += prometheusText(this.#metrics, report, '');
-    const names = [...this.#replica.catalogue.state.groups.keys()];
-    const step = names.length > METRICS_LIMITS.groupsPerTurn ? pause : () => Promise.resolve();
-    await step();
-    const quorums = await judgeGroups(this.#replica.fullView(), step);
-    const groups = selectGroups({ replicas: report.groups, quorums }, names, this.#config);
+    const ofNode = prometheusText(this.#metrics, report, '');
+    const ofProtocol = (await this.#protocolText?.(report, prefix, { groupsMax, turns })) ?? '';
+    return ofProtocol + ofNode + (await this.#groupsText(report, turns));
+  }
+
+  async #groupsText(report: NodeReport, turns: ScrapeTurns): Promise<string> {
+    await turns.pause();
+    const groups = this.#replica.options.node?.groupReports?.() ?? [];
+    const quorums = await judgeGroups({ ...viewOf(report), groups }, turns);
+    const names = groups.map(({ name }) => name);
+    const selection = selectGroups({ replicas: report.groups, quorums }, names, this.#config);
+    let text = '';
     for (const metric of GROUP_METRICS) {
-      await step();
-      text += prometheusText([metric], groups, '');
+      await turns.pause();
+      text += prometheusText([metric], selection, '');
     }
     return text;
   }

@@ -1,8 +1,8 @@
-import type { NodeGroups } from '../../node/groups/node-groups.ts';
-import { groupDetailsText } from '../../node/metrics/group-details.ts';
+import { groupDetailsText, type Groups } from '../../node/metrics/group-details.ts';
 import { counter, type Metric } from '../../node/metrics/metric.ts';
 import type { MetricsText } from '../../node/metrics/metrics-server.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
+import type { Replica } from '../../node/replica.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import type { ServerReport } from '../reports/server-report.ts';
 import {
@@ -94,15 +94,15 @@ export const SERVICE_METRICS: readonly Metric<ServerReport>[] = [
 /** @param inspection the default group's */
 export function zookeeperMetricsText(
   inspection: Inspection,
-  groups?: Pick<NodeGroups<InspectedService>, 'records' | 'replicaOf'>,
+  groups: Groups<Replica<InspectedService>>,
 ): MetricsText {
-  const detailsText = groups && groupDetailsText(groups, ZOOKEEPER_GROUP_DETAILS);
-  return (node, prefix, groupsMax) => {
+  const detailsText = groupDetailsText(groups, ZOOKEEPER_GROUP_DETAILS);
+  return async (node, prefix, scrape) => {
     const report = inspection.report(node);
     return (
       prometheusText(ZOOKEEPER_METRICS, report, prefix) +
       prometheusText(SERVICE_METRICS, report, '') +
-      (detailsText?.(groupsMax) ?? '')
+      (await detailsText(scrape))
     );
   };
 }

@@ -140,7 +140,9 @@ export class TestServer {
 
   /** A metrics server that is not listening yet. The caller closes it. */
   metrics(config: MetricsConfig): MetricsServer {
-    return new MetricsServer(config, this.replica, zookeeperMetricsText(this.server.inspection));
+    const noGroups = { records: new Map(), replicaOf: () => undefined };
+    const text = zookeeperMetricsText(this.server.inspection, noGroups);
+    return new MetricsServer(config, this.replica, text);
   }
 
   /** Advances time in steps of the server's tick. */
