@@ -22,11 +22,13 @@ export const GROUP_LIMITS = {
   upSilenceMsMax: 2_000,
   /** Further groups that the refusal of a membership change names. */
   namesShownMax: 10,
+  /** A completed bootstrap or move is proposed to the catalogue again after this many reports. */
+  recordRetryStatuses: 8,
   /** Interval between checks whether the shared log can be compacted. */
   compactionTicks: 20,
   /** Groups that report their status in one tick. */
   statusesPerTick: 2,
-  /** Failovers that a node lists for each group. A record takes about 400 bytes. */
+  /** Failovers that a node lists for each group. Full lists of 10,000 groups take 90 MB. */
   failoversKept: 20,
   /** Length of each node's turn at transferring leaders. */
   balanceTurnTicks: 20,

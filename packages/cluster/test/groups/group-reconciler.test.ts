@@ -1,28 +1,54 @@
 import { expect, it } from 'vitest';
 import type { GroupControl } from '../../src/groups/control-messages.ts';
-import { Catalogue } from '../../src/groups/service/catalogue.ts';
+import { GROUP_LIMITS } from '../../src/groups/limits.ts';
+import { Catalogue, type CatalogueCommand } from '../../src/groups/service/catalogue.ts';
 import { GroupReconciler } from '../../src/groups/service/group-reconciler.ts';
 import { memberOf } from '../../src/membership/initial-membership.ts';
 import type { NodeStatus } from '../../src/service.ts';
 
-it('erases a removed group only after its replica has closed', () => {
+/** Node 1, with the groups a, b and c. It records what the reconciler asks for, and does nothing. */
+function node() {
   const catalogue = new Catalogue();
   const founders = [memberOf({ id: 1, host: 'db1', port: 1 })];
   for (const name of ['a', 'b', 'c']) catalogue.apply({ type: 'create', plan: { name, founders } });
   const orders: GroupControl[] = [];
   const closes: (() => void)[] = [];
+  const proposed: CatalogueCommand[] = [];
   const reconciler = new GroupReconciler(
     {
       catalogue,
       channels: { order: (order) => orders.push(order), soon: () => {} },
-      defaultGroup: { nodeId: 1, status: {} as NodeStatus },
+      defaultGroup: { nodeId: 1, status: { raft: { leaderId: 1 } } as NodeStatus },
       membersOf: () => founders,
-      propose: () => {},
+      propose: (command) => proposed.push(command),
       onChange: () => {},
     },
     { has: () => true, close: (_ids, onClosed) => closes.push(onClosed) },
   );
   reconciler.begin();
+  return { catalogue, reconciler, orders, closes, proposed };
+}
+
+it('proposes the end of a move until the catalogue shows it', () => {
+  const { catalogue, reconciler, proposed } = node();
+  const waitForRetry = (): void => {
+    for (let i = 0; i < GROUP_LIMITS.recordRetryStatuses; i += 1) reconciler.onStatus();
+  };
+  catalogue.apply({ type: 'move', name: 'a', nodes: [1], all: [1, 2] });
+  reconciler.reconcile();
+  reconciler.onOutcome({ type: 'placed', group: 1, version: 1 });
+  waitForRetry();
+  const placed = { type: 'placed', name: 'a', id: 1, version: 1 } as const;
+  expect(proposed).toEqual([placed, placed]);
+
+  catalogue.apply(placed);
+  reconciler.reconcile();
+  waitForRetry();
+  expect(proposed).toHaveLength(2);
+});
+
+it('erases a removed group only after its replica has closed', () => {
+  const { catalogue, reconciler, orders, closes } = node();
   for (const name of ['a', 'b']) {
     catalogue.apply({ type: 'remove', name });
     reconciler.reconcile();

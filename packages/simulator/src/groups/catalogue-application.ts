@@ -115,7 +115,10 @@ class CatalogueClients extends RegisterClients {
     const founders = membersOfGroup({ name, nodes }, members);
     if (!founders.some(({ role }) => role === 'voter')) return undefined;
     if (!catalogue.groups.has(name)) return { type: 'create', plan: { name, nodes, founders } };
-    return random.chance(0.3) ? { type: 'remove', name } : { type: 'move', name, nodes, all };
+    if (random.chance(0.3)) return { type: 'remove', name };
+    // A node that holds the group but is missing from `all` would leave too early: this list is
+    // complete even while the members change. See "The catalogue" in docs/internals/groups.md.
+    return { type: 'move', name, nodes, all: this.#stage.settings.nodeIds };
   }
 
   #stuckOn(nodes: readonly SimulatedNode[]): string[] {

@@ -1,4 +1,4 @@
-import type { NodeId } from '@bellwether/raft';
+import { NO_NODE, type NodeId } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import { bootstrapCommand, hasFounders } from '../../backup/restored-groups.ts';
 import { pinnedGroups } from '../../membership/group-quorums.ts';
@@ -6,6 +6,7 @@ import { problemsInMembers } from '../../membership/members-check.ts';
 import type { Member } from '../../membership/members.ts';
 import type { NodeStatus } from '../../service.ts';
 import type { GroupControl, GroupSettings, Outcome } from '../control-messages.ts';
+import { GROUP_LIMITS } from '../limits.ts';
 import { livesOn, type Catalogue, type CatalogueCommand, type GroupRecord } from './catalogue.ts';
 
 export interface ReconcilerOptions {
@@ -24,6 +25,8 @@ export interface ReconcilerOptions {
   /** Called when a group is found at startup, created, moved or removed. */
   readonly onChange: (before: GroupRecord | undefined, after: GroupRecord | undefined) => void;
 }
+
+type Milestone = Exclude<Outcome, { type: 'left' }>;
 
 /** This node's replicas, from the request to open them until their consensus has closed. */
 export interface OpenReplicas {
@@ -44,6 +47,9 @@ export class GroupReconciler {
   #known = new Map<GroupId, GroupRecord>();
   /** Removed groups whose replicas have not closed yet. */
   readonly #closing = new Set<GroupId>();
+  /** What this node has proposed to record, until the catalogue shows it. */
+  readonly #unrecorded = new Map<string, Milestone>();
+  #statuses = 0;
   /** The newest group id at the time when the catalogue became current. */
   #newestAtStart = Infinity;
   #phase: 'behind' | 'current' | 'stopping' = 'behind';
@@ -116,6 +122,10 @@ export class GroupReconciler {
   /** The default group has reported its status. */
   onStatus(): void {
     const { members, raft } = this.#options.defaultGroup.status;
+    const isRetryDue = ++this.#statuses % GROUP_LIMITS.recordRetryStatuses === 0;
+    if (isRetryDue && raft.leaderId !== NO_NODE && !this.isStopping) {
+      for (const outcome of this.#unrecorded.values()) this.onOutcome(outcome);
+    }
     if (members === undefined || members.version > raft.commitIndex) return;
     if (members.version === this.#membersVersion) return;
     this.#membersVersion = members.version;
@@ -123,15 +133,17 @@ export class GroupReconciler {
     this.#bootstrapRestored();
   }
 
-  /** Records in the catalogue what a group that this node leads has reached. */
-  onOutcome(outcome: Exclude<Outcome, { type: 'left' }>): void {
+  /**
+   * Records in the catalogue what a group that this node leads has reached. This is repeated,
+   * because a proposal is lost if the node has to catch up from a snapshot.
+   */
+  onOutcome(outcome: Milestone): void {
+    const key = `${outcome.type} ${outcome.group}`;
     const group = this.#known.get(outcome.group);
-    if (group === undefined) return;
-    const { propose } = this.#options;
-    const command = { type: 'placed', name: group.name, id: group.id } as const;
-    if (outcome.type === 'placed') {
-      if (group.leaving !== undefined) propose({ ...command, version: outcome.version });
-    } else if (group.isFounded !== true) propose({ ...command, version: -1, isFounded: true });
+    const command = group && commandToRecord(group, outcome);
+    if (command === undefined) return void this.#unrecorded.delete(key);
+    this.#unrecorded.set(key, outcome);
+    this.#options.propose(command);
   }
 
   #planReconcile(): void {
@@ -179,4 +191,14 @@ export class GroupReconciler {
     const groups = [...new Set([...listed, ...this.#known.keys(), ...this.#closing])];
     if (catalogue.newest > 0) channels.order({ type: 'keep', groups, newest: catalogue.newest });
   }
+}
+
+/** Returns undefined if the catalogue shows the milestone already, or has moved on. */
+function commandToRecord(group: GroupRecord, outcome: Milestone): CatalogueCommand | undefined {
+  const { name, id, version, leaving, isFounded } = group;
+  const command = { type: 'placed', name, id } as const;
+  if (outcome.type === 'founded') {
+    return isFounded === true ? undefined : { ...command, version: -1, isFounded: true };
+  }
+  return leaving !== undefined && version === outcome.version ? { ...command, version } : undefined;
 }
