@@ -100,7 +100,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.members = new KnownMembers(() => this.status?.members, settings.members);
     this.messages = new PeerMessages();
     this.waits = new Waits(nowMs);
-    this.catalogue = new ReplicatedCatalogue(consensus);
+    this.catalogue = new ReplicatedCatalogue(consensus, (error) => this.onFatal(error));
     this.#handOvers = new HandOvers(consensus);
     this.#leaderless = new LeaderlessWatch(log, nowMs, () => this.status);
     this.#startedMs = nowMs();

@@ -3,6 +3,7 @@ import {
   type CatalogueCommand,
   type CommittedBatch,
   type Consensus,
+  isClusterError,
 } from '@bellwether/cluster/internal';
 import { applyMarked, marked, restoreCatalogue, unmarked } from './catalogue-format.ts';
 
@@ -10,11 +11,14 @@ import { applyMarked, marked, restoreCatalogue, unmarked } from './catalogue-for
 export class ReplicatedCatalogue {
   readonly state = new Catalogue();
   readonly #consensus: Consensus;
+  readonly #onFatal: (error: Error) => void;
   #appliedSequence = 0;
   #pieces: Uint8Array[] = [];
 
-  constructor(consensus: Consensus) {
+  /** @param onFatal called if the catalogue has a newer format than this version reads */
+  constructor(consensus: Consensus, onFatal: (error: Error) => void) {
     this.#consensus = consensus;
+    this.#onFatal = onFatal;
   }
 
   /** Returns a predicate: whether the command has been applied here. */
@@ -26,7 +30,7 @@ export class ReplicatedCatalogue {
   /** Applies the batch's current entry. */
   apply({ payload, isOwn, sequence }: CommittedBatch): void {
     if (isOwn) this.#appliedSequence = sequence;
-    applyMarked(this.state, payload);
+    this.#read(() => applyMarked(this.state, payload));
   }
 
   onRestoreBegin(): void {
@@ -38,6 +42,16 @@ export class ReplicatedCatalogue {
   }
 
   onRestoreEnd(): void {
-    restoreCatalogue(this.state, this.#pieces.splice(0));
+    this.#read(() => restoreCatalogue(this.state, this.#pieces.splice(0)));
+  }
+
+  /** Throws in any case, because no later entry may be applied. */
+  #read(action: () => void): void {
+    try {
+      action();
+    } catch (error) {
+      if (isClusterError(error, 'newerFormat')) this.#onFatal(error);
+      throw error;
+    }
   }
 }
