@@ -1,4 +1,5 @@
 import { Client } from '@bellwether/client';
+import { signalNode } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import type { FailoversJson } from '../../src/node/reports/failover-report.ts';
 import type { GroupReport } from '../../src/remote/reports/group-report.ts';
@@ -19,20 +20,22 @@ async function groupOn(node: TestNode): Promise<GroupReport | undefined> {
   return view?.startsWith('{') ? (JSON.parse(view) as FullView).groups?.[0] : undefined;
 }
 
-/** Starts all nodes, and waits until they follow one leader of the group, which has settled. */
+/** Starts all nodes, and waits until they follow one leader of the group. */
 async function wholeGroup() {
   onTestFailed(() => console.error(cluster.logs()));
   await cluster.startAll();
-  const { leader: id, servers } = await poll('the group serves', PATIENTLY.timeout, async () => {
-    const [first, ...rest] = await Promise.all(cluster.nodes.map(groupOn));
-    const agrees = (it?: GroupReport) => it?.state === 'serving' && it.leader === first?.leader;
-    return [first, ...rest].every(agrees) ? first : undefined;
+  const reports = await poll('the group serves', PATIENTLY.timeout, async () => {
+    const all = await Promise.all(cluster.nodes.map(groupOn));
+    const agrees = (it?: GroupReport) => it?.state === 'serving' && it.leader === all[0]?.leader;
+    return all.every(agrees) ? (all as GroupReport[]) : undefined;
   });
-  const leader = cluster.nodes.find((node) => node.id === id)!;
+  const leader = cluster.nodes.find(({ id }) => id === reports[0]!.leader)!;
   const others = cluster.nodes.filter((node) => node !== leader);
-  const ports = servers.split(',').map((server) => server.split(':').at(-1));
-  const addressOn = (node: TestNode): string =>
-    node.address.replace(/\d+$/, ports[cluster.nodes.indexOf(node)]!);
+  // The members list no client ports, so each node knows only its own.
+  const addressOn = (node: TestNode): string => {
+    const at = cluster.nodes.indexOf(node);
+    return node.address.replace(/\d+$/, reports[at]!.servers.split(',')[at]!.split(':').at(-1)!);
+  };
   return { leader, others, addressOn };
 }
 
@@ -103,6 +106,14 @@ describe.skipIf(SERVER !== 'bellwether')('a named group', { timeout: 120_000 }, 
     await expect(restarted.create('/app/c', '')).rejects.toMatchObject(refused);
     await restarted.delete('/app/a');
     await restarted.create('/app/c', '');
+  });
+
+  it('reports a frozen leader as silent, also on that node', async () => {
+    const { leader, others } = await wholeGroup();
+    signalNode(leader.pid!, 'SIGSTOP');
+    await expect.poll(() => causesOn(others, leader), PATIENTLY).toEqual(['silence', 'silence']);
+    signalNode(leader.pid!, 'SIGCONT');
+    await expect.poll(() => causesOn([leader], leader), PATIENTLY).toEqual(['silence']);
   });
 
   it('names a disk failure of its leader', async () => {

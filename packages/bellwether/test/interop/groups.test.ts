@@ -132,6 +132,10 @@ describe.skipIf(SERVER === 'zookeeper')('a named group', { timeout: 120_000 }, (
     const { directory, at, port } = await startNodes([1, 2]);
     const groups = (...args: string[]) => outcomeOf('groups', ...args, '--admin', at('admin'));
     await groups('add', 'solr', '--port', String(port('solr')), '--nodes', '2');
+    const failovers = () => outcomeOf('failovers', '--group', 'solr', '--server', at('client'));
+    await expect
+      .poll(async () => (await failovers()).out, PATIENTLY)
+      .toMatch(/^node 2, group solr\n.*\n.* start /);
     for (const address of [at('kafka'), at('solr', 2)]) {
       const auth = [{ scheme: 'digest', auth: 'ann:secret' }];
       const ann = await Client.connect(address, { auth });

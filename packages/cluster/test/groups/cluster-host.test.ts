@@ -41,6 +41,10 @@ describe('hosts', { timeout: 120_000 }, () => {
     await expect
       .poll(() => [1, 2, 3].map(ledBy).sort((a, b) => a - b), PATIENTLY)
       .toEqual([2, 2, 3]);
+    const balanced = { cause: 'transfer', reason: 'balancing', newLeaderId: 3 };
+    await expect
+      .poll(() => groups.flatMap(({ failovers }) => failovers.recent), PATIENTLY)
+      .toContainEqual(expect.objectContaining(balanced));
   });
 
   it('migrate their groups when one replaces another', async () => {

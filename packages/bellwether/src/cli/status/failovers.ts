@@ -21,7 +21,7 @@ const HEADINGS_END = ['serve', 'total ms'];
 export async function showFailovers(options: FailoversOptions): Promise<number> {
   const answers = await Promise.all(
     (await serversToAsk(options)).map(async (server) =>
-      typeof server === 'string' ? server : answerOf(server, options.timeout),
+      typeof server === 'string' ? server : answerOf(server, options),
     ),
   );
   const known = answers.filter((answer) => typeof answer !== 'string');
@@ -86,10 +86,18 @@ async function portsOfGroup(
 }
 
 /** Returns the server's answer, or an error message. */
-async function answerOf(server: Server, timeoutMs: number): Promise<FailoversJson | string> {
+async function answerOf(
+  server: Server,
+  { group, timeout: timeoutMs }: FailoversOptions,
+): Promise<FailoversJson | string> {
   try {
     const text = await askWord(server, 'fovr', timeoutMs);
-    if (text.startsWith('{')) return JSON.parse(text) as FailoversJson;
+    if (text.startsWith('{')) {
+      const answer = JSON.parse(text) as FailoversJson;
+      // The port of another member is only inferred if the members list no client ports.
+      if (group === undefined || answer.group === group) return answer;
+      return `${nameOf(server)}: does not answer for group ${group}: name one of its nodes`;
+    }
     if (/not in the whitelist/.test(text)) {
       return `${nameOf(server)}: fovr is not whitelisted: enable it in fourLetterWords`;
     }
