@@ -6,7 +6,7 @@ import { GroupReconciler } from '../../src/groups/service/group-reconciler.ts';
 import { memberOf } from '../../src/membership/initial-membership.ts';
 import type { NodeStatus } from '../../src/service.ts';
 
-/** Node 1, with the groups a, b and c. It records what the reconciler asks for, and does nothing. */
+/** Node 1, with the groups a, b and c. It only records what the reconciler asks for. */
 function node() {
   const catalogue = new Catalogue();
   const founders = [memberOf({ id: 1, host: 'db1', port: 1 })];

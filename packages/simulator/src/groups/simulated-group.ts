@@ -15,8 +15,8 @@ export const OPEN_MS_MAX = 60;
 function nodesWithLeases(group: GroupId, { random, settings }: Stage): readonly NodeId[] {
   if (random.fork('demand leases').chance(0.5)) return [];
   const own = random.fork(`leases of ${group}`);
-  const share = own.pick([1, 1, 0.6]);
-  return settings.nodeIds.filter(() => own.chance(share));
+  const all = settings.nodeIds.length;
+  return own.shuffled(settings.nodeIds).slice(0, own.pick([all, all, all - 1, 1, 1]));
 }
 
 /** One named group across all nodes, with its own invariants and workload. */

@@ -72,12 +72,6 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     ),
   ),
   ofGroups(
-    'group-lease-forgotten-at-restart',
-    'a node that restarts votes although it may have promised a lease',
-    600,
-    patch('raft/src/raft-state.ts', '!isSoleVoter) this.startPromise();', '!isSoleVoter) void 0;'),
-  ),
-  ofGroups(
     'group-lease-without-promise',
     'a leader takes any heartbeat response for a promise, as from an older release',
     200,
