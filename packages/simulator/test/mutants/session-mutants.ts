@@ -35,9 +35,11 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
       'coordination/src/coordinator.ts',
       `    try {
       const outcome = this.applyCommand(payload, wanted);
+      if (this.events.deletedEphemerals.length > 0) this.reportDeletedEphemerals(timeMs);
       this.events.fire(this.context.zxid);
       return outcome;`,
       `    try {
+      this.reportDeletedEphemerals(timeMs);
       this.events.fire(this.context.zxid);
       return this.applyCommand(payload, wanted);`,
     ),
