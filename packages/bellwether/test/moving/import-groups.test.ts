@@ -104,6 +104,7 @@ describe('bellwether import --group', () => {
       [2, 'the name must be 1 to 64', directory, '--group='],
       [2, 'a difference of two ports', directory, '--group=solr', '--port-offset=0'],
       [2, '--port-offset needs --group', directory, '--port-offset=30'],
+      [2, '--absent needs --server', directory, '--group=solr', '--absent=2'],
       [2, 'two destinations', directory, '--group=solr', '--server=127.0.0.1:1'],
     ] as const) {
       const { out, err, ...ended } = await outcomeOf('import', ...args, '--to', to);

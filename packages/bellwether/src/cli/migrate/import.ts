@@ -71,6 +71,7 @@ function usageProblem(options: ImportCommandOptions): string | undefined {
     return '--port-offset needs --group and --to';
   }
   if (!isOnline(options)) {
+    if (options.absent !== undefined) return '--absent needs --server or --admin';
     if (to !== undefined || check) return undefined;
     return 'missing destination: add --to DIR, --server HOST:PORT, or --check';
   }
