@@ -74,7 +74,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(await curator.ask('lock /locks/billing')).toBe('ACQUIRED');
     expect(await curator.ask('latch /elections/scheduler scheduler-1')).toBe('ACQUIRED');
     expect(await curator.ask('lease /semaphores/exports 3')).toBe('ACQUIRED');
-    expect(await kazoo.ask('lock /locks/import')).toBe('ACQUIRED');
+    expect(await kazoo.ask('lock /locks/indexer')).toBe('ACQUIRED');
     expect(await kazoo.ask('read /locks/schema')).toBe('ACQUIRED');
     expect(await kazoo.ask('lease /semaphores/uploads 2')).toBe('ACQUIRED');
     const waiter = await waitFor('/locks/billing', 'billing-2', 'curator');
@@ -88,7 +88,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     );
     await expectRows('/elections/scheduler', /^leader scheduler-1 /);
     await expectRows('/semaphores/exports', /^holder /);
-    await expectRows('/locks/import', /^holder kazoo /);
+    await expectRows('/locks/indexer', /^holder kazoo /);
     await expectRows('/locks/schema', /^holder, read kazoo /);
     await expectRows('/semaphores/uploads', /^holder kazoo /);
     await picture(page, 'dashboard-locks');
