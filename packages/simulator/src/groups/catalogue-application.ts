@@ -56,7 +56,8 @@ class CatalogueClients extends RegisterClients {
     const { world, nodes } = this.#stage;
     const able = (): SimulatedNode[] => nodes.filter(({ refusal }) => refusal === undefined);
     awaitGroups(world, 'convergence', () => this.#stuckOn(able()));
-    awaitGroups(world, 'groupsRest', () => able().flatMap(awakeOn));
+    const hasHalted = [...this.#groups.keys()].some((id) => awaitsRecovery(id, nodes));
+    if (!hasHalted) awaitGroups(world, 'groupsRest', () => able().flatMap(awakeOn));
     const isReadable = (id: number) => nodes.some((it) => it.id === id && !it.disk.isSpoiled);
     for (const { invariants } of this.#groups.values()) invariants.checkEverything(isReadable);
   }
@@ -134,11 +135,24 @@ class CatalogueClients extends RegisterClients {
 
   #whatIsStuckIn(record: GroupRecord, able: readonly SimulatedNode[]): string[] {
     const { id, leaving, nodes = this.#stage.settings.nodeIds } = record;
+    if (awaitsRecovery(id, this.#stage.nodes)) return [];
     const own = able.filter((node) => livesOn(record, node.id));
     const stuck = this.#groupOf(id).whatIsStuck(own, nodes);
     if (leaving === undefined) return stuck;
     return [`group ${id} is still moving to ${nodes.join(' ')}`, ...stuck];
   }
+}
+
+/**
+ * One lost disk leaves a majority without data if other nodes have not received a new group yet.
+ * They cannot prove that they never had it, so the group must halt and ask for an operator.
+ */
+function awaitsRecovery(group: GroupId, nodes: readonly SimulatedNode[]): boolean {
+  const blocked = nodes.filter(({ process }) => {
+    const driver = process?.groups?.replicas.get(group)?.group.driver;
+    return driver?.core.lastIndex === 0 && driver.history.repair?.phase === 'blocked';
+  });
+  return 2 * blocked.length > nodes.length && blocked.some(({ disk }) => disk.isSpoiled);
 }
 
 /** Describes the replicas that should be closed, and the data that should be erased. */
