@@ -68,7 +68,10 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
       await page.getByText('does not answer').first().waitFor();
       await expect.poll(() => page.locator('.links [data-state=cut]').count()).toBe(4);
       await picture(page, 'dashboard-node-lost');
+      await page.getByRole('link', { name: 'Failovers' }).click();
+      await page.getByText('the leader’s process was killed or crashed').waitFor();
     });
+    await page.getByRole('link', { name: 'Cluster' }).click();
     await page.getByText('Healthy', { exact: true }).waitFor();
   });
 
@@ -82,10 +85,9 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.getByRole('button', { name: 'Transfer' }).click();
     await page.getByText(`Node ${next} is now the leader.`, { exact: true }).waitFor();
     await picture(page, 'dashboard-operate');
-    // A third node may hear from the successor first, and then has no cause or prediction.
-    await page.getByLabel('View from').selectOption(String(old));
     await page.getByRole('link', { name: 'Failovers' }).click();
-    await page.getByText(`node ${old} → node ${next}`).first().waitFor();
+    const row = page.getByRole('listitem').filter({ hasText: `node ${old} → node ${next}` });
+    await row.getByText('transferred on request').waitFor();
     await page
       .getByRole('img', { name: /^predicted: / })
       .first()
