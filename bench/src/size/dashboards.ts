@@ -1,6 +1,6 @@
+import { fork } from 'node:child_process';
 import { Client } from '@bellwether/client';
 import { ServiceRegistry } from '@bellwether/client/recipes';
-import { openDashboards } from '../dashboards.ts';
 import { LatencyHistogram } from '../histogram.ts';
 
 const DASHBOARDS = 10;
@@ -18,23 +18,22 @@ export async function writesBesideDashboards(
   adminHost: string,
   seconds: number,
 ): Promise<readonly [closed: LatencyHistogram, open: LatencyHistogram]> {
+  const viewers = fork(new URL('./viewer-process.js', import.meta.url), [adminHost]);
   const client = await Client.connect(host);
   await addRecipes(client);
   await client.create('/lone', '', { kind: 'ephemeral' });
   const latencies = [new LatencyHistogram(), new LatencyHistogram()] as const;
-  const failures: Error[] = [];
   for (let turn = 0; turn < 2 * Math.ceil((seconds * 500) / TURN_MS); turn++) {
-    const count = (turn % 2) * DASHBOARDS;
-    const close = openDashboards([adminHost], count, (error) => failures.push(error));
+    viewers.send((turn % 2) * DASHBOARDS);
     const endMs = performance.now() + TURN_MS;
     for (let askedMs = performance.now(); askedMs < endMs; askedMs = performance.now()) {
       await client.setData('/lone', 'x');
       latencies[turn % 2]!.record((performance.now() - askedMs) * 1_000);
     }
-    close();
   }
   await client.close();
-  if (failures[0] !== undefined) throw failures[0];
+  if (!viewers.connected) throw new Error('a dashboard has failed');
+  viewers.disconnect();
   return latencies;
 }
 
