@@ -169,7 +169,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.locator('canvas').nth(5).waitFor();
     const shown = page
       .getByRole('region', { name: /^Reads/ })
-      .getByText(/^node 1 [1-9]/)
+      .getByText(/^node 1 [\d,]{3}/)
       .waitFor();
     const work = async (): Promise<void> => {
       const reads = Array.from({ length: 20 }, () => busy.getData('/busy'));
