@@ -17,6 +17,18 @@ interface Cut {
   readonly leaderId: number;
   /** In wall clock time, which is accurate on all nodes here. */
   readonly atMs: number;
+  /** The highest term of each named group. */
+  readonly terms: ReadonlyMap<number, number>;
+}
+
+function termsOf(nodes: Victim['nodes']): Cut['terms'] {
+  const terms = new Map<number, number>();
+  for (const [id, { driver }] of nodes.flatMap(({ process }) => [
+    ...process!.groups!.host.groups,
+  ])) {
+    terms.set(id, Math.max(terms.get(id) ?? 0, driver.core.term));
+  }
+  return terms;
 }
 
 /**
@@ -37,7 +49,8 @@ function strikes(onStrike: (victim: Victim, cut?: Cut) => void): Fault {
     for (const link of links) link.cut();
     world.after(isCut ? CUT_MS : LATE_MS, () => healAll(links));
     if (!isCut) transferTo(victim, successor!.id);
-    onStrike(victim, isCut ? { leaderId: leader.id, atMs: leader.clock.wallMs() } : undefined);
+    const cut = { leaderId: leader.id, atMs: leader.clock.wallMs(), terms: termsOf(nodes) };
+    onStrike(victim, isCut ? cut : undefined);
     return true;
   };
   return { name: 'the leader is cut off, or hands over', weight: 1, strike };
@@ -60,10 +73,12 @@ function reportsOf(seed: number): { readonly cut: Cut; readonly failover: Failov
     nodes
       .filter(({ id }) => id !== cut.leaderId)
       .flatMap(({ process }) => [
-        process!.host,
-        ...[...process!.groups!.replicas.values()].map(({ service }) => service),
+        ...process!.host.failovers.recent,
+        // A node that was out of a group completes its record of an earlier change when it returns.
+        ...[...process!.groups!.replicas].flatMap(([id, { service }]) =>
+          service.failovers.recent.filter(({ newTerm }) => newTerm > (cut.terms.get(id) ?? 0)),
+        ),
       ])
-      .flatMap(({ failovers }) => failovers.recent)
       .filter(({ oldLeaderId, beganAtMs, totalMs }) => {
         const endedMs = beganAtMs + totalMs - cut.atMs;
         return oldLeaderId === cut.leaderId && endedMs > HEARD_MS_MAX && endedMs < CUT_MS;
