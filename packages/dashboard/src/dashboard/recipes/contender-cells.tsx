@@ -21,6 +21,12 @@ export function Since({ row: { heldSinceMs, requestedMs }, isHolder, nowMs }: Si
 
 export function Address({ row: { session } }: { readonly row: ContenderRow }) {
   if (session === null) return <span class="muted">–</span>;
-  if (session.address === null) return <span class="muted">not connected</span>;
+  if (session.address === null) {
+    return (
+      <span class="muted" title="The client is disconnected, or its node has not answered.">
+        unknown
+      </span>
+    );
+  }
   return <span class="mono">{session.address}</span>;
 }
