@@ -50,7 +50,7 @@ const COLUMNS: readonly Column<SessionRow>[] = [
   {
     title: 'Client',
     isWide: true,
-    cell: ({ client }) => <span class="mono">{client?.address ?? 'not connected'}</span>,
+    cell: ({ client }) => <span class="mono">{client?.address ?? 'unknown'}</span>,
   },
   { title: 'Node', kind: 'number', cell: ({ node }) => node },
   { title: 'Ephemerals', kind: 'number', cell: ({ ephemerals }) => count(ephemerals) },
