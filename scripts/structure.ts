@@ -10,6 +10,7 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
   raft: [],
   storage: ['raft'],
   cluster: ['basics', 'raft', 'storage'],
+  sqlite: ['basics', 'cluster'],
   protocol: [],
   coordination: ['protocol'],
   'zookeeper-files': ['protocol'],

@@ -24,6 +24,7 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - TRANSFER_FAILED: leadership was not transferred to the target.
  * - MEMBERS_REFUSED: the membership change is not allowed; the message gives the reason.
  * - STATE_MACHINE_FAILED: the local state machine threw; the node has stopped.
+ * - STATE_DAMAGED: the files of the local durable state machine are damaged or missing.
  * - DIVERGED: the local state machine differed from the majority, repeatedly or with `selfRepair`
  *   off; the node has stopped.
  * - CONSENSUS_FAILED: the local log or disk failed; the node has stopped. See `cause`.
@@ -58,6 +59,7 @@ export type ClusterErrorCode =
   | 'TRANSFER_FAILED'
   | 'MEMBERS_REFUSED'
   | 'STATE_MACHINE_FAILED'
+  | 'STATE_DAMAGED'
   | 'DIVERGED'
   | 'CONSENSUS_FAILED'
   | 'BAD_BACKUP'
@@ -150,6 +152,17 @@ export class CommandRejected extends ClusterError {
   constructor(message: string, options?: { readonly cause?: unknown }) {
     super('COMMAND_REJECTED', message, options);
     this.name = 'CommandRejected';
+  }
+}
+
+/**
+ * Thrown by a durable state machine whose local files are damaged (code STATE_DAMAGED). The node
+ * replaces them with a peer's state, or stops with this code if it has no peer.
+ */
+export class StateDamaged extends ClusterError {
+  constructor(message: string, options?: { readonly cause?: unknown }) {
+    super('STATE_DAMAGED', message, options);
+    this.name = 'StateDamaged';
   }
 }
 

@@ -35,7 +35,7 @@ export { decodePreamble, encodePreamble } from './driver/snapshot-preamble.ts';
 export type { ServicePort } from './driver/service-port.ts';
 export { DEFAULT_RETENTION } from './driver/snapshot-taker.ts';
 export type { LogRetention } from './driver/snapshot-taker.ts';
-export { ClusterError, CommandRejected, isClusterError } from './errors.ts';
+export { ClusterError, CommandRejected, isClusterError, StateDamaged } from './errors.ts';
 export type {
   ClusterErrorCode,
   ClusterErrorDetails,

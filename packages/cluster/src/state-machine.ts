@@ -79,3 +79,68 @@ export interface StateMachine<
    */
   digest?(): string;
 }
+
+/**
+ * A state machine that keeps its state in files, so that it need not fit in memory and is not
+ * rebuilt at every start. It must be deterministic, like a StateMachine.
+ *
+ * The node calls `open`, and then `apply` for some commands followed by `commit`, again and again.
+ * It waits for the promises of `open`, `commit`, `restore` and `close` before it calls any of these
+ * or `apply`. Queries, `flush` and snapshots may overlap with them, except while it is closed.
+ *
+ * If `apply`, `commit` or `restore` throws an error with the code ENOSPC or EDQUOT, the node closes
+ * and reopens the state machine, and retries until the disk has space. If `open`, `apply` or
+ * `commit` throws StateDamaged, the node replaces the state with a peer's. Any other error of these
+ * methods stops the node.
+ */
+export interface DurableStateMachine<
+  Command = Uint8Array,
+  Result = unknown,
+  Query = never,
+  Answer = unknown,
+> extends Omit<StateMachine<Command, Result, Query, Answer>, 'snapshot' | 'restore'> {
+  /** Distinguishes it from a StateMachine. */
+  readonly durable: true;
+  /**
+   * Opens or creates the state in `directory`, which exists and belongs to this state machine.
+   *
+   * @returns the index that is stored with the state, or 0 for a new state. Only later commands
+   *   are applied
+   */
+  open(directory: string): LogIndex | Promise<LogIndex>;
+  /**
+   * Stores the changes since the last commit together with `index`, atomically: after a crash or a
+   * power cut, `open` must find both or neither. They need not be flushed. Callers get their
+   * results after this. `apply` may also commit early, with `context.index`.
+   */
+  commit(index: LogIndex): void | Promise<void>;
+  /** Makes all completed commits survive a power cut. The node then releases their log entries. */
+  flush(): void | Promise<void>;
+  /**
+   * Returns the state as of the last commit, as chunks of any size. The first chunk is requested
+   * at once, so a generator must pin the state before its first `await` or `yield`. Several
+   * snapshots may be open. The iterator of an abandoned one is closed with `return()`.
+   */
+  snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /**
+   * Writes a snapshot's state into the empty `directory`, while the state machine is closed. The
+   * node then flushes the files and calls `open`. It repeats a restore that was interrupted.
+   *
+   * @param chunks exactly as `snapshot` yielded them; the iteration throws if it is abandoned
+   */
+  restore(chunks: AsyncIterable<Uint8Array>, directory: string): Promise<void>;
+  /** Closes the files, and discards uncommitted changes. Also called after `open` has thrown. */
+  close(): void | Promise<void>;
+  /** Selects the commands whose results `compareReplicas` compares. Default: all. */
+  shouldCompare?(command: Command): boolean;
+}
+
+/** A state machine of either kind. */
+export type AnyStateMachine<
+  Command = Uint8Array,
+  Result = unknown,
+  Query = never,
+  Answer = unknown,
+> =
+  | StateMachine<Command, Result, Query, Answer>
+  | DurableStateMachine<Command, Result, Query, Answer>;

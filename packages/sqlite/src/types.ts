@@ -1,0 +1,146 @@
+import type { EventEmitter } from 'node:events';
+import type {
+  CallOptions,
+  Cluster,
+  ClusterHost,
+  ClusterOptions,
+  ReadConsistency,
+  WithDiscovery,
+} from '@bellwether/cluster';
+
+/** A column's value. An integer is a bigint only if a number cannot hold it exactly. */
+export type SqlValue = null | number | bigint | string | Uint8Array;
+
+/** A parameter's value. A safe integer is bound as INTEGER, and a boolean as 0 or 1. */
+export type SqlInput = SqlValue | boolean;
+
+/** Values for `?`, or for `:name`, `@name` and `$name` by their names without the prefix. */
+export type SqlParameters = readonly SqlInput[] | Readonly<Record<string, SqlInput>>;
+
+/** Parameters as arguments: one for each `?`, or a single array or object. */
+export type SqlArguments = readonly SqlInput[] | readonly [SqlParameters];
+
+export type Row = Record<string, SqlValue>;
+
+/** One SQL statement and its parameters. */
+export interface Statement {
+  readonly sql: string;
+  readonly params?: SqlParameters | undefined;
+}
+
+/** The result of a statement that may write. */
+export interface RunResult<R = Row> {
+  /** The rows that an INSERT, UPDATE or DELETE changed; 0 for other statements. */
+  readonly changes: number;
+  /** The rowid of the last row that the statement inserted. Unspecified if it inserted none. */
+  readonly lastInsertRowid: number | bigint;
+  /** The rows of a RETURNING clause or a SELECT. */
+  readonly rows: R[];
+}
+
+/** A result with rows as arrays, which keeps columns of the same name apart. */
+export interface ResultSet extends RunResult<SqlValue[]> {
+  readonly columns: readonly string[];
+}
+
+/** The database inside a transaction function. Its methods are synchronous. */
+export interface Transaction {
+  /** The cluster's time of this transaction, in ms since 1970. Use it instead of `Date.now()`. */
+  readonly timeMs: number;
+  run<R = Row>(sql: string, ...params: SqlArguments): RunResult<R>;
+  all<R = Row>(sql: string, ...params: SqlArguments): R[];
+  get<R = Row>(sql: string, ...params: SqlArguments): R | undefined;
+}
+
+/**
+ * Functions that every replica runs, by name. They must be synchronous and deterministic. One that
+ * throws is rolled back, and its caller receives the error.
+ */
+export type Transactions = Readonly<Record<string, (tx: Transaction, ...args: never[]) => unknown>>;
+
+/** The arguments of a transaction function after the first. */
+export type ArgumentsOf<F> = F extends (tx: Transaction, ...args: infer A) => unknown ? A : never;
+
+/** A schema change: one or more statements, which run in one transaction. */
+export type Migration = string | { readonly name: string; readonly sql: string };
+
+/** Options for the calls of a `Queries` object. */
+export interface QueryOptions extends CallOptions {
+  /** Default: 'linearizable'. */
+  readonly consistency?: ReadConsistency | undefined;
+}
+
+/**
+ * The calls of a database. They work on any replica, and a write is executed exactly once. They
+ * reject with an SqlError, which changed nothing, or with a ClusterError.
+ */
+export interface Queries<T extends Transactions = Transactions> {
+  /** Executes one statement on every replica. */
+  run<R = Row>(sql: string, ...params: SqlArguments): Promise<RunResult<R>>;
+  /** Returns a statement's rows. A query runs locally, and a write with RETURNING as in `run`. */
+  all<R = Row>(sql: string, ...params: SqlArguments): Promise<R[]>;
+  /** Like `all`, but returns only the first row. */
+  get<R = Row>(sql: string, ...params: SqlArguments): Promise<R | undefined>;
+  /** Like `all`, with the result in the form that query builders need. */
+  execute(statement: Statement): Promise<ResultSet>;
+  /** Executes the statements atomically. If one fails, none has any effect. */
+  batch(statements: readonly (string | Statement)[]): Promise<RunResult[]>;
+  /** Like `batch`, with the results of `execute`. */
+  executeBatch(statements: readonly Statement[]): Promise<ResultSet[]>;
+  /** Executes a script of statements without parameters, atomically. */
+  exec(script: string): Promise<void>;
+  /** Runs a function of the `transactions` option on every replica, atomically. */
+  transaction<Name extends keyof T & string>(
+    name: Name,
+    ...args: ArgumentsOf<T[Name]>
+  ): Promise<ReturnType<T[Name]>>;
+  /** Returns the same calls with other options. */
+  with(options: QueryOptions): Queries<T>;
+}
+
+/** Writes that this replica has applied. They are visible to its stale reads. */
+export interface Change {
+  /** The tables that may have changed, also through triggers and foreign keys. */
+  readonly tables: readonly string[];
+  /** The log index of the last of these writes. */
+  readonly index: number;
+}
+
+export interface DatabaseEvents {
+  change: [change: Change];
+  /** This replica has stopped. Without a listener or `onFatal`, it is an uncaught exception. */
+  error: [error: Error];
+}
+
+/** One replica of a replicated SQLite database. */
+export interface Database<T extends Transactions = Transactions>
+  extends Queries<T>, EventEmitter<DatabaseEvents> {
+  /** The same calls with stale reads, which contact no other replica. */
+  readonly stale: Queries<T>;
+  /** The underlying node, for its status, leadership, members and certificates. */
+  readonly cluster: Omit<Cluster<never>, 'propose' | 'read'>;
+  /** Writes an ordinary SQLite file that contains every write acknowledged before the call. */
+  backup(file: string, options?: CallOptions): Promise<{ index: number; bytes: number }>;
+  /** Stops this replica. Its data is kept. */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** The options that do not depend on how the replicas find each other. */
+export interface SqliteOptions<T extends Transactions = Transactions> {
+  /** Applied once each, in order. Only append to this list. */
+  readonly migrations?: readonly Migration[] | undefined;
+  readonly transactions?: T | undefined;
+  /** An SQLite file whose contents a new cluster starts with. It is only read, and only once. */
+  readonly importFrom?: string | undefined;
+}
+
+type NodeSettings = Omit<ClusterOptions, 'stateMachine' | 'checkSnapshots'>;
+
+/** Where a replica runs: alone or under discovery, with fixed peers, or as a group of a host. */
+export type DatabaseOptions<T extends Transactions = Transactions> = SqliteOptions<T> &
+  (
+    | (Partial<WithDiscovery<NodeSettings>> & { readonly dataDir: string })
+    | NodeSettings
+    | { readonly clusterHost: ClusterHost; readonly name: string }
+  );
