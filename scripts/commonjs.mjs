@@ -1,7 +1,7 @@
 // Builds `cjs/` of a package, for loaders that cannot `require` an ES module, such as Jest's.
 // Node.js and bundlers take `dist/` for both `import` and `require` (the conditions `module-sync`
 // and `module`), so a program has one copy of each class. Plain JavaScript, as prepare.mjs.
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { appModuleIn } from './app-module.mjs';
@@ -43,7 +43,10 @@ export async function buildCommonJs(home, exports) {
     entryFileNames: '[name].cjs',
     chunkFileNames: 'shared.[name].cjs',
   });
-  for (const entry of entries) writeFileSync(join(home, entry.require.types), typesOf(entry));
+  for (const entry of entries) {
+    const types = USES_PEER_TYPES.test(entry.types) ? copyOfTypes(home, entry) : typesOf(entry);
+    writeFileSync(join(home, entry.require.types), types);
+  }
 }
 
 /** A second copy of the declarations would be incompatible with the first: classes are nominal. */
@@ -51,4 +54,16 @@ function typesOf(entry) {
   return `// @ts-ignore With "module": "node16", TypeScript objects to the import but resolves it.
 export * from '.${entry.types.replace(/\.d\.ts$/, '.js')}';
 `;
+}
+
+/**
+ * Kysely and Drizzle do have two incompatible copies of their declarations. A CommonJS program uses
+ * their CommonJS ones, so its entry point must import them from a CommonJS file too.
+ */
+const USES_PEER_TYPES = /(kysely|drizzle)\.d\.ts$/;
+
+function copyOfTypes(home, entry) {
+  return readFileSync(join(home, entry.types), 'utf8')
+    .replace(/^\/\/# sourceMappingURL=.*/m, '')
+    .replace(/^(import .* from )'\.\/(.*)\.[jt]s';$/gm, "// @ts-ignore\n$1'../dist/$2.js';");
 }

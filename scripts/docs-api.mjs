@@ -17,6 +17,9 @@ const out = process.argv[2] ?? join(root, 'docs', 'api');
 const MODULES = {
   bellwether: ['packages/bellwether/src/index.ts', 'Embeds a cluster in your program.'],
   'bellwether/testing': ['packages/bellwether/src/testing.ts', 'Real nodes for your own tests.'],
+  'bellwether/sqlite': ['packages/sqlite/src/index.ts', 'Replicated SQLite.'],
+  'bellwether/sqlite/kysely': ['packages/sqlite/src/kysely.ts', 'Its Kysely dialect.'],
+  'bellwether/sqlite/drizzle': ['packages/sqlite/src/drizzle.ts', 'Its Drizzle driver.'],
   '@bellwether/client': ['packages/client/src/index.ts', 'The typed ZooKeeper client.'],
   '@bellwether/client/recipes': [
     'packages/client/src/recipes/index.ts',
@@ -35,7 +38,8 @@ const MODULES = {
 const INTRODUCTION = `# Bellwether: the reference
 
 The public API. Start with \`Cluster\` in
-bellwether, \`Client\` in @bellwether/client, \`simulate\` in @bellwether/simulator.
+bellwether, \`openDatabase\` in bellwether/sqlite, \`Client\` in @bellwether/client,
+\`simulate\` in @bellwether/simulator.
 `;
 
 const settings = mkdtempSync(join(tmpdir(), 'bellwether-docs-'));

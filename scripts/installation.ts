@@ -14,6 +14,8 @@ interface Manifest {
   readonly bin?: Readonly<Record<string, string>>;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly bundleDependencies?: boolean | readonly string[];
+  readonly peerDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta?: Readonly<Record<string, unknown>>;
 }
 
 /**
@@ -76,6 +78,8 @@ function asSeenFromRoot(product: Manifest): Readonly<Record<string, unknown>> {
     version,
     dependencies,
     bundleDependencies,
+    peerDependencies: product.peerDependencies,
+    peerDependenciesMeta: product.peerDependenciesMeta,
     exports: mapValues(exports, (entry, key) =>
       key === './package.json' ? entry : entryBelow(entry),
     ),

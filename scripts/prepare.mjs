@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
+import { provideSqliteDriver } from './sqlite-driver.mjs';
 
 const NODE_MIN = [20, 19];
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -36,6 +37,7 @@ try {
     build();
     buildPages();
   }
+  if (process.argv.includes('--sqlite')) provideSqliteDriver('quick');
   if (process.argv.includes('--one-piece')) await makeOnePiece();
 } catch (error) {
   console.error(`bellwether: preparing failed: ${error.message}`);

@@ -21,6 +21,7 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'raft',
     'storage',
     'cluster',
+    'sqlite',
     'protocol',
     'coordination',
     'availability',
@@ -79,6 +80,7 @@ interface Manifest {
   readonly name?: string;
   readonly exports?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
@@ -218,7 +220,8 @@ function checkThirdParty(imported: Import, checked: Package): string | undefined
 
 function checkDeclared(name: string, { part }: Import, checked: Package): string | undefined {
   const { manifest, rootManifest } = checked;
-  if (manifest.dependencies?.[name] !== undefined) return undefined;
+  const forSources = { ...manifest.dependencies, ...manifest.peerDependencies };
+  if (forSources[name] !== undefined) return undefined;
   const forTests = { ...manifest.devDependencies, ...rootManifest.devDependencies };
   const mayBeForTests = part === 'test' || BUILT_INTO_ONE.has(checked.id);
   if (mayBeForTests && forTests[name] !== undefined) return undefined;

@@ -1,0 +1,66 @@
+import {
+  type CompiledQuery,
+  Kysely,
+  type QueryResult,
+  SqliteAdapter,
+  SqliteIntrospector,
+  SqliteQueryCompiler,
+} from 'kysely';
+import { refusal } from './common.ts';
+import { driverFor } from './kysely-dialect.ts';
+
+/** Runs a migration's `up` function without a database, and returns the SQL that it sent. */
+export async function recordSql(
+  name: string,
+  up: (kysely: Kysely<unknown>) => Promise<void>,
+): Promise<string> {
+  const statements: string[] = [];
+  function record({ sql, parameters }: CompiledQuery): Promise<QueryResult<unknown>> {
+    if (parameters.length > 0) {
+      throw refusal(`migration "${name}" has a precompiled query with parameters: use sql\`…\``);
+    }
+    statements.push(sql);
+    return Promise.resolve({
+      get rows(): never {
+        throw refusal(
+          `migration "${name}" reads the result of ${sql}, but it is compiled without a ` +
+            'database: transform the rows in SQL, with UPDATE or INSERT … SELECT',
+        );
+      },
+    });
+  }
+  const dialect = {
+    createDriver: () => driverFor(record),
+    createQueryCompiler: () => new InliningCompiler(),
+    createAdapter: () => new SqliteAdapter(),
+    createIntrospector: (kysely: Kysely<unknown>) => new SqliteIntrospector(kysely),
+  };
+  await up(new Kysely({ dialect }));
+  // A statement may end with a line comment.
+  return statements.map((sql) => `${sql}\n;\n`).join('');
+}
+
+/** A migration is a script, which has no parameters. */
+class InliningCompiler extends SqliteQueryCompiler {
+  protected override appendValue(value: unknown): void {
+    this.append(literalOf(value));
+  }
+}
+
+function literalOf(value: unknown): string {
+  if (value === null) return 'NULL';
+  if (typeof value === 'boolean') return value ? '1' : '0';
+  if (typeof value === 'bigint' || Number.isFinite(value)) {
+    // In parentheses, so that `1-${-1}` does not begin a comment.
+    return Number(value) < 0 ? `(${String(value)})` : String(value);
+  }
+  if (value instanceof Uint8Array) return `x'${Buffer.from(value).toString('hex')}'`;
+  if (typeof value === 'string') {
+    if (value.includes('\0')) return `CAST(${literalOf(Buffer.from(value))} AS TEXT)`;
+    return `'${value.replaceAll("'", "''")}'`;
+  }
+  throw refusal(
+    `a migration has a value of type ${typeof value} that SQLite cannot store: ` +
+      'use null, a finite number, a bigint, a boolean, a string or a Uint8Array',
+  );
+}

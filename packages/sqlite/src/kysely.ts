@@ -1,0 +1,65 @@
+/** A Kysely dialect. The `bellwether` package re-exports it as `bellwether/sqlite/kysely`. */
+import type { Compilable, CompiledQuery, Dialect, Kysely, QueryResult } from 'kysely';
+import { type Executor, refusal, statementOf } from './adapters/common.ts';
+import { type BatchedQuery, createDialect, usesOurDialect } from './adapters/kysely-dialect.ts';
+import { recordSql } from './adapters/kysely-migrations.ts';
+import type { Migration, ResultSet } from './types.ts';
+
+/**
+ * Returns the dialect for `new Kysely({ dialect })`. Kysely's `destroy` leaves the database open.
+ *
+ * @param database a database, its `stale` view or the result of its `with`
+ */
+export function dialect(database: Executor): Dialect {
+  return createDialect(database);
+}
+
+/** One result for each query of a batch, with that query's type of rows. */
+export type BatchResults<Q extends readonly (Compilable | CompiledQuery)[]> = {
+  -readonly [I in keyof Q]: Q[I] extends Compilable<infer R> | CompiledQuery<infer R>
+    ? QueryResult<R>
+    : never;
+};
+
+/**
+ * Executes the queries atomically. If one fails, none has any effect. Kysely's plugins and logger
+ * see each query.
+ */
+export async function batch<DB, const Q extends readonly (Compilable | CompiledQuery)[]>(
+  kysely: Kysely<DB>,
+  queries: Q,
+): Promise<BatchResults<Q>> {
+  if (!usesOurDialect(kysely)) {
+    throw refusal('batch needs a Kysely instance with the dialect of bellwether/sqlite/kysely');
+  }
+  const compiled = queries.map((query) => ('compile' in query ? query.compile() : query));
+  const statements = compiled.map(({ sql, parameters }) => statementOf(sql, parameters));
+  let results: Promise<ResultSet[]> | undefined;
+  const batched = compiled.map((query, i): BatchedQuery => ({
+    ...query,
+    resultFromBatch: async (database) =>
+      (await (results ??= database.executeBatch(statements)))[i]!,
+  }));
+  return (await Promise.all(batched.map((query) => kysely.executeQuery(query)))) as BatchResults<Q>;
+}
+
+/** A migration as Kysely's Migrator takes it. `down` is not used. */
+export interface KyselyMigration {
+  up(kysely: Kysely<unknown>): Promise<void>;
+}
+
+/**
+ * Turns Kysely's migrations into the `migrations` option of `openDatabase`, ordered by name. Each
+ * `up` runs without a database: it may change the schema and write rows, but not read.
+ *
+ * @param migrations by name, as from `FileMigrationProvider.getMigrations`
+ */
+export async function compileMigrations(
+  migrations: Readonly<Record<string, KyselyMigration>>,
+): Promise<Migration[]> {
+  const compiled: Migration[] = [];
+  for (const name of Object.keys(migrations).sort()) {
+    compiled.push({ name, sql: await recordSql(name, (kysely) => migrations[name]!.up(kysely)) });
+  }
+  return compiled;
+}
