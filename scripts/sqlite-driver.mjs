@@ -41,7 +41,7 @@ function download() {
 }
 
 function compile(build) {
-  const time = build === 'quick' ? 'under a minute' : 'about three minutes';
+  const time = build === 'quick' ? 'about a minute' : 'about three minutes';
   console.error(`bellwether: no prebuilt better-sqlite3 is reachable: compiling it (${time})`);
   const env = { ...process.env, ...COMPILER_FLAGS[build], JOBS: 'max' };
   const options = { cwd: driver, env, stdio: 'pipe', shell: process.platform === 'win32' };

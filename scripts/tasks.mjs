@@ -10,6 +10,7 @@
 const INSTALL = ['scripts/prepare.mjs', '--install-only'];
 const BUILD = ['scripts/prepare.mjs'];
 const BUNDLE = ['scripts/prepare.mjs', '--one-piece'];
+const SQLITE_DRIVER = ['scripts/sqlite-driver.mjs'];
 const INSTALL_PACKAGE = ['packages/testbed/dist/install-main.js'];
 
 const compile = (project) => ['node_modules/typescript/bin/tsc', '-p', project];
@@ -48,7 +49,7 @@ const GROUPS = {
     ),
     packages: task(
       'the installed package in empty projects, bundlers and frameworks',
-      [BUILD],
+      [BUILD, SQLITE_DRIVER],
       ...vitest('packages'),
     ),
     browser: task('the dashboard and playground in Chromium', [BUILD], ...vitest('browser')),
