@@ -1,11 +1,13 @@
 import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
+import type { GroupId } from '@bellwether/storage';
 import type { BackupInfo } from './backup/backup-options.ts';
 import { ReplicaBackups } from './backup/running-node.ts';
 import {
   assemble,
   ownConsensus,
+  type Hooks,
   type MakeConsensus,
   type ClusterParts,
 } from './embedding/assembly.ts';
@@ -72,15 +74,17 @@ export class Cluster<
   private constructor(
     options: ClusterOptions<Command, Result, Query, Answer>,
     makeConsensus: MakeConsensus,
+    group: GroupId | undefined,
   ) {
     super();
     this.setMaxListeners(0);
     this.#notifier = new Notifier(this, options);
-    this.#parts = assemble(options, makeConsensus, {
+    const hooks: Hooks = {
       onLeadership: (leadership) => this.#onLeadership(leadership),
       onRepair: (repair) => this.#notifier.onRepair(repair),
       onFatal: (error) => this.#onFatal(error),
-    });
+    };
+    this.#parts = assemble(options, makeConsensus, hooks, group);
     this.#backups = new ReplicaBackups(this, this.#parts, options.clusterId);
     this.#guard();
     const { tls, onEvent } = options;
@@ -125,9 +129,10 @@ export class Cluster<
   static async startWithConsensus<Command, Result, Query, Answer>(
     options: ClusterOptions<Command, Result, Query, Answer>,
     makeConsensus: MakeConsensus,
+    group?: GroupId,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
     checkOptions(options);
-    const cluster = new Cluster(options, makeConsensus);
+    const cluster = new Cluster(options, makeConsensus, group);
     try {
       await cluster.#start();
     } catch (error) {
@@ -342,7 +347,7 @@ export class Cluster<
     const stopped = new ClusterError('STOPPED', `node ${this.id} was stopped`);
     this.#end(stopped);
     consensus.announceStop('shutdown');
-    await consensus.stop();
+    await this.#stopConsensus();
     service.end(stopped);
   }
 
@@ -352,15 +357,25 @@ export class Cluster<
 
   async #start(): Promise<void> {
     const { consensus, service } = this.#parts;
-    await consensus.start(service);
+    await consensus.start(service).catch(async (error: unknown) => {
+      await service.durable?.close();
+      throw service.failure ?? error;
+    });
     try {
       await new Promise<void>((resolve, reject) => service.awaitReplay({ resolve, reject }));
       if (service.failure !== undefined) throw service.failure;
     } catch (error) {
-      await consensus.stop();
+      await this.#stopConsensus();
       throw error;
     }
     this.#notifier.onStarted();
+  }
+
+  /** A durable state is closed first, while this node has the lock of the data directory. */
+  async #stopConsensus(): Promise<void> {
+    const { consensus, service } = this.#parts;
+    if (service.durable !== undefined) await service.durable.close();
+    await consensus.stop();
   }
 
   #propose(command: Command, onlyInTerm: number | undefined, options: CallOptions) {
@@ -392,7 +407,7 @@ export class Cluster<
   #onFatal(error: ClusterError): void {
     this.#discovered?.fail(error);
     this.#parts.consensus.announceStop('crash');
-    void this.#parts.consensus.stop();
+    void this.#stopConsensus();
     this.#end(error);
     this.#notifier.onFatal(error);
   }

@@ -73,6 +73,8 @@ export interface ConsensusOptions {
   readonly zone?: string | undefined;
   /** The version that this node's state machine declares. */
   readonly stateMachineVersion?: number | undefined;
+  /** True if the service keeps its state on disk: see DurableEvents. */
+  readonly isDurable?: boolean | undefined;
 }
 
 /** A configured member and its peer address. */

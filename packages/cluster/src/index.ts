@@ -21,6 +21,7 @@ export {
   valueSnapshot,
 } from './internal.ts';
 export type {
+  AnyStateMachine,
   BackedUpGroup,
   BackupInfo,
   CallOptions,

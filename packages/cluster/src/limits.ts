@@ -61,6 +61,13 @@ export const LIMITS = {
   snapshotChunkBytesMax: 256 * KIB,
   /** Chunks delivered to the service but not yet restored. */
   restoreChunksInFlightMax: 4,
+  /** Chunks that are requested ahead from a durable state machine, whose state may be large. */
+  durableChunksInFlightMax: 8,
+  /**
+   * The log of a durable state machine is kept for followers that are catching up, while it is
+   * smaller than this or than the state.
+   */
+  heldLogBytesMin: 1024 * MIB,
   /** A server pauses about this long between snapshot chunks, or until this much is committed. */
   snapshotPauseMs: 5,
   snapshotPauseBytesMax: 128 * KIB,

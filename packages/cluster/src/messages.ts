@@ -3,7 +3,8 @@ import type { LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';
 import type { Departure, Failover } from './failover/failover.ts';
 import type { LogNote } from './log-note.ts';
 import type { MembersChange, MembersOutcome } from './membership/members.ts';
-import type { Leadership, NodeStatus, Outage, Recovered, TransferOutcome } from './service.ts';
+import type { Leadership, NodeStatus, Outage, Recovered } from './service.ts';
+import type { StoredLog, TransferOutcome } from './service.ts';
 import type { PeerAddress } from './transport/transport.ts';
 import { isError, traitsOf, type ErrorTraits } from './traits.ts';
 
@@ -55,11 +56,11 @@ export type ServiceRequest =
       readonly change: MembersChange;
     }
   /** Reply to `beginSnapshot`: the snapshot captures the state at `index`. */
-  | { readonly type: 'snapshotBegan'; readonly index: LogIndex }
+  | { readonly type: 'snapshotBegan'; readonly id: number; readonly index: LogIndex }
   /** Reply to `nextSnapshotChunk`; undefined after the last chunk. */
   | { readonly type: 'snapshotChunk'; readonly chunk: Uint8Array | undefined }
   /** Reply to `beginSnapshot` or `nextSnapshotChunk`. */
-  | { readonly type: 'snapshotFailed'; readonly reason: string }
+  | { readonly type: 'snapshotFailed'; readonly id: number; readonly reason: string }
   | {
       readonly type: 'renewHold';
       /** Undefined ends the renewal. */
@@ -68,7 +69,13 @@ export type ServiceRequest =
       readonly group?: number;
     }
   /** See `Consensus.rebuild`. */
-  | { readonly type: 'rebuild'; readonly reason: string; readonly donors: readonly NodeId[] }
+  | {
+      readonly type: 'rebuild';
+      readonly reason: string;
+      readonly donors: readonly NodeId[] | undefined;
+    }
+  /** A durable service's reply to `openState` and `restoreEnd`. With a problem, it has no state. */
+  | { readonly type: 'stateReport'; readonly problem: string | undefined }
   /** Reply to `restoreChunk`. */
   | { readonly type: 'chunkRestored' };
 
@@ -95,14 +102,27 @@ export type ToConsensus =
     }
   | { readonly type: 'stop' };
 
+/** Consecutive committed entries, packed. */
+export interface Committed {
+  readonly type: 'committed';
+  readonly firstIndex: LogIndex;
+  readonly bytes: Uint8Array;
+}
+
+/** Sent only to a service whose state is on disk: see DurableEvents. */
+type ToDurableService =
+  | { readonly type: 'openState'; readonly log: StoredLog }
+  /** Answered like `beginSnapshot`. */
+  | { readonly type: 'beginCheckpoint'; readonly id: number }
+  | { readonly type: 'abandonSnapshot' };
+
 /** From the consensus to the service. */
 export type ToService =
   | ForGroups
   | { readonly type: 'started'; readonly recovered: Recovered }
   /** The SharedHold has begun or ended. */
   | { readonly type: 'holdChanged' }
-  /** Consecutive committed entries, packed. */
-  | { readonly type: 'committed'; readonly firstIndex: LogIndex; readonly bytes: Uint8Array }
+  | Committed
   | { readonly type: 'leadership'; readonly leadership: Leadership }
   | { readonly type: 'readIndex'; readonly requestId: RequestId; readonly index: LogIndex }
   | {
@@ -117,8 +137,10 @@ export type ToService =
     }
   /** From the service of another node, or of this one. */
   | { readonly type: 'message'; readonly from: NodeId; readonly bytes: Uint8Array }
-  | { readonly type: 'beginSnapshot' }
+  /** The replies repeat `id`, so that those about an abandoned snapshot can be ignored. */
+  | { readonly type: 'beginSnapshot'; readonly id: number }
   | { readonly type: 'nextSnapshotChunk' }
+  | ToDurableService
   /** This node's commands up to `sequence` may or may not be in the snapshot being restored. */
   | { readonly type: 'outcomesUnknown'; readonly sequence: number }
   | { readonly type: 'outage'; readonly outage: Outage | undefined }

@@ -18,7 +18,7 @@ import { memberOf } from './membership/initial-membership.ts';
 import { problemsInMembers } from './membership/members-check.ts';
 import { isZone, ZONE_RULE } from './membership/zones.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
-import type { StateMachine } from './state-machine.ts';
+import { isDurable, type AnyStateMachine, type StateMachine } from './state-machine.ts';
 
 const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   id: true,
@@ -128,7 +128,7 @@ function problemsInValues<Command, Result, Query, Answer>(
     ...problemsInPeers(options),
     ...(isPath(dataDir) ? [] : ['dataDir: must be a path']),
     ...(isPath(dataLogDir) || !isPath(dataDir) ? [] : ['dataLogDir: must be a path']),
-    ...problemsInMachine(options.stateMachine),
+    ...problemsInMachine(options.stateMachine, options.compareReplicas),
     ...((options.eventLoopBlockMsMax ?? 0) < 0
       ? ['eventLoopBlockMsMax: must not be negative']
       : []),
@@ -167,30 +167,45 @@ export const isClusterId = (id: unknown): boolean =>
 const isEntryIds = (ids: unknown): boolean =>
   Array.isArray(ids) && ids.every((id) => typeof id === 'string' && ENTRY_ID.test(id));
 
-function problemsInMachine(machine: unknown): Problems {
-  if (typeof machine !== 'object' || machine === null) {
-    const hint = typeof machine === 'function' ? ': create an instance with `new`' : '';
-    return [`stateMachine: must be an object, but is ${kindOf(machine)}${hint}`];
+/** The methods that a state machine must have, and those that must be synchronous. */
+const METHODS = {
+  inMemory: {
+    required: ['apply', 'snapshot', 'restore'],
+    synchronous: ['apply', 'snapshot', 'restore', 'requiredVersion'],
+  },
+  durable: {
+    required: ['apply', 'commit', 'flush', 'snapshot', 'restore', 'close'],
+    synchronous: ['apply', 'requiredVersion', 'shouldCompare'],
+  },
+} as const;
+
+function problemsInMachine(given: unknown, compared: ClusterOptions['compareReplicas']): Problems {
+  if (typeof given !== 'object' || given === null) {
+    const hint = typeof given === 'function' ? ': create an instance with `new`' : '';
+    return [`stateMachine: must be an object, but is ${kindOf(given)}${hint}`];
   }
-  const methods = ['apply', 'snapshot', 'restore'] satisfies (keyof StateMachine)[];
-  const missing = methods.filter((name) => typeof (machine as StateMachine)[name] !== 'function');
+  const machine = given as AnyStateMachine;
+  const { required, synchronous } = METHODS[isDurable(machine) ? 'durable' : 'inMemory'];
+  const missing = required.filter((name) => typeof Reflect.get(machine, name) !== 'function');
+  const asynchronous = [
+    ...asyncMethods(machine, synchronous),
+    ...asyncMethods(machine.codec, ['encode', 'decode']).map((name) => `codec.${name}`),
+  ];
+  const needsDigest = isDurable(machine) && compared === 'state' && machine.digest === undefined;
+  const mayMeanDurable = !isDurable(machine) && asynchronous.includes('restore');
   return [
     ...missing.map((name) => `${name}() is missing`),
-    ...asyncMethods(machine as StateMachine).map((name) => `${name}() must not be async`),
-    ...problemsInVersion(machine as StateMachine),
+    ...asynchronous.map((name) => `${name}() must not be async`),
+    ...(mayMeanDurable ? ['to keep the state on disk, add `durable: true` and open()'] : []),
+    ...(needsDigest ? ["compareReplicas: 'state' needs digest() if the state is durable"] : []),
+    ...problemsInVersion(machine),
   ].map((problem) => `stateMachine: ${problem}`);
 }
 
-function asyncMethods(machine: StateMachine): readonly string[] {
-  const among = (owner: object | undefined, names: readonly string[]): readonly string[] =>
-    names.filter((name) => isAsyncFunction(Reflect.get(Object(owner) as object, name)));
-  return [
-    ...among(machine, ['apply', 'snapshot', 'restore', 'requiredVersion']),
-    ...among(machine.codec, ['encode', 'decode']).map((name) => `codec.${name}`),
-  ];
-}
+const asyncMethods = (owner: object | undefined, names: readonly string[]): readonly string[] =>
+  names.filter((name) => isAsyncFunction(Reflect.get(Object(owner) as object, name)));
 
-function problemsInVersion(machine: StateMachine): Problems {
+function problemsInVersion(machine: Pick<StateMachine, 'version' | 'requiredVersion'>): Problems {
   if (machine.requiredVersion === undefined) return [];
   if (typeof machine.requiredVersion !== 'function') return ['requiredVersion must be a method'];
   const { version = NaN } = machine;

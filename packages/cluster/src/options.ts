@@ -8,7 +8,7 @@ import type { Divergence } from './embedding/replica-comparison.ts';
 import type { ClusterError } from './errors.ts';
 import { LIMITS } from './limits.ts';
 import type { Leadership } from './service.ts';
-import type { StateMachine } from './state-machine.ts';
+import type { AnyStateMachine } from './state-machine.ts';
 import type { ConsensusMember, ConsensusTiming, Placement } from './consensus-options.ts';
 import type { PeerTls } from './transport/peer-tls.ts';
 
@@ -35,8 +35,8 @@ export interface ClusterOptions<
   readonly dataDir: string;
   /** A separate directory for the log, for example on its own disk. Default: `dataDir`. */
   readonly dataLogDir?: string;
-  /** A fresh, empty instance. Its state is rebuilt from the snapshot and the log. */
-  readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
+  /** A fresh instance. Unless it is durable, its state is rebuilt from the snapshot and the log. */
+  readonly stateMachine: AnyStateMachine<Command, Result, Query, Answer>;
   /** Guards against joining the wrong cluster. The same on all nodes. Default: 'bellwether'. */
   readonly clusterId?: string;
   /** TLS between the nodes. Default: plaintext. */
@@ -64,7 +64,8 @@ export interface ClusterOptions<
   readonly compareReplicas?: 'off' | 'results' | 'state';
   /**
    * Tests `snapshot` and `restore` at startup and a few times during the first commands of a new
-   * log, so that a bug in them shows early. Default: true, unless NODE_ENV is production.
+   * log, so that a bug in them shows early. Default: true, unless NODE_ENV is production. Durable
+   * state machines are not checked.
    */
   readonly checkSnapshots?: boolean | undefined;
   /**

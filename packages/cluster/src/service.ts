@@ -57,6 +57,40 @@ export interface CommittedBatch {
   readonly payload: Uint8Array;
 }
 
+/** One entry of a CommittedBatch. */
+export type CommittedEntry = Omit<CommittedBatch, 'next'>;
+
+/** The log that a durable state must continue from, at startup. */
+export interface StoredLog {
+  /** Entries are delivered from after this index. */
+  readonly snapshotIndex: LogIndex;
+  /** True if the newest snapshot holds no state: it only records that the state was flushed. */
+  readonly isCheckpoint: boolean;
+  /** The service's first chunk in that snapshot. */
+  readonly header: Uint8Array | undefined;
+  readonly lastIndex: LogIndex;
+  /** False if this node is the only member. */
+  readonly hasPeers: boolean;
+}
+
+/**
+ * Takes the place of a service's `onCommitted`, `beginSnapshot` and restore methods if its state is
+ * on disk. Later events wait for each promise, and none rejects.
+ */
+export interface DurableEvents {
+  /** The first event. Resolves with the reason why the state must be restored, if there is one. */
+  open(log: StoredLog): Promise<string | undefined>;
+  apply(batch: CommittedBatch): Promise<void>;
+  /** Flushes the state, and yields a checkpoint's chunks. @throws SnapshotFailure */
+  checkpoint(): AsyncIterator<Uint8Array>;
+  /** Yields the whole state as of the call. @throws SnapshotFailure */
+  snapshot(): AsyncIterator<Uint8Array>;
+  beginRestore(): Promise<void>;
+  restoreChunk(chunk: Uint8Array): Promise<void>;
+  /** Resolves with the reason why the restore must be repeated, if there is one. */
+  endRestore(appliedIndex: LogIndex): Promise<string | undefined>;
+}
+
 /** The state of the log at startup. */
 export interface Recovered {
   /** The node can apply entries up to this index without contacting another node. */
@@ -82,6 +116,8 @@ export class SnapshotFailure extends Error {}
  * each runs to completion.
  */
 export interface Service {
+  /** Set if the state is on disk. Requires `isDurable` in the consensus's options. */
+  readonly durable?: DurableEvents | undefined;
   /** Called once, before `start` resolves; a restore or the first entries may come earlier. */
   onStarted?(recovered: Recovered): void;
   /** The consensus has sent a new `status`. */
@@ -183,12 +219,12 @@ export interface Consensus {
    */
   changeMembers(change: MembersChange): RequestId;
   /**
-   * Replaces this node's state, which differs from the majority's, with that of one of `donors`. A
-   * restore follows.
+   * Replaces this node's state with a peer's. A restore follows.
    *
-   * @returns false if the node must stop instead: self-repair is off, or it keeps diverging
+   * @param donors the majority from which the state differs; absent if its files are damaged
+   * @returns false if the node must stop instead: self-repair is off, or it keeps rebuilding
    */
-  rebuild?(reason: string, donors: readonly NodeId[]): boolean;
+  rebuild?(reason: string, donors?: readonly NodeId[]): boolean;
   /** The latest report of the consensus, at most `LIMITS.statusIntervalMs` old. */
   readonly status: NodeStatus;
   /** The leader changes that this node has seen since it started. */

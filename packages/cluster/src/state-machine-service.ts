@@ -1,17 +1,20 @@
 import { type LogIndex, NO_NODE, type NodeId, type RequestId, type Term } from '@bellwether/raft';
+import { assert } from './assert.ts';
+import { DurableReplica, type DurableOptions } from './durable/durable-replica.ts';
 import { type Forget, forgotten, PendingRequests, type Waiter } from './embedding/waiter.ts';
 import { frameCommand } from './embedding/command-frame.ts';
-import { Machine } from './embedding/machine.ts';
+import { Machine, type Applied } from './embedding/machine.ts';
 import { Proposals, unknownOutcome } from './embedding/proposals.ts';
 import { Reads } from './embedding/reads.ts';
 import { Replica, type ReplicaOptions } from './embedding/replica.ts';
 import { RestartBarrier } from './embedding/restart-barrier.ts';
 import { VersionGate } from './embedding/version-gate.ts';
 import { ClusterError } from './errors.ts';
-import type { MembersChange, MembersOutcome } from './membership/members.ts';
+import { participants, type MembersChange, type MembersOutcome } from './membership/members.ts';
 import type { EmbeddingLimits } from './options.ts';
 import type {
   CommittedBatch,
+  CommittedEntry,
   Consensus,
   Leadership,
   NodeStatus,
@@ -20,7 +23,7 @@ import type {
   Service,
   TransferOutcome,
 } from './service.ts';
-import type { StateMachine } from './state-machine.ts';
+import { isDurable, type AnyStateMachine } from './state-machine.ts';
 import { isError } from './traits.ts';
 import type { RepairStatus } from './history/history-status.ts';
 import { LIMITS } from './limits.ts';
@@ -46,7 +49,9 @@ export interface StateMachineServiceOptions<
 > extends ReplicaOptions<Query> {
   /** This node's consensus, which is started with the service. */
   readonly consensus: Consensus;
-  readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
+  readonly stateMachine: AnyStateMachine<Command, Result, Query, Answer>;
+  /** Required for a durable state machine. */
+  readonly durable?: DurableOptions | undefined;
   readonly limits: EmbeddingLimits;
   readonly leaseReads: boolean;
   readonly onHoldChanged?: () => void;
@@ -60,6 +65,7 @@ export interface StateMachineServiceOptions<
 export class StateMachineService<Command, Result, Query, Answer> implements Service {
   /** Receives peer messages if this node does not compare replicas. */
   onOtherMessage: (from: NodeId, bytes: Uint8Array) => unknown = () => undefined;
+  readonly durable: DurableReplica<Command, Result, Query, Answer> | undefined;
   readonly #options: StateMachineServiceOptions<Command, Result, Query, Answer>;
   readonly #machine: Machine<Command, Result, Query, Answer>;
   readonly #proposals: Proposals<Result>;
@@ -89,6 +95,20 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     this.#replica = new Replica(this.#machine, node, options);
     this.#versions = new VersionGate(this.#machine.version, options.consensus, this.#proposals);
     this.#reads = new Reads(options.limits.readsMax, options.consensus);
+    const { stateMachine, durable } = options;
+    if (!isDurable(stateMachine)) return;
+    assert(durable !== undefined, 'a durable state machine has a directory');
+    const parts = { stateMachine, machine: this.#machine, replica: this.#replica };
+    this.durable = new DurableReplica(parts, durable, {
+      ...node,
+      settle: (entry, applied) => this.#settle(entry, applied),
+      onProgress: (index) => this.#onProgress(index),
+      onRestored: (index) => {
+        options.comparison?.onRestored();
+        this.#onRestored(index);
+      },
+      rebuild: (reason) => this.#rebuildDamaged(reason),
+    });
   }
 
   get leadership(): Leadership {
@@ -117,6 +137,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   /** Resolves when all entries known locally to be committed have been applied. */
   awaitReplay(waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);
+    if (this.durable?.isAhead === true) return resolved(waiter);
     this.#rebuild.onLong = () => waiter.resolve();
     return this.#awaitApplied(this.#replayIndex, waiter);
   }
@@ -224,14 +245,13 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     while (batch.next()) {
       // The rest of the batch must be consumed even after the state machine has failed.
       if (this.#failure !== undefined) continue;
-      if (batch.kind === 'command') this.#apply(batch);
+      if (batch.kind === 'command') this.#settle(batch, this.#replica.apply(batch));
       if (this.#hasFailed) continue;
       this.#appliedIndex = batch.index;
       this.#replica.afterEntry(batch.index);
     }
     this.#replica.afterBatch();
-    this.#onApplied();
-    this.#proposals.onSettled();
+    this.#onProgress(this.#appliedIndex);
   }
 
   onLeadership(leadership: Leadership): void {
@@ -258,8 +278,13 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     else this.#options.comparison.onReport(from, bytes);
   }
 
-  beginSnapshot(purpose: 'log' | 'backup' = 'log'): Iterator<Uint8Array> {
-    return this.#replica.beginSnapshot(purpose);
+  beginSnapshot(): Iterator<Uint8Array> {
+    return this.#replica.beginSnapshot('log');
+  }
+
+  /** Like `beginSnapshot`, for either kind of state machine. The caller ends it with `return`. */
+  beginBackup(): Iterator<Uint8Array> | AsyncIterator<Uint8Array> {
+    return this.durable?.snapshot('backup') ?? this.#replica.beginSnapshot('backup');
   }
 
   onOutcomesUnknown(sequence: number): void {
@@ -276,10 +301,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
   onRestoreEnd(appliedIndex: LogIndex): void {
     this.#replica.endRestore();
-    this.#rebuild.isActive = false;
-    if (this.#failure !== undefined) return;
-    this.#appliedIndex = appliedIndex;
-    this.#onApplied();
+    this.#onRestored(appliedIndex);
   }
 
   onFatal(error: Error): void {
@@ -298,18 +320,36 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return this.#failure !== undefined;
   }
 
-  #apply(batch: CommittedBatch): void {
-    const applied = this.#replica.apply(batch);
-    if (applied === undefined || !batch.isOwn) return;
-    const waiter = this.#proposals.take(batch.sequence);
-    if (this.#rebuild.isActive) waiter?.reject(unknownOutcome('rebuild'));
+  get #isReadable(): boolean {
+    const hasState = this.durable?.isReadable ?? !this.#machine.isRestoring;
+    return hasState && !this.#rebuild.isActive;
+  }
+
+  /** Answers the proposer, if it is on this node. */
+  #settle(entry: CommittedEntry, applied: Applied<Result> | undefined): void {
+    if (!entry.isOwn) return;
+    const waiter = this.#proposals.take(entry.sequence);
+    if (applied === undefined || this.#rebuild.isActive) waiter?.reject(unknownOutcome('rebuild'));
     else if (applied.outcome === 'done') waiter?.resolve(applied.result);
     else waiter?.reject(applied.error);
   }
 
-  #onApplied(): void {
-    this.#restart.onProgress(this.#appliedIndex, this.#leadership);
-    if (!this.#rebuild.isActive) this.#reads.onApplied(this.#appliedIndex);
+  #onProgress(appliedIndex: LogIndex): void {
+    this.#appliedIndex = appliedIndex;
+    this.#restart.onProgress(appliedIndex, this.#leadership);
+    if (!this.#rebuild.isActive) this.#reads.onApplied(appliedIndex);
+    this.#proposals.onSettled();
+  }
+
+  #onRestored(appliedIndex: LogIndex): void {
+    this.#rebuild.isActive = false;
+    if (this.#failure === undefined) this.#onProgress(appliedIndex);
+  }
+
+  #rebuildDamaged(reason: string): boolean {
+    const hasPeers = participants(this.#consensus.status.raft.membership).size > 1;
+    this.#rebuild.isActive = hasPeers && this.#consensus.rebuild?.(reason) === true;
+    return this.#rebuild.isActive;
   }
 
   #fail(error: ClusterError): void {
@@ -328,10 +368,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   #awaitApplied(index: LogIndex, waiter: Waiter<void>): Forget {
-    if (index <= this.#appliedIndex && !this.#machine.isRestoring && !this.#rebuild.isActive) {
-      waiter.resolve();
-      return forgotten;
-    }
+    if (index <= this.#appliedIndex && this.#isReadable) return resolved(waiter);
     return this.#reads.awaitApplied(index, waiter);
   }
 
@@ -349,6 +386,11 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
 const NO_LEASES =
   'lease reads are disabled: start all nodes with leaseReads, or use a linearizable read';
+
+function resolved(waiter: Waiter<void>): Forget {
+  waiter.resolve();
+  return forgotten;
+}
 
 function rejected<T>(waiter: Waiter<T>, error: Error): Forget {
   waiter.reject(error);

@@ -114,7 +114,12 @@ export interface DurableStateMachine<
    * results after this. `apply` may also commit early, with `context.index`.
    */
   commit(index: LogIndex): void | Promise<void>;
-  /** Makes all completed commits survive a power cut. The node then releases their log entries. */
+  /** Read after each `apply`. If true, `commit` follows before the next command. */
+  readonly needsCommit?: boolean;
+  /**
+   * Makes all completed commits survive a power cut. The node then releases their log entries. It
+   * is called again later after ENOSPC. Any error other than that or StateDamaged stops the node.
+   */
   flush(): void | Promise<void>;
   /**
    * Returns the state as of the last commit, as chunks of any size. The first chunk is requested
@@ -144,3 +149,11 @@ export type AnyStateMachine<
 > =
   | StateMachine<Command, Result, Query, Answer>
   | DurableStateMachine<Command, Result, Query, Answer>;
+
+/** A field named `durable` alone may belong to the program. */
+export function isDurable<Command, Result, Query, Answer>(
+  machine: AnyStateMachine<Command, Result, Query, Answer>,
+): machine is DurableStateMachine<Command, Result, Query, Answer> {
+  const { durable, open } = machine as Partial<DurableStateMachine>;
+  return durable === true && typeof open === 'function';
+}

@@ -30,8 +30,12 @@ async function node() {
     );
   };
   const onDone = vi.fn<() => void>();
-  const repairs = { onStateLost: (error: Error) => expect.fail(error.message) };
-  const restorer = new Restorer({ log, repairs }, { post, deliver: () => undefined }, onDone);
+  const repairs = {
+    onStateLost: (error: Error) => expect.fail(error.message),
+    onStateMissing: (reason: string) => expect.fail(reason),
+  };
+  const owner = { log, repairs, snapshots: { checkpoints: undefined }, hasPeers: true };
+  const restorer = new Restorer(owner, { post, deliver: () => undefined }, onDone);
   return { options: { dataDirectory: directory, clusterId }, told, post, restorer, onDone };
 }
 

@@ -3,6 +3,7 @@ import type { LogStore } from '@bellwether/storage';
 import { expect, it } from 'vitest';
 import type { ServicePort } from '../src/driver/service-port.ts';
 import { SnapshotTaker } from '../src/driver/snapshot-taker.ts';
+import type { Transport } from '../src/transport/transport.ts';
 
 it('a snapshot is not requested during a restore, but immediately after it', () => {
   const asked: string[] = [];
@@ -13,7 +14,7 @@ it('a snapshot is not requested during a restore, but immediately after it', () 
   const restorer = { isRestoring: true };
   const work = { onSnapshotBegin: () => undefined, onSnapshotEnd: () => undefined };
   const taker = new SnapshotTaker(
-    { core: {} as RaftNode, log: {} as LogStore, restorer, work },
+    { core: {} as RaftNode, log: {} as LogStore, transport: {} as Transport, restorer, work },
     { snapshotAfterBytes: 100, entriesKept: 10, segmentBytes: 1000 },
     service,
     (error) => {

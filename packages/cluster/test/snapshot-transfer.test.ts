@@ -98,6 +98,10 @@ describe('a snapshot that is sent to a peer', () => {
         streamSnapshot: (message: InstallSnapshot) => void sent.push(message),
       } as unknown as Transport,
       work: { onSnapshotSent: () => {} },
+      snapshots: {
+        whenSendable: (onDone: (is: boolean) => void) => onDone(true),
+        checkpoints: undefined,
+      },
       repairs: { onDamage: () => {} },
     };
     sendNewestSnapshot(sender, offerOf(20, 3), () => {});

@@ -22,7 +22,8 @@ it('an outvoted leader or follower is rebuilt, and reports each command once', T
       if (!isWhole(victim)) return false;
       const { consensus, driver, service, host } = victim.random.pick(victim.nodes).process!;
       roles.add(driver.core.role);
-      consensus.run(() => driver.repairs.onOutvoted({ reason: 'it differs' }));
+      const donors = driver.core.membership.voters;
+      consensus.run(() => driver.repairs.onRebuildRequest({ reason: 'it differs', donors }));
       // The node proposes commands both before and after the snapshot that it receives.
       for (let delayMs = 0; delayMs < 400; delayMs += 20) {
         service.post(delayMs, () => host.propose(Buffer.from(`own${(commands += 1)}`)));

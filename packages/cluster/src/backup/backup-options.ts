@@ -1,5 +1,5 @@
 import type { CallOptions } from '@bellwether/basics';
-import type { StateMachine } from '../state-machine.ts';
+import type { AnyStateMachine } from '../state-machine.ts';
 import type { SurvivorReport } from './survivors.ts';
 
 /** The contents of a backup. */
@@ -41,10 +41,10 @@ export interface StoppedNodesOptions {
    */
   readonly from: readonly string[];
   /** For the data of a `Cluster`: a new, empty instance. */
-  readonly stateMachine?: StateMachine<unknown, unknown, unknown> | undefined;
+  readonly stateMachine?: AnyStateMachine<unknown, unknown, unknown> | undefined;
   /** For the data of a `ClusterHost`: creates a new instance for each group. */
   readonly stateMachineFor?:
-    ((name: string) => StateMachine<unknown, unknown, unknown>) | undefined;
+    ((name: string) => AnyStateMachine<unknown, unknown, unknown>) | undefined;
   /** As in the nodes' options. */
   readonly skipEntries?: readonly string[] | undefined;
 }

@@ -7,12 +7,11 @@ import { Replica } from '../embedding/replica.ts';
 import { frameSnapshot } from '../embedding/snapshot-frames.ts';
 import { ClusterError } from '../errors.ts';
 import { Catalogue } from '../groups/service/catalogue.ts';
+import type { CommittedEntry } from '../service.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { groupLabel, type BackupKind, type Part } from './image.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import type { Replayer, ToInitialState } from './new-cluster.ts';
-
-export type AnyStateMachine = StateMachine<unknown, unknown, unknown>;
 
 /** Replays a group's snapshot and log on a new state machine, as a node does at startup. */
 export class EmbeddedReplayer implements Replayer {
@@ -24,17 +23,13 @@ export class EmbeddedReplayer implements Replayer {
 
   constructor(
     group: string | null,
-    stateMachine: AnyStateMachine,
+    stateMachine: StateMachine<unknown, unknown, unknown>,
     skipEntries?: readonly string[],
   ) {
     this.catalogue = stateMachine instanceof Catalogue ? stateMachine : undefined;
     this.#group = group;
     this.#machine = new Machine(stateMachine);
-    const fail = (error: ClusterError): never => {
-      throw this.#failure(error.cause, error.entry);
-    };
-    const node = { id: 0, hasFailed: () => false, fail };
-    this.#replica = new Replica(this.#machine, node, { skipEntries });
+    this.#replica = offlineReplica(group, this.#machine, skipEntries);
   }
 
   restore(chunks: Iterable<Uint8Array>, index: LogIndex): void {
@@ -44,13 +39,9 @@ export class EmbeddedReplayer implements Replayer {
     this.#index = index;
   }
 
-  apply({ index, term, kind, data }: Entry): void {
-    this.#index = index;
-    if (kind !== 'command') return;
-    const payload = data.subarray(COMMAND_HEADER_BYTES);
-    const stamp = { origin: commandOrigin(data), timeMs: commandTimeMs(data) };
-    const rest = { isOwn: false, sequence: 0, next: () => false };
-    this.#replica.apply({ index, term, kind, payload, ...stamp, ...rest });
+  apply(entry: Entry): void {
+    this.#index = entry.index;
+    if (entry.kind === 'command') this.#replica.apply(committedEntryOf(entry));
   }
 
   finish(): Promise<Pick<Part, 'index' | 'chunks'>> {
@@ -63,18 +54,41 @@ export class EmbeddedReplayer implements Replayer {
       const chunks = this.#machine.snapshot();
       yield* { [Symbol.iterator]: () => chunks };
     } catch (cause) {
-      throw this.#failure(cause, undefined);
+      throw replayFailure(this.#group, cause, undefined);
     }
   }
+}
 
-  #failure(cause: unknown, entry: ClusterError['entry']): ClusterError {
-    const where = entry === undefined ? 'a snapshot' : `entry ${entry.index}`;
-    const skip = entry === undefined ? '' : `, or pass skipEntries: ['${entry.id}']`;
-    const message =
-      `the state machine of ${groupLabel(this.#group)} threw at ${where}: ${String(cause)}. ` +
-      `Nothing was changed. Use the state machine that wrote the data${skip}`;
-    return new ClusterError('STATE_MACHINE_FAILED', message, { cause, entry });
-  }
+/** A replica outside a node. It throws what would stop a node. */
+export function offlineReplica(
+  group: string | null,
+  machine: Machine<unknown, unknown, unknown, unknown>,
+  skipEntries: readonly string[] | undefined,
+): Replica<unknown, unknown, unknown, unknown> {
+  const fail = (error: ClusterError): never => {
+    throw replayFailure(group, error.cause, error.entry);
+  };
+  return new Replica(machine, { id: 0, hasFailed: () => false, fail }, { skipEntries });
+}
+
+export function committedEntryOf({ index, term, kind, data }: Entry): CommittedEntry {
+  const entry = { index, term, kind, isOwn: false, sequence: 0 };
+  if (kind !== 'command') return { ...entry, origin: 0, timeMs: 0, payload: data };
+  const payload = data.subarray(COMMAND_HEADER_BYTES);
+  return { ...entry, origin: commandOrigin(data), timeMs: commandTimeMs(data), payload };
+}
+
+export function replayFailure(
+  group: string | null,
+  cause: unknown,
+  entry: ClusterError['entry'],
+): ClusterError {
+  const where = entry === undefined ? 'a snapshot' : `entry ${entry.index}`;
+  const skip = entry === undefined ? '' : `, or pass skipEntries: ['${entry.id}']`;
+  const message =
+    `the state machine of ${groupLabel(group)} threw at ${where}: ${String(cause)}. ` +
+    `Nothing was changed. Use the state machine that wrote the data${skip}`;
+  return new ClusterError('STATE_MACHINE_FAILED', message, { cause, entry });
 }
 
 /** The index jumps ahead too, because programs use it to order their external writes. */

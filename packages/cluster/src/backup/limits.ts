@@ -4,6 +4,8 @@ const KIB = 1024;
 
 /** Limits of whole-cluster backups and recovery. */
 export const ARCHIVE_LIMITS = {
+  /** Entries that a recovery applies to a durable state machine between two commits. */
+  replayedPerCommit: 256,
   /** The largest frame of a backup file; its manifest is one frame. */
   frameBytesMax: 16 * KIB * KIB,
   /** A node sends a group's state to a peer in replies of about this size, one at a time. */

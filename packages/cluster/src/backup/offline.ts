@@ -5,6 +5,7 @@ import { checkCall } from '../embedding/call-timeout.ts';
 import { ClusterError, type ClusterErrorCode } from '../errors.ts';
 import { Catalogue } from '../groups/service/catalogue.ts';
 import { termOfToken } from '../leader-hold.ts';
+import { isDurable } from '../state-machine.ts';
 import { openArchive, saveArchive, summaryOf, type ArchiveSummary } from './archive-file.ts';
 import type {
   BackupInfo,
@@ -13,7 +14,8 @@ import type {
   RecoveryResult,
   StoppedNodesOptions,
 } from './backup-options.ts';
-import { embeddedInitialState, EmbeddedReplayer, type AnyStateMachine } from './embedded-state.ts';
+import { DurableReplayer } from './durable-replayer.ts';
+import { embeddedInitialState, EmbeddedReplayer } from './embedded-state.ts';
 import { checkIsEmpty, writeInitialDirectories } from './initial-directory.ts';
 import { checkKind, newClusterFrom } from './new-cluster.ts';
 import { writeRecovered } from './recovery.ts';
@@ -151,13 +153,12 @@ function survivorsOf(options: StoppedNodesOptions): Survivors {
   if (isHost ? stateMachine !== undefined : typeof stateMachine?.apply !== 'function') {
     throw badOptions('pass stateMachine for a Cluster, or stateMachineFor for a ClusterHost');
   }
-  const machineOf = (group: string | null): AnyStateMachine =>
-    stateMachine ?? (group === null ? new Catalogue() : stateMachineFor!(group));
-  return new Survivors(
-    from,
-    isHost ? 'host' : 'cluster',
-    (group) => new EmbeddedReplayer(group, machineOf(group), skipEntries),
-  );
+  return new Survivors(from, isHost ? 'host' : 'cluster', (group) => {
+    if (isHost && group === null) return new EmbeddedReplayer(group, new Catalogue(), skipEntries);
+    const machine = stateMachine ?? stateMachineFor!(group!);
+    if (isDurable(machine)) return new DurableReplayer(group, machine, skipEntries);
+    return new EmbeddedReplayer(group, machine, skipEntries);
+  });
 }
 
 function settingsOf(

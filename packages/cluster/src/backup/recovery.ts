@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { copyOwner, IDENTITY_FILE, PRIVATE_DIRECTORY, RealFileSystem } from '@bellwether/storage';
+import { STATE_FOLDER } from '../durable/state-directory.ts';
 import { checkIsEmpty, GROUPS_FOLDER, writeInitialDirectories } from './initial-directory.ts';
 import { newClusterFrom, type NewClusterOptions } from './new-cluster.ts';
 import { logPlaceOf, ORIGINALS_FOLDER } from './stopped-node.ts';
@@ -22,6 +23,7 @@ export interface RecoveryTargets {
 const NODE_FILE = /^(log-(\d{16}\.seg|new|elsewhere(\.snap)?)|snapshot-\d{16}\.(state|snap))$/;
 const NODE_NAMES = [
   GROUPS_FOLDER,
+  STATE_FOLDER,
   IDENTITY_FILE,
   'rollback-guard.snap',
   'discovered.json',

@@ -17,7 +17,7 @@ import { PeerStreams } from './peer-streams.ts';
 type Parts = Pick<ClusterParts<unknown, unknown, unknown, unknown>, 'consensus'> & {
   readonly service: Pick<
     ClusterParts<unknown, unknown, unknown, unknown>['service'],
-    'barrier' | 'beginSnapshot' | 'appliedIndex' | 'leadership' | 'onOtherMessage'
+    'barrier' | 'beginBackup' | 'appliedIndex' | 'leadership' | 'onOtherMessage'
   >;
 };
 
@@ -62,13 +62,15 @@ export class ReplicaBackups {
 
   /** Yields the head, then a snapshot that contains every write acknowledged before the call. */
   async *stream(signal?: AbortSignal): AsyncGenerator<Uint8Array> {
-    const begin = () => ({ head: this.head(), chunks: this.parts.service.beginSnapshot('backup') });
+    const begin = () => ({ head: this.head(), chunks: this.parts.service.beginBackup() });
     const { head, chunks } = await this.#whenCurrent(begin, signal);
     try {
       yield encodePartHead(head);
-      for (let next = chunks.next(); next.done !== true; next = chunks.next()) yield next.value;
+      for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
+        yield next.value;
+      }
     } finally {
-      chunks.return?.();
+      await chunks.return?.();
     }
   }
 

@@ -3,11 +3,20 @@ import type { NodeId } from '@bellwether/raft';
 import { followLinks, type SalvagedLog } from '@bellwether/storage';
 import { commandTimeMs } from '../command.ts';
 import { decodePreamble } from '../driver/snapshot-preamble.ts';
+import { StateDirectory } from '../durable/state-directory.ts';
 import { ClusterError } from '../errors.ts';
 import { participants } from '../membership/members.ts';
 import { bestChain, compareEnds, endOf, entriesOf, membershipOf } from './best-log.ts';
 import type { Chain, Copy } from './best-log.ts';
-import { savedGroupOf, type BackupKind, type Image, type Part, type SavedGroup } from './image.ts';
+import { DurableReplayer } from './durable-replayer.ts';
+import {
+  groupLabel,
+  savedGroupOf,
+  type BackupKind,
+  type Image,
+  type Part,
+  type SavedGroup,
+} from './image.ts';
 import type { Replayer } from './new-cluster.ts';
 import { ofOneHistory } from './one-history.ts';
 import { checkIsStopped, fingerprintOf, readStoppedNode, type NodeData } from './stopped-node.ts';
@@ -45,6 +54,8 @@ export interface SurvivorReport {
   readonly skipped: readonly string[];
 }
 
+type AnyReplayer = Replayer | DurableReplayer;
+
 interface Found {
   readonly chain: Chain;
   readonly term: number;
@@ -56,20 +67,22 @@ interface Found {
 export class Survivors {
   readonly report: SurvivorReport;
   readonly #kind: BackupKind;
-  readonly #replayerOf: (group: string | null) => Replayer;
+  readonly #replayerOf: (group: string | null) => AnyReplayer;
   readonly #nodes: readonly NodeData[];
+  /** The directories of the chosen history. */
+  readonly #history: readonly NodeData[];
   readonly #fingerprints: readonly string[];
   readonly #found = new Map<string | null, Found>();
   readonly #groups: readonly SavedGroup[];
   readonly #newestGroup: number;
   /** The default group is replayed at once, since its catalogue names the others. */
-  readonly #defaultGroup: Replayer;
+  readonly #defaultGroup: AnyReplayer;
 
   /** Blocks. @throws ClusterError; StorageError; system errors; errors of a replayer */
   constructor(
     directories: readonly string[],
     kind: BackupKind,
-    replayerOf: (group: string | null) => Replayer,
+    replayerOf: (group: string | null) => AnyReplayer,
   ) {
     this.#kind = kind;
     this.#replayerOf = replayerOf;
@@ -79,6 +92,7 @@ export class Survivors {
     this.#fingerprints = this.#nodes.map(fingerprintOf);
     const skipped = this.#nodes.flatMap(({ damage }) => damage);
     const nodes = ofOneHistory(this.#nodes, (text) => skipped.push(text));
+    this.#history = nodes;
     const defaultGroup = this.#find(null, nodes, ({ log }) => log);
     if (defaultGroup === undefined) throw nothingUsable(directories, skipped);
     const ids = new Set(nodes.flatMap(({ groups }) => [...groups.keys()]));
@@ -88,7 +102,7 @@ export class Survivors {
     }
     this.#defaultGroup = this.#replay(null, defaultGroup.chain);
     const { groups = new Map<string, SavedGroup>(), newest = 0 } =
-      this.#defaultGroup.catalogue ?? {};
+      ('catalogue' in this.#defaultGroup ? this.#defaultGroup.catalogue : undefined) ?? {};
     this.#groups = [...groups.values()].map(savedGroupOf);
     this.#newestGroup = Math.max(newest, ...ids);
     for (const { id, name } of this.#groups) this.#find(name, nodes, (it) => it.groups.get(id));
@@ -138,24 +152,40 @@ export class Survivors {
     for (const group of names) {
       const found = this.#found.get(group);
       const replayer = group === null ? this.#defaultGroup : this.#replay(group, found?.chain);
-      const { index, ...content } = await replayer.finish();
-      const head = found && { index, term: found.term, timeMs: found.report.lastWriteMs };
-      yield { group, ...(head ?? highest), ...content };
-      highest = {
-        index: Math.max(highest.index, index),
-        term: Math.max(highest.term, found?.term ?? 0),
-        timeMs: 0,
-      };
+      const states =
+        replayer instanceof DurableReplayer
+          ? replayer.replay({ chain: found?.chain, states: this.#statesOf(group) })
+          : [await replayer.finish()];
+      for await (const { index, ...content } of states) {
+        const head = found && { index, term: found.term, timeMs: found.report.lastWriteMs };
+        yield { group, ...(head ?? highest), ...content };
+        highest = {
+          index: Math.max(highest.index, index),
+          term: Math.max(highest.term, found?.term ?? 0),
+          timeMs: 0,
+        };
+      }
     }
     this.checkUnchanged();
   }
 
-  #replay(group: string | null, chain: Chain | undefined): Replayer {
+  /** A state stays in the data directory when a damaged log is set aside. */
+  #statesOf(group: string | null): readonly StateDirectory[] {
+    const { id } = this.#groups.find(({ name }) => name === group) ?? {};
+    const others = this.#history.map(({ directory, parent }) => parent ?? directory);
+    const directories = new Set([...(this.#found.get(group)?.chain.from ?? []), ...others]);
+    return [...directories].map((directory) => new StateDirectory(directory, id));
+  }
+
+  /** A durable state is replayed only when its part is requested. */
+  #replay(group: string | null, chain: Chain | undefined): AnyReplayer {
     const replayer = this.#replayerOf(group);
+    if (replayer instanceof DurableReplayer) return replayer;
     if (chain?.snapshot !== undefined) {
       const chunks = chain.snapshot.chunks();
       // The first chunk is the preamble.
-      chunks.next();
+      const preamble = chunks.next().value as Uint8Array | undefined;
+      if (decodePreamble(preamble).isCheckpoint) throw needsDurable(group);
       replayer.restore(chunks, chain.snapshot.index);
     }
     for (const entry of chain === undefined ? [] : entriesOf(chain)) replayer.apply(entry);
@@ -223,6 +253,13 @@ function lastWriteOf(chain: Chain): number {
     if (kind === 'command') timeMs = Math.max(timeMs, commandTimeMs(data));
   }
   return timeMs;
+}
+
+function needsDurable(group: string | null): ClusterError {
+  const message =
+    `${groupLabel(group)} has a durable state machine: pass one of the same kind to ` +
+    'recoverCluster(), or use recoverDatabase() for an SQLite database';
+  return new ClusterError('RECOVERY_REFUSED', message);
 }
 
 function nothingUsable(directories: readonly string[], skipped: readonly string[]): ClusterError {

@@ -18,7 +18,7 @@ import {
   writeFloat64,
   writeUint32,
 } from '../command.ts';
-import type { ToService } from '../messages.ts';
+import type { Committed } from '../messages.ts';
 import type { CommittedBatch } from '../service.ts';
 import type { ByteWriter } from '../wire/bytes.ts';
 import { entryKindCode, entryKindOf } from '../wire/codes.ts';
@@ -46,10 +46,7 @@ export function packEntries(entries: readonly Entry[], buffers: BufferPool): Uin
 /**
  * Packs entries into a message. Its buffer comes from the pool and returns once they are applied.
  */
-export function committedMessage(
-  entries: readonly Entry[],
-  buffers: BufferPool,
-): Extract<ToService, { readonly type: 'committed' }> {
+export function committedMessage(entries: readonly Entry[], buffers: BufferPool): Committed {
   const bytes = packEntries(entries, buffers);
   return { type: 'committed', firstIndex: entries[0]?.index ?? 0, bytes };
 }

@@ -8,14 +8,15 @@ import type { Departure } from '../failover/failover.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { MembersChange } from '../membership/members.ts';
-import type { Consensus, Leadership, NodeStatus, Service } from '../service.ts';
+import type { Consensus, DurableEvents, Leadership, NodeStatus, Service } from '../service.ts';
 import { PackedBatch } from './committed-batch.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
-import type { HoldRequest, ToConsensus, ToService } from '../messages.ts';
+import type { Committed, HoldRequest, ToConsensus, ToService } from '../messages.ts';
 import type { ConsensusChannel } from './consensus-channel.ts';
 import { startError, withTraits } from '../traits.ts';
 import { checkRenewal } from '../transport/key-material.ts';
 import type { PeerAddress } from '../transport/transport.ts';
+import { DurableInbox } from './durable-inbox.ts';
 import { SnapshotSteps } from './snapshot-steps.ts';
 import { isPooled } from './buffer-pool.ts';
 import { WorkerChannel } from './worker-channel.ts';
@@ -52,7 +53,7 @@ export class ConsensusClient implements Consensus {
   #emptied: ArrayBuffer[] = [];
   #stopReporting = (): void => undefined;
   readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
-  readonly #divergences = new DivergenceBudget();
+  readonly #rebuilds = new RebuildBudget();
   #status: NodeStatus | undefined;
   #failovers = NO_FAILOVERS;
   /** Addresses that wait for `start`; undefined once it was called. */
@@ -89,8 +90,10 @@ export class ConsensusClient implements Consensus {
   start(service: Service): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#settleStarted = { resolve, reject };
+      const dispatch = (message: ToService): void => this.#onMessage(service, message);
+      const inbox = service.durable && this.#inboxOf(service.durable, dispatch);
       this.#channel.open({
-        onMessage: (message) => this.#onMessage(service, message),
+        onMessage: inbox === undefined ? dispatch : (message) => inbox.take(message),
         onError: (error) => this.#onFatal(service, error),
         onExit: () => this.#onExit(),
       });
@@ -173,9 +176,8 @@ export class ConsensusClient implements Consensus {
     return this.#requestId;
   }
 
-  rebuild(reason: string, donors: readonly NodeId[]): boolean {
-    const isAllowed =
-      this.#options.selfRepair !== false && this.#divergences.take(realTime.nowMs());
+  rebuild(reason: string, donors?: readonly NodeId[]): boolean {
+    const isAllowed = this.#options.selfRepair !== false && this.#rebuilds.take(realTime.nowMs());
     if (isAllowed) this.#post({ type: 'rebuild', reason, donors });
     return isAllowed;
   }
@@ -257,7 +259,7 @@ export class ConsensusClient implements Consensus {
       case 'holdChanged':
         return service.onHoldChanged?.();
       case 'committed':
-        return this.#onCommitted(service, message.firstIndex, message.bytes);
+        return this.#onCommitted(service, message);
       case 'leadership':
         this.reportedLeadership = message.leadership;
         return service.onLeadership(message.leadership);
@@ -270,7 +272,7 @@ export class ConsensusClient implements Consensus {
       case 'message':
         return service.onMessage(message.from, message.bytes);
       case 'beginSnapshot':
-        return this.#snapshot.begin(service, this.#appliedIndex);
+        return this.#snapshot.begin(service, message.id, this.#appliedIndex);
       case 'nextSnapshotChunk':
         return this.#snapshot.next();
       case 'outcomesUnknown':
@@ -301,7 +303,10 @@ export class ConsensusClient implements Consensus {
       case 'fatal':
         return this.#onFatal(service, withTraits(message.error, message.traits));
       case 'groups':
-        return assert(false, 'GroupChannels consumes the messages of groups');
+      case 'openState':
+      case 'beginCheckpoint':
+      case 'abandonSnapshot':
+        return assert(false, 'GroupChannels and DurableInbox consume their messages');
       case 'stopped':
         return this.#onExit();
       default:
@@ -322,10 +327,32 @@ export class ConsensusClient implements Consensus {
     this.#channel.terminate();
   }
 
-  #onCommitted(service: Service, firstIndex: LogIndex, bytes: Uint8Array): void {
-    const node = { nodeId: this.nodeId, incarnation: this.#options.incarnation };
-    const batch = new PackedBatch(node, firstIndex, bytes);
+  #inboxOf(state: DurableEvents, dispatch: (message: ToService) => void): DurableInbox {
+    return new DurableInbox(state, {
+      dispatch,
+      post: (message) => this.#post(message),
+      appliedIndex: () => this.#appliedIndex,
+      setAppliedIndex: (index) => (this.#appliedIndex = index),
+      onCommitted: async (message) => {
+        const batch = this.#batchOf(message);
+        await state.apply(batch);
+        this.#onApplied(batch, message.bytes);
+      },
+    });
+  }
+
+  #onCommitted(service: Service, message: Committed): void {
+    const batch = this.#batchOf(message);
     service.onCommitted(batch);
+    this.#onApplied(batch, message.bytes);
+  }
+
+  #batchOf({ firstIndex, bytes }: Committed): PackedBatch {
+    const node = { nodeId: this.nodeId, incarnation: this.#options.incarnation };
+    return new PackedBatch(node, firstIndex, bytes);
+  }
+
+  #onApplied(batch: PackedBatch, bytes: Uint8Array): void {
     this.#unseen.onSeen(batch.ownSequenceMax);
     assert(!batch.next(), 'the service takes all of a batch');
     this.#appliedIndex = batch.index;
@@ -383,9 +410,9 @@ class UnseenBatches {
 }
 
 /**
- * Limits the rebuilds of a non-deterministic state machine, which would diverge again and again.
+ * Limits rebuilds, which a non-deterministic state machine or a failing disk would repeat forever.
  */
-class DivergenceBudget {
+class RebuildBudget {
   #recentMs: readonly number[] = [];
 
   /** @returns false if the node has been rebuilt too often recently */

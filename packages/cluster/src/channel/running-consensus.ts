@@ -211,6 +211,7 @@ export class RunningConsensus {
       promotionChecks: options.promotionChecks,
       zone: options.zone ?? options.members.find((member) => member.id === options.id)?.zone,
       stateMachineVersion: options.stateMachineVersion,
+      isDurable: options.isDurable,
       seeds: options.members.filter(({ port: peerPort }) => peerPort > 0),
       detection: options.timing,
       placement: options.placement,

@@ -5,16 +5,18 @@ import { SnapshotFailure, type Service } from '../service.ts';
 /** Takes a service's snapshot chunk by chunk, as the consensus asks for them. */
 export class SnapshotSteps {
   readonly #post: (message: ToConsensus) => void;
+  #id = 0;
   #chunks: Iterator<Uint8Array> | undefined;
 
   constructor(post: (message: ToConsensus) => void) {
     this.#post = post;
   }
 
-  begin(service: Service, index: LogIndex): void {
+  begin(service: Service, id: number, index: LogIndex): void {
+    this.#id = id;
     this.#step(() => {
       this.#chunks = service.beginSnapshot();
-      this.#post({ type: 'snapshotBegan', index });
+      this.#post({ type: 'snapshotBegan', id, index });
     });
   }
 
@@ -36,7 +38,7 @@ export class SnapshotSteps {
     } catch (error) {
       if (!(error instanceof SnapshotFailure)) throw error;
       this.abandon();
-      this.#post({ type: 'snapshotFailed', reason: error.message });
+      this.#post({ type: 'snapshotFailed', id: this.#id, reason: error.message });
     }
   }
 }

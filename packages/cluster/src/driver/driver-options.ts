@@ -35,6 +35,8 @@ export interface DriverOptions extends MembershipSettings, RepairLogOptions {
   readonly incarnation: number;
   /** Default: DEFAULT_RETENTION. */
   readonly retention?: LogRetention | undefined;
+  /** True if the service keeps its state on disk: see DurableEvents. */
+  readonly isDurable?: boolean | undefined;
   /** If false, the node stops instead of repairing itself. Default: true. */
   readonly selfRepair?: boolean | undefined;
   /** Enables the cluster identity and the checks of an empty log. */

@@ -14,6 +14,7 @@ import type { FailoverTimeline } from '../failover/failover-timeline.ts';
 import type { Departure, HandOverReason } from '../failover/failover.ts';
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import { History, withBootstrapIdentity } from '../history/history.ts';
+import { participants } from '../membership/members.ts';
 import { Repairs } from '../repair/repairs.ts';
 import type { Leadership, Recovered } from '../service.ts';
 import { fatalMessage, type ServiceRequest } from '../messages.ts';
@@ -102,7 +103,7 @@ export class ConsensusDriver implements TransportHandler {
       onFailed: (error) => this.fail(error),
       onEvent: options.onEvent,
     });
-    const retention = options.retention ?? DEFAULT_RETENTION;
+    const retention = { ...(options.retention ?? DEFAULT_RETENTION), isDurable: options.isDurable };
     this.snapshots = new SnapshotTaker(this, retention, this.#service, (error) => {
       options.onEvent?.(`snapshot failed: ${error.message}`, { event: 'snapshotFailed' });
     });
@@ -126,6 +127,12 @@ export class ConsensusDriver implements TransportHandler {
 
   get id(): NodeId {
     return this.#options.config.id;
+  }
+
+  /** False if this node is the only member. */
+  get hasPeers(): boolean {
+    const members = participants(this.core.membership);
+    return members.size !== 1 || !members.has(this.id);
   }
 
   get leadership(): Leadership {
@@ -371,6 +378,7 @@ export class ConsensusDriver implements TransportHandler {
     const sequence = this.#commands.onStateReplaced(this.log.snapshot());
     // Posted first, because later commands may be delivered during the restore.
     if (sequence !== undefined) this.#service.post({ type: 'outcomesUnknown', sequence });
+    this.snapshots.checkpoints?.onStateReplaced();
     this.#restore();
   }
 

@@ -9,18 +9,29 @@ import { LIMITS } from '../limits.ts';
 import type { ToConsensus } from '../messages.ts';
 import { decodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
+import type { SnapshotTaker } from './snapshot-taker.ts';
 
 type Early = Omit<Extract<ToConsensus, { type: 'earlyRestore' }>, 'type'>;
 
 /** `tookMs` is set if the service read the snapshot directly. */
 type OnDone = (appliedIndex: LogIndex, timeMs: number, tookMs?: number) => void;
 
+const NOT_DURABLE = 'a durable state machine wrote this log, but this state machine is not durable';
+
 interface Owner {
   readonly log: Log;
-  readonly repairs: { onStateLost(error: StorageError): void };
+  readonly repairs: {
+    onStateLost(error: StorageError): void;
+    onStateMissing(reason: string): void;
+  };
+  readonly snapshots: Pick<SnapshotTaker, 'checkpoints'>;
+  readonly hasPeers: boolean;
 }
 
-/** Feeds the newest snapshot to the service, a few chunks ahead of it. */
+/**
+ * Feeds the newest snapshot to the service, a few chunks ahead of it. A durable service is asked
+ * first whether it needs that, and confirms the end of each restore.
+ */
 export class Restorer {
   readonly #owner: Owner;
   readonly #service: ServicePort;
@@ -28,7 +39,11 @@ export class Restorer {
   #reader: SnapshotReader | undefined;
   /** True while the service has no usable state and there is no snapshot to restore. */
   #isSuspended = false;
-  #timeMs = 0;
+  #preamble = decodePreamble(undefined);
+  /** The index at which a durable service is expected to report its state. */
+  #unconfirmedIndex: LogIndex | undefined;
+  /** Reports still to come, including those on abandoned restores. */
+  #reportsOwed = 0;
   /** Chunks sent to the service but not yet restored, including those of an abandoned restore. */
   #inFlight = 0;
   /** The service's direct read of a snapshot at startup. It can replace only the first restore. */
@@ -43,20 +58,56 @@ export class Restorer {
   }
 
   get isRestoring(): boolean {
-    return this.#reader !== undefined || this.#isSuspended;
+    return this.#reader !== undefined || this.#isSuspended || this.#unconfirmedIndex !== undefined;
   }
 
   /** Starts a restore from the log's newest snapshot, abandoning any earlier one. */
   begin(): void {
     this.abandon();
     this.#isSuspended = false;
-    if (this.#hasBegun) this.#early = undefined;
+    const isFirst = !this.#hasBegun;
+    if (!isFirst) this.#early = undefined;
     this.#hasBegun = true;
     this.#read(() => {
       this.#reader = this.#owner.log.openSnapshot();
-      this.#timeMs = decodePreamble(this.#reader?.readChunk()).timeMs;
+      this.#preamble = decodePreamble(this.#reader?.readChunk());
     });
-    if (!this.#isSuspended) this.#proceed();
+    if (this.#isSuspended) return;
+    if (isFirst && this.#isDurable) this.#openState();
+    else if (this.#preamble.isCheckpoint) this.#owner.repairs.onStateMissing(NOT_DURABLE);
+    else this.#proceed();
+  }
+
+  /** A durable service has opened or restored its state, or has failed to. */
+  onStateReport(problem: string | undefined): void {
+    const index = this.#unconfirmedIndex;
+    this.#reportsOwed -= 1;
+    if (this.#reportsOwed > 0 || index === undefined) return;
+    this.#unconfirmedIndex = undefined;
+    if (problem === undefined) {
+      this.#owner.snapshots.checkpoints?.onCopyUsed();
+      this.#onDone(index, this.#preamble.timeMs);
+    } else if (this.#preamble.isCheckpoint) this.#owner.repairs.onStateMissing(problem);
+    else this.begin();
+  }
+
+  get #isDurable(): boolean {
+    return this.#owner.snapshots.checkpoints !== undefined;
+  }
+
+  /** Without a snapshot, the log is delivered from its start whatever the service reports. */
+  #openState(): void {
+    const { log, hasPeers, snapshots } = this.#owner;
+    const { index: snapshotIndex } = log.snapshot();
+    const { isCheckpoint } = this.#preamble;
+    if (isCheckpoint) snapshots.checkpoints?.onCheckpoint(snapshotIndex);
+    const header = this.#read(() => this.#reader?.readChunk());
+    if (this.#isSuspended) return;
+    this.abandon();
+    if (snapshotIndex > 0) this.#unconfirmedIndex = snapshotIndex;
+    this.#reportsOwed += 1;
+    const stored = { snapshotIndex, isCheckpoint, header, lastIndex: log.lastIndex(), hasPeers };
+    this.#service.post({ type: 'openState', log: stored });
   }
 
   /** Counts as restoring until the next `begin` has ended. */
@@ -70,6 +121,7 @@ export class Restorer {
    */
   beginEmpty(): void {
     this.#hasBegun = true;
+    if (this.#isDurable) this.#openState();
     if (this.#early === undefined) return;
     this.#early = undefined;
     this.#service.post({ type: 'restoreBegin' });
@@ -95,6 +147,7 @@ export class Restorer {
 
   /** Stops feeding the service. */
   abandon(): void {
+    this.#unconfirmedIndex = undefined;
     this.#reader?.close();
     this.#reader = undefined;
   }
@@ -131,6 +184,8 @@ export class Restorer {
     this.#reader = undefined;
     const { index: appliedIndex } = reader.metadata;
     this.#service.post({ type: 'restoreEnd', appliedIndex });
-    this.#onDone(appliedIndex, this.#timeMs, tookMs);
+    if (!this.#isDurable) return this.#onDone(appliedIndex, this.#preamble.timeMs, tookMs);
+    this.#unconfirmedIndex = appliedIndex;
+    this.#reportsOwed += 1;
   }
 }

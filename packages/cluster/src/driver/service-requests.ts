@@ -69,15 +69,17 @@ export class ServiceRequests {
       case 'answer':
         return health.onServiceAnswer();
       case 'snapshotBegan':
-        return snapshots.onBegan(request.index, admission.timeMs);
+        return snapshots.onBegan(request.id, request.index, admission.timeMs);
       case 'snapshotChunk':
         return snapshots.onChunk(request.chunk);
       case 'snapshotFailed':
-        return snapshots.fail(new Error(request.reason));
+        return snapshots.onServiceFailed(request.id, request.reason);
       case 'renewHold':
         return this.#parts.holds.onRequest(request.request);
       case 'rebuild':
-        return this.#owner.repairs.onOutvoted(request);
+        return this.#owner.repairs.onRebuildRequest(request);
+      case 'stateReport':
+        return restorer.onStateReport(request.problem);
       case 'chunkRestored':
         return restorer.onChunkRestored();
       default:

@@ -4,6 +4,8 @@ import { STORAGE_LIMITS } from '@bellwether/storage';
 import { assert } from '../assert.ts';
 import { LIMITS } from '../limits.ts';
 import { isError } from '../traits.ts';
+import { Checkpoints } from './checkpoints.ts';
+import type { LocalNode } from './local-node.ts';
 import { encodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
 import type { WorkCounts } from '../work/work-counts.ts';
@@ -31,6 +33,8 @@ export interface Retention extends LogRetention {
    * the cost too, snapshots are at least as many bytes apart as the last one was long.
    */
   readonly isInMemory?: boolean;
+  /** The service's state is on disk: see Checkpoints. */
+  readonly isDurable?: boolean | undefined;
 }
 
 /** Lowers the retention of a log in memory. */
@@ -49,8 +53,7 @@ export function retentionFor(
 
 type MakeWriter = (metadata: SnapshotMetadata) => SnapshotWriter;
 
-interface Owner {
-  readonly core: RaftNode;
+interface Owner extends Pick<LocalNode, 'core' | 'transport'> {
   readonly log: Log;
   readonly restorer: { readonly isRestoring: boolean };
   readonly work: Pick<WorkCounts, 'onSnapshotBegin' | 'onSnapshotEnd'>;
@@ -62,6 +65,8 @@ interface Owner {
  * that the snapshot covers, except for `entriesKept`.
  */
 export class SnapshotTaker {
+  /** Set if the service's state is on disk. */
+  readonly checkpoints: Checkpoints | undefined;
   readonly #owner: Owner;
   readonly #core: RaftNode;
   readonly #log: Log;
@@ -69,6 +74,10 @@ export class SnapshotTaker {
   readonly #service: ServicePort;
   readonly #onFailed: (error: Error) => void;
   #isAsked = false;
+  /** Counts the requests. */
+  #id = 0;
+  /** True while the snapshot in progress is a checkpoint. */
+  #isCheckpoint = false;
   #writer: SnapshotWriter | undefined;
   /** Set while the snapshot in progress is not for the log. */
   #elsewhere: MakeWriter | undefined;
@@ -89,6 +98,7 @@ export class SnapshotTaker {
     this.#retention = retention;
     this.#service = service;
     this.#onFailed = onFailed;
+    this.checkpoints = retention.isDurable === true ? new Checkpoints(owner) : undefined;
   }
 
   get isUnderWay(): boolean {
@@ -107,6 +117,7 @@ export class SnapshotTaker {
   /** Called as entries are applied. */
   onProgress(): void {
     const { snapshotAfterBytes, isInMemory } = this.#retention;
+    if (this.checkpoints?.isDue === true) return this.begin();
     if (this.#isAsked || this.#bytes < snapshotAfterBytes) return;
     if (isInMemory !== true || this.#bytes >= this.#snapshotBytes) this.begin();
   }
@@ -120,21 +131,34 @@ export class SnapshotTaker {
     this.#isAsked = true;
     this.#bytes = 0;
     this.#owner.work.onSnapshotBegin();
-    this.#service.post({ type: 'beginSnapshot' });
+    this.#isCheckpoint = this.checkpoints?.isStateWanted === false;
+    const type = this.#isCheckpoint ? 'beginCheckpoint' : 'beginSnapshot';
+    this.#service.post({ type, id: (this.#id += 1) });
+  }
+
+  /**
+   * Calls back when the newest snapshot holds the state, so that it can be sent to a peer, or with
+   * false if none could be taken.
+   */
+  whenSendable(onDone: (isSendable: boolean) => void): void {
+    if (this.checkpoints?.isNewest !== true) return onDone(true);
+    if (this.#owner.restorer.isRestoring) return onDone(false);
+    this.checkpoints.awaitState(onDone);
+    this.begin();
   }
 
   /** Takes a snapshot that the log never sees. No other may be in progress. */
   beginElsewhere(makeWriter: MakeWriter): void {
     this.#isAsked = true;
     this.#elsewhere = makeWriter;
-    this.#service.post({ type: 'beginSnapshot' });
+    this.#service.post({ type: 'beginSnapshot', id: (this.#id += 1) });
   }
 
   /** The service has captured its state at `index`. No command in it is later than `timeMs`. */
-  onBegan(index: LogIndex, timeMs: number): void {
-    const mayRepeat = this.#elsewhere !== undefined || this.#log.upkeep.damage?.isOfSnapshot;
-    const indexMin = Math.max(1, this.#log.snapshot().index + (mayRepeat === true ? 0 : 1));
-    if (!this.#isAsked || index < indexMin) return this.#giveUp();
+  onBegan(id: number, index: LogIndex, timeMs: number): void {
+    if (id !== this.#id) return;
+    const indexMin = Math.max(1, this.#log.snapshot().index + (this.#mayRepeatIndex ? 0 : 1));
+    if (!this.#isAsked || index < indexMin) return this.abandon();
     this.#previousIndex = this.#log.snapshot().index;
     this.#snapshotBytes = 0;
     const metadata = {
@@ -144,8 +168,18 @@ export class SnapshotTaker {
     };
     this.#attempt(() => {
       this.#writer = this.#elsewhere?.(metadata) ?? this.#log.beginSnapshot(metadata);
-      this.#writer.write(encodePreamble({ timeMs }));
+      this.#writer.write(encodePreamble({ timeMs, isCheckpoint: this.#isCheckpoint }));
     });
+    if (this.checkpoints === undefined || this.#writer === undefined) return;
+    for (let ahead = 1; ahead < LIMITS.durableChunksInFlightMax; ahead += 1) {
+      this.#service.post({ type: 'nextSnapshotChunk' });
+    }
+  }
+
+  get #mayRepeatIndex(): boolean {
+    if (this.#elsewhere !== undefined || this.#log.upkeep.damage?.isOfSnapshot === true)
+      return true;
+    return !this.#isCheckpoint && this.checkpoints?.isNewest === true;
   }
 
   onChunk(chunk: Uint8Array | undefined): void {
@@ -156,8 +190,7 @@ export class SnapshotTaker {
     writer.commit((error) => {
       if (this.#writer !== writer) return;
       if (error === undefined) return this.#onDurable(writer.metadata.index);
-      this.#giveUp();
-      this.#onFailed(error);
+      this.#fail(error);
     });
   }
 
@@ -167,23 +200,32 @@ export class SnapshotTaker {
       write();
       this.#service.post({ type: 'nextSnapshotChunk' });
     } catch (error) {
-      this.fail(isError(error) ? error : new Error(String(error)));
+      this.#fail(isError(error) ? error : new Error(String(error)));
     }
   }
 
+  onServiceFailed(id: number, reason: string): void {
+    if (id === this.#id) this.#fail(new Error(reason));
+  }
+
   /** The log is kept, and the next attempt follows after another `snapshotAfterBytes`. */
-  fail(error: Error): void {
+  #fail(error: Error): void {
     this.abandon();
+    this.checkpoints?.onFailed();
     this.#onFailed(error);
   }
 
   /** Abandons the snapshot in progress, for example because the service is being restored. */
   abandon(): void {
     this.#writer?.abort();
-    this.#giveUp();
+    this.#end();
+    if (this.checkpoints === undefined) return;
+    this.#service.post({ type: 'abandonSnapshot' });
+    this.checkpoints.onAbandoned();
   }
 
-  #giveUp(): void {
+  #end(): void {
+    this.#isCheckpoint = false;
     this.#writer = undefined;
     this.#elsewhere = undefined;
     this.#isAsked = false;
@@ -192,13 +234,26 @@ export class SnapshotTaker {
   /** A newer snapshot may have arrived from a peer meanwhile, but is not installed yet. */
   #onDurable(snapshotIndex: LogIndex): void {
     const isForLog = this.#elsewhere === undefined;
-    this.#giveUp();
+    const isCheckpoint = this.#isCheckpoint;
+    this.#end();
     if (!isForLog) return;
     this.#owner.work.onSnapshotEnd();
     assert(snapshotIndex <= this.#log.lastIndex(), 'a snapshot lies within the log');
-    const { entriesKept, isInMemory } = this.#retention;
-    const oldest = isInMemory === true ? Math.min(this.#previousIndex, snapshotIndex) : 0;
-    const index = Math.max(snapshotIndex - entriesKept, oldest);
+    const { checkpoints } = this;
+    if (checkpoints === undefined) {
+      const oldest = this.#retention.isInMemory === true ? this.#previousIndex : 0;
+      this.#release(snapshotIndex, oldest, Infinity);
+    } else if (isCheckpoint) {
+      checkpoints.onCheckpoint(snapshotIndex);
+      this.#release(snapshotIndex, this.#previousIndex, checkpoints.releasableIndex);
+      if (checkpoints.isStateWanted) this.begin();
+    } else checkpoints.onStateCopied(this.#snapshotBytes);
+  }
+
+  /** Keeps `entriesKept` entries, but none up to `oldest`, and all after `indexMax`. */
+  #release(snapshotIndex: LogIndex, oldest: LogIndex, indexMax: LogIndex): void {
+    const unneeded = Math.max(snapshotIndex - this.#retention.entriesKept, oldest);
+    const index = Math.min(unneeded, snapshotIndex, indexMax);
     if (index >= this.#log.firstIndex()) this.#log.truncatePrefix(index);
   }
 }

@@ -5,6 +5,7 @@ import type { SnapshotOutcome } from '../transport/snapshot-stream.ts';
 import type { SnapshotSink, SnapshotSource } from '../transport/transport.ts';
 import type { WorkCounts } from '../work/work-counts.ts';
 import type { LocalNode } from './local-node.ts';
+import type { SnapshotTaker } from './snapshot-taker.ts';
 
 interface Owner extends LocalNode {
   readonly log: Log;
@@ -12,6 +13,7 @@ interface Owner extends LocalNode {
 
 export interface SnapshotSender extends Owner {
   readonly work: Pick<WorkCounts, 'onSnapshotSent'>;
+  readonly snapshots: Pick<SnapshotTaker, 'whenSendable' | 'checkpoints'>;
   readonly repairs: { onDamage(error: StorageError): void };
 }
 
@@ -29,6 +31,21 @@ export function streamSnapshot(
 
 /** Fails at once while the newest snapshot is known to be damaged and is being repaired. */
 export function sendNewestSnapshot(
+  owner: SnapshotSender,
+  offer: InstallSnapshot,
+  onDone: (outcome: SnapshotOutcome) => void,
+): void {
+  const { snapshots } = owner;
+  snapshots.whenSendable((isSendable) => {
+    if (!isSendable) return onDone('failed');
+    sendFile(owner, offer, (outcome) => {
+      if (outcome === 'installed') snapshots.checkpoints?.onCopyUsed();
+      onDone(outcome);
+    });
+  });
+}
+
+function sendFile(
   owner: SnapshotSender,
   offer: InstallSnapshot,
   onDone: (outcome: SnapshotOutcome) => void,

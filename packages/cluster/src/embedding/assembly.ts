@@ -1,12 +1,15 @@
 import { randomInt } from 'node:crypto';
 import { withDefaults } from '@bellwether/basics';
+import type { GroupId } from '@bellwether/storage';
 import { completeTiming, DEFAULT_LIMITS, type ClusterOptions } from '../options.ts';
 import { DEFAULT_RETENTION } from '../driver/snapshot-taker.ts';
+import { StateDirectory } from '../durable/state-directory.ts';
 import type { ClusterError } from '../errors.ts';
 import { secretsOf } from '../formation/discovery-options.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { Leadership, NodeStatus } from '../service.ts';
 import { StateMachineService } from '../state-machine-service.ts';
+import { isDurable } from '../state-machine.ts';
 import { ConsensusClient } from '../channel/consensus-client.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { callsWith, type Calls } from './calls.ts';
@@ -29,7 +32,7 @@ export interface ClusterParts<Command, Result, Query, Answer> {
   readonly comparison: ReplicaComparison | undefined;
 }
 
-interface Hooks {
+export interface Hooks {
   readonly onLeadership: (leadership: Leadership) => void;
   readonly onRepair: (repair: NodeStatus['repair']) => void;
   readonly onFatal: (error: ClusterError) => void;
@@ -71,15 +74,19 @@ function withoutRepeats(onEvent: ClusterOptions['onEvent']): OnEvent {
 /**
  * Assembles an embedded node, without starting its consensus.
  *
+ * @param group the number of a named group
  * @throws ClusterError STATE_MACHINE_FAILED if the empty state machine fails the snapshot check
  */
 export function assemble<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
   makeConsensus: MakeConsensus,
   { onLeadership, onRepair, onFatal }: Hooks,
+  group: GroupId | undefined,
 ): ClusterParts<Command, Result, Query, Answer> {
   const snapshotCheck = snapshotCheckFor(options);
-  const consensus = makeConsensus(consensusOptions(options), withoutRepeats(options.onEvent));
+  const onEvent = withoutRepeats(options.onEvent);
+  const consensus = makeConsensus(consensusOptions(options), onEvent);
+  const directory = new StateDirectory(options.dataDir, group);
   const comparison = comparisonFor(options, () => consensus.status.raft.membership.voters);
   const { heartbeatTicks, tickMs } = completeTiming(options.timing);
   const terms = new LeaderTermKeeper({
@@ -90,6 +97,7 @@ export function assemble<Command, Result, Query, Answer>(
   const service = new StateMachineService({
     consensus,
     stateMachine: options.stateMachine,
+    durable: { directory, selfRepair: options.selfRepair !== false, onEvent },
     limits: withDefaults(DEFAULT_LIMITS, options.limits ?? {}),
     leaseReads: options.leaseReads === true,
     comparison,
@@ -137,6 +145,7 @@ function consensusOptions<Command, Result, Query, Answer>(
     logDirectory: options.dataLogDir,
     incarnation: newIncarnation(),
     stateMachineVersion: declaredVersion(options.stateMachine),
+    isDurable: isDurable(options.stateMachine),
     timing: {
       ...completeTiming(options.timing),
       doubtMsMin: holdMsOf(options),
@@ -157,7 +166,7 @@ function snapshotCheckFor<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): SnapshotCheck<Query> | undefined {
   const { id, stateMachine, checkSnapshots = !isProduction() } = options;
-  if (!checkSnapshots) return undefined;
+  if (!checkSnapshots || isDurable(stateMachine)) return undefined;
   try {
     return new SnapshotCheck(stateMachine, (text) => warn(`node ${id}: ${text}`));
   } catch (cause) {

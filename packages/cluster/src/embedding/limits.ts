@@ -10,6 +10,8 @@ export const EMBEDDING_LIMITS = {
   proposalBytesMax: 64 * 1024 * 1024,
   /** Pending reads per node. Default of the `limits` option. */
   readsMax: 65_536,
+  /** A durable state machine commits after this long, and lets the event loop run. */
+  applySliceMs: 10,
   /** Default timeout of a leadership transfer. */
   transferMsMax: 5_000,
   /** Hashes kept for replica comparison, and the interval at which they are exchanged. */

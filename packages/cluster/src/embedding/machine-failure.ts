@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { NodeId } from '@bellwether/raft';
 import { ClusterError, isClusterError, type FailedEntry } from '../errors.ts';
-import type { CommittedBatch } from '../service.ts';
+import type { CommittedEntry } from '../service.ts';
 import { readFramedCommand } from './command-frame.ts';
 import { VersionTooLow } from './machine.ts';
 
@@ -16,15 +16,15 @@ export interface FailureSite {
 export const ENTRY_ID = /^\d{1,16}-[\da-f]{8}$/;
 
 /** The checksum prevents a stale id in the options from matching an entry of another log. */
-export function entryId({ index, timeMs, payload }: CommittedBatch): string {
+export function entryId({ index, timeMs, payload }: CommittedEntry): string {
   const checksum = createHash('sha256').update(`${timeMs} `).update(payload).digest('hex');
   return `${index}-${checksum.slice(0, 8)}`;
 }
 
-/** Describes a failure at the batch's current entry. */
-export function siteOfEntry(batch: CommittedBatch): FailureSite {
-  const { index, term, origin, payload } = batch;
-  const id = entryId(batch);
+/** Describes a failure at an entry. */
+export function siteOfEntry(entry: CommittedEntry): FailureSite {
+  const { index, term, origin, payload } = entry;
+  const id = entryId(entry);
   const command = new Uint8Array(readFramedCommand(payload)?.command ?? payload);
   return {
     where: `apply() at index ${index} (term ${term}, proposed by node ${origin})`,

@@ -1,8 +1,15 @@
 import { isUint8Array } from 'node:util/types';
 import { kindOf } from '@bellwether/basics';
+import { assert } from '../assert.ts';
 import { isClusterError } from '../errors.ts';
 import { FIRST_VERSION } from '../membership/self-report.ts';
-import type { CommandContext, RestoreSink, StateMachine } from '../state-machine.ts';
+import { isDurable } from '../state-machine.ts';
+import type {
+  AnyStateMachine,
+  CommandContext,
+  RestoreSink,
+  StateMachine,
+} from '../state-machine.ts';
 import { frameSnapshot, SnapshotPieces } from './snapshot-frames.ts';
 import { hashOfChunks, hashOfText } from './structural-hash.ts';
 
@@ -24,14 +31,28 @@ export function declaredVersion(
 /** Wraps the user's state machine with its codec, version checks and snapshot framing. */
 export class Machine<Command, Result, Query, Answer> {
   readonly version: number;
-  readonly #machine: StateMachine<Command, Result, Query, Answer>;
-  /** The highest version that a command in the state has needed. */
+  readonly isDurable: boolean;
+  readonly #machine: AnyStateMachine<Command, Result, Query, Answer>;
+  readonly #shouldCompare: ((command: Command) => boolean) | undefined;
+  #isCompared = true;
   #versionUsed = FIRST_VERSION;
   #restoring: SnapshotPieces | undefined;
 
-  constructor(machine: StateMachine<Command, Result, Query, Answer>) {
+  constructor(machine: AnyStateMachine<Command, Result, Query, Answer>) {
     this.#machine = machine;
     this.version = declaredVersion(machine);
+    this.isDurable = isDurable(machine);
+    if (isDurable(machine)) this.#shouldCompare = machine.shouldCompare?.bind(machine);
+  }
+
+  /** The highest version that a command in the state has needed. */
+  get versionUsed(): number {
+    return this.#versionUsed;
+  }
+
+  /** True if replicas compare the result of the latest `apply`. */
+  get isCompared(): boolean {
+    return this.#isCompared;
   }
 
   /** True while the state is being replaced and must not be read. */
@@ -77,6 +98,7 @@ export class Machine<Command, Result, Query, Answer> {
     // Copy, because the state machine may keep a view and the batch's buffer is reused.
     const own = new Uint8Array(bytes);
     const command = codec === undefined ? (own as Command) : codec.decode(own);
+    this.#isCompared = this.#shouldCompare?.(command) ?? true;
     try {
       const result = this.#machine.apply(command, context);
       if (!isThenable(result)) return { outcome: 'done', result };
@@ -93,11 +115,11 @@ export class Machine<Command, Result, Query, Answer> {
   }
 
   snapshot(): Iterator<Uint8Array> {
-    return frameSnapshot(chunksOf(this.#machine), this.#versionUsed);
+    return frameSnapshot(chunksOf(this.#inMemory), this.#versionUsed);
   }
 
   beginRestore(): void {
-    const sink: RestoreSink = this.#machine.restore();
+    const sink: RestoreSink = this.#inMemory.restore();
     this.#restoring = new SnapshotPieces(sink, (version) => this.require(version));
   }
 
@@ -113,7 +135,13 @@ export class Machine<Command, Result, Query, Answer> {
   /** Hashes `digest()` if there is one, else a full snapshot. */
   hashState(): number {
     if (this.#machine.digest !== undefined) return hashOfText(this.#machine.digest());
-    return hashOfChunks(chunksOf(this.#machine));
+    return hashOfChunks(chunksOf(this.#inMemory));
+  }
+
+  get #inMemory(): StateMachine<Command, Result, Query, Answer> {
+    const machine = this.#machine;
+    assert(!isDurable(machine), "DurableState handles a durable state machine's snapshots");
+    return machine;
   }
 }
 

@@ -1,7 +1,8 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { SnapshotTurns } from '../backup/snapshot-turns.ts';
+import { isLocalFailure } from '../durable/local-failure.ts';
 import { ClusterError, CommandRejected } from '../errors.ts';
-import { SnapshotFailure, type CommittedBatch } from '../service.ts';
+import { SnapshotFailure, type CommittedEntry } from '../service.ts';
 import { readFramedCommand } from './command-frame.ts';
 import { entryId, machineFailure, siteOfEntry, SNAPSHOT_CHECK } from './machine-failure.ts';
 import type { FailureSite } from './machine-failure.ts';
@@ -46,21 +47,34 @@ export class Replica<Command, Result, Query, Answer> {
     this.#skippedIndexes = new Set(options.skipEntries?.map((id) => Number.parseInt(id, 10)));
   }
 
-  /** Applies the batch's current command. Returns undefined if that stopped the node. */
-  apply(batch: CommittedBatch): Applied<Result> | undefined {
+  /**
+   * Applies a command. Returns undefined if that stopped the node.
+   *
+   * @throws a durable state machine's local failure
+   */
+  apply(entry: CommittedEntry): Applied<Result> | undefined {
     const { comparison, snapshotCheck } = this.#options;
     let applied: Applied<Result>;
     try {
-      applied = this.#execute(batch);
+      applied = this.#execute(entry);
     } catch (cause) {
-      this.#node.fail(machineFailure(this.#node.id, siteOfEntry(batch), cause));
+      if (this.#machine.isDurable && isLocalFailure(cause)) throw cause;
+      this.#node.fail(machineFailure(this.#node.id, siteOfEntry(entry), cause));
       return undefined;
     }
     if (applied.outcome === 'done') snapshotCheck?.onCommand();
-    if (comparison === undefined) return applied;
-    const where = `the result of apply() at index ${batch.index}`;
-    this.#guard({ where }, () => comparison.onOutcome(batch.index, applied));
+    if (comparison === undefined || !this.#machine.isCompared) return applied;
+    const where = `the result of apply() at index ${entry.index}`;
+    this.#guard({ where }, () => comparison.onOutcome(entry.index, applied));
     return this.#node.hasFailed() ? undefined : applied;
+  }
+
+  /** Passes an entry that a durable state already has. Only its version is recorded. */
+  skip(entry: CommittedEntry): void {
+    const framed = entry.kind === 'command' ? readFramedCommand(entry.payload) : undefined;
+    if (framed === undefined || framed.version <= this.#machine.versionUsed) return;
+    const where = `the command at index ${entry.index}`;
+    this.#guard({ where }, () => this.#machine.require(framed.version));
   }
 
   afterEntry(index: LogIndex): void {
@@ -100,14 +114,14 @@ export class Replica<Command, Result, Query, Answer> {
   }
 
   /** Replicas compare the messages of these rejections, so they must not change between releases. */
-  #execute(batch: CommittedBatch): Applied<Result> {
-    const { index, term, origin, timeMs } = batch;
-    if (this.#skippedIndexes.has(index) && this.#options.skipEntries?.includes(entryId(batch))) {
-      const message = `entry ${entryId(batch)} is skipped, because skipEntries names it`;
+  #execute(entry: CommittedEntry): Applied<Result> {
+    const { index, term, origin, timeMs } = entry;
+    if (this.#skippedIndexes.has(index) && this.#options.skipEntries?.includes(entryId(entry))) {
+      const message = `entry ${entryId(entry)} is skipped, because skipEntries names it`;
       this.#options.onEvent?.(message);
       return { outcome: 'rejected', error: new CommandRejected(message) };
     }
-    const framed = readFramedCommand(batch.payload);
+    const framed = readFramedCommand(entry.payload);
     if (framed === undefined) throw new TypeError('this is not a command of a state machine');
     const { onlyInTerm, version, command } = framed;
     if (onlyInTerm !== undefined && onlyInTerm !== term) {

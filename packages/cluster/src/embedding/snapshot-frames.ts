@@ -29,17 +29,19 @@ export function frameSnapshot(
   version = FIRST_VERSION,
 ): Generator<Uint8Array, void> {
   const iterator = chunks[Symbol.iterator]();
-  return piecesOf(headerOf(version), iterator, iterator.next());
+  return piecesOf(snapshotHeader(version), iterator, iterator.next());
 }
 
-function headerOf(version: number): Uint8Array {
+/** The first piece of a snapshot. */
+export function snapshotHeader(version: number): Uint8Array {
   if (version === FIRST_VERSION) return Uint8Array.of(...MAGIC, 1);
   const header = Uint8Array.of(...MAGIC, 2, 0, 0, 0, 0);
   writeUint32(header, MAGIC.length + 1, version);
   return header;
 }
 
-function versionIn(header: Uint8Array): number {
+/** @throws Error for an unknown format */
+export function versionOfSnapshot(header: Uint8Array): number {
   const [format, ...rest] = header.subarray(MAGIC.length);
   const isOurs = MAGIC.every((byte, at) => header[at] === byte);
   if (isOurs && format === 1 && rest.length === 0) return FIRST_VERSION;
@@ -53,18 +55,19 @@ function* piecesOf(
   first: IteratorResult<Uint8Array>,
 ): Generator<Uint8Array, void> {
   yield header;
-  for (let next = first; next.done !== true; next = chunks.next()) {
-    const chunk = next.value;
-    let at = 0;
-    do {
-      const piece = chunk.subarray(at, at + PIECE_BYTES_MAX);
-      at += piece.length;
-      const framed = new Uint8Array(piece.length + 1);
-      framed[0] = at < chunk.length ? MORE : END;
-      framed.set(piece, 1);
-      yield framed;
-    } while (at < chunk.length);
-  }
+  for (let next = first; next.done !== true; next = chunks.next()) yield* piecesOfChunk(next.value);
+}
+
+export function* piecesOfChunk(chunk: Uint8Array): Generator<Uint8Array, void> {
+  let at = 0;
+  do {
+    const piece = chunk.subarray(at, at + PIECE_BYTES_MAX);
+    at += piece.length;
+    const framed = new Uint8Array(piece.length + 1);
+    framed[0] = at < chunk.length ? MORE : END;
+    framed.set(piece, 1);
+    yield framed;
+  } while (at < chunk.length);
 }
 
 /** Reassembles pieces into chunks for the sink. */
@@ -97,7 +100,7 @@ export class SnapshotPieces {
   }
 
   #readHeader(piece: Uint8Array): void {
-    this.#onVersion(versionIn(piece));
+    this.#onVersion(versionOfSnapshot(piece));
     this.#hasHeader = true;
   }
 }

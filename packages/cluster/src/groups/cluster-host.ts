@@ -5,6 +5,7 @@ import type { BackupInfo, HostBackupOptions } from '../backup/backup-options.ts'
 import { HostBackups } from '../backup/running-node.ts';
 import { Cluster } from '../cluster.ts';
 import type { ConsensusMember } from '../consensus-options.ts';
+import { eraseGroupStates } from '../durable/state-directory.ts';
 import type { MakeConsensus } from '../embedding/assembly.ts';
 import { checkCall, withTimeout, type CallOptions } from '../embedding/call-timeout.ts';
 import type { ReportedMembers } from '../embedding/server-names.ts';
@@ -29,7 +30,7 @@ import { participants, type Member } from '../membership/members.ts';
 import { checkOptions } from '../options-check.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { NodeStatus } from '../service.ts';
-import type { StateMachine } from '../state-machine.ts';
+import type { AnyStateMachine } from '../state-machine.ts';
 import {
   GROUP_OPTIONS,
   type GroupInfo,
@@ -43,7 +44,7 @@ import { Catalogue, livesOn, type GroupRecord } from './service/catalogue.ts';
 import { GroupKeeper } from './service/group-keeper.ts';
 import { checkGroupName, checkGroupNodes, membersOfGroup } from './service/group-plans.ts';
 
-type AnyMachine = StateMachine<unknown, unknown, unknown>;
+type AnyMachine = AnyStateMachine<unknown, unknown, unknown>;
 type AnyGroup = Cluster<unknown, unknown, unknown>;
 type NodeSettings = Omit<ClusterOptions, 'stateMachine'>;
 
@@ -75,6 +76,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       membersOf: membersOfGroup,
       propose: (command) => void this.#cluster.propose(command).catch(ignore),
       onChange: (before, after) => this.#onChange(before, after),
+      // After a failure, the next start or removal tries again.
+      onErase: (kept, newest) => void eraseGroupStates(node.dataDir, kept, newest).catch(ignore),
     });
     this.#backups = new HostBackups(parts.cluster, parts.catalogue, (name) => this.find(name));
     this.#cluster.on('error', (error) => this.#onFatal(error, undefined));
@@ -139,7 +142,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    */
   async group<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     name: string,
-    stateMachine?: StateMachine<Command, Result, Query, Answer>,
+    stateMachine?: AnyStateMachine<Command, Result, Query, Answer>,
     options: GroupOptions = NO_OPTIONS,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
     const { stateMachineFor } = this.#options;
@@ -350,7 +353,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
         onEvent,
         onFatal,
       };
-      const replica = await Cluster.startWithConsensus(options, consensusOf);
+      const replica = await Cluster.startWithConsensus(options, consensusOf, group.id);
       this.#machines.set(replica, stateMachine);
       if (this.#catalogue.groups.get(name)?.id === group.id) this.#open.set(name, replica);
       return replica;

@@ -9,7 +9,13 @@ import type { ByteWriter } from '../wire/bytes.ts';
 /** The settings that a group does not share with its node. */
 export type GroupSettings = Pick<
   ConsensusOptions,
-  'members' | 'start' | 'incarnation' | 'retention' | 'stateMachineVersion' | 'leaseReads'
+  | 'members'
+  | 'start'
+  | 'incarnation'
+  | 'retention'
+  | 'stateMachineVersion'
+  | 'isDurable'
+  | 'leaseReads'
 > & {
   /**
    * Decides what an empty log means. 'created': the group is younger than this process, so this

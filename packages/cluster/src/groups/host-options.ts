@@ -2,7 +2,7 @@ import { CALL_OPTIONS, type CallOptions, type KnownOptions } from '@bellwether/b
 import type { NodeId } from '@bellwether/raft';
 import type { ClusterError } from '../errors.ts';
 import type { ClusterOptions } from '../options.ts';
-import type { StateMachine } from '../state-machine.ts';
+import type { AnyStateMachine } from '../state-machine.ts';
 
 type OfOneGroup = 'stateMachine' | 'leaseReads' | 'onLeadership' | 'onDivergence' | 'onFatal';
 
@@ -15,7 +15,7 @@ export interface HostOptions extends Omit<ClusterOptions, OfOneGroup> {
    * Creates the state machine of a group. If set, this node opens every group placed on it, no
    * matter which node created it. Otherwise it opens only those for which `group` is called.
    */
-  readonly stateMachineFor?: (name: string) => StateMachine<unknown, unknown, unknown>;
+  readonly stateMachineFor?: (name: string) => AnyStateMachine<unknown, unknown, unknown>;
   /**
    * Allows reads with consistency 'lease' in every group. For a second after such a read, its group
    * elects no new leader. The hosts may differ in this option: a group then confirms its reads with

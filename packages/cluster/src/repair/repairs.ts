@@ -116,9 +116,17 @@ export class Repairs {
     this.#begin({ cause: 'damage', reason: faultOf(error) });
   }
 
-  /** The service has found that its state differs from the majority's. */
-  onOutvoted({ reason, donors }: Omit<RebuildReason, 'cause'>): void {
+  /** The files of a durable state are damaged or missing, and no local snapshot holds the state. */
+  onStateMissing(reason: string): void {
+    if (!this.#canRebuild) return this.#node.fail(new Error(reason));
+    this.#record.counts.damage += 1;
+    this.#begin({ cause: 'damage', reason });
+  }
+
+  /** The service has found that its state differs from that of `donors`, or is damaged. */
+  onRebuildRequest({ reason, donors }: Omit<RebuildReason, 'cause'>): void {
     if (this.#node.restorer.isRestoring) return;
+    if (donors === undefined) return this.onStateMissing(reason);
     this.#record.counts.diverged += 1;
     this.#keepState = this.#record.stateKeeper(reason);
     this.#begin({ cause: 'diverged', reason, donors });

@@ -29,6 +29,7 @@ export interface HostedGroupOptions extends Pick<
   | 'selfRepair'
   | 'damagedFiles'
   | 'stateMachineVersion'
+  | 'isDurable'
   | 'onEvent'
 > {
   readonly group: GroupId;

@@ -161,6 +161,7 @@ export class RunningGroups {
         selfRepair: this.#selfRepair,
         damagedFiles: this.#damagedFiles,
         stateMachineVersion,
+        isDurable: settings.isDurable,
         leaseReads: settings.leaseReads,
         age: this.#emptyVoter === 'starts' ? 'created' : age,
         service: {

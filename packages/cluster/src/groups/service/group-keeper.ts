@@ -110,6 +110,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
       retention: options.retention,
       leaseReads: options.leaseReads,
       stateMachineVersion: options.stateMachineVersion,
+      isDurable: options.isDurable,
     };
     const channel = channels.channelOf(group.id, settings, onClosed);
     return new GroupClient({ ...options, ...settings }, onEvent, channel, defaultGroup);

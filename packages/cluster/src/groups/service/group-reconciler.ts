@@ -24,6 +24,8 @@ export interface ReconcilerOptions {
   readonly propose: (command: CatalogueCommand) => void;
   /** Called when a group is found at startup, created, moved or removed. */
   readonly onChange: (before: GroupRecord | undefined, after: GroupRecord | undefined) => void;
+  /** Called when the data of all other groups up to `newest` is erased. */
+  readonly onErase?: (kept: readonly GroupId[], newest: GroupId) => void;
 }
 
 type Milestone = Exclude<Outcome, { type: 'left' }>;
@@ -189,7 +191,9 @@ export class GroupReconciler {
     const { catalogue, channels } = this.#options;
     const listed = [...catalogue.groups.values()].map(({ id }) => id);
     const groups = [...new Set([...listed, ...this.#known.keys(), ...this.#closing])];
-    if (catalogue.newest > 0) channels.order({ type: 'keep', groups, newest: catalogue.newest });
+    if (catalogue.newest === 0) return;
+    channels.order({ type: 'keep', groups, newest: catalogue.newest });
+    this.#options.onErase?.(groups, catalogue.newest);
   }
 }
 

@@ -1,0 +1,364 @@
+import { realTime, sleep } from '@bellwether/basics';
+import type { LogIndex, NodeId } from '@bellwether/raft';
+import { isDiskFull } from '@bellwether/storage';
+import { EMBEDDING_LIMITS } from '../embedding/limits.ts';
+import { machineFailure } from '../embedding/machine-failure.ts';
+import type { Applied, Machine } from '../embedding/machine.ts';
+import type { Replica } from '../embedding/replica.ts';
+import { snapshotHeader, versionOfSnapshot } from '../embedding/snapshot-frames.ts';
+import { ClusterError } from '../errors.ts';
+import type { OnEvent } from '../log-note.ts';
+import { REPAIR_LIMITS } from '../repair/limits.ts';
+import { SnapshotFailure } from '../service.ts';
+import type { CommittedBatch, CommittedEntry, DurableEvents, StoredLog } from '../service.ts';
+import type { DurableStateMachine } from '../state-machine.ts';
+import { DurableState } from './durable-state.ts';
+import { isLocalFailure, isStateDamaged } from './local-failure.ts';
+import type { StateDirectory } from './state-directory.ts';
+
+export interface DurableOptions {
+  readonly directory: StateDirectory;
+  readonly selfRepair: boolean;
+  readonly onEvent: OnEvent;
+}
+
+interface Parts<Command, Result, Query, Answer> {
+  readonly stateMachine: DurableStateMachine<Command, Result, Query, Answer>;
+  readonly machine: Machine<Command, Result, Query, Answer>;
+  readonly replica: Replica<Command, Result, Query, Answer>;
+}
+
+/** The service, as its durable replica sees it. */
+interface Owner<Result> {
+  readonly id: NodeId;
+  readonly hasFailed: () => boolean;
+  readonly fail: (error: ClusterError) => void;
+  /** An entry is stored. `applied` is undefined if its result is not known. */
+  readonly settle: (entry: CommittedEntry, applied: Applied<Result> | undefined) => void;
+  /** The state is readable, and has every entry up to `index`. */
+  readonly onProgress: (index: LogIndex) => void;
+  readonly onRestored: (index: LogIndex) => void;
+  /** Requests a peer's state. Returns false if there will be none. */
+  readonly rebuild: (reason: string) => boolean;
+}
+
+/**
+ * Keeps a durable state machine in step with the log. The consensus delivers every entry after its
+ * newest snapshot, and those that the state already has are skipped here.
+ */
+export class DurableReplica<Command, Result, Query, Answer> implements DurableEvents {
+  readonly #machine: Machine<Command, Result, Query, Answer>;
+  readonly #replica: Replica<Command, Result, Query, Answer>;
+  readonly #owner: Owner<Result>;
+  readonly #options: DurableOptions;
+  readonly #state: DurableState;
+  /** The event that is being handled. Events never overlap. */
+  #work: Promise<unknown> = Promise.resolve();
+  #deliveredIndex: LogIndex = 0;
+  /** Set while the closed state has entries that the log has lost. It may be of another history. */
+  #aheadReason: string | undefined;
+  /** Found by a flush, and repaired at the next entry. */
+  #flushDamage: Error | undefined;
+  #restoreFailure: { readonly error: unknown } | undefined;
+  /** Time spent on entries since the event loop was last given a turn. */
+  #busyMs = 0;
+  #isWaitingForSpace = false;
+  #closed: Promise<void> | undefined;
+
+  constructor(
+    { stateMachine, machine, replica }: Parts<Command, Result, Query, Answer>,
+    options: DurableOptions,
+    owner: Owner<Result>,
+  ) {
+    this.#machine = machine;
+    this.#replica = replica;
+    this.#owner = owner;
+    this.#options = options;
+    this.#state = new DurableState(stateMachine, machine, options.directory);
+  }
+
+  get isReadable(): boolean {
+    return this.#state.isOpen;
+  }
+
+  /** True if the state waits for a leader to replace it. */
+  get isAhead(): boolean {
+    return this.#aheadReason !== undefined;
+  }
+
+  async open(log: StoredLog): Promise<string | undefined> {
+    let problem: string | undefined;
+    await this.#handle('open()', async () => {
+      if (log.header !== undefined) this.#machine.require(versionOfSnapshot(log.header));
+      this.#deliveredIndex = log.snapshotIndex;
+      problem = await this.#openAt(log);
+      if (problem === undefined) return;
+      await this.#state.close();
+      if (log.isCheckpoint && !(log.hasPeers && this.#options.selfRepair)) this.#failLost(problem);
+    });
+    return problem;
+  }
+
+  apply(batch: CommittedBatch): Promise<void> {
+    const entries: CommittedEntry[] = [];
+    while (batch.next()) {
+      const { index, term, kind, isOwn, origin, sequence, timeMs, payload } = batch;
+      entries.push({ index, term, kind, isOwn, origin, sequence, timeMs, payload });
+    }
+    return this.#handle('commit()', async () => {
+      await this.#replaceIfAhead();
+      this.#deliveredIndex = batch.index;
+      let at = 0;
+      while (at < entries.length && this.#isRunning) at = await this.#applyRun(entries, at);
+      for (const entry of entries.slice(at)) this.#owner.settle(entry, undefined);
+    });
+  }
+
+  /** The only chunk of a checkpoint is the header, which has the state machine's version. */
+  async *checkpoint(): AsyncGenerator<Uint8Array> {
+    this.#checkRunning();
+    try {
+      await this.#state.flush();
+    } catch (cause) {
+      if (isStateDamaged(cause)) this.#flushDamage = cause;
+      // A later flush could succeed without having written what this one lost.
+      else if (!isDiskFull(cause)) this.#owner.fail(this.#failure('flush()', cause));
+      throw new SnapshotFailure(`the state machine threw in flush(): ${String(cause)}`, { cause });
+    }
+    yield snapshotHeader(this.#machine.versionUsed);
+  }
+
+  snapshot(purpose: 'log' | 'backup' = 'log'): AsyncIterableIterator<Uint8Array> {
+    this.#checkRunning();
+    if (purpose === 'log' && this.#deliveredIndex < this.#state.index) {
+      throw new SnapshotFailure('the log has not been read up to the stored state yet');
+    }
+    return this.#state.snapshot();
+  }
+
+  beginRestore(): Promise<void> {
+    this.#restoreFailure = undefined;
+    return this.#restoreStep(async () => {
+      await this.#setAsideIfAhead();
+      await this.#state.beginRestore();
+      this.#flushDamage = undefined;
+    });
+  }
+
+  restoreChunk(chunk: Uint8Array): Promise<void> {
+    return this.#restoreStep(() => this.#state.restorePiece(chunk));
+  }
+
+  async endRestore(index: LogIndex): Promise<string | undefined> {
+    await this.#restoreStep(async () => {
+      await this.#state.endRestore(index);
+      this.#deliveredIndex = index;
+      this.#onSpace();
+      this.#owner.onRestored(index);
+    });
+    const failure = this.#restoreFailure;
+    if (failure === undefined) return undefined;
+    await this.#handle('restore()', async () => {
+      await this.#state.close();
+      await this.#awaitSpace(failure.error, REPAIR_LIMITS.snapshotRetryMs);
+    });
+    return String(failure.error);
+  }
+
+  /** Never rejects: the log has everything that an unclean close may lose. */
+  close(): Promise<void> {
+    return (this.#closed ??= this.#work
+      .then(() => this.#state.close())
+      .catch((cause) => this.#report(`the state machine threw in close(): ${String(cause)}`)));
+  }
+
+  get #isStopped(): boolean {
+    return this.#closed !== undefined || this.#owner.hasFailed();
+  }
+
+  get #isRunning(): boolean {
+    return this.#state.isOpen && !this.#isStopped;
+  }
+
+  #checkRunning(): void {
+    if (this.#flushDamage !== undefined) throw new SnapshotFailure(this.#flushDamage.message);
+    if (!this.#isRunning) throw new SnapshotFailure('the state machine is closed');
+  }
+
+  #handle(where: string, work: () => Promise<void>): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    return (this.#work = work().catch((cause: unknown) => {
+      if (this.#closed === undefined) this.#owner.fail(this.#failure(where, cause));
+    }));
+  }
+
+  /** Returns the reason why the state cannot continue from the log's snapshot, if there is one. */
+  async #openAt(log: StoredLog): Promise<string | undefined> {
+    const { path } = this.#state.directory;
+    try {
+      await this.#reopen();
+    } catch (error) {
+      if (!isStateDamaged(error) || !this.#options.selfRepair) throw error;
+      if (log.snapshotIndex > 0) return `the state in ${path} is damaged: ${error.message}`;
+      await this.#setAside(`is damaged (${error.message}), and is rebuilt from the log`);
+      await this.#reopen();
+    }
+    const { index } = this.#state;
+    if (index < log.snapshotIndex) {
+      return `the state in ${path} is at index ${index}, but the log needs ${log.snapshotIndex}`;
+    }
+    if (index <= log.lastIndex) return void this.#owner.onProgress(index);
+    await this.#state.close();
+    this.#aheadReason = `is at index ${index}, but the log ends at ${log.lastIndex}`;
+    const problem = `the state in ${path} ${this.#aheadReason}`;
+    if (!log.hasPeers || !this.#options.selfRepair) this.#failLost(problem);
+    return log.snapshotIndex > 0 ? problem : undefined;
+  }
+
+  /** A log that was lost is being delivered again from its first entry. */
+  async #replaceIfAhead(): Promise<void> {
+    if (!this.isAhead) return;
+    await this.#setAsideIfAhead();
+    await this.#reopen();
+  }
+
+  /** Deferred until there is a replacement: a log on a disk that was not mounted may return. */
+  async #setAsideIfAhead(): Promise<void> {
+    if (this.#aheadReason !== undefined) await this.#setAside(this.#aheadReason);
+    this.#aheadReason = undefined;
+  }
+
+  async #setAside(reason: string): Promise<void> {
+    await this.#state.close();
+    const kept = await this.#state.directory.setAside();
+    this.#report(`the state machine's state ${reason}. Its files are kept in ${kept}`);
+  }
+
+  /** Applies and commits entries for one time slice. Returns the position of the next entry. */
+  async #applyRun(entries: readonly CommittedEntry[], from: number): Promise<number> {
+    const outcomes: (Applied<Result> | undefined)[] = [];
+    const beganMs = realTime.nowMs();
+    try {
+      if (this.#flushDamage !== undefined) throw this.#flushDamage;
+      const index = this.#applySlice(entries, from, outcomes, beganMs);
+      if (this.#isStopped) return from;
+      if (index > this.#state.index) await this.#state.commit(index);
+      this.#onSpace();
+    } catch (error) {
+      if (!isLocalFailure(error)) throw error;
+      await this.#recover(error);
+    }
+    let at = from;
+    for (const outcome of outcomes) {
+      if (entries[at]!.index > this.#state.index) break;
+      this.#owner.settle(entries[at++]!, outcome);
+    }
+    if (this.#isRunning) this.#owner.onProgress(this.#state.index);
+    await this.#pace(realTime.nowMs() - beganMs);
+    return at;
+  }
+
+  /** Returns the index of the last entry. */
+  #applySlice(
+    entries: readonly CommittedEntry[],
+    from: number,
+    outcomes: (Applied<Result> | undefined)[],
+    beganMs: number,
+  ): LogIndex {
+    for (let at = from; ; at += 1) {
+      const entry = entries[at]!;
+      if (entry.index <= this.#state.index) {
+        this.#replica.skip(entry);
+        outcomes.push(undefined);
+      } else {
+        outcomes.push(entry.kind === 'command' ? this.#replica.apply(entry) : undefined);
+        this.#replica.afterEntry(entry.index);
+      }
+      if (at === entries.length - 1 || this.#state.needsCommit || this.#isStopped)
+        return entry.index;
+      if (realTime.nowMs() - beganMs >= EMBEDDING_LIMITS.applySliceMs) return entry.index;
+    }
+  }
+
+  /** A backlog must not block the event loop. */
+  async #pace(tookMs: number): Promise<void> {
+    this.#busyMs += tookMs;
+    if (this.#busyMs < EMBEDDING_LIMITS.applySliceMs) return;
+    this.#busyMs = 0;
+    await new Promise((resolve) => realTime.setImmediate(() => resolve(undefined)));
+  }
+
+  /** Reopening discards the changes that were not committed. */
+  async #recover(error: Error): Promise<void> {
+    try {
+      if (isStateDamaged(error) || !this.#options.selfRepair) throw error;
+      const { index } = this.#state;
+      await this.#reopen();
+      if (this.#state.index < index) {
+        throw new Error(`open() returned ${this.#state.index}, although ${index} was committed`);
+      }
+      this.#owner.onProgress(this.#state.index);
+      await this.#awaitSpace(error);
+    } catch (cause) {
+      if (!isStateDamaged(cause)) throw cause;
+      await this.#state.close();
+      const problem = `the state in ${this.#state.directory.path} is damaged: ${cause.message}`;
+      if (!this.#owner.rebuild(problem)) this.#failLost(problem);
+    }
+  }
+
+  async #reopen(): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#state.open();
+      } catch (error) {
+        await this.#awaitSpace(error);
+        if (this.#isStopped) throw error;
+      }
+    }
+  }
+
+  /** The rest of a failed restore is ignored, until `endRestore` asks for it to be repeated. */
+  #restoreStep(step: () => Promise<void>): Promise<void> {
+    return this.#handle('restore()', async () => {
+      try {
+        if (this.#restoreFailure === undefined) await step();
+      } catch (error) {
+        if (!isDiskFull(error)) throw error;
+        this.#restoreFailure = { error };
+      }
+    });
+  }
+
+  /** @throws `error`, unless the disk is full and the node may wait */
+  async #awaitSpace(error: unknown, waitMs: number = REPAIR_LIMITS.spaceRetryMs): Promise<void> {
+    if (!isDiskFull(error) || !this.#options.selfRepair) throw error;
+    if (!this.#isWaitingForSpace) {
+      const { path } = this.#state.directory;
+      this.#report(`the disk of ${path} is full: this node applies nothing until it has space`);
+    }
+    this.#isWaitingForSpace = true;
+    await sleep(waitMs);
+  }
+
+  #onSpace(): void {
+    if (!this.#isWaitingForSpace) return;
+    this.#isWaitingForSpace = false;
+    this.#options.onEvent('the state machine has disk space again', { event: 'diskHasSpace' });
+  }
+
+  #report(text: string): void {
+    this.#options.onEvent(text, { event: 'damageFound' });
+  }
+
+  #failLost(problem: string): void {
+    const remedy = 'No peer can replace it: restore a backup, or put the missing files back';
+    this.#owner.fail(new ClusterError('STATE_DAMAGED', `${problem}. ${remedy}`));
+  }
+
+  #failure(where: string, cause: unknown): ClusterError {
+    if (isStateDamaged(cause)) return cause;
+    const remedy = 'Correct the cause and start the node again';
+    return machineFailure(this.#owner.id, { where, remedy }, cause);
+  }
+}
