@@ -9,8 +9,9 @@ export const SQL_LIMITS = {
   statementBytesMax: 1 * MIB,
   /** A whole write, with its parameters or arguments. It fits the cluster's 4 MiB command. */
   commandBytesMax: 4 * MIB - KIB,
-  /** SQLite's own limit for one statement. */
+  /** SQLite's own limits for one statement. */
   parametersMax: 32_766,
+  columnsMax: 2000,
   batchStatementsMax: 10_000,
   /** The result of one call, which is held in memory. */
   resultRowsMax: 100_000,

@@ -1,0 +1,222 @@
+/*
+ * The layout of a command in the log. Numbers are little-endian.
+ *
+ *     format u8 (1) | kind u8 | fields
+ *
+ *     1 statements    seed | count u32 | count x (sql | count u32 | count x value)
+ *     2 script        seed | sql
+ *     3 transaction   seed | name | arguments, as bytes of valueCodec
+ *     4 migrate       seed | number u32 | name | sql
+ *     5 check         cursor
+ *
+ * A seed has 16 bytes. Bytes are a length u32 and the contents; text is its bytes in UTF-8. A value
+ * is a tag u8 and then nothing (0, NULL), an f64 (1), an i64 (2), text (3) or bytes (4).
+ */
+import type { Codec } from '@bellwether/cluster';
+import type { SqlValue } from '../types.ts';
+
+export interface BoundStatement {
+  readonly sql: string;
+  /** One for each placeholder. */
+  readonly values: readonly SqlValue[];
+}
+
+/** The seed is the proposer's randomness for `random()` and `randomblob()`. */
+type Write<Kind, Fields> = Readonly<{ kind: Kind; seed: Uint8Array } & Fields>;
+
+export type Command =
+  | Write<'statements', { statements: readonly BoundStatement[] }>
+  | Write<'script', { sql: string }>
+  | Write<'transaction', { name: string; args: Uint8Array }>
+  | Write<'migrate', { number: number; name: string; sql: string }>
+  | { readonly kind: 'check'; readonly cursor: string };
+
+export type CommandOf<Kind> = Extract<Command, { kind: Kind }>;
+
+export const SEED_BYTES = 16;
+
+const FORMAT = 1;
+const KIND = { statements: 1, script: 2, transaction: 3, migrate: 4, check: 5 } as const;
+const TAG = { null: 0, number: 1, bigint: 2, text: 3, bytes: 4 } as const;
+
+export const commandCodec: Codec<Command> = {
+  encode(command) {
+    const buffer = Buffer.allocUnsafe(encodedBytes(command));
+    writeCommand(new Output(buffer), command);
+    return buffer;
+  },
+  decode: (bytes) => readCommand(new Input(bytes)),
+};
+
+export function encodedBytes(command: Command): number {
+  const output = new Output(undefined);
+  writeCommand(output, command);
+  return output.offset;
+}
+
+function writeCommand(output: Output, command: Command): Output {
+  output.u8(FORMAT).u8(KIND[command.kind]);
+  if (command.kind === 'check') return output.text(command.cursor);
+  output.raw(command.seed);
+  switch (command.kind) {
+    case 'script':
+      return output.text(command.sql);
+    case 'transaction':
+      return output.text(command.name).bytes(command.args);
+    case 'migrate':
+      return output.u32(command.number).text(command.name).text(command.sql);
+    case 'statements':
+      output.u32(command.statements.length);
+      for (const { sql, values } of command.statements) {
+        output.text(sql).u32(values.length);
+        for (const value of values) writeValue(output, value);
+      }
+      return output;
+  }
+}
+
+function writeValue(output: Output, value: SqlValue): Output {
+  if (typeof value === 'number') return output.u8(TAG.number).f64(value);
+  if (typeof value === 'string') return output.u8(TAG.text).text(value);
+  if (typeof value === 'bigint') return output.u8(TAG.bigint).i64(value);
+  return value === null ? output.u8(TAG.null) : output.u8(TAG.bytes).bytes(value);
+}
+
+function readCommand(input: Input): Command {
+  const format = input.u8();
+  if (format !== FORMAT) throw unknown('format', format);
+  const kind = input.u8();
+  if (kind === KIND.check) return { kind: 'check', cursor: input.text() };
+  const seed = input.raw(SEED_BYTES);
+  switch (kind) {
+    case KIND.statements:
+      return { kind: 'statements', seed, statements: input.list(readStatement) };
+    case KIND.script:
+      return { kind: 'script', seed, sql: input.text() };
+    case KIND.transaction:
+      return { kind: 'transaction', seed, name: input.text(), args: input.bytes() };
+    case KIND.migrate:
+      return { kind: 'migrate', seed, number: input.u32(), name: input.text(), sql: input.text() };
+    default:
+      throw unknown('kind', kind);
+  }
+}
+
+const readStatement = (input: Input): BoundStatement => ({
+  sql: input.text(),
+  values: input.list(readValue),
+});
+
+function readValue(input: Input): SqlValue {
+  const tag = input.u8();
+  if (tag === TAG.number) return input.f64();
+  if (tag === TAG.text) return input.text();
+  if (tag === TAG.null) return null;
+  if (tag === TAG.bigint) return input.i64();
+  if (tag === TAG.bytes) return input.bytes();
+  throw unknown('value tag', tag);
+}
+
+const unknown = (field: string, value: number): Error =>
+  new Error(`an SQL command has the unknown ${field} ${value}: upgrade this replica`);
+
+/** Without a buffer, it only measures. */
+class Output {
+  offset = 0;
+  readonly #buffer: Buffer | undefined;
+
+  constructor(buffer: Buffer | undefined) {
+    this.#buffer = buffer;
+  }
+
+  u8(value: number): this {
+    this.#buffer?.writeUInt8(value, this.offset);
+    return this.#advance(1);
+  }
+
+  u32(value: number): this {
+    this.#buffer?.writeUInt32LE(value, this.offset);
+    return this.#advance(4);
+  }
+
+  f64(value: number): this {
+    this.#buffer?.writeDoubleLE(value, this.offset);
+    return this.#advance(8);
+  }
+
+  i64(value: bigint): this {
+    this.#buffer?.writeBigInt64LE(value, this.offset);
+    return this.#advance(8);
+  }
+
+  raw(bytes: Uint8Array): this {
+    this.#buffer?.set(bytes, this.offset);
+    return this.#advance(bytes.length);
+  }
+
+  bytes(bytes: Uint8Array): this {
+    return this.u32(bytes.length).raw(bytes);
+  }
+
+  text(text: string): this {
+    const length = this.#buffer?.write(text, this.offset + 4) ?? Buffer.byteLength(text);
+    return this.u32(length).#advance(length);
+  }
+
+  #advance(bytes: number): this {
+    this.offset += bytes;
+    return this;
+  }
+}
+
+class Input {
+  readonly #buffer: Buffer;
+  #offset = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#buffer = Buffer.isBuffer(bytes)
+      ? bytes
+      : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  u8(): number {
+    return this.#buffer.readUInt8(this.#take(1));
+  }
+
+  u32(): number {
+    return this.#buffer.readUInt32LE(this.#take(4));
+  }
+
+  f64(): number {
+    return this.#buffer.readDoubleLE(this.#take(8));
+  }
+
+  i64(): bigint {
+    return this.#buffer.readBigInt64LE(this.#take(8));
+  }
+
+  raw(length: number): Uint8Array {
+    return this.#buffer.subarray(this.#take(length), this.#offset);
+  }
+
+  bytes(): Uint8Array {
+    return this.raw(this.u32());
+  }
+
+  text(): string {
+    return this.#buffer.toString('utf8', this.#take(this.u32()), this.#offset);
+  }
+
+  list<T>(read: (input: Input) => T): T[] {
+    const items: T[] = [];
+    for (let left = this.u32(); left > 0; left--) items.push(read(this));
+    return items;
+  }
+
+  /** Returns the offset of the next bytes, and moves past them. */
+  #take(bytes: number): number {
+    this.#offset += bytes;
+    if (this.#offset > this.#buffer.length) throw new Error('an SQL command is truncated');
+    return this.#offset - bytes;
+  }
+}

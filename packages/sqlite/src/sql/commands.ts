@@ -1,0 +1,97 @@
+/** The commands of the log. Their builders run on the proposer, and refuse what they can there. */
+import { randomFillSync } from 'node:crypto';
+import { kindOf } from '@bellwether/basics';
+import { valueCodec } from '@bellwether/cluster';
+import { SqlError } from '../errors.ts';
+import { SQL_LIMITS } from '../limits.ts';
+import type { Statement } from '../types.ts';
+import { checkedText, checkInWrite, classify, classifyScript } from './classify.ts';
+import {
+  type BoundStatement,
+  type Command,
+  type CommandOf,
+  encodedBytes,
+  SEED_BYTES,
+} from './command-codec.ts';
+import { atStatement } from './failures.ts';
+import { badArgument, valuesFor, wellFormed } from './parameters.ts';
+
+export { type Command, commandCodec } from './command-codec.ts';
+
+export const argumentsCodec = valueCodec<readonly unknown[]>();
+
+export function statementCommand(statement: Statement): CommandOf<'statements'> {
+  return withinLimit({ kind: 'statements', seed: newSeed(), statements: [bind(statement)] });
+}
+
+export function batchCommand(batch: readonly (string | Statement)[]): CommandOf<'statements'> {
+  if (!Array.isArray(batch)) throw badArgument(`the batch is ${kindOf(batch)}: pass an array`);
+  if (batch.length > SQL_LIMITS.batchStatementsMax) {
+    throw tooLarge(`a batch has ${batch.length} statements`, SQL_LIMITS.batchStatementsMax);
+  }
+  const statements = Array.from(batch, (statement: string | Statement, at) => {
+    try {
+      return bind(typeof statement === 'string' ? { sql: statement } : statement);
+    } catch (error) {
+      throw atStatement(error, at);
+    }
+  });
+  return withinLimit({ kind: 'statements', seed: newSeed(), statements });
+}
+
+export function scriptCommand(sql: string): CommandOf<'script'> {
+  const command = withinLimit({ kind: 'script', seed: newSeed(), sql: checkedText(sql) });
+  classifyScript(sql);
+  return command;
+}
+
+/** @param number the migration's position in the list, from 1 */
+export function migrateCommand(number: number, name: string, sql: string): CommandOf<'migrate'> {
+  const script = scriptCommand(sql);
+  return withinLimit({ ...script, kind: 'migrate', number, name: wellFormed(name) });
+}
+
+export function transactionCommand(
+  name: string,
+  args: readonly unknown[],
+): CommandOf<'transaction'> {
+  let bytes: Uint8Array;
+  try {
+    bytes = argumentsCodec.encode(args);
+  } catch (cause) {
+    const message = `an argument of ${name} cannot be replicated: ${(cause as Error).message}`;
+    throw new SqlError('SQL_BAD_ARGUMENT', message, { cause });
+  }
+  return withinLimit({ kind: 'transaction', seed: newSeed(), name, args: bytes });
+}
+
+function bind(statement: Statement): BoundStatement {
+  if (typeof statement !== 'object' || statement === null) {
+    throw badArgument(`the statement is ${kindOf(statement)}: pass { sql, params }`);
+  }
+  const classified = classify(statement.sql);
+  checkInWrite(classified);
+  return { sql: classified.sql, values: valuesFor(classified.placeholders, statement.params) };
+}
+
+function withinLimit<C extends Command>(command: C): C {
+  const bytes = encodedBytes(command);
+  if (bytes <= SQL_LIMITS.commandBytesMax) return command;
+  throw tooLarge(`a write has ${bytes} bytes`, SQL_LIMITS.commandBytesMax);
+}
+
+const tooLarge = (fault: string, limit: number): SqlError =>
+  new SqlError('SQL_TOO_LARGE', `${fault}, and the limit is ${limit}: split it into several calls`);
+
+/** One call of the system's generator costs as much as a whole command, so it serves many. */
+const SEEDS_PER_POOL = 256;
+let pool = new Uint8Array(0);
+let poolOffset = 0;
+
+function newSeed(): Uint8Array {
+  if (poolOffset === pool.length) {
+    pool = randomFillSync(new Uint8Array(SEEDS_PER_POOL * SEED_BYTES));
+    poolOffset = 0;
+  }
+  return pool.subarray(poolOffset, (poolOffset += SEED_BYTES));
+}

@@ -1,0 +1,227 @@
+/** Executes users' statements on the writer's connection. The writer owns the transactions. */
+import type { ResultSet, SqlValue } from '../types.ts';
+import { SqlCache } from './cache.ts';
+import { checkInWrite, type Classified, classify } from './classify.ts';
+import type { Connection } from './connection.ts';
+import type { NativeStatement, Prepared } from './driver.ts';
+import { refused, translate } from './failures.ts';
+import { DeterministicFunctions, type Inputs } from './functions.ts';
+import {
+  defineGuardFunctions,
+  dropGuards,
+  rowidCheck,
+  unguardedTablesOf,
+  updateGuards,
+} from './guards.ts';
+import { nativeArguments } from './parameters.ts';
+import { USE_QUERY } from './refusals.ts';
+import { columnsOf, readRows, type ResultBudget } from './rows.ts';
+import { Schema, type Table } from './schema.ts';
+import { fromInteger } from './values.ts';
+
+/** A statement, and what it can do under the current schema. */
+export interface Plan {
+  readonly statement: Classified;
+  /** Whether its outcome is the same if it shares an SQLite transaction with other commands. */
+  readonly isGroupable: boolean;
+  readonly tables: readonly string[];
+  readonly hasTriggers: boolean;
+  readonly rowidChecks: readonly (() => void)[];
+  /** Both are set when it first runs. */
+  prepared: Prepared | undefined;
+  columns: readonly string[] | undefined;
+}
+
+const NO_COLUMNS: readonly string[] = Object.freeze([]);
+
+export class Executor {
+  /** The tables that the current command may have changed. */
+  changed: (readonly string[])[] = [];
+  /** Whether the current command has tried to change the schema. */
+  hasDefined = false;
+  readonly #connection: Connection;
+  readonly #functions: DeterministicFunctions;
+  readonly #plans = new SqlCache((sql) => this.planFor(classify(sql)));
+  readonly #counters: NativeStatement;
+  #schema: Schema | undefined;
+  #isSchemaStale = true;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.#functions = new DeterministicFunctions(connection);
+    defineGuardFunctions(connection);
+    this.#counters = connection.prepare(
+      'SELECT changes(), last_insert_rowid(), total_changes()',
+    ).native;
+  }
+
+  startCommand(inputs: Inputs): void {
+    this.#functions.startCommand(inputs);
+    this.changed = [];
+    this.hasDefined = false;
+  }
+
+  /** Returns the schema, after updating it and the guards if a statement has changed it. */
+  currentSchema(): Schema {
+    if (this.#isSchemaStale) {
+      this.#schema = new Schema(this.#connection, this.#schema);
+      updateGuards(this.#connection, this.#schema);
+      this.#isSchemaStale = false;
+    }
+    return this.#schema!;
+  }
+
+  /**
+   * Gives SQLite the schema and statistics that a restart would. Only some builds collect and use
+   * sqlite_stat4, and with it they would choose other plans, and visit rows in another order.
+   */
+  reloadSchema(): void {
+    this.#connection.exec('DROP TABLE IF EXISTS main.sqlite_stat4; PRAGMA writable_schema = RESET');
+    this.#forgetSchema();
+  }
+
+  /** Returns a cached plan, which is valid until the schema changes. */
+  plan(sql: string): Plan {
+    return this.#plans.get(sql);
+  }
+
+  planFor(statement: Classified): Plan {
+    checkInWrite(statement);
+    const schema = this.currentSchema();
+    const local = statement.localSources.find((name) => schema.find(name) === undefined);
+    if (local !== undefined) throw refused(`${local} in a write`, USE_QUERY);
+    const reach = reachOf(schema, statement);
+    const created = statement.targets.filter((name) => schema.find(name) === undefined);
+    const unguarded = isModification(statement)
+      ? reach.flatMap((table) => unguardedTablesOf(schema, table))
+      : [];
+    return {
+      statement,
+      isGroupable: isGroupable(schema, statement, reach),
+      tables: [...reach.map(({ name }) => name), ...created],
+      hasTriggers: reach.some((table) => table.hasTriggers),
+      rowidChecks: unguarded.map((table) => rowidCheck(this.#connection, table)),
+      prepared: undefined,
+      columns: undefined,
+    };
+  }
+
+  /** After an error, the caller must undo what the statement has changed. */
+  execute(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
+    const { statement } = plan;
+    const args = nativeArguments(statement.placeholders, values);
+    try {
+      if (isModification(statement)) return this.#modify(plan, args, budget);
+      if (statement.isQuery) return this.#read(plan, args, budget);
+      if (statement.kind === 'setting') this.#connection.exec(statement.sql);
+      else if (statement.kind !== 'ignored') this.#define(plan, args);
+      return { changes: 0, lastInsertRowid: 0, columns: NO_COLUMNS, rows: [] };
+    } catch (error) {
+      throw translate(error);
+    }
+  }
+
+  /** Executes a query as far as its first row. */
+  first(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
+    try {
+      const { native } = this.#prepared(plan);
+      const row = native.get(...nativeArguments(plan.statement.placeholders, values));
+      const rows = row === undefined ? [] : [budget.accept(row)];
+      return {
+        changes: 0,
+        lastInsertRowid: 0,
+        columns: (plan.columns ??= columnsOf(native)),
+        rows,
+      };
+    } catch (error) {
+      throw translate(error);
+    }
+  }
+
+  #prepared(plan: Plan): Prepared {
+    return (plan.prepared ??= this.#connection.prepare(plan.statement.sql));
+  }
+
+  #read(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
+    const { native } = this.#prepared(plan);
+    const rows = readRows(native, args, budget);
+    return { changes: 0, lastInsertRowid: 0, columns: (plan.columns ??= columnsOf(native)), rows };
+  }
+
+  #modify(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
+    // A trigger can change rows even if its statement changes none.
+    const totalBefore = plan.hasTriggers ? this.#readCounters()[2] : undefined;
+    const { native, returnsRows } = this.#prepared(plan);
+    let result: ResultSet;
+    if (returnsRows) {
+      const { columns, rows } = this.#read(plan, args, budget);
+      const [changes, rowid] = this.#readCounters();
+      result = { changes: Number(changes), lastInsertRowid: fromInteger(rowid), columns, rows };
+    } else {
+      const { changes, lastInsertRowid } = native.run(...args);
+      const rowid = fromInteger(lastInsertRowid);
+      result = { changes: Number(changes), lastInsertRowid: rowid, columns: NO_COLUMNS, rows: [] };
+    }
+    for (const check of plan.rowidChecks) check();
+    if (result.changes > 0 || (plan.hasTriggers && this.#readCounters()[2] !== totalBefore)) {
+      this.changed.push(plan.tables);
+    }
+    return result;
+  }
+
+  #readCounters(): [changes: bigint, lastRowid: bigint, totalChanges: bigint] {
+    return this.#counters.get() as [bigint, bigint, bigint];
+  }
+
+  #define({ statement, tables }: Plan, args: readonly unknown[]): void {
+    const versionBefore = this.#schemaVersion();
+    this.hasDefined = true;
+    this.#forgetSchema();
+    if (statement.kind === 'alterTable') dropGuards(this.#connection, statement.targets[0]!);
+    this.#functions.isClockRefused = statement.kind !== 'createTable';
+    try {
+      this.#connection.prepare(statement.sql).native.run(...args);
+    } finally {
+      this.#functions.isClockRefused = false;
+    }
+    if (this.#schemaVersion() !== versionBefore) this.changed.push(tables);
+    if (statement.kind === 'analyze') this.reloadSchema();
+  }
+
+  #schemaVersion(): unknown {
+    return this.#connection.query('PRAGMA main.schema_version')[0]![0];
+  }
+
+  #forgetSchema(): void {
+    this.#isSchemaStale = true;
+    this.#plans.clear();
+  }
+}
+
+const isModification = ({ kind }: Classified): boolean => kind === 'insert' || kind === 'modify';
+
+/** The existing tables that a statement can change. */
+function reachOf(schema: Schema, statement: Classified): Table[] {
+  const { kind, targets } = statement;
+  const reach = targets.flatMap((name) => {
+    const table = schema.find(name);
+    if (table === undefined) return [];
+    const onlyAdds = kind === 'insert' && !table.hasTriggers && !table.replacesOnConflict;
+    const spreads = kind === 'dropTable' || (isModification(statement) && !onlyAdds);
+    return spreads ? schema.reachOf(table) : [table];
+  });
+  // Node.js 22 cannot put SQLite into the defensive mode that would prevent this.
+  const shadow = reach.find(({ type }) => type === 'shadow');
+  if (shadow === undefined) return reach;
+  throw refused(`changing ${shadow.name}`, 'it belongs to a virtual table; change that instead');
+}
+
+/**
+ * COMMIT checks deferred foreign keys and writes full-text indexes, and `changes()` would count the
+ * previous command.
+ */
+function isGroupable(schema: Schema, statement: Classified, reach: readonly Table[]): boolean {
+  if (!statement.isQuery && !isModification(statement)) return false;
+  if (statement.callsChanges || schema.callsChanges) return false;
+  return !reach.some(({ isDeferred, type }) => isDeferred || type === 'virtual');
+}

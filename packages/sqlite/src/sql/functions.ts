@@ -1,0 +1,140 @@
+/** Replaces SQLite's clock and random numbers with those of the command. */
+import { type Cipher, createCipheriv, createHash } from 'node:crypto';
+import { SqlError } from '../errors.ts';
+import { SQL_LIMITS } from '../limits.ts';
+import type { SqlValue } from '../types.ts';
+import { SqlCache } from './cache.ts';
+import { type Connection, openConnection } from './connection.ts';
+import type { NativeStatement } from './driver.ts';
+import { translate } from './failures.ts';
+import {
+  checkTimeModifier,
+  DATE_FUNCTIONS,
+  LOCAL_FUNCTIONS,
+  localFunctionRefused,
+} from './refusals.ts';
+import { fold } from './tokens.ts';
+import { fromNative, INTEGER_MAX } from './values.ts';
+
+/** Everything besides the database that a command's result may depend on. */
+export interface Inputs {
+  readonly index: number;
+  readonly timeMs: number;
+  readonly seed: Uint8Array;
+}
+
+const VOLATILE = { deterministic: false, varargs: false };
+/** SQLite allows only such functions in indexes and generated columns. */
+const PURE = { deterministic: true, varargs: true };
+
+/** Evaluates built-in functions, which the writer's connection can no longer reach. */
+let builtIns: SqlCache<NativeStatement> | undefined;
+
+function evaluate(expression: string, args: readonly SqlValue[]): SqlValue {
+  if (builtIns === undefined) {
+    const connection = openConnection(':memory:');
+    builtIns = new SqlCache((text) => connection.prepare(`SELECT ${text}`).native);
+  }
+  try {
+    return builtIns.get(expression).get(...args)![0] as SqlValue;
+  } catch (error) {
+    throw translate(error);
+  }
+}
+
+export class DeterministicFunctions {
+  /** Set while a statement computes an index or a constraint for existing rows. */
+  isClockRefused = false;
+  #inputs: Inputs = { index: 0, timeMs: 0, seed: new Uint8Array(0) };
+  #generator: Cipher | undefined;
+
+  constructor(connection: Connection) {
+    connection.define('random', VOLATILE, () => this.#random());
+    connection.define('randomblob', VOLATILE, (length) => this.#randomBlob(length));
+    connection.define('current_date', VOLATILE, () => this.#now().slice(0, 10));
+    connection.define('current_time', VOLATILE, () => this.#now().slice(11, 19));
+    connection.define('current_timestamp', VOLATILE, () => this.#now().slice(0, 19));
+    for (const name of DATE_FUNCTIONS) {
+      connection.define(name, PURE, (...args) => this.#date(name, args));
+    }
+    // A view or trigger of an imported file has not passed the checks of a statement's text.
+    for (const name of LOCAL_FUNCTIONS) {
+      // The executor calls it; `checkImportable` covers it.
+      if (name === 'total_changes') continue;
+      connection.define(name, PURE, () => {
+        throw localFunctionRefused(name);
+      });
+    }
+  }
+
+  startCommand(inputs: Inputs): void {
+    this.#inputs = inputs;
+    this.#generator = undefined;
+  }
+
+  #now(): string {
+    return new Date(this.#inputs.timeMs).toISOString().replace('T', ' ');
+  }
+
+  #date(name: string, args: readonly SqlValue[]): SqlValue {
+    const fixed = withTime(name, args, () => {
+      if (this.isClockRefused) throw clockRefused(name);
+      return this.#now();
+    });
+    return evaluate(`${name}(${fixed.map(() => '?').join()})`, fixed);
+  }
+
+  /** Like SQLite's, it never returns the one integer on which abs() fails. */
+  #random(): bigint {
+    const value = this.#randomBytes(8).readBigInt64LE();
+    return value < -INTEGER_MAX ? 0n : value;
+  }
+
+  #randomBlob(length: SqlValue): Buffer {
+    const integer = typeof length === 'bigint' ? length : evaluate('CAST(? AS INTEGER)', [length]);
+    const bytes = Math.max(1, Number(integer));
+    if (bytes <= SQL_LIMITS.randomBlobBytesMax) return this.#randomBytes(bytes);
+    throw new SqlError(
+      'SQL_TOO_LARGE',
+      `randomblob(${bytes}) exceeds the limit of ${SQL_LIMITS.randomBlobBytesMax} bytes`,
+    );
+  }
+
+  /** The key stream of AES-256-CTR, because programs make session tokens with these functions. */
+  #randomBytes(length: number): Buffer {
+    if (this.#generator === undefined) {
+      const { seed, index } = this.#inputs;
+      const key = createHash('sha256').update(seed).update(String(index)).digest();
+      this.#generator = createCipheriv('aes-256-ctr', key, Buffer.alloc(16));
+    }
+    return this.#generator.update(Buffer.alloc(length));
+  }
+}
+
+/** Returns a date function's arguments, with `now()` wherever SQLite would read its clock. */
+export function withTime(name: string, args: readonly SqlValue[], now: () => string): SqlValue[] {
+  if (name === 'timediff') return args.map((arg) => (readsClock(wordOf(arg)) ? now() : arg));
+  const timeAt = name === 'strftime' ? 1 : 0;
+  for (const modifier of args.slice(timeAt + 1)) checkTimeModifier(wordOf(modifier));
+  if (args.length === timeAt) return [...args, now()];
+  const time = wordOf(args[timeAt] ?? null);
+  if (!readsClock(time)) return [...args];
+  return [...args.with(timeAt, now()), ...(time === 'now' ? [] : ['subsec'])];
+}
+
+const readsClock = (word: string): boolean =>
+  word === 'now' || word === 'subsec' || word === 'subsecond';
+
+/** SQLite reads a blob argument as text. */
+function wordOf(value: SqlValue): string {
+  const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+  return typeof text === 'string' ? fold(fromNative(text) as string) : '';
+}
+
+/** SQLite has the same rule: such a value would differ when it is computed again. */
+export function clockRefused(name: string): SqlError {
+  return new SqlError(
+    'SQLITE_ERROR',
+    `non-deterministic use of ${name}() in an index, a CHECK constraint or a generated column`,
+  );
+}

@@ -1,0 +1,124 @@
+/**
+ * Refuses the rows that would make later writes non-deterministic, with TEMP triggers on the
+ * writer's connection:
+ *
+ * - After the largest rowid, SQLite picks rowids at random or, with AUTOINCREMENT, fails with the
+ *   code of a full disk.
+ * - A value such as 'now' gives an index on date(column) an entry that is never found again. SQLite
+ *   prevents that in its own date functions, but a replaced one cannot see where it is called.
+ */
+import { createHash } from 'node:crypto';
+import type { SqlError } from '../errors.ts';
+import type { Connection } from './connection.ts';
+import { refused } from './failures.ts';
+import { clockRefused, withTime } from './functions.ts';
+import { isReserved } from './refusals.ts';
+import { Schema, type Table } from './schema.ts';
+import { callsOf } from './syntax.ts';
+import { tokensOf } from './tokens.ts';
+import { INTEGER_MAX, quoteName, quoteText } from './values.ts';
+
+const ROWID_GUARD = '_bellwether_refuse_rowid';
+const DATE_GUARD = '_bellwether_check_date';
+
+export function defineGuardFunctions(connection: Connection): void {
+  const options = { deterministic: false, varargs: true };
+  connection.define(ROWID_GUARD, options, (table) => {
+    throw rowidRefused(table as string);
+  });
+  connection.define(DATE_GUARD, options, (name, ...args) => {
+    withTime(name as string, args, () => {
+      throw clockRefused(name as string);
+    });
+    return null;
+  });
+}
+
+/** Creates the triggers that the schema needs, and drops the others. */
+export function updateGuards(connection: Connection, schema: Schema): void {
+  const obsolete = new Set(guardNames(connection));
+  for (const table of schema.tables.values()) {
+    if (table.type !== 'table' || isInternal(table)) continue;
+    for (const definition of [...rowidGuards(table), ...dateGuards(table)]) {
+      const name = `_bellwether_${createHash('sha256').update(definition).digest('hex')}`;
+      if (!obsolete.delete(name)) connection.exec(`CREATE TEMP TRIGGER ${name} ${definition}`);
+    }
+  }
+  for (const name of obsolete) connection.exec(`DROP TRIGGER temp.${name}`);
+}
+
+/** ALTER TABLE would rewrite a table's guards, or fail because of them. */
+export function dropGuards(connection: Connection, table: string): void {
+  for (const name of guardNames(connection, `tbl_name = ${quoteText(table)} COLLATE NOCASE`)) {
+    connection.exec(`DROP TRIGGER temp.${name}`);
+  }
+}
+
+function guardNames(connection: Connection, condition = '1'): string[] {
+  const sql = `SELECT name FROM sqlite_temp_schema WHERE type = 'trigger' AND ${condition}`;
+  return connection.query(sql).flat() as string[];
+}
+
+const isInternal = ({ name }: Table): boolean => isReserved(name) || name.startsWith('sqlite_');
+
+function rowidGuards({ name, rowidNames }: Table): string[] {
+  if (rowidNames.length === 0) return [];
+  const action =
+    `ON main.${quoteName(name)} WHEN new.${rowidNames[0]} = ${INTEGER_MAX} ` +
+    `BEGIN SELECT ${ROWID_GUARD}(${quoteText(name)}); END`;
+  return [
+    `AFTER INSERT ${action}`,
+    `AFTER UPDATE OF ${rowidNames.map(quoteName).join()} ${action}`,
+  ];
+}
+
+function dateGuards({ name, key, dateCalls }: Table): string[] {
+  if (dateCalls.length === 0) return [];
+  const table = `main.${quoteName(name)}`;
+  const row = key.map(({ name: column, collation }) => {
+    return `${quoteName(column)} = new.${quoteName(column)} COLLATE ${quoteName(collation)}`;
+  });
+  const checks = [...new Set(dateCalls)].map((call) => `${DATE_GUARD}(${call})`);
+  const body = `SELECT ${checks.join()} FROM ${table} WHERE ${row.join(' AND ')};`;
+  return ['INSERT', 'UPDATE'].map((event) => `AFTER ${event} ON ${table} BEGIN ${body} END`);
+}
+
+/** The tables behind `table` that cannot have triggers, so that `rowidCheck` must guard them. */
+export function unguardedTablesOf(schema: Schema, table: Table): Table[] {
+  if (table.name === 'sqlite_sequence') return [table];
+  if (table.type !== 'virtual') return [];
+  return ['content', 'docsize', 'rowid'].flatMap((suffix) => {
+    const shadow = schema.find(`${table.name}_${suffix}`);
+    return shadow?.type === 'shadow' ? [shadow] : [];
+  });
+}
+
+/** Returns a function that throws if the table has used up its rowids. */
+export function rowidCheck(connection: Connection, { name, rowidNames }: Table): () => void {
+  const rowid = name === 'sqlite_sequence' ? 'CAST(seq AS INTEGER)' : rowidNames[0]!;
+  const find = connection.compile(
+    `SELECT 1 FROM main.${quoteName(name)} WHERE ${rowid} = ${INTEGER_MAX}`,
+  );
+  return () => {
+    if (find().length > 0) throw rowidRefused(name);
+  };
+}
+
+/** @throws SqlError if an existing database has contents that a write could not have created */
+export function checkImportable(connection: Connection): void {
+  for (const table of new Schema(connection).tables.values()) {
+    if (table.rowidNames.length > 0) rowidCheck(connection, table)();
+  }
+  // The writer needs this function itself, so it cannot refuse it at run time as it does others.
+  const names = new Set(['total_changes']);
+  for (const [name, sql] of connection.query('SELECT name, sql FROM main.sqlite_schema')) {
+    if (callsOf([...tokensOf(String(sql))], names).length === 0) continue;
+    throw refused(`total_changes() in ${String(name)}`, 'it differs between replicas; remove it');
+  }
+}
+
+const rowidRefused = (table: string): SqlError =>
+  refused(
+    `the rowid ${INTEGER_MAX} in ${table}`,
+    'SQLite would choose the following rowids at random; use a smaller one, or WITHOUT ROWID',
+  );

@@ -1,0 +1,50 @@
+/** The record of applied migrations. */
+import { createHash } from 'node:crypto';
+import { SqlError } from '../errors.ts';
+import type { CommandOf } from './command-codec.ts';
+import type { Connection } from './connection.ts';
+import { canonicalText } from './tokens.ts';
+
+type Migration = Pick<CommandOf<'migrate'>, 'number' | 'name' | 'sql'>;
+
+export const CREATE_MIGRATIONS = `CREATE TABLE IF NOT EXISTS _bellwether_migrations (
+  number INTEGER PRIMARY KEY, name TEXT NOT NULL, hash TEXT NOT NULL, applied_ms INTEGER NOT NULL
+) WITHOUT ROWID`;
+
+/** @throws SqlError MIGRATION_CHANGED if another migration was applied with this number */
+export function isApplied(connection: Connection, migration: Migration): boolean {
+  const sql = 'SELECT name, hash FROM _bellwether_migrations WHERE number = ?';
+  const [applied] = connection.query(sql, migration.number) as [string, string][];
+  if (applied === undefined) return false;
+  if (applied[1] === hashOf(migration)) return true;
+  const former = applied[0] === migration.name ? '' : ` as "${applied[0]}"`;
+  throw new SqlError(
+    'MIGRATION_CHANGED',
+    `${titleOf(migration)} differs from the SQL that was applied${former}: ` +
+      'restore it, and append a new migration for the change',
+  );
+}
+
+/** @throws SqlError MIGRATION_OUT_OF_ORDER unless it is the next one */
+export function recordMigration(
+  connection: Connection,
+  migration: Migration,
+  timeMs: number,
+): void {
+  const count = connection.query('SELECT count(*) FROM _bellwether_migrations')[0]![0] as number;
+  const { number, name } = migration;
+  if (number !== count + 1) {
+    throw new SqlError(
+      'MIGRATION_OUT_OF_ORDER',
+      `${titleOf(migration)} is not the next one: apply migration ${count + 1} first`,
+    );
+  }
+  const sql = 'INSERT INTO _bellwether_migrations VALUES (?, ?, ?, ?)';
+  connection.query(sql, number, name, hashOf(migration), timeMs);
+}
+
+const hashOf = ({ sql }: Migration): string =>
+  createHash('sha256').update(canonicalText(sql)).digest('hex');
+
+const titleOf = ({ number, name }: Migration): string =>
+  `migration ${number}${name === '' ? '' : ` ("${name}")`}`;

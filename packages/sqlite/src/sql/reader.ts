@@ -1,0 +1,71 @@
+import { strict as assert } from 'node:assert';
+import type { ResultSet, Row, SqlParameters } from '../types.ts';
+import { SqlCache } from './cache.ts';
+import { classify } from './classify.ts';
+import type { Connection } from './connection.ts';
+import type { NativeStatement } from './driver.ts';
+import { translate } from './failures.ts';
+import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
+import { columnsOf, readRows, ResultBudget, toRow, toRunResult } from './rows.ts';
+
+interface Query {
+  readonly native: NativeStatement;
+  readonly placeholders: Placeholders;
+  columns: readonly string[] | undefined;
+}
+
+/** Answers queries from the last commit, with SQLite's own functions. */
+export class Reader {
+  readonly #queries: SqlCache<Query>;
+  readonly #writer: { readonly schemaGeneration: number };
+  #schemaGeneration: number;
+
+  /** @param connection a read-only connection to the writer's file */
+  constructor(connection: Connection, writer: { readonly schemaGeneration: number }) {
+    this.#writer = writer;
+    this.#schemaGeneration = writer.schemaGeneration;
+    this.#queries = new SqlCache((text) => {
+      const { sql, isQuery, placeholders } = classify(text);
+      assert(isQuery, 'a reader gets only queries');
+      return { native: connection.prepare(sql).native, placeholders, columns: undefined };
+    });
+  }
+
+  get(sql: string, params?: SqlParameters): Row | undefined {
+    const query = this.#prepared(sql);
+    try {
+      const values = query.native.get(...argumentsFor(query, params));
+      if (values === undefined) return undefined;
+      return toRow((query.columns ??= columnsOf(query.native)), new ResultBudget().accept(values));
+    } catch (error) {
+      throw translate(error);
+    }
+  }
+
+  all(sql: string, params?: SqlParameters): Row[] {
+    return toRunResult(this.execute(sql, params)).rows;
+  }
+
+  execute(sql: string, params?: SqlParameters): ResultSet {
+    const query = this.#prepared(sql);
+    try {
+      const rows = readRows(query.native, argumentsFor(query, params), new ResultBudget());
+      query.columns ??= columnsOf(query.native);
+      return { changes: 0, lastInsertRowid: 0, columns: query.columns, rows };
+    } catch (error) {
+      throw translate(error);
+    }
+  }
+
+  #prepared(sql: string): Query {
+    // The columns of a SELECT * change with the schema.
+    if (this.#schemaGeneration !== this.#writer.schemaGeneration) {
+      this.#schemaGeneration = this.#writer.schemaGeneration;
+      this.#queries.clear();
+    }
+    return this.#queries.get(sql);
+  }
+}
+
+const argumentsFor = ({ placeholders }: Query, params: SqlParameters | undefined): unknown[] =>
+  nativeArguments(placeholders, valuesFor(placeholders, params));

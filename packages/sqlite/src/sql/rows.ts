@@ -1,0 +1,67 @@
+/** Reads a statement's rows within the limits, and gives them the shapes of the API. */
+import { SqlError } from '../errors.ts';
+import { SQL_LIMITS } from '../limits.ts';
+import type { ResultSet, Row, RunResult, SqlValue } from '../types.ts';
+import type { NativeStatement } from './driver.ts';
+import { fromNative } from './values.ts';
+
+/** The size that counts for every value, in addition to its contents. */
+const VALUE_BYTES = 16;
+
+/** Counts the rows of one call, which may come from several statements. */
+export class ResultBudget {
+  #rows = 0;
+  #bytes = 0;
+
+  /** Converts a driver's row in place. */
+  accept(row: SqlValue[]): SqlValue[] {
+    for (let at = 0; at < row.length; at++) {
+      const value = (row[at] = fromNative(row[at] as SqlValue));
+      const hasLength = typeof value === 'string' || (typeof value === 'object' && value !== null);
+      this.#bytes += hasLength ? VALUE_BYTES + value.length : VALUE_BYTES;
+    }
+    if (++this.#rows > SQL_LIMITS.resultRowsMax) throw tooLarge(`${SQL_LIMITS.resultRowsMax} rows`);
+    if (this.#bytes > SQL_LIMITS.resultBytesMax) {
+      throw tooLarge(`${SQL_LIMITS.resultBytesMax} bytes`);
+    }
+    return row;
+  }
+}
+
+function tooLarge(limit: string): SqlError {
+  const message = `the result has more than ${limit}: read it in pages, with WHERE and LIMIT`;
+  return new SqlError('SQL_TOO_LARGE', message);
+}
+
+/** Stops the statement at the first row that exceeds the budget. */
+export function readRows(
+  statement: NativeStatement,
+  args: readonly unknown[],
+  budget: ResultBudget,
+): SqlValue[][] {
+  const rows: SqlValue[][] = [];
+  for (const row of statement.iterate(...args)) rows.push(budget.accept(row));
+  return rows;
+}
+
+/** Valid only after the statement has run, because SQLite then notices a new schema. */
+export const columnsOf = (statement: NativeStatement): readonly string[] =>
+  Object.freeze(statement.columns().map(({ name }) => name));
+
+/** Of two columns with the same name, the last one wins. */
+export function toRow(columns: readonly string[], values: readonly SqlValue[]): Row {
+  const row: Row = {};
+  for (let at = 0; at < values.length; at++) {
+    const name = columns[at]!;
+    const value = values[at] as SqlValue;
+    if (name !== '__proto__') row[name] = value;
+    else Object.defineProperty(row, name, { ...ORDINARY_PROPERTY, value });
+  }
+  return row;
+}
+
+const ORDINARY_PROPERTY = { enumerable: true, writable: true, configurable: true };
+
+export function toRunResult({ changes, lastInsertRowid, columns, rows }: ResultSet): RunResult {
+  return { changes, lastInsertRowid, rows: rows.map((values) => toRow(columns, values)) };
+}

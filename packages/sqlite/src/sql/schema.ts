@@ -1,0 +1,201 @@
+/** What the writer must know about the tables: their keys, and where a write to one can spread. */
+import { callsChanges } from './classify.ts';
+import type { Connection } from './connection.ts';
+import { refused } from './failures.ts';
+import { DATE_FUNCTIONS } from './refusals.ts';
+import { callsOf, findOutside, targetsInTrigger } from './syntax.ts';
+import { closingOf, fold, hasWord, keyAt, sourceOf, type Tokens, tokensOf } from './tokens.ts';
+import { quoteText } from './values.ts';
+
+export interface KeyColumn {
+  readonly name: string;
+  readonly collation: string;
+  readonly isDescending: boolean;
+}
+
+/** The facts that follow from the text of one CREATE statement. */
+interface Facts {
+  /** The stored columns of a table. */
+  readonly columns: readonly string[];
+  /** The order of a table's rows: its rowid, or the primary key of a WITHOUT ROWID table. */
+  readonly key: readonly KeyColumn[];
+  /** The names by which a statement can set the rowid. Empty if there is no rowid. */
+  readonly rowidNames: readonly string[];
+  /** The parents of foreign keys, and whether a change of the parent changes this table. */
+  readonly parents: readonly { readonly name: string; readonly hasAction: boolean }[];
+  /** The tables that a trigger writes. */
+  readonly targets: readonly string[];
+  /** Each call of a date function in an index, CHECK or generated column: 'name', arguments. */
+  readonly dateCalls: readonly string[];
+  readonly isDeferred: boolean;
+  readonly replacesOnConflict: boolean;
+  readonly callsChanges: boolean;
+}
+
+export interface Table extends Pick<Facts, 'columns' | 'key' | 'rowidNames'> {
+  readonly name: string;
+  /** A shadow table stores the data of a virtual table. */
+  readonly type: 'table' | 'view' | 'virtual' | 'shadow';
+  readonly dateCalls: string[];
+  /** The tables that its triggers and the actions of foreign keys write. */
+  readonly spreadsTo: Set<Table>;
+  readonly replacesOnConflict: boolean;
+  hasTriggers: boolean;
+  /** Whether it is the child or parent of a deferred foreign key, which COMMIT checks. */
+  isDeferred: boolean;
+}
+
+interface Entry {
+  readonly type: string;
+  readonly tableName: string;
+  readonly sql: string;
+  readonly facts: Facts;
+}
+
+const ROWID_NAMES = ['rowid', '_rowid_', 'oid'];
+
+export class Schema {
+  /** Tables and views, by their names in lower case. */
+  readonly tables = new Map<string, Table>();
+  /** Whether a trigger, view or default calls `changes()`. */
+  readonly callsChanges: boolean;
+  readonly #entries: readonly Entry[];
+
+  /** @param previous saves parsing the definitions that have not changed */
+  constructor(connection: Connection, previous?: Schema) {
+    const known = new Map(previous && previous.#entries.map(({ sql, facts }) => [sql, facts]));
+    const rows = connection.query(
+      'SELECT type, tbl_name, sql FROM main.sqlite_schema WHERE sql IS NOT NULL',
+    ) as [string, string, string][];
+    this.#entries = rows.map(([type, tableName, sql]) => {
+      const facts = known.get(sql) ?? factsOf(connection, type, tableName, sql);
+      return { type, tableName, sql, facts };
+    });
+    this.callsChanges = this.#entries.some(({ facts }) => facts.callsChanges);
+    const shadows = this.#entries.some(isVirtual) ? shadowTablesOf(connection) : [];
+    for (const entry of this.#entries) {
+      if (entry.type === 'table' || entry.type === 'view') this.#add(entry, shadows);
+    }
+    for (const entry of this.#entries) this.#link(entry);
+  }
+
+  find(name: string): Table | undefined {
+    return this.tables.get(fold(name));
+  }
+
+  /** The tables that a write to `table` can change, including itself. */
+  reachOf(table: Table): Table[] {
+    const reach = new Set([table]);
+    for (const { spreadsTo } of reach) for (const next of spreadsTo) reach.add(next);
+    return [...reach];
+  }
+
+  #add(entry: Entry, shadows: readonly string[]): void {
+    const { tableName: name, facts } = entry;
+    const stored = isVirtual(entry) ? 'virtual' : shadows.includes(name) ? 'shadow' : 'table';
+    this.tables.set(fold(name), {
+      name,
+      type: entry.type === 'view' ? 'view' : stored,
+      columns: facts.columns,
+      key: facts.key,
+      rowidNames: facts.rowidNames,
+      replacesOnConflict: facts.replacesOnConflict,
+      isDeferred: facts.isDeferred,
+      dateCalls: [],
+      spreadsTo: new Set(),
+      hasTriggers: false,
+    });
+  }
+
+  #link({ type, tableName, facts }: Entry): void {
+    const table = this.find(tableName);
+    if (table === undefined) return;
+    table.dateCalls.push(...facts.dateCalls);
+    table.hasTriggers ||= type === 'trigger';
+    for (const name of facts.targets) {
+      const target = this.find(name);
+      if (target !== undefined) table.spreadsTo.add(target);
+    }
+    for (const { name, hasAction } of facts.parents) {
+      const parent = this.find(name);
+      if (parent === undefined) continue;
+      parent.isDeferred ||= facts.isDeferred;
+      if (hasAction) parent.spreadsTo.add(table);
+    }
+  }
+}
+
+const isVirtual = ({ sql }: { sql: string }): boolean => sql.startsWith('CREATE VIRTUAL ');
+
+const shadowTablesOf = (connection: Connection): string[] =>
+  connection.query("SELECT name FROM pragma_table_list WHERE type = 'shadow'").flat() as string[];
+
+function factsOf(connection: Connection, type: string, tableName: string, sql: string): Facts {
+  const tokens = [...tokensOf(sql)];
+  const isTable = type === 'table' && !isVirtual({ sql });
+  const indexed = type === 'index' ? [tokens.slice(findOutside(tokens, 0, '('))] : [];
+  return {
+    ...(isTable ? layoutOf(connection, tableName) : { columns: [], key: [], rowidNames: [] }),
+    parents: isTable ? parentsOf(connection, tableName) : [],
+    targets: type === 'trigger' ? targetsInTrigger(tokens).map(({ name }) => name) : [],
+    dateCalls: (isTable ? computedExpressionsOf(tokens) : indexed).flatMap((expression) =>
+      dateCallsOf(sql, expression),
+    ),
+    isDeferred: isTable && hasWord(tokens, 'deferred'),
+    replacesOnConflict: hasWord(tokens, 'replace'),
+    callsChanges: callsChanges(tokens),
+  };
+}
+
+/** PRAGMA statements, because a user's table could hide a function such as pragma_table_info. */
+function describe<Row>(connection: Connection, pragma: string, name: string): Row[] {
+  return connection.query(`PRAGMA main.${pragma}(${quoteText(name)})`) as Row[];
+}
+
+function layoutOf(
+  connection: Connection,
+  table: string,
+): Pick<Facts, 'columns' | 'key' | 'rowidNames'> {
+  type ColumnRow = [unknown, name: string, unknown, unknown, unknown, pk: number, hidden: number];
+  type KeyRow = [unknown, unknown, name: string, desc: number, collation: string, isKey: number];
+  const all = describe<ColumnRow>(connection, 'table_xinfo', table);
+  const VIRTUAL_COLUMN = 2;
+  const columns = all.filter((row) => row[6] !== VIRTUAL_COLUMN).map((row) => row[1]);
+  // For a table's name, this pragma returns rows only if the table is WITHOUT ROWID.
+  const key = describe<KeyRow>(connection, 'index_xinfo', table)
+    .filter((row) => row[5] === 1)
+    .map(([, , name, desc, collation]) => ({ name, collation, isDescending: desc === 1 }));
+  if (key.length > 0) return { columns, key, rowidNames: [] };
+  const free = ROWID_NAMES.filter((name) => !all.some((row) => fold(row[1]) === name));
+  if (free[0] === undefined) {
+    throw refused(`the table ${table}`, 'its columns hide rowid, _rowid_ and oid; rename one');
+  }
+  return {
+    columns,
+    key: [{ name: free[0], collation: 'BINARY', isDescending: false }],
+    rowidNames: [...free, ...all.filter((row) => row[5] > 0).map((row) => row[1])],
+  };
+}
+
+function parentsOf(connection: Connection, table: string): Facts['parents'] {
+  type Row = [unknown, unknown, parent: string, unknown, unknown, update: string, remove: string];
+  return describe<Row>(connection, 'foreign_key_list', table).map((row) => ({
+    name: row[2],
+    hasAction: /CASCADE|SET/.test(row[5] + row[6]),
+  }));
+}
+
+/** The expressions of a table's CHECK constraints and generated columns. */
+function computedExpressionsOf(tokens: Tokens): Tokens[] {
+  return tokens.flatMap(({ key }, at) =>
+    (key === 'check' || key === 'as') && keyAt(tokens, at + 1) === '('
+      ? [tokens.slice(at + 1, closingOf(tokens, at + 1))]
+      : [],
+  );
+}
+
+function dateCallsOf(sql: string, expression: Tokens): string[] {
+  return callsOf(expression, DATE_FUNCTIONS).map(({ name, args }) =>
+    args.length === 0 ? quoteText(name) : `${quoteText(name)}, ${sourceOf(sql, args)}`,
+  );
+}
