@@ -113,3 +113,8 @@ export type * from './formation/environment.ts';
 export { Formation } from './formation/formation.ts';
 export { managedNodeOf, type WithDiscovery } from './formation/library-start.ts';
 export { FORMATION_LIMITS } from './formation/limits.ts';
+export { followLinks, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
+export { checkPath } from './backup/offline.ts';
+export { threadOptions } from './channel/thread-options.ts';
+export { checkCall, withTimeout } from './embedding/call-timeout.ts';
+export { CLUSTER_OPTIONS } from './options-check.ts';

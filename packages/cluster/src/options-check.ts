@@ -20,7 +20,7 @@ import { isZone, ZONE_RULE } from './membership/zones.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
 import { isDurable, type AnyStateMachine, type StateMachine } from './state-machine.ts';
 
-const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
+export const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   id: true,
   peers: true,
   start: ['founds', 'joins'],

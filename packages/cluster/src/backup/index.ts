@@ -8,7 +8,7 @@ export * from './initial-directory.ts';
 export * from './new-cluster.ts';
 export { backupStoppedNodes, inspectBackup, recoverCluster, restoreBackup } from './offline.ts';
 export * from './online-parts.ts';
-export { unfinishedPath, writeOutput } from './output.ts';
+export { unfinishedPath, writeNewFile, writeOutput } from './output.ts';
 export { PeerStreamError, PeerStreams } from './peer-streams.ts';
 export { writeRecovered } from './recovery.ts';
 export { Survivors, type SurvivingGroup, type SurvivorReport } from './survivors.ts';

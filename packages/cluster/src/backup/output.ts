@@ -13,6 +13,7 @@ import { ClusterError } from '../errors.ts';
 type Chunks = AsyncIterable<Uint8Array>;
 
 const COPY_BYTES = 2 ** 20;
+const UNFLUSHED_BYTES_MAX = 8 * 2 ** 20;
 
 /**
  * The temporary path of an incomplete backup; undefined for a stream. The leading dot keeps
@@ -69,10 +70,24 @@ async function writeStream(path: string, chunks: Chunks): Promise<void> {
   }
 }
 
-async function writeNewFile(path: string, chunks: Chunks): Promise<void> {
+/**
+ * Writes a private file. It is flushed as it grows, because one flush at the end would occupy the
+ * disk for long enough to delay those of the log.
+ */
+export async function writeNewFile(
+  path: string,
+  chunks: Chunks | Iterable<Uint8Array>,
+): Promise<void> {
   const handle = await open(path, 'wx', PRIVATE_FILE.mode);
   try {
-    for await (const chunk of chunks) await handle.appendFile(chunk);
+    let unflushedBytes = 0;
+    for await (const chunk of chunks) {
+      await handle.appendFile(chunk);
+      unflushedBytes += chunk.length;
+      if (unflushedBytes < UNFLUSHED_BYTES_MAX) continue;
+      await handle.datasync();
+      unflushedBytes = 0;
+    }
     await handle.sync();
   } finally {
     await handle.close();
