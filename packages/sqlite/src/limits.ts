@@ -32,3 +32,52 @@ export const SQL_LIMITS = {
 
 assert(SQL_LIMITS.statementBytesMax < SQL_LIMITS.commandBytesMax, 'a statement fits a write');
 assert(SQL_LIMITS.randomBlobBytesMax < SQL_LIMITS.resultBytesMax, 'a random blob fits a result');
+
+/** Limits of a replica's files. They may differ between replicas. */
+export const FILE_LIMITS = {
+  /** A chunk of a snapshot or an import. The cluster would split a larger snapshot chunk. */
+  chunkBytesMax: 255 * KIB,
+  /** Growth of the WAL at which a checkpoint begins. */
+  checkpointAfterBytes: 16 * MIB,
+  /** Writes pause for the end of a checkpoint when this much is left, or after this many copies. */
+  pausedCopyBytes: 1 * MIB,
+  copiesMax: 4,
+  /** Writes also pause when they are this far ahead of a checkpoint. */
+  backlogBytesMax: 64 * MIB,
+  /** The end of a checkpoint waits this long for readers. */
+  checkpointBusyMs: 20,
+  /** A larger WAL file is truncated when it restarts. */
+  walKeptBytes: 64 * MIB,
+  /** A snapshot is abandoned when the WAL exceeds both this and the size of the database. */
+  pinnedWalBytesMax: 2048 * MIB,
+  threadIdleMs: 30_000,
+} as const;
+
+/** The pace of a replica's own commands. */
+export const NODE_LIMITS = {
+  /** The default of `retention.entriesKept`: high, so that bytes bound the log. */
+  entriesKept: 5_000_000,
+  /** Checks take this share of the leader's time, and are at least this far apart. */
+  checkShare: 0.01,
+  checkGapMsMin: 50,
+  /** The pause between two passes over the database, with and without writes. */
+  passGapMs: 1000,
+  idlePassGapMs: 3_600_000,
+  /** How long a transaction waits for a member that has not announced its functions. */
+  announcementMsMax: 2000,
+  /** Above this many announcements, those of former members are deleted. */
+  announcementsKept: 64,
+  importChunksInFlight: 8,
+  importHeartbeatMs: 1000,
+  /** Another replica takes over an import that has been silent for this long. */
+  importSilenceMsMax: 5000,
+  /** How long a replica that lacks the file waits for another to begin the import. */
+  importBeginMsMax: 30_000,
+} as const;
+
+assert(FILE_LIMITS.chunkBytesMax > 65 * KIB, 'the largest page and its WAL header fit a chunk');
+assert(FILE_LIMITS.checkpointAfterBytes < FILE_LIMITS.walKeptBytes, 'a usual WAL is reused');
+assert(
+  NODE_LIMITS.importSilenceMsMax > 2 * NODE_LIMITS.importHeartbeatMs,
+  'an import survives a late heartbeat',
+);

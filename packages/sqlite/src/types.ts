@@ -5,6 +5,7 @@ import type {
   ClusterHost,
   ClusterOptions,
   ReadConsistency,
+  RecoverOptions,
   WithDiscovery,
 } from '@bellwether/cluster';
 
@@ -133,6 +134,8 @@ export interface SqliteOptions<T extends Transactions = Transactions> {
   readonly transactions?: T | undefined;
   /** An SQLite file whose contents a new cluster starts with. It is only read, and only once. */
   readonly importFrom?: string | undefined;
+  /** Cancels the wait for a cluster, an import or migrations. It has no effect afterwards. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 type NodeSettings = Omit<ClusterOptions, 'stateMachine' | 'checkSnapshots'>;
@@ -144,3 +147,7 @@ export type DatabaseOptions<T extends Transactions = Transactions> = SqliteOptio
     | NodeSettings
     | { readonly clusterHost: ClusterHost; readonly name: string }
   );
+
+/** The options of `recoverCluster`, with the functions that the logs may call. */
+export type RecoverDatabaseOptions = Omit<RecoverOptions, 'stateMachine' | 'stateMachineFor'> &
+  Pick<SqliteOptions, 'transactions'>;

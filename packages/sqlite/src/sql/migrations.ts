@@ -46,5 +46,5 @@ export function recordMigration(
 const hashOf = ({ sql }: Migration): string =>
   createHash('sha256').update(canonicalText(sql)).digest('hex');
 
-const titleOf = ({ number, name }: Migration): string =>
+export const titleOf = ({ number, name }: Omit<Migration, 'sql'>): string =>
   `migration ${number}${name === '' ? '' : ` ("${name}")`}`;

@@ -1,0 +1,81 @@
+import { statSync } from 'node:fs';
+import { resolve, sep } from 'node:path';
+import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
+import { checkPath, followLinks, unfinishedPath, writeOutput } from '@bellwether/cluster/internal';
+import type { Snapshot } from './files/snapshot.ts';
+import { makeStandalone } from './files/standalone.ts';
+import { JOURNAL_SUFFIXES, removeJournals } from './files/journals.ts';
+import type { OpenState } from './machine/open-state.ts';
+import { inSteps, readCurrent, type Replica } from './replica.ts';
+
+/** The files being written. Two backups to one file would share a temporary file. */
+const targets = new Set<string>();
+
+/** @param dataLogDir the node's option, if it is known */
+export function writeBackup(
+  replica: Replica,
+  dataLogDir: string | undefined,
+  file: string,
+  options: CallOptions,
+): Promise<{ index: number; bytes: number }> {
+  return inSteps('the backup', options, async (signal) => {
+    checkPath('the file', file);
+    try {
+      const target = followLinks(resolve(file));
+      // A state directory is <dataDir>/durable-state/<group>.
+      const dataDir = resolve(replica.machine.directory, '..', '..');
+      checkTarget(file, target, [dataDir, resolve(dataLogDir ?? dataDir)]);
+      targets.add(target);
+      const index = await copyTo(target, replica, signal).finally(() => targets.delete(target));
+      return { index, bytes: statSync(target).size };
+    } catch (cause) {
+      if (isClusterError(cause) && cause.code !== 'STATE_DAMAGED') throw cause;
+      const message = `cannot write the backup ${file}: ${(cause as Error).message}`;
+      throw new ClusterError('BACKUP_FAILED', message, { cause });
+    }
+  });
+}
+
+function checkTarget(file: string, target: string, directories: readonly string[]): void {
+  const refuse = (why: string): never => {
+    throw new ClusterError('BAD_OPTIONS', `cannot write the backup ${file}: ${why}`);
+  };
+  const inside = directories.find((it) => `${target}${sep}`.startsWith(followLinks(it) + sep));
+  if (inside !== undefined) refuse(`it is in the data directory ${inside}. Choose another place`);
+  const stats = statSync(target, { throwIfNoEntry: false });
+  if (unfinishedPath(file) === undefined || stats?.isFile() === false) {
+    refuse('it is not a regular file. Name a file');
+  }
+  if (targets.has(target)) refuse('another backup is writing it. Wait for that one');
+  for (const journal of JOURNAL_SUFFIXES.map((suffix) => target + suffix)) {
+    if ((statSync(journal, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
+    refuse(`SQLite would apply ${journal} to it. Close that database, or choose another name`);
+  }
+}
+
+/** @returns the index of the state that was copied */
+async function copyTo(target: string, replica: Replica, signal: AbortSignal): Promise<number> {
+  const pin = async ({ store, writer }: OpenState) => {
+    const index = writer.appliedIndex;
+    return { store, index, snapshot: await store.beginSnapshot() };
+  };
+  const { store, index, snapshot } = await readCurrent(replica, pin, signal);
+  try {
+    await writeOutput(target, chunksUntil(signal, snapshot), async (copy) => {
+      store.endSnapshot(snapshot);
+      await removeJournals(copy);
+      await makeStandalone(copy).finally(() => removeJournals(copy));
+      signal.throwIfAborted();
+    });
+    return index;
+  } finally {
+    store.endSnapshot(snapshot);
+  }
+}
+
+async function* chunksUntil(signal: AbortSignal, snapshot: Snapshot): AsyncGenerator<Uint8Array> {
+  for await (const chunk of snapshot.chunks()) {
+    signal.throwIfAborted();
+    yield chunk;
+  }
+}

@@ -1,0 +1,137 @@
+import { statSync } from 'node:fs';
+import { FILE_LIMITS } from '../limits.ts';
+import { openConnection, type Connection } from '../sql/connection.ts';
+import { Checkpointer } from './checkpointer.ts';
+import { FileSet } from './file-set.ts';
+import { Snapshot } from './snapshot.ts';
+import { checkpointThread } from './sql-thread.ts';
+
+/** Commits are not flushed, but a power cut leaves a prefix of them. */
+const SETTINGS = 'PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0';
+
+/** An open database file: its connections, its checkpoints and its snapshots. */
+export class Store {
+  readonly writing: Connection;
+  /** Sees only what has been committed. */
+  readonly reading: Connection;
+  readonly files: FileSet;
+  readonly #checkpointer: Checkpointer;
+  readonly #snapshots = new Set<Snapshot>();
+  /** Set while writes pause for a checkpoint. */
+  #pause: Promise<void> | undefined;
+  /** Snapshots that begin when the pause ends, before the next commit. */
+  readonly #deferred: (() => void)[] = [];
+  #failure: unknown;
+
+  private constructor(writing: Connection, reading: Connection, files: FileSet) {
+    this.writing = writing;
+    this.reading = reading;
+    this.files = files;
+    this.#checkpointer = new Checkpointer(files, (error) => {
+      // The WAL keeps what could not be copied, so the next checkpoint can try again.
+      if (!isTemporary(error)) this.fail(error);
+    });
+  }
+
+  /** Opens or creates the database. @throws StateDamaged; system errors */
+  static async open(path: string): Promise<Store> {
+    await FileSet.create(path);
+    const walBytes = statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0;
+    // The first connection after a crash reads the whole WAL.
+    if (walBytes > FILE_LIMITS.walKeptBytes) await emptyWal(path);
+    const writing = openConnection(path);
+    let reading: Connection | undefined;
+    try {
+      const mode = writing.query('PRAGMA journal_mode = WAL')[0]![0];
+      if (mode !== 'wal') throw new Error(`${path} cannot use a WAL: use a local file system`);
+      writing.exec(`${SETTINGS}; SELECT count(*) FROM sqlite_schema`);
+      const pageBytes = Number(writing.query('PRAGMA page_size')[0]![0]);
+      reading = openConnection(path, { readOnly: true });
+      return new Store(writing, reading, await FileSet.open(path, pageBytes));
+    } catch (error) {
+      reading?.close();
+      writing.close();
+      throw error;
+    }
+  }
+
+  /** Records a failure outside a write, for `checkHealth` to throw. */
+  fail(error: unknown): void {
+    this.#failure ??= error;
+  }
+
+  checkHealth(): void {
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** @returns a promise if writes must pause until it resolves */
+  afterCommit(): Promise<void> | undefined {
+    if (this.#snapshots.size > 0) this.#limitSnapshots();
+    if (this.#snapshots.size > 0) return undefined;
+    this.#pause = this.#checkpointer.afterCommit()?.then(() => {
+      this.#pause = undefined;
+      for (const begin of this.#deferred.splice(0)) begin();
+    });
+    return this.#pause;
+  }
+
+  /** Pins the state of the last commit. The WAL grows until `endSnapshot`. */
+  beginSnapshot(): Promise<Snapshot> {
+    return new Promise((resolve, reject) => {
+      const begin = (): void => {
+        try {
+          this.checkHealth();
+          const snapshot = new Snapshot(this.files);
+          this.#snapshots.add(snapshot);
+          resolve(snapshot);
+        } catch (error) {
+          reject(error as Error);
+        }
+      };
+      if (this.#pause === undefined) begin();
+      else this.#deferred.push(begin);
+    });
+  }
+
+  endSnapshot(snapshot: Snapshot, why = 'it is no longer needed'): void {
+    this.#snapshots.delete(snapshot);
+    snapshot.end(new Error(`the snapshot of ${this.files.path} was abandoned: ${why}`));
+  }
+
+  /** Discards an open transaction. */
+  async close(): Promise<void> {
+    await this.#pause;
+    for (const snapshot of this.#snapshots) this.endSnapshot(snapshot, 'the database was closed');
+    await this.#checkpointer.close();
+    try {
+      if (this.writing.inTransaction) this.writing.exec('ROLLBACK');
+      this.files.checkIdentity();
+      // Otherwise the last connection would do this work on the event loop.
+      if (this.files.position().frames > 0) await emptyWal(this.files.path);
+    } catch {
+      // The WAL stays, and the next start finds whatever is wrong.
+    }
+    this.reading.close();
+    this.writing.close();
+    await this.files.close();
+  }
+
+  #limitSnapshots(): void {
+    const walBytes = this.files.position().frames * this.files.pageBytes;
+    for (const snapshot of this.#snapshots) {
+      if (walBytes <= Math.max(FILE_LIMITS.pinnedWalBytesMax, snapshot.bytes)) continue;
+      this.endSnapshot(snapshot, `it was read so slowly that the WAL grew to ${walBytes} bytes`);
+    }
+  }
+}
+
+function emptyWal(file: string): Promise<unknown> {
+  const script = `PRAGMA busy_timeout = ${FILE_LIMITS.checkpointBusyMs};
+    PRAGMA wal_checkpoint(TRUNCATE)`;
+  return checkpointThread.run({ file, script });
+}
+
+/** A full disk, or a lock of another program. */
+function isTemporary(error: unknown): boolean {
+  return /^(?:ENOSPC|EDQUOT|SQLITE_BUSY)/.test(String((error as { code?: unknown }).code));
+}

@@ -1,0 +1,159 @@
+/* One replica sends the file through the log. The others wait, and take over if it goes silent. */
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { realTime } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
+import { removeDatabase } from '../files/journals.ts';
+import { NODE_LIMITS } from '../limits.ts';
+import type { ImportStep } from '../machine/commands.ts';
+import { IMPORT_COPY_FILE } from '../machine/database-machine.ts';
+import type { OpenState } from '../machine/open-state.ts';
+import { awaitControl, ignore, pause, readCurrent, valueOf, type Replica } from '../replica.ts';
+import { chunksOf, copySource, importError } from './source.ts';
+import type { ImportState } from './staging.ts';
+
+export interface ImportOptions {
+  readonly importFrom: string | undefined;
+  readonly signal: AbortSignal | undefined;
+  readonly onEvent: ((text: string) => void) | undefined;
+}
+
+const NOT_NEW =
+  'cannot be imported, because this database already has tables. Remove the option, or start ' +
+  'all replicas with it and with empty data directories';
+
+const STALLED =
+  'waiting for an import that has stopped: start a replica that has the file, with importFrom';
+
+/** True if this replica neither has to import nor to wait for an import. */
+export function isImportSettled(state: OpenState, importFrom: string | undefined): boolean {
+  const phase = state.control.import?.phase;
+  return phase === 'done' || (phase === undefined && importFrom === undefined);
+}
+
+/** Resolves when `isImportSettled` holds for the current state. */
+export async function settleImport(replica: Replica, options: ImportOptions): Promise<void> {
+  const { importFrom: file, signal } = options;
+  const silence = new Silence();
+  const look = (state: OpenState) =>
+    isImportSettled(state, file) ? undefined : { control: state.control, isEmpty: state.isEmpty };
+  for (let seen; (seen = await readCurrent(replica, look, signal)) !== undefined;) {
+    const running = seen.control.import;
+    const silentMs = silence.sinceChangeOf(running);
+    if (!seen.isEmpty) throw importError(file!, NOT_NEW);
+    const isOwn = running?.origin === replica.cluster.id;
+    const isVacant = running === undefined || isOwn || silentMs >= NODE_LIMITS.importSilenceMsMax;
+    if (isVacant && file !== undefined && existsSync(file)) {
+      await new Attempt(replica, file, options).run(running?.index ?? 0);
+      continue;
+    }
+    if (running === undefined && (replica.isAlone || silentMs >= NODE_LIMITS.importBeginMsMax)) {
+      throw importError(file!, `does not exist${replica.isAlone ? '' : ' on any running replica'}`);
+    }
+    if (isVacant && running !== undefined) silence.warnOnce(options.onEvent);
+    await awaitControl(replica, seen.control, NODE_LIMITS.importHeartbeatMs, signal);
+  }
+}
+
+/** Measures how long an import has made no progress, or none has begun. */
+class Silence {
+  #index: number | undefined;
+  #sinceMs: number | undefined;
+  #hasWarned = false;
+
+  sinceChangeOf(state: ImportState | undefined): number {
+    if (this.#sinceMs === undefined || state?.index !== this.#index) {
+      this.#index = state?.index;
+      this.#sinceMs = realTime.nowMs();
+    }
+    return realTime.nowMs() - this.#sinceMs;
+  }
+
+  warnOnce(onEvent: ImportOptions['onEvent']): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    if (onEvent === undefined) process.emitWarning(STALLED, 'ClusterWarning');
+    else onEvent(STALLED);
+  }
+}
+
+/** This replica's attempt to send the file. It ends early if another replica takes over. */
+class Attempt {
+  readonly #replica: Replica;
+  readonly #file: string;
+  readonly #options: ImportOptions;
+
+  constructor(replica: Replica, file: string, options: ImportOptions) {
+    this.#replica = replica;
+    this.#file = file;
+    this.#options = options;
+  }
+
+  /** @param stalledAt the index of the last step of the attempt to replace, or 0 */
+  async run(stalledAt: number): Promise<void> {
+    const attempt = await this.#propose({ kind: 'import', step: 'begin', stalledAt });
+    if (attempt === undefined) return;
+    const copy = join(this.#replica.machine.directory, IMPORT_COPY_FILE);
+    const ended = new AbortController();
+    void this.#sendHeartbeats(attempt, ended.signal);
+    try {
+      this.#options.onEvent?.(`importing ${this.#file}: verifying it`);
+      await copySource(this.#file, copy, this.#options.signal);
+      await this.#send(attempt, copy);
+    } catch (error) {
+      // Lets another replica try at once.
+      const cancel = { kind: 'import', step: 'cancel', attempt } as const;
+      const timeoutMs = NODE_LIMITS.importHeartbeatMs;
+      await this.#replica.cluster.propose(cancel, { timeoutMs }).catch(ignore);
+      throw error;
+    } finally {
+      ended.abort();
+      await removeDatabase(copy);
+    }
+  }
+
+  async #send(attempt: number, copy: string): Promise<void> {
+    const { size } = statSync(copy);
+    const inFlight: Promise<number | undefined>[] = [];
+    let at = 0;
+    for await (const bytes of chunksOf(copy)) {
+      const isFull = inFlight.length >= NODE_LIMITS.importChunksInFlight;
+      if (isFull && (await inFlight.shift()) === undefined) return;
+      const sent = this.#propose({ kind: 'import', step: 'chunk', attempt, at, bytes });
+      sent.catch(ignore);
+      inFlight.push(sent);
+      this.#reportProgress(at, (at += bytes.length), size);
+    }
+    await Promise.all(inFlight);
+    await removeDatabase(copy);
+    // Applying this step writes the whole file, which no timeout of a call allows for.
+    const finished = await this.#propose({ kind: 'import', step: 'finish', attempt, at }, Infinity);
+    if (finished !== undefined) this.#options.onEvent?.(`imported ${this.#file}`);
+  }
+
+  #reportProgress(before: number, sent: number, size: number): void {
+    const tenths = Math.floor((10 * sent) / size);
+    if (tenths === Math.floor((10 * before) / size)) return;
+    this.#options.onEvent?.(`importing ${this.#file}: sent ${10 * tenths}% of ${size} bytes`);
+  }
+
+  async #sendHeartbeats(attempt: number, ended: AbortSignal): Promise<void> {
+    for (;;) {
+      await pause(NODE_LIMITS.importHeartbeatMs, ended);
+      if (ended.aborted) return;
+      await this.#propose({ kind: 'import', step: 'heartbeat', attempt }).catch(ignore);
+    }
+  }
+
+  /** @returns the attempt, or undefined if the step was refused or its result is unknown */
+  async #propose(step: ImportStep, timeoutMs?: number): Promise<number | undefined> {
+    try {
+      const { signal } = this.#options;
+      const outcome = await this.#replica.cluster.propose(step, { signal, timeoutMs });
+      return valueOf(outcome) as number | undefined;
+    } catch (error) {
+      if (isClusterError(error, 'OUTCOME_UNKNOWN')) return undefined;
+      throw error;
+    }
+  }
+}

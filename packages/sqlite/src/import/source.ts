@@ -1,0 +1,67 @@
+/* Makes a verified, self-contained copy of the file to import. SQLite never opens the original. */
+import { createReadStream, realpathSync, statSync } from 'node:fs';
+import { ClusterError } from '@bellwether/cluster';
+import { writeNewFile } from '@bellwether/cluster/internal';
+import { MAGIC } from '../files/file-set.ts';
+import { makeStandalone } from '../files/standalone.ts';
+import { JOURNAL_SUFFIXES } from '../files/journals.ts';
+import { FILE_LIMITS } from '../limits.ts';
+import { openConnection } from '../sql/connection.ts';
+import { checkImportable } from '../sql/guards.ts';
+
+export function importError(file: string, fault: string, cause?: unknown): ClusterError {
+  return new ClusterError('BAD_OPTIONS', `importFrom: ${file} ${fault}`, { cause });
+}
+
+/** @throws ClusterError BAD_OPTIONS; DATA_DIR_FAILED if the disk is full */
+export async function copySource(file: string, copy: string, signal?: AbortSignal): Promise<void> {
+  try {
+    await copyWithJournals(realpathSync(file), copy, signal);
+    await makeStandalone(copy);
+    const connection = openConnection(copy, { readOnly: true });
+    try {
+      checkImportable(connection);
+    } finally {
+      connection.close();
+    }
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    if (code === 'ABORT_ERR') throw new ClusterError('ABORTED', 'the import: aborted', { cause });
+    if (code === 'ENOSPC' || code === 'EDQUOT') {
+      const text = `cannot import ${file}: the data directory needs free space of 3 times its size`;
+      throw new ClusterError('DATA_DIR_FAILED', text, { cause });
+    }
+    const fault = code === 'STATE_DAMAGED' ? 'is damaged' : 'cannot be imported';
+    throw importError(file, `${fault}: ${message}`, cause);
+  }
+}
+
+export function chunksOf(file: string, signal?: AbortSignal): AsyncIterable<Buffer> {
+  return createReadStream(file, { highWaterMark: FILE_LIMITS.chunkBytesMax, signal });
+}
+
+async function copyWithJournals(file: string, copy: string, signal?: AbortSignal): Promise<void> {
+  if (!statSync(file).isFile()) throw new Error('it is not a regular file');
+  if (!(await startsWithMagic(file))) {
+    throw new Error('it is not an SQLite database, or it is compressed or encrypted');
+  }
+  const suffixes = ['', ...JOURNAL_SUFFIXES];
+  const versions = (): (string | undefined)[] => suffixes.map((it) => versionOf(file + it));
+  const before = versions();
+  for (const suffix of suffixes.filter((_, at) => before[at] !== undefined)) {
+    await writeNewFile(copy + suffix, chunksOf(file + suffix, signal));
+  }
+  if (String(versions()) === String(before)) return;
+  throw new Error('it changed while it was read. Stop the program that writes to it');
+}
+
+async function startsWithMagic(file: string): Promise<boolean> {
+  const chunks: Buffer[] = await createReadStream(file, { end: MAGIC.length - 1 }).toArray();
+  return Buffer.concat(chunks).equals(MAGIC);
+}
+
+/** Undefined for a missing or empty file. */
+function versionOf(file: string): string | undefined {
+  const stats = statSync(file, { bigint: true, throwIfNoEntry: false });
+  return stats?.size ? `${stats.ino} ${stats.size} ${stats.mtimeNs}` : undefined;
+}

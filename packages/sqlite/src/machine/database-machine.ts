@@ -1,0 +1,207 @@
+import { EventEmitter } from 'node:events';
+import { join } from 'node:path';
+import { realTime } from '@bellwether/basics';
+import { CommandRejected, isClusterError } from '@bellwether/cluster';
+import type { CommandContext, DurableStateMachine } from '@bellwether/cluster';
+import { writeNewFile } from '@bellwether/cluster/internal';
+import { removeDatabase } from '../files/journals.ts';
+import { extractImport, installImport } from '../import/install.ts';
+import type { Outcome } from '../sql/writer.ts';
+import type { Change, Transactions } from '../types.ts';
+import { databaseCodec, type DatabaseCommand } from './commands.ts';
+import { OpenState } from './open-state.ts';
+
+export const DATABASE_FILE = 'database.sqlite';
+
+/** This replica's private copy of `importFrom`, while it sends it. */
+export const IMPORT_COPY_FILE = 'import-source.sqlite';
+
+export type Query = (state: OpenState) => unknown;
+
+interface MachineEvents {
+  change: [change: Change];
+  /** The state's `control` may have changed. */
+  control: [];
+  /** A read has found damage, which the next commit reports to the node. */
+  damage: [];
+}
+
+/** What the leader needs to pace the comparison of replicas. It is not replicated. */
+export interface CheckProgress {
+  /** Where the current pass continues; '' between passes. */
+  cursor: string;
+  /** True if there has been a write since the last pass began. */
+  hasWrites: boolean;
+  /** The duration of the last check. */
+  tookMs: number;
+}
+
+/** An SQLite database as a durable state machine. Its listeners must not throw. */
+export class DatabaseMachine
+  extends EventEmitter<MachineEvents>
+  implements DurableStateMachine<DatabaseCommand, Outcome, Query>
+{
+  readonly durable = true;
+  readonly codec = databaseCodec;
+  readonly checks: CheckProgress = { cursor: '', hasWrites: false, tookMs: 0 };
+  readonly #transactions: Transactions;
+  #directory = '';
+  #state: OpenState | undefined;
+  #lastWriteIndex = 0;
+  /** Set while a commit replaces the database with an imported one. */
+  #installing: Promise<void> | undefined;
+  #flushed: Promise<unknown> = Promise.resolve();
+
+  constructor(transactions: Transactions) {
+    super();
+    this.setMaxListeners(0);
+    this.#transactions = transactions;
+  }
+
+  /** The directory of the last `open`. */
+  get directory(): string {
+    return this.#directory;
+  }
+
+  /** Undefined while closed. It may be behind the cluster, or about to be rebuilt. */
+  get state(): OpenState | undefined {
+    return this.#state;
+  }
+
+  async open(directory: string): Promise<number> {
+    this.#directory = directory;
+    await removeDatabase(join(directory, IMPORT_COPY_FILE));
+    await this.#openFile();
+    if (this.#open.control.import?.phase === 'staged') await this.#install();
+    else this.#onReplaced();
+    return this.#open.writer.appliedIndex;
+  }
+
+  apply(command: DatabaseCommand, context: CommandContext): Outcome {
+    const state = this.#open;
+    if (command.kind === 'announce' || command.kind === 'import') {
+      realTime.queueMicrotask(() => this.emit('control'));
+      return state.applyControl(command, context);
+    }
+    if (state.control.import?.phase === 'copying') {
+      const message = 'the database is being imported: try again when that has finished';
+      return { ok: false, error: new CommandRejected(message) };
+    }
+    if (command.kind === 'check') return this.#check(command, context);
+    this.checks.hasWrites = true;
+    this.#lastWriteIndex = context.index;
+    return state.writer.apply(command, context);
+  }
+
+  /** The commands after an import must find the imported database. */
+  get needsCommit(): boolean {
+    return this.#state?.control.import?.phase === 'staged';
+  }
+
+  shouldCompare(command: DatabaseCommand): boolean {
+    return command.kind === 'check';
+  }
+
+  commit(index: number): Promise<void> | undefined {
+    const { store, writer, control } = this.#open;
+    store.checkHealth();
+    const tables = writer.commit(index);
+    if (control.import?.phase === 'staged') {
+      return (this.#installing = this.#install().finally(() => (this.#installing = undefined)));
+    }
+    if (tables.length > 0) this.emit('change', { tables, index: this.#lastWriteIndex });
+    return store.afterCommit();
+  }
+
+  query(query: Query): unknown {
+    if (this.#installing !== undefined) return this.#installing.then(() => this.query(query));
+    try {
+      return query(this.#open);
+    } catch (error) {
+      this.reportIfDamage(error);
+      throw error;
+    }
+  }
+
+  /** Starts a repair if the error, which occurred outside `apply`, shows damage. */
+  reportIfDamage(error: unknown): void {
+    if (!isClusterError(error, 'STATE_DAMAGED')) return;
+    this.#state?.store.fail(error);
+    this.emit('damage');
+  }
+
+  async flush(): Promise<void> {
+    if (this.#installing !== undefined) await this.#installing;
+    const flushed = this.#open.store.files.flush();
+    this.#flushed = Promise.allSettled([this.#flushed, flushed]).then(() => undefined);
+    await flushed;
+  }
+
+  /** The chunks form an ordinary SQLite file. */
+  async *snapshot(): AsyncGenerator<Uint8Array> {
+    const { store } = this.#open;
+    try {
+      const snapshot = await store.beginSnapshot();
+      try {
+        yield* snapshot.chunks();
+      } finally {
+        store.endSnapshot(snapshot);
+      }
+    } catch (error) {
+      if (store === this.#state?.store) this.reportIfDamage(error);
+      throw error;
+    }
+  }
+
+  restore(chunks: AsyncIterable<Uint8Array>, directory: string): Promise<void> {
+    return writeNewFile(join(directory, DATABASE_FILE), chunks);
+  }
+
+  async close(): Promise<void> {
+    const state = this.#state;
+    this.#state = undefined;
+    await this.#flushed;
+    await state?.store.close();
+  }
+
+  get #open(): OpenState {
+    if (this.#state === undefined) throw new Error('the database is closed');
+    return this.#state;
+  }
+
+  async #openFile(): Promise<void> {
+    const path = join(this.#directory, DATABASE_FILE);
+    await installImport(path);
+    this.#state = await OpenState.open(path, this.#transactions);
+  }
+
+  async #install(): Promise<void> {
+    await extractImport(this.#open, this.#open.control.import!);
+    await this.close();
+    await this.#openFile();
+    this.#onReplaced();
+  }
+
+  #onReplaced(): void {
+    const { tables, writer } = this.#open;
+    this.#lastWriteIndex = writer.appliedIndex;
+    this.checks.hasWrites = true;
+    if (tables.length > 0) this.emit('change', { tables, index: writer.appliedIndex });
+    this.emit('control');
+  }
+
+  #check(command: DatabaseCommand & { kind: 'check' }, context: CommandContext): Outcome {
+    const { store, writer } = this.#open;
+    const beganMs = realTime.nowMs();
+    store.files.checkIdentity();
+    if (command.cursor === '') {
+      this.checks.hasWrites = false;
+      // A pass must read the file, and not the page cache.
+      store.writing.exec('PRAGMA shrink_memory');
+    }
+    const outcome = writer.apply(command, context);
+    this.checks.cursor = outcome.ok ? (outcome.value as { next: string }).next : '';
+    this.checks.tookMs = realTime.nowMs() - beganMs;
+    return outcome;
+  }
+}

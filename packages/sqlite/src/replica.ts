@@ -1,0 +1,80 @@
+import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
+import type { CallOptions, Cluster } from '@bellwether/cluster';
+import { withTimeout } from '@bellwether/cluster/internal';
+import type { DatabaseCommand } from './machine/commands.ts';
+import type { DatabaseMachine, Query } from './machine/database-machine.ts';
+import type { OpenState } from './machine/open-state.ts';
+import type { Outcome } from './sql/writer.ts';
+
+export type DatabaseCluster = Cluster<DatabaseCommand, Outcome, Query>;
+
+/** A running node and its state machine. */
+export interface Replica {
+  readonly cluster: DatabaseCluster;
+  readonly machine: DatabaseMachine;
+  /** True if it has no network, so that it will never have a peer. */
+  readonly isAlone: boolean;
+}
+
+export function valueOf(outcome: Outcome): unknown {
+  if (outcome.ok) return outcome.value;
+  throw outcome.error;
+}
+
+/** Calls `query` once the state has every write that was acknowledged before. */
+export function readCurrent<T>(
+  { cluster }: Replica,
+  query: (state: OpenState) => T,
+  signal: AbortSignal | undefined,
+): Promise<Awaited<T>> {
+  return cluster.read(query, { signal }) as Promise<Awaited<T>>;
+}
+
+/** Resolves after `delayMs`, or as soon as the signal aborts. */
+export function pause(delayMs: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const end = (): void => {
+      clearTimer(timer);
+      stopListening();
+      resolve();
+    };
+    const timer = setTimer(end, delayMs);
+    const stopListening = onceAborted(signal, end);
+  });
+}
+
+/** Like `pause`, but also ends when the machine's control state is no longer `seen`. */
+export async function awaitControl(
+  { machine }: Replica,
+  seen: OpenState['control'] | undefined,
+  delayMs: number,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  if (machine.state?.control !== seen || signal?.aborted === true) return;
+  const ended = new AbortController();
+  const end = (): void => ended.abort();
+  const stopListening = signal && onceAborted(signal, end);
+  machine.once('control', end);
+  await pause(delayMs, ended.signal);
+  machine.off('control', end);
+  stopListening?.();
+}
+
+/** Runs steps that change no replicated state under the caller's signal and timeout. */
+export function inSteps<T>(
+  what: string,
+  options: CallOptions,
+  steps: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  return withTimeout<T>({ what, afterwards: 'nothingHappens' }, options, (waiter) => {
+    const controller = new AbortController();
+    steps(controller.signal).then(
+      (value) => waiter.resolve(value),
+      (error: Error) => waiter.reject(error),
+    );
+    return () => controller.abort();
+  });
+}
+
+export const ignore = (): void => undefined;
