@@ -16,6 +16,8 @@ export const SQL_LIMITS = {
   /** The result of one call, which is held in memory. */
   resultRowsMax: 100_000,
   resultBytesMax: 64 * MIB,
+  /** Steps of one statement's recursive common table expressions; they take some seconds. */
+  recursionStepsMax: 10_000_000,
   randomBlobBytesMax: 16 * MIB,
   /** Each cache of statements holds this many, and this many characters of SQL. */
   cachedStatementsMax: 500,

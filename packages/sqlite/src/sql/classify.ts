@@ -6,6 +6,7 @@ import { SqlCache } from './cache.ts';
 import { atStatement, refused } from './failures.ts';
 import { badArgument, type Placeholders, placeholdersOf, wellFormed } from './parameters.ts';
 import { classifyPragma, type PragmaKind } from './pragmas.ts';
+import { withCountedSteps } from './recursion.ts';
 import {
   checkDefinition,
   checkModification,
@@ -41,6 +42,8 @@ type StatementKind =
 export interface Classified {
   /** The statement without surrounding comments and semicolons. */
   readonly sql: string;
+  /** The text to prepare: `sql` with a limit on recursion. */
+  readonly executable: string;
   readonly kind: StatementKind;
   /** Whether one replica can answer it alone. */
   readonly isQuery: boolean;
@@ -123,6 +126,8 @@ function classifyTokens(text: string, tokens: Tokens): Classified {
   if (refusal !== undefined && !isQuery) throw refusal;
   return {
     sql,
+    // The text of a view or trigger is stored, and must work in any SQLite.
+    executable: kind === 'define' || !hasWord(tokens, 'with') ? sql : withCountedSteps(sql, tokens),
     kind,
     isQuery,
     placeholders: placeholdersOf(tokens),

@@ -1,5 +1,6 @@
 /** Hashes the database in slices. A hash depends on the contents, not on the file or the build. */
 import { createHash, type Hash } from 'node:crypto';
+import { isSqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { SqlValue } from '../types.ts';
 import type { Connection } from './connection.ts';
@@ -33,7 +34,14 @@ export function hashSlice(connection: Connection, schema: Schema, cursor: string
   }
   // The table may have been dropped or replaced since the previous slice.
   const resumes = table.name === name && key.length === table.key.length;
-  const last = hashRows(connection, table, resumes ? key : [], hash);
+  let last: string[] | undefined;
+  try {
+    last = hashRows(connection, table, resumes ? key : [], hash);
+  } catch (error) {
+    // An imported table may need a collation that no replica has.
+    if (!isSqlError(error)) throw error;
+    hash.update(error.code);
+  }
   const next = last ? cursorAt(table, last) : cursorAt(tables[tables.indexOf(table) + 1]);
   return { subject: `table ${table.name}`, hash: hash.digest('hex'), next };
 }

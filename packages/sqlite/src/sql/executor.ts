@@ -14,6 +14,7 @@ import {
   updateGuards,
 } from './guards.ts';
 import { nativeArguments } from './parameters.ts';
+import { RecursionLimit } from './recursion.ts';
 import { USE_QUERY } from './refusals.ts';
 import { columnsOf, readRows, type ResultBudget } from './rows.ts';
 import { Schema, type Table } from './schema.ts';
@@ -41,6 +42,7 @@ export class Executor {
   hasDefined = false;
   readonly #connection: Connection;
   readonly #functions: DeterministicFunctions;
+  readonly #recursion: RecursionLimit;
   readonly #plans = new SqlCache((sql) => this.planFor(classify(sql)));
   readonly #counters: NativeStatement;
   #schema: Schema | undefined;
@@ -49,6 +51,7 @@ export class Executor {
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#functions = new DeterministicFunctions(connection);
+    this.#recursion = new RecursionLimit(connection);
     defineGuardFunctions(connection);
     this.#counters = connection.prepare(
       'SELECT changes(), last_insert_rowid(), total_changes()',
@@ -110,6 +113,7 @@ export class Executor {
   execute(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
     const { statement } = plan;
     const args = nativeArguments(statement.placeholders, values);
+    this.#recursion.startStatement();
     try {
       if (isModification(statement)) return this.#modify(plan, args, budget);
       if (statement.isQuery) return this.#read(plan, args, budget);
@@ -123,6 +127,7 @@ export class Executor {
 
   /** Executes a query as far as its first row. */
   first(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
+    this.#recursion.startStatement();
     try {
       const { native } = this.#prepared(plan);
       const row = native.get(...nativeArguments(plan.statement.placeholders, values));
@@ -139,7 +144,7 @@ export class Executor {
   }
 
   #prepared(plan: Plan): Prepared {
-    return (plan.prepared ??= this.#connection.prepare(plan.statement.sql));
+    return (plan.prepared ??= this.#connection.prepare(plan.statement.executable));
   }
 
   #read(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
@@ -180,7 +185,7 @@ export class Executor {
     if (statement.kind === 'alterTable') dropGuards(this.#connection, statement.targets[0]!);
     this.#functions.isClockRefused = statement.kind !== 'createTable';
     try {
-      this.#connection.prepare(statement.sql).native.run(...args);
+      this.#connection.prepare(statement.executable).native.run(...args);
     } finally {
       this.#functions.isClockRefused = false;
     }

@@ -6,6 +6,7 @@ import type { Connection } from './connection.ts';
 import type { NativeStatement } from './driver.ts';
 import { translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
+import { RecursionLimit } from './recursion.ts';
 import { columnsOf, readRows, ResultBudget, toRow, toRunResult } from './rows.ts';
 
 interface Query {
@@ -16,18 +17,22 @@ interface Query {
 
 /** Answers queries from the last commit, with SQLite's own functions. */
 export class Reader {
+  readonly #connection: Connection;
+  readonly #recursion: RecursionLimit;
   readonly #queries: SqlCache<Query>;
   readonly #writer: { readonly schemaGeneration: number };
   #schemaGeneration: number;
 
   /** @param connection a read-only connection to the writer's file */
   constructor(connection: Connection, writer: { readonly schemaGeneration: number }) {
+    this.#connection = connection;
+    this.#recursion = new RecursionLimit(connection);
     this.#writer = writer;
     this.#schemaGeneration = writer.schemaGeneration;
     this.#queries = new SqlCache((text) => {
-      const { sql, isQuery, placeholders } = classify(text);
+      const { executable, isQuery, placeholders } = classify(text);
       assert(isQuery, 'a reader gets only queries');
-      return { native: connection.prepare(sql).native, placeholders, columns: undefined };
+      return { native: connection.prepare(executable).native, placeholders, columns: undefined };
     });
   }
 
@@ -62,7 +67,10 @@ export class Reader {
     if (this.#schemaGeneration !== this.#writer.schemaGeneration) {
       this.#schemaGeneration = this.#writer.schemaGeneration;
       this.#queries.clear();
+      // SQLite would not load the statistics of a later ANALYZE by itself.
+      this.#connection.exec('PRAGMA writable_schema = RESET');
     }
+    this.#recursion.startStatement();
     return this.#queries.get(sql);
   }
 }

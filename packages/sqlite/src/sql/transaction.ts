@@ -76,6 +76,7 @@ export class TransactionRunner {
       throw new SqlError('TRANSACTION_MISUSED', message);
     }
     if (this.#fatal !== undefined) throw this.#fatal.error;
+    requireStack();
     const plan = this.#guarded(() => this.#executor.plan(sql));
     const values = valuesFor(plan.statement.placeholders, parametersOf(args));
     const budget = new ResultBudget();
@@ -111,4 +112,15 @@ export class TransactionRunner {
       throw error;
     }
   }
+}
+
+/** As arguments, these take 64 KiB of stack. */
+const STACK_RESERVE = new Array<number>(8192).fill(0);
+
+/**
+ * Makes a function with endless recursion overflow the stack here, where the error is its own.
+ * Inside the executor, the error would count as a local failure on every replica.
+ */
+function requireStack(): void {
+  Reflect.apply(Function.prototype, undefined, STACK_RESERVE);
 }

@@ -1,0 +1,90 @@
+/**
+ * Bounds recursive common table expressions. Neither driver can interrupt a statement, so a write
+ * that follows a cycle in the data would block every replica, and again after each restart.
+ */
+import { SqlError } from '../errors.ts';
+import { SQL_LIMITS } from '../limits.ts';
+import type { Connection } from './connection.ts';
+import { findOutside, sourcesOf } from './syntax.ts';
+import { closingOf, fold, keyAt, nameOf, type Token, type Tokens } from './tokens.ts';
+
+const STEP = '_bellwether_step';
+
+/** Counts the steps of one statement at a time. */
+export class RecursionLimit {
+  #steps = 0;
+
+  constructor(connection: Connection) {
+    connection.define(STEP, { deterministic: false, varargs: false }, () => {
+      if (++this.#steps <= SQL_LIMITS.recursionStepsMax) return 1;
+      throw new SqlError(
+        'SQL_TOO_LARGE',
+        `a recursive query took more than ${SQL_LIMITS.recursionStepsMax} steps: ` +
+          'check it for a cycle, or give it a LIMIT',
+      );
+    });
+  }
+
+  startStatement(): void {
+    this.#steps = 0;
+  }
+}
+
+type Insertion = readonly [offset: number, text: string];
+
+/** Adds a counting condition to each recursive SELECT. `sql` is the source of the tokens. */
+export function withCountedSteps(sql: string, tokens: Tokens): string {
+  const insertions = tokens.flatMap((_, at) =>
+    recursiveSelectsAt(tokens, at).flatMap(conditionFor),
+  );
+  let from = 0;
+  const parts = insertions
+    .sort(([a], [b]) => a - b)
+    .map(([offset, text]) => sql.slice(from, (from = offset - tokens[0]!.start)) + text);
+  return parts.join('') + sql.slice(from);
+}
+
+/** The SELECTs that read their own table, if "name [(columns)] AS (body)" starts here. */
+function recursiveSelectsAt(tokens: Tokens, start: number): Tokens[] {
+  if (!['with', 'recursive', ','].includes(keyAt(tokens, start - 1))) return [];
+  if (nameOf(tokens[start]) === '') return [];
+  let at = keyAt(tokens, start + 1) === '(' ? closingOf(tokens, start + 1) + 1 : start + 1;
+  if (keyAt(tokens, at++) !== 'as') return [];
+  while (['not', 'materialized'].includes(keyAt(tokens, at))) at++;
+  if (keyAt(tokens, at) !== '(') return [];
+  const body = tokens.slice(at + 1, closingOf(tokens, at));
+  if (findOutside(body, 0, 'limit') >= 0) return [];
+  const name = fold(nameOf(tokens[start]));
+  return selectsAfterUnion(body).filter((select) => sourcesOf(select).includes(name));
+}
+
+/** Each ends with its WHERE clause, if it has one. */
+function selectsAfterUnion(body: Tokens): Tokens[] {
+  const selects: Tokens[] = [];
+  for (let at = findOutside(body, 0, 'union'); at >= 0; at = findOutside(body, at + 1, 'union')) {
+    const end = findOutside(
+      body,
+      at + 1,
+      'union',
+      'except',
+      'intersect',
+      'group',
+      'having',
+      'order',
+    );
+    selects.push(body.slice(at + 1, end < 0 ? body.length : end));
+  }
+  return selects;
+}
+
+function conditionFor(select: Tokens): Insertion[] {
+  const where = select[findOutside(select, 0, 'where')];
+  const end = endOf(select.at(-1)!);
+  if (where === undefined) return [[end, ` WHERE ${STEP}()`]];
+  return [
+    [endOf(where), ` ${STEP}() AND (`],
+    [end, ')'],
+  ];
+}
+
+const endOf = ({ start, text }: Token): number => start + text.length;
