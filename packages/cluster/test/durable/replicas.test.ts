@@ -1,6 +1,8 @@
-import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StateDamaged } from '@bellwether/cluster';
+import { decodePreamble } from '@bellwether/cluster/internal';
+import { openNewestSnapshot, RealFileSystem } from '@bellwether/storage';
 import { describe, expect, it } from 'vitest';
 import { append, appendUntilCompacted, diskFull, Ledger, ledgers } from './ledger.ts';
 import { POLL, range, stateOf } from './ledger.ts';
@@ -30,10 +32,12 @@ function failing(times: number, error: () => Error): () => void {
   };
 }
 
-const snapshotBytes = (dataDir: string): number[] =>
-  readdirSync(dataDir)
-    .filter((name) => name.endsWith('.state'))
-    .map((name) => statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0);
+function hasCheckpoint(dataDir: string): boolean {
+  const reader = openNewestSnapshot(new RealFileSystem(), dataDir, 'bellwether');
+  const { isCheckpoint } = decodePreamble(reader?.readChunk());
+  reader?.close();
+  return isCheckpoint;
+}
 
 describe('a replica with a durable state machine', () => {
   it('catches up from one copy while writes continue, and the copies are then removed', async () => {
@@ -54,8 +58,8 @@ describe('a replica with a durable state machine', () => {
     expect(await third.cluster.read(undefined)).toEqual(range(0, last));
     expect([copies(), ledger.counts.restores]).toEqual([1, 1]);
     await first.cluster.propose(last);
-    const largest = (): number => Math.max(...[1, 2, 3].map(dataDirOf).flatMap(snapshotBytes));
-    await expect.poll(largest, POLL).toBeLessThan(300);
+    const checkpoints = () => [1, 2, 3].map(dataDirOf).map(hasCheckpoint);
+    await expect.poll(checkpoints, POLL).toEqual([true, true, true]);
   });
 
   it('repeats a restore that a stop interrupted', async () => {
