@@ -1,5 +1,13 @@
-import { bothWays, type Loss } from '@bellwether/testbed';
-import type { Begin, Scene } from './scene.ts';
+import { bothWays, type Loss, type Network } from '@bellwether/testbed';
+import type { Begin, Heal, Scene } from './scene.ts';
+
+/** What the faults of links need of a Scene. */
+export interface NetworkScene extends Pick<Scene, 'strike'> {
+  readonly cluster: { readonly network: Network };
+  readonly node: { readonly id: number };
+}
+
+type BeginLoss = (scene: NetworkScene) => Promise<Heal>;
 
 /** With more loss than this, TCP gets hardly anything through. */
 const SHARE_LOST_MAX = 0.4;
@@ -7,12 +15,12 @@ const DELAY_MS_MAX = 150;
 const KBIT_MIN = 100;
 const KBIT_MAX = 2_000;
 
-function losing(losses: (scene: Scene) => readonly Loss[]): Begin {
+function losing(losses: (scene: NetworkScene) => readonly Loss[]): BeginLoss {
   return (scene) => scene.cluster.network.lose(losses(scene));
 }
 
 /** Picks a node other than the target. */
-const partnerOf = ({ strike, node }: Scene): number =>
+const partnerOf = ({ strike, node }: NetworkScene): number =>
   strike.order.find((id) => id !== node.id) as number;
 
 export const isolate = losing(({ node }) => bothWays(node.id, 'everywhere'));
@@ -43,7 +51,7 @@ export const lossy = losing(({ strike, node }) => {
   return bothWays(node.id, 'everywhere').map((loss) => ({ ...loss, share }));
 });
 
-export const cable: Begin = ({ cluster, node }) => cluster.network.takeDown(node.id);
+export const cable: BeginLoss = ({ cluster, node }) => cluster.network.takeDown(node.id);
 
 export const slowLink: Begin = ({ cluster, strike, node }) => {
   const delayMs = 1 + Math.round(strike.amount * DELAY_MS_MAX);

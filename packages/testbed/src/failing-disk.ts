@@ -34,12 +34,12 @@ export class FailingDisk {
   readonly #image = join(this.#mediumDirectory, 'image');
 
   /** @param directory an existing, empty directory */
-  constructor(directory: string) {
+  constructor(directory: string, bytes = DISK_BYTES) {
     this.#directory = directory;
     mkdirSync(this.#mediumDirectory);
-    this.#medium = new SmallDisk(this.#mediumDirectory, DISK_BYTES + SPARE_BYTES);
+    this.#medium = new SmallDisk(this.#mediumDirectory, bytes + SPARE_BYTES);
     mounted.add(this);
-    writeFileSync(this.#image, new Uint8Array(DISK_BYTES));
+    writeFileSync(this.#image, new Uint8Array(bytes));
     const options = 'nodiscard,lazy_itable_init=0,lazy_journal_init=0';
     run('mkfs.ext4', ['-q', '-F', '-b', String(BLOCK_BYTES), '-E', options, this.#image]);
     this.#putIn(readFileSync(this.#image));
