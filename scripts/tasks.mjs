@@ -39,6 +39,11 @@ const GROUPS = {
     'warm-up': task('writes just after startup', [BUNDLE], 'bench/dist/warm-up/run.js'),
     app: task('replicas that use joinCluster', [BUILD], 'bench/dist/app/run.js'),
     library: task('writes to an embedded cluster', [BUILD], 'bench/dist/library/run.js'),
+    sqlite: task(
+      'replicated SQLite, compared with PostgreSQL',
+      [BUILD, [...SQLITE_DRIVER, '--optimized']],
+      'bench/dist/sqlite/run.js',
+    ),
     groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
   },
   proof: {
@@ -74,6 +79,11 @@ const GROUPS = {
       'an application through deploys, scalings and kills (Linux, root)',
       [BUILD],
       'chaos/dist/replicas/run.js',
+    ),
+    bank: task(
+      'transfers in replicated SQLite under real faults (Linux, root)',
+      [BUILD, SQLITE_DRIVER],
+      'chaos/dist/bank/run.js',
     ),
     soak: task(
       "the client's recipes while processes are killed and frozen",

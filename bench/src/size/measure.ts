@@ -27,6 +27,12 @@ export function memoryMb(pid: number): [addedUp: number, sharedOnce: number] {
 /** The plain sum of `memoryMb`. */
 export const residentMb = (pid: number): number => memoryMb(pid)[0];
 
+/** The most resident memory that one process has had. */
+export function peakResidentMb(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  return (Number(/VmHWM:\s+(\d+)/.exec(status)?.[1]) * 1024) / 1e6;
+}
+
 const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
 
 /** Latencies of sequential writes while a second client fills the log. */

@@ -1,0 +1,103 @@
+// One replica of the SQLite benchmark. It runs the tasks that its parent sends.
+import { randomBytes } from 'node:crypto';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import type { ClusterOptions } from '@bellwether/cluster';
+import { openDatabase, type Database } from '@bellwether/sqlite';
+import { LatencyHistogram } from '../histogram.ts';
+import { compareReads } from './reads.ts';
+
+const SCHEMA = `
+  CREATE TABLE orders (id INTEGER PRIMARY KEY, customer INTEGER NOT NULL, item TEXT NOT NULL);
+  CREATE TABLE documents (id INTEGER PRIMARY KEY, body BLOB NOT NULL)`;
+const INSERT = 'INSERT INTO orders (customer, item) VALUES (?, ?)';
+const DOCUMENT_BYTES = 2_000;
+const DOCUMENTS_PER_BATCH = 250;
+
+let db: Database;
+let isWriting = false;
+const delay = monitorEventLoopDelay({ resolution: 1 });
+
+const TASKS = {
+  async open(options: Pick<ClusterOptions, 'id' | 'peers' | 'dataDir'>): Promise<void> {
+    delay.enable();
+    db = await openDatabase({ ...options, migrations: [SCHEMA] });
+  },
+
+  close: (): Promise<void> => db.close(),
+
+  /** Resolves once this replica has every acknowledged write. */
+  async leaderId(): Promise<number> {
+    do await db.get('SELECT max(id) FROM orders');
+    while (db.cluster.leadership.leaderId === 0);
+    return db.cluster.leadership.leaderId;
+  },
+
+  async orders(): Promise<number> {
+    return (await db.get<{ count: number }>('SELECT count(*) AS count FROM orders'))!.count;
+  },
+
+  /** Each writer inserts its next row when the previous one is done, for `ms` or until `stop`. */
+  async insert({ writers, ms }: { writers: number; ms?: number }) {
+    const histogram = new LatencyHistogram();
+    const beganMs = performance.now();
+    const endMs = beganMs + (ms ?? Infinity);
+    let [inserts, failures, lastMs, pauseMs] = [0, 0, beganMs, 0];
+    const write = async (): Promise<void> => {
+      for (let sinceMs = beganMs; isWriting && sinceMs < endMs; sinceMs = lastMs) {
+        try {
+          await db.run(INSERT, inserts % 100_000, 'a cup of coffee, and a slice of cake');
+          inserts += 1;
+        } catch {
+          failures += 1;
+        }
+        const nowMs = performance.now();
+        histogram.record((nowMs - sinceMs) * 1000);
+        pauseMs = Math.max(pauseMs, nowMs - lastMs);
+        lastMs = nowMs;
+      }
+    };
+    isWriting = true;
+    await Promise.all(Array.from({ length: writers }, write));
+    const rate = (inserts * 1000) / (performance.now() - beganMs);
+    const [p50Ms, p99Ms] = [0.5, 0.99].map((share) => histogram.percentileUs(share) / 1000);
+    return { inserts, failures, rate, pauseMs, p50Ms: p50Ms!, p99Ms: p99Ms! };
+  },
+
+  stop(): Promise<void> {
+    isWriting = false;
+    return Promise.resolve();
+  },
+
+  /** Adds this many bytes of incompressible rows, through the log. */
+  async load(bytes: number): Promise<void> {
+    const body = randomBytes(DOCUMENT_BYTES);
+    const row = { sql: 'INSERT INTO documents (body) VALUES (?)', params: [body] };
+    const batch = Array.from({ length: DOCUMENTS_PER_BATCH }, () => row);
+    let left = bytes;
+    const write = async (): Promise<void> => {
+      while (left > 0) {
+        left -= DOCUMENTS_PER_BATCH * DOCUMENT_BYTES;
+        await db.batch(batch);
+      }
+    };
+    await Promise.all([write(), write()]);
+  },
+
+  backup: async (file: string): Promise<number> => (await db.backup(file)).bytes,
+
+  reads: (directory: string) => compareReads(db, directory),
+
+  /** The longest event loop delay since the previous call. */
+  blockedMs(): Promise<number> {
+    const ms = delay.max / 1e6;
+    delay.reset();
+    return Promise.resolve(ms);
+  },
+};
+
+export type Tasks = typeof TASKS;
+
+process.on('disconnect', () => process.exit());
+process.on('message', ([id, task, argument]: [number, keyof Tasks, never]) => {
+  void TASKS[task](argument).then((result) => process.send?.([id, result]));
+});
