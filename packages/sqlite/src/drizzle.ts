@@ -10,9 +10,9 @@ import {
 } from 'drizzle-orm';
 import { type BaseSQLiteDatabase, SQLiteAsyncDialect } from 'drizzle-orm/sqlite-core';
 import { SqliteRemoteDatabase } from 'drizzle-orm/sqlite-proxy';
-import { type Executor, refusal } from './adapters/common.ts';
+import { type Executor, type NamedMigration, refusal } from './adapters/common.ts';
 import { Session } from './adapters/drizzle-session.ts';
-import type { Migration, RunResult } from './types.ts';
+import type { RunResult } from './types.ts';
 
 type Schema = Record<string, unknown>;
 
@@ -64,7 +64,7 @@ function relationsOf(fullSchema: Schema) {
  *
  * @param folder the `out` folder of drizzle.config.ts
  */
-export function readMigrations(folder: string | URL): Migration[] {
+export function readMigrations(folder: string | URL): NamedMigration[] {
   const path = typeof folder === 'string' ? folder : fileURLToPath(folder);
   const read = (name: string): string => readFileSync(join(path, name), 'utf8');
   const { entries } = JSON.parse(read('meta/_journal.json')) as { entries: { tag: string }[] };

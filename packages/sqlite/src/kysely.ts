@@ -1,9 +1,9 @@
 /** A Kysely dialect. The `bellwether` package re-exports it as `bellwether/sqlite/kysely`. */
 import type { Compilable, CompiledQuery, Dialect, Kysely, QueryResult } from 'kysely';
-import { type Executor, refusal, statementOf } from './adapters/common.ts';
+import { type Executor, type NamedMigration, refusal, statementOf } from './adapters/common.ts';
 import { type BatchedQuery, createDialect, usesOurDialect } from './adapters/kysely-dialect.ts';
 import { recordSql } from './adapters/kysely-migrations.ts';
-import type { Migration, ResultSet } from './types.ts';
+import type { ResultSet } from './types.ts';
 
 /**
  * Returns the dialect for `new Kysely({ dialect })`. Kysely's `destroy` leaves the database open.
@@ -56,8 +56,8 @@ export interface KyselyMigration {
  */
 export async function compileMigrations(
   migrations: Readonly<Record<string, KyselyMigration>>,
-): Promise<Migration[]> {
-  const compiled: Migration[] = [];
+): Promise<NamedMigration[]> {
+  const compiled: NamedMigration[] = [];
   for (const name of Object.keys(migrations).sort()) {
     compiled.push({ name, sql: await recordSql(name, (kysely) => migrations[name]!.up(kysely)) });
   }

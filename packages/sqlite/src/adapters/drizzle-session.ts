@@ -1,16 +1,16 @@
 import type { Logger, SQL, TablesRelationalConfig } from 'drizzle-orm';
 import type { SQLiteAsyncDialect } from 'drizzle-orm/sqlite-core';
 import { SQLiteRemoteSession } from 'drizzle-orm/sqlite-proxy';
+import { toRunResult } from '../sql/rows.ts';
 import type { ResultSet, Row } from '../types.ts';
 import { type Executor, noInteractiveTransactions, objectsOf, statementOf } from './common.ts';
 
 /** What Drizzle's proxy session expects for a method. It hands a reply to `run` to the user. */
 function replyTo(method: string, result: ResultSet): { rows: unknown[] } {
-  const { changes, lastInsertRowid, rows } = result;
-  if (method === 'run')
-    return Object.assign({ changes, lastInsertRowid }, { rows: objectsOf(result) });
+  if (method === 'run') return toRunResult(result);
   // For `get`, "rows" is the first row, or undefined.
-  return Object.assign({ result }, { rows: method === 'get' ? rows[0]! : rows });
+  const reply = { result, rows: method === 'get' ? result.rows[0]! : result.rows };
+  return reply;
 }
 
 const objectsIn = (reply: unknown): Row[] => objectsOf((reply as { result: ResultSet }).result);

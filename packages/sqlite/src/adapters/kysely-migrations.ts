@@ -6,6 +6,7 @@ import {
   SqliteIntrospector,
   SqliteQueryCompiler,
 } from 'kysely';
+import { quoteText } from '../sql/values.ts';
 import { refusal } from './common.ts';
 import { driverFor } from './kysely-dialect.ts';
 
@@ -55,10 +56,7 @@ function literalOf(value: unknown): string {
     return Number(value) < 0 ? `(${String(value)})` : String(value);
   }
   if (value instanceof Uint8Array) return `x'${Buffer.from(value).toString('hex')}'`;
-  if (typeof value === 'string') {
-    if (value.includes('\0')) return `CAST(${literalOf(Buffer.from(value))} AS TEXT)`;
-    return `'${value.replaceAll("'", "''")}'`;
-  }
+  if (typeof value === 'string') return quoteText(value);
   throw refusal(
     `a migration has a value of type ${typeof value} that SQLite cannot store: ` +
       'use null, a finite number, a bigint, a boolean, a string or a Uint8Array',
