@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { ClusterHost, joinCluster, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
+import { openDatabase } from 'bellwether/sqlite';
 
 const { kind, ...options } = JSON.parse(process.argv[2]);
 const read = (name) => readFileSync(new URL(`keys/${name}`, import.meta.url), 'utf8');
@@ -37,7 +38,22 @@ async function startGroup() {
   return (amount) => group.propose(amount, WITHOUT_TIMEOUT);
 }
 
-const add = await (kind === 'app' ? startApp() : startGroup());
+async function startDatabase(place) {
+  const db = await openDatabase({ ...place, migrations: ['CREATE TABLE orders (amount INTEGER)'] });
+  return async (amount) => {
+    await db.run('INSERT INTO orders VALUES (?)', amount);
+    return (await db.get('SELECT sum(amount) AS sum FROM orders')).sum;
+  };
+}
+
+const START = {
+  app: startApp,
+  group: startGroup,
+  sqlite: () => startDatabase(settings),
+  'sqlite-group': async () =>
+    startDatabase({ clusterHost: await ClusterHost.start(settings), name: 'orders' }),
+};
+const add = await START[kind]();
 console.log('joined');
 for await (const line of createInterface(process.stdin)) {
   console.log(`added ${line}: ${String(await add(Number(line)))}`);

@@ -8,6 +8,7 @@ const project = new EmptyProject();
 
 beforeAll(async () => {
   project.copyInstalled('bellwether');
+  project.linkPeers(['better-sqlite3']);
   await project.npx('bellwether', 'certificates', '--out', 'keys', '--node', 'app.test');
   project.write('node.js', readFileSync(new URL('discovered-node.mjs', import.meta.url), 'utf8'));
 });
@@ -21,7 +22,7 @@ async function add(replica: ServerProcess, amount: number): Promise<number> {
 }
 
 // Only Linux has more than one loopback address by default.
-it.runIf(process.platform === 'linux').concurrent.for(['app', 'group'])(
+it.runIf(process.platform === 'linux').concurrent.for(['app', 'group', 'sqlite', 'sqlite-group'])(
   'replicas behind a DNS name, with certificates and disks, survive a crash of all (%s)',
   async (kind, { expect, onTestFinished }) => {
     const names = await NameServer.start();

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   findFreePortBlock,
@@ -7,7 +8,7 @@ import {
   signalNode,
 } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { output } from './manifests.ts';
+import { output, ROOT } from './manifests.ts';
 import { PROGRAMS } from './programs.ts';
 import { EmptyProject } from './project.ts';
 
@@ -73,6 +74,7 @@ beforeAll(async () => {
   project.write('writer.cjs', WRITER);
   project.write('replicas.cjs', REPLICAS);
   project.write('under-fakes.cjs', UNDER_FAKES);
+  project.write('sqlite.mjs', readFileSync(new URL('sqlite-replica.mjs', import.meta.url), 'utf8'));
 }, 360_000);
 
 afterAll(() => {
@@ -104,8 +106,11 @@ async function layOutCluster(name: string) {
   };
 }
 
+const nodeOf = (version: string): string =>
+  join(runtimes.get(version)!.directory, 'node_modules', 'node', 'bin', 'node');
+
 describe.each(VERSIONS)('on Node.js %s', (version) => {
-  const node = join(runtimes.get(version)!.directory, 'node_modules', 'node', 'bin', 'node');
+  const node = nodeOf(version);
   const run = (...args: readonly string[]): Promise<string> =>
     output(node, args, project.directory, { BELLWETHER_DNS: names.place });
 
@@ -162,5 +167,60 @@ describe.each(VERSIONS)('on Node.js %s', (version) => {
   it.each(['mjs', 'cjs'])('a program (.%s) embeds a node, and runs the simulator', async (kind) => {
     expect(await run(`embedded.${kind}`)).toBe('42 42\n');
     expect(await run(`simulation.${kind}`)).toBe('2\n');
+  });
+});
+
+describe('replicated SQLite', () => {
+  const isNode20 = process.versions.node.startsWith('20.');
+  let calls = 0;
+
+  function startReplica(node: string, options: object, env: NodeJS.ProcessEnv = {}) {
+    const program = join(project.directory, 'sqlite.mjs');
+    const replica = new ServerProcess([node, program, JSON.stringify(options)], env);
+    onTestFinished(() => replica.end('SIGKILL'));
+    return replica;
+  }
+
+  async function ask(replica: ServerProcess, command: string): Promise<string> {
+    const n = ++calls;
+    replica.writeLine(`${n} ${command}`);
+    return (await replica.waitForOutput(new RegExp(`answer ${n}: (.*)\\n`)))[1]!;
+  }
+
+  it.runIf(isNode20)('names the driver to install on Node.js 20', async () => {
+    const replica = startReplica(process.execPath, { dataDir: join(project.directory, 'none') });
+    await replica.waitForEnd();
+    expect(replica.output).toMatch(/npm install better-sqlite3@12[^]*DRIVER_MISSING/);
+  });
+
+  it('has the same contents on all versions of Node.js, drivers and time zones', async () => {
+    const nodes = [process.execPath, ...VERSIONS.map(nodeOf)];
+    const ports = await findFreePorts(nodes.length);
+    const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
+    // Only the first replica can find better-sqlite3.
+    const own = { NODE_PATH: join(ROOT, 'node_modules'), TZ: 'Asia/Kolkata' };
+    const replicas = peers.map(({ id }, at) => {
+      const dataDir = join(project.directory, `sqlite-${id}`);
+      return startReplica(nodes[at]!, { id, peers, dataDir }, at === 0 ? own : {});
+    });
+    const opened = await Promise.all(replicas.map((it) => it.waitForOutput(/opened with (.*)\n/)));
+    const [ownDriver, ...drivers] = opened.map(([, driver]) => driver);
+    expect(drivers).toEqual(VERSIONS.map(() => 'node:sqlite'));
+    if (isNode20) expect(ownDriver).toBe('better-sqlite3');
+
+    // Without writes, only a comparison of the replicas advances the index. Its results have been
+    // exchanged by the time of the next one.
+    for (let round = 0; round < 2; round++) {
+      for (const replica of replicas) {
+        expect(await ask(replica, 'write')).toBe('SQLITE_CONSTRAINT_UNIQUE');
+      }
+      const index = async (): Promise<number> => Number(await ask(replicas.at(-1)!, 'index'));
+      const written = await index();
+      await expect.poll(index, SOON).toBeGreaterThan(written);
+    }
+    const dumps = await Promise.all(replicas.map((replica) => ask(replica, 'dump')));
+    expect((JSON.parse(dumps[0]!) as unknown[][])[1]).toHaveLength(10 * replicas.length);
+    expect(new Set(dumps).size).toBe(1);
+    expect(replicas.map((replica) => replica.output).join('')).not.toMatch(/diverged|repair/);
   });
 });

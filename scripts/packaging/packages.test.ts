@@ -16,6 +16,7 @@ const project = new EmptyProject();
 
 beforeAll(() => {
   project.copyInstalled('all');
+  project.linkPeers();
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
 });
 

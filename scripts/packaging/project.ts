@@ -1,9 +1,20 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { inject } from 'vitest';
-import { npmInstall, output, tarballName } from './manifests.ts';
+import { npmInstall, output, ROOT, tarballName } from './manifests.ts';
 import type { Consumer } from './programs.ts';
+
+/** The optional peer dependencies of `bellwether`. */
+export const SQLITE_PEERS = ['better-sqlite3', 'drizzle-orm', 'kysely'];
 
 /** A directory with nothing in it but what is installed and written there. */
 export class EmptyProject {
@@ -40,6 +51,21 @@ export class EmptyProject {
     const link = join(this.directory, 'node_modules', name);
     mkdirSync(dirname(link), { recursive: true });
     symlinkSync(join(place, 'node_modules', name), link);
+  }
+
+  /** Links the checkout's copies. It has no better-sqlite3 if Node.js has a driver itself. */
+  linkPeers(names: readonly string[] = SQLITE_PEERS): void {
+    for (const name of names) {
+      if (existsSync(join(ROOT, 'node_modules', name))) this.link(name, ROOT);
+    }
+  }
+
+  /** The dependencies that `npm ls` reports as missing, except the optional peers. */
+  async unmetDependencies(...options: readonly string[]): Promise<readonly string[]> {
+    const tree = await output('npm', ['ls', '--all', ...options], this.directory);
+    const isPeer = (line: string): boolean =>
+      SQLITE_PEERS.some((name) => line.includes(`UNMET OPTIONAL DEPENDENCY ${name}@`));
+    return tree.split('\n').filter((line) => line.includes('UNMET') && !isPeer(line));
   }
 
   /** Runs a program of this project with Node.js; `node` is another one's path. */

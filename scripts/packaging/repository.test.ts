@@ -59,7 +59,7 @@ describe.each([
 
   it('is the command', async () => {
     expect(await project.npx('bellwether', '--version')).toMatch(/^0\.3\.0/);
-    expect(await output('npm', ['ls', '--all'], project.directory)).not.toContain('UNMET');
+    expect(await project.unmetDependencies()).toEqual([]);
   });
 
   it('is the library, with types', async () => {
@@ -83,7 +83,10 @@ describe.each([
     expect(await elsewhere.run('bundle.mjs')).toBe('42 42\n');
   });
 
-  it('has everything that the pages import', () => expectImportsToResolve(project, USER_PAGES));
+  it('has everything that the pages import', async () => {
+    project.linkPeers();
+    await expectImportsToResolve(project, USER_PAGES);
+  });
 
   it('runs the programs of client.md and recipes.md', async () => {
     const port = await freePort();

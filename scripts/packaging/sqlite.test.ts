@@ -1,0 +1,110 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { bundleWithEsbuild, bundleWithRolldown, bundleWithWebpack } from './bundlers.ts';
+import { output, ROOT } from './manifests.ts';
+import { CONSUMERS } from './programs.ts';
+import { EmptyProject, SQLITE_PEERS, tarballOf } from './project.ts';
+
+const PROGRAM = readFileSync(new URL('testdata/sqlite/main.ts', import.meta.url), 'utf8');
+const PRINTED = '1,2,3 SQLITE_CONSTRAINT_UNIQUE numbers\n';
+const { tools, bellwether } = inject('prepared');
+
+const project = new EmptyProject();
+
+function newProject(): EmptyProject {
+  const created = new EmptyProject();
+  onTestFinished(() => created.remove());
+  return created;
+}
+
+beforeAll(async () => {
+  project.copyInstalled('bellwether');
+  project.linkPeers();
+  for (const name of ['esbuild', 'webpack']) project.link(name);
+  project.write('main.ts', PROGRAM);
+  const esbuild = join(tools, 'node_modules', '.bin', 'esbuild');
+  for (const [format, file] of Object.entries({ esm: 'main.mjs', cjs: 'main.cjs' })) {
+    await output(
+      esbuild,
+      ['main.ts', `--format=${format}`, `--outfile=${file}`],
+      project.directory,
+    );
+  }
+});
+
+afterAll(() => project.remove());
+
+const compiled = (): string => readFileSync(join(project.directory, 'main.mjs'), 'utf8');
+
+it('installing bellwether installs none of the optional peers', () => {
+  for (const modules of ['node_modules', 'node_modules/bellwether/node_modules']) {
+    expect(SQLITE_PEERS.filter((name) => existsSync(join(bellwether, modules, name)))).toEqual([]);
+  }
+});
+
+it.each([
+  ['import', ['main.mjs']],
+  ['require', ['main.cjs']],
+  ['the CommonJS build', ['--no-experimental-require-module', 'main.cjs']],
+])('a program uses SQLite, Kysely and Drizzle through %s', async (_how, args) => {
+  expect(await output(process.execPath, args, project.directory)).toBe(PRINTED);
+});
+
+describe.each([
+  ['ours', ROOT],
+  ['5.9', tools],
+])('with TypeScript %s', (version, place) => {
+  const node10 = { name: 'node10', module: 'commonjs', moduleResolution: 'node10', file: 'old.ts' };
+  it.each([...CONSUMERS, ...(version === 'ours' ? [] : [node10])])(
+    'it compiles by the rules of $name',
+    async (consumer) => {
+      project.write(consumer.file, PROGRAM);
+      // Drizzle's own declarations do not pass a check of libraries.
+      await project.compile({ ...consumer, checks: 'own' }, place);
+    },
+  );
+});
+
+describe.each([
+  ['esbuild', bundleWithEsbuild],
+  ['webpack', bundleWithWebpack],
+  ['rolldown', bundleWithRolldown],
+])('bundled by %s', (_name, bundle) => {
+  it.each(['esm', 'cjs'] as const)('as %s, it needs only the driver', async (format) => {
+    const elsewhere = newProject();
+    elsewhere.linkPeers(['better-sqlite3']);
+    const name = format === 'esm' ? 'bundle.mjs' : 'bundle.cjs';
+    await bundle(project, { entry: 'main.mjs', format, file: join(elsewhere.directory, name) });
+    expect(await elsewhere.run(name)).toBe(PRINTED);
+  });
+});
+
+it('finds its peers under pnpm, and works with the newest Kysely and Node.js', async () => {
+  const [runtime, user] = [newProject(), newProject()];
+  await runtime.install('pnpm@10', 'node@latest');
+  const bin = join(runtime.directory, 'node_modules', '.bin');
+  // Without hoisting, a package finds only what it declares.
+  const options = ['--config.hoist=false', `--store-dir=${join(runtime.directory, 'store')}`];
+  const packages = [tarballOf('bellwether'), 'kysely@0.29', 'drizzle-orm@0.45'];
+  await output(join(bin, 'pnpm'), ['add', ...options, ...packages], user.directory);
+  user.write('main.mjs', compiled());
+  expect(await user.run('main.mjs', join(bin, 'node'))).toBe(PRINTED);
+  user.write('main.mts', PROGRAM);
+  await user.compile({ ...CONSUMERS[0]!, file: 'main.mts', checks: 'own' }, ROOT);
+});
+
+it('the library and the command work without the SQLite package', async () => {
+  const without = newProject();
+  without.copyInstalled('bellwether');
+  const home = join(without.directory, 'node_modules', 'bellwether');
+  await output('rm', ['-r', 'node_modules/@bellwether/sqlite'], home);
+  without.write('main.mjs', "console.log(typeof (await import('bellwether')).joinCluster)");
+  expect(await without.run('main.mjs')).toBe('function\n');
+  const mentions = await output(
+    'sh',
+    ['-c', 'grep -rlE "(node:|better-)sqlite" bundle || true'],
+    home,
+  );
+  expect(mentions).toBe('');
+});
