@@ -22,7 +22,7 @@ const SETTINGS = {
 };
 
 /** Packages that the reader of a page about an adapter has installed. */
-const THIRD_PARTY_PACKAGES = ['express', 'express-rate-limit', 'keyv'];
+const THIRD_PARTY_PACKAGES = ['drizzle-orm', 'express', 'express-rate-limit', 'keyv', 'kysely'];
 
 const projectOf = ({ page }: Block): string => (isOfSeparatePackage(page) ? 'separate' : 'user');
 

@@ -22,6 +22,7 @@ describe('docs/reference/errors.md', () => {
   it.each([
     ['packages/cluster/src/errors.ts', 'ClusterErrorCode'],
     ['packages/storage/src/errors.ts', 'StorageErrorCode'],
+    ['packages/sqlite/src/errors.ts', 'SqlErrorCode'],
     ['packages/client/src/errors.ts', 'OwnCode'],
   ])('lists every code of %s', (file, type) => {
     const codes = literalsOf(file, type);

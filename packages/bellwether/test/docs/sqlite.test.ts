@@ -1,0 +1,31 @@
+import { execFile } from 'node:child_process';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { transformSync } from 'rolldown/utils';
+import { expect, it } from 'vitest';
+import { scratchDirectory } from '../support/scratch.ts';
+import { readBlocks, ROOT } from './blocks.ts';
+
+/** pages.test.ts checks their types. Here they run in order, and share the first one's `db`. */
+it('the programs of docs/guides/sqlite.md print what their comments show', async () => {
+  const programs = readBlocks()
+    .filter(({ page, language }) => page === 'docs/guides/sqlite.md' && /^[jt]s$/.test(language))
+    .map(({ code }) => code);
+  const moduleOf = (code: string): string =>
+    `${transformSync('block.ts', code).code}globalThis.db = db;`;
+  const shown = programs.flatMap((code) => code.match(/(?<=console\.log.*; \/\/ ).*/g) ?? []);
+  const cwd = scratchDirectory({
+    ...Object.fromEntries(programs.map((code, i) => [`${i}.mjs`, moduleOf(code)])),
+    'main.mjs': `for (let i = 0; i < ${programs.length}; i++) {
+      await import('./' + i + '.mjs');
+      await new Promise(setImmediate);
+      db.removeAllListeners('change');
+    }
+    await db.close();`,
+  });
+  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
+  const { stdout } = await promisify(execFile)(process.execPath, ['main.mjs'], { cwd });
+  expect(shown.length).toBeGreaterThan(8);
+  expect(stdout.trimEnd().split('\n')).toEqual(shown);
+}, 60_000);
