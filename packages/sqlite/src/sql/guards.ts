@@ -72,12 +72,14 @@ function rowidGuards({ name, rowidNames }: Table): string[] {
   ];
 }
 
-function dateGuards({ name, key, dateCalls }: Table): string[] {
+function dateGuards({ name, key, rowidNames, dateCalls }: Table): string[] {
   if (dateCalls.length === 0) return [];
   const table = `main.${quoteName(name)}`;
   const row = key.map(({ name: column, collation }) => {
     return `${quoteName(column)} = new.${quoteName(column)} COLLATE ${quoteName(collation)}`;
   });
+  // A row may fail only one guard, because their order depends on when they were created.
+  if (rowidNames.length > 0) row.push(`new.${rowidNames[0]} < ${INTEGER_MAX}`);
   const checks = [...new Set(dateCalls)].map((call) => `${DATE_GUARD}(${call})`);
   const body = `SELECT ${checks.join()} FROM ${table} WHERE ${row.join(' AND ')};`;
   return ['INSERT', 'UPDATE'].map((event) => `AFTER ${event} ON ${table} BEGIN ${body} END`);

@@ -14,12 +14,12 @@ const STEP = '_bellwether_step';
 export class RecursionLimit {
   #steps = 0;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, stepsMax: number = SQL_LIMITS.recursionStepsMax) {
     connection.define(STEP, { deterministic: false, varargs: false }, () => {
-      if (++this.#steps <= SQL_LIMITS.recursionStepsMax) return 1;
+      if (++this.#steps <= stepsMax) return 1;
       throw new SqlError(
         'SQL_TOO_LARGE',
-        `a recursive query took more than ${SQL_LIMITS.recursionStepsMax} steps: ` +
+        `a recursive query took more than ${stepsMax} steps: ` +
           'check it for a cycle, or give it a LIMIT',
       );
     });

@@ -1,0 +1,94 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import {
+  batchCommand,
+  type Command,
+  scriptCommand,
+  transactionCommand,
+} from '../../src/sql/commands.ts';
+import type { Outcome } from '../../src/sql/writer.ts';
+import type { ResultSet, Statement, Transaction } from '../../src/types.ts';
+import {
+  type Expected,
+  type Operation,
+  PlainSqlite,
+  primaryCodeOf,
+  RandomSql,
+} from './random-sql.ts';
+import { Replica, temporaryFile } from './replica.ts';
+
+const SEEDS = fc.sample(fc.noBias(fc.nat()), Number(process.env['BELLWETHER_SQL_SEEDS'] ?? 3));
+const OPERATIONS = 400;
+
+function caught(tx: Transaction, statements: Statement[]): Expected[] {
+  return statements.map(({ sql, params = [] }) => {
+    try {
+      const { changes, rows } = tx.run(sql, params);
+      return { changes, rows: rows.map((row) => Object.values(row)) };
+    } catch (error) {
+      return primaryCodeOf(error);
+    }
+  });
+}
+
+function commandOf({ kind, statements }: Operation): Command {
+  if (kind === 'script') return scriptCommand(statements.map(({ sql }) => sql).join(';\n'));
+  return kind === 'caught' ? transactionCommand(kind, [statements]) : batchCommand(statements);
+}
+
+function summaryOf(outcome: Outcome): Expected[] | string {
+  if (!outcome.ok) return primaryCodeOf(outcome.error);
+  return ((outcome.value ?? []) as (ResultSet | string)[]).map((result) =>
+    typeof result === 'string' ? result : { changes: result.changes, rows: result.rows },
+  );
+}
+
+/** Commits at random, and sometimes loses its run in a crash and applies it again. */
+function applyUnsteadily(replica: Replica, log: readonly Command[], random: RandomSql): Outcome {
+  if (random.below(6) === 0) replica.commit();
+  if (random.below(25) === 0) replica.reopen();
+  while (replica.index < log.length - 1) replica.apply(log[replica.index]!);
+  return replica.apply(log.at(-1)!);
+}
+
+it.each(SEEDS)('agrees with plain SQLite, wherever runs end (seed %i)', (seed) => {
+  const random = new RandomSql(seed);
+  const plain = new PlainSqlite(temporaryFile());
+  const [steady, unsteady] = [new Replica({ caught }), new Replica({ caught })];
+  const log: Command[] = [];
+  let successes = 0;
+  while (log.length < OPERATIONS) {
+    const operation = log.length === 0 ? random.setup() : random.operation();
+    const label = operation.statements.map(({ sql }) => sql).join('; ');
+    log.push(commandOf(operation));
+    const outcome = steady.apply(log.at(-1)!);
+    expect(summaryOf(outcome), label).toEqual(plain.perform(operation));
+    expect(applyUnsteadily(unsteady, log, random), label).toEqual(outcome);
+    if (outcome.ok) successes++;
+  }
+  expect(successes).toBeGreaterThan(OPERATIONS / 10);
+  expect(unsteady.checks()).toEqual(steady.checks());
+  for (const sql of plain.contentQueries()) {
+    expect(unsteady.values(sql), sql).toEqual(plain.rows(sql).flat());
+  }
+  expect(unsteady.values('PRAGMA integrity_check')).toEqual(['ok']);
+  plain.close();
+});
+
+it.each(SEEDS.slice(0, Math.ceil(SEEDS.length / 3)))('gives random SQL the same values on two replicas (seed %i)', (seed) => {
+  const random = new RandomSql(seed);
+  const [steady, unsteady] = [new Replica({ caught }), new Replica({ caught })];
+  const volatile = ['random() % 30', 'last_insert_rowid()', 'changes()', 'unixepoch() % 30'];
+  const log = [commandOf(random.setup())];
+  steady.apply(log[0]!);
+  while (log.length < OPERATIONS) {
+    const { kind, statements } = random.operation();
+    const changed = statements.map(({ sql, params }) => ({
+      sql: sql.replaceAll('?', () => `coalesce(${volatile[random.below(4)]}, ?)`),
+      params,
+    }));
+    log.push(commandOf({ kind, statements: changed }));
+    expect(applyUnsteadily(unsteady, log, random)).toEqual(steady.apply(log.at(-1)!));
+  }
+  expect(unsteady.checks()).toEqual(steady.checks());
+});
