@@ -26,6 +26,7 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/reference/commands.md', 'sh', /^bellwether/],
   ['docs/operating/deploy.md', 'haproxy', /^/],
   ['docs/operating/upgrade.md', 'sh', /^find data/],
+  ['docs/guides/durable-state.md', 'js', /^\/\/ \S+\.js\n/],
   ['docs/guides/embedding.md', 'js', /^\/\/ \S+\.js\n/],
   ['docs/guides/embedding.md', 'sh', /^(?:mkdir accounts|node node\.js 1)/],
   ['docs/operating/membership.md', 'console', /^\$ zkCli\.sh/],
