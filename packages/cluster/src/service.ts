@@ -78,6 +78,8 @@ export interface StoredLog {
  * on disk. Later events wait for each promise, and none rejects.
  */
 export interface DurableEvents {
+  /** True once the node is stopping. Events have no effect then. */
+  readonly isStopped: boolean;
   /** The first event. Resolves with the reason why the state must be restored, if there is one. */
   open(log: StoredLog): Promise<string | undefined>;
   apply(batch: CommittedBatch): Promise<void>;

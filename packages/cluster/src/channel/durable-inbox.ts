@@ -129,6 +129,7 @@ export class DurableInbox {
   #onSnapshotFailed(error: unknown): void {
     if (!(error instanceof SnapshotFailure)) throw error;
     this.#snapshot = undefined;
+    if (this.#state.isStopped) return;
     this.#owner.post({ type: 'snapshotFailed', id: this.#snapshotId, reason: error.message });
   }
 

@@ -77,6 +77,10 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     this.#state = new DurableState(stateMachine, machine, options.directory);
   }
 
+  get isStopped(): boolean {
+    return this.#closed !== undefined || this.#owner.hasFailed();
+  }
+
   get isReadable(): boolean {
     return this.#state.isOpen;
   }
@@ -172,12 +176,8 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       .catch((cause) => this.#report(`the state machine threw in close(): ${String(cause)}`)));
   }
 
-  get #isStopped(): boolean {
-    return this.#closed !== undefined || this.#owner.hasFailed();
-  }
-
   get #isRunning(): boolean {
-    return this.#state.isOpen && !this.#isStopped;
+    return this.#state.isOpen && !this.isStopped;
   }
 
   #checkRunning(): void {
@@ -186,7 +186,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   }
 
   #handle(where: string, work: () => Promise<void>): Promise<void> {
-    if (this.#isStopped) return Promise.resolve();
+    if (this.isStopped) return Promise.resolve();
     return (this.#work = work().catch((cause: unknown) => {
       if (this.#closed === undefined) this.#owner.fail(this.#failure(where, cause));
     }));
@@ -241,7 +241,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     try {
       if (this.#flushDamage !== undefined) throw this.#flushDamage;
       const index = this.#applySlice(entries, from, outcomes, beganMs);
-      if (this.#isStopped) return from;
+      if (this.isStopped) return from;
       if (index > this.#state.index) await this.#state.commit(index);
       this.#onSpace();
     } catch (error) {
@@ -274,7 +274,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
         outcomes.push(entry.kind === 'command' ? this.#replica.apply(entry) : undefined);
         this.#replica.afterEntry(entry.index);
       }
-      if (at === entries.length - 1 || this.#state.needsCommit || this.#isStopped)
+      if (at === entries.length - 1 || this.#state.needsCommit || this.isStopped)
         return entry.index;
       if (realTime.nowMs() - beganMs >= EMBEDDING_LIMITS.applySliceMs) return entry.index;
     }
@@ -313,7 +313,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
         return await this.#state.open();
       } catch (error) {
         await this.#awaitSpace(error);
-        if (this.#isStopped) throw error;
+        if (this.isStopped) throw error;
       }
     }
   }
