@@ -16,6 +16,8 @@ const SCHEMA = `
     INSERT INTO audit VALUES (new.id, random(), julianday('now'), json_array(typeof(new.value)));
   END;`;
 
+// The driver is also looked for in the working directory.
+process.chdir(import.meta.dirname);
 const db = await openDatabase({
   ...JSON.parse(process.argv[2]),
   migrations: [SCHEMA],

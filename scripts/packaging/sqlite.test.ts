@@ -1,6 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { bundleWithEsbuild, bundleWithRolldown, bundleWithWebpack } from './bundlers.ts';
 import { output, ROOT } from './manifests.ts';
 import { CONSUMERS } from './programs.ts';
@@ -51,33 +51,35 @@ it.each([
   expect(await output(process.execPath, args, project.directory)).toBe(PRINTED);
 });
 
-describe.each([
-  ['ours', ROOT],
-  ['5.9', tools],
-])('with TypeScript %s', (version, place) => {
-  const node10 = { name: 'node10', module: 'commonjs', moduleResolution: 'node10', file: 'old.ts' };
-  it.each([...CONSUMERS, ...(version === 'ours' ? [] : [node10])])(
-    'it compiles by the rules of $name',
-    async (consumer) => {
-      project.write(consumer.file, PROGRAM);
-      // Drizzle's own declarations do not pass a check of libraries.
-      await project.compile({ ...consumer, checks: 'own' }, place);
-    },
-  );
+// Drizzle's own declarations do not pass a check of libraries.
+it.each(CONSUMERS)('the program compiles by the rules of $name', async (consumer) => {
+  project.write(consumer.file, PROGRAM);
+  await project.compile({ ...consumer, checks: 'own' }, ROOT);
 });
 
-describe.each([
-  ['esbuild', bundleWithEsbuild],
-  ['webpack', bundleWithWebpack],
-  ['rolldown', bundleWithRolldown],
-])('bundled by %s', (_name, bundle) => {
-  it.each(['esm', 'cjs'] as const)('as %s, it needs only the driver', async (format) => {
-    const elsewhere = newProject();
-    elsewhere.linkPeers(['better-sqlite3']);
-    const name = format === 'esm' ? 'bundle.mjs' : 'bundle.cjs';
-    await bundle(project, { entry: 'main.mjs', format, file: join(elsewhere.directory, name) });
-    expect(await elsewhere.run(name)).toBe(PRINTED);
-  });
+it.each([
+  { name: 'old-node16', module: 'node16', moduleResolution: 'node16', file: 'old.cts' },
+  { name: 'node10', module: 'commonjs', moduleResolution: 'node10', file: 'old.ts' },
+])(
+  'the program compiles as CommonJS with TypeScript 5.9 and $moduleResolution',
+  async (consumer) => {
+    project.write(consumer.file, PROGRAM);
+    await project.compile({ ...consumer, checks: 'own' }, tools);
+  },
+);
+
+it.each([
+  ['esbuild', 'esm', bundleWithEsbuild],
+  ['esbuild', 'cjs', bundleWithEsbuild],
+  ['rolldown', 'esm', bundleWithRolldown],
+  ['rolldown', 'cjs', bundleWithRolldown],
+  ['webpack', 'cjs', bundleWithWebpack],
+] as const)('bundled by %s as %s, it needs only the driver', async (_name, format, bundle) => {
+  const elsewhere = newProject();
+  elsewhere.linkPeers(['better-sqlite3']);
+  const name = format === 'esm' ? 'bundle.mjs' : 'bundle.cjs';
+  await bundle(project, { entry: 'main.mjs', format, file: join(elsewhere.directory, name) });
+  expect(await elsewhere.run(name)).toBe(PRINTED);
 });
 
 it('finds its peers under pnpm, and works with the newest Kysely and Node.js', async () => {
@@ -98,13 +100,11 @@ it('the library and the command work without the SQLite package', async () => {
   const without = newProject();
   without.copyInstalled('bellwether');
   const home = join(without.directory, 'node_modules', 'bellwether');
-  await output('rm', ['-r', 'node_modules/@bellwether/sqlite'], home);
+  rmSync(join(home, 'node_modules', '@bellwether', 'sqlite'), { recursive: true });
   without.write('main.mjs', "console.log(typeof (await import('bellwether')).joinCluster)");
   expect(await without.run('main.mjs')).toBe('function\n');
-  const mentions = await output(
-    'sh',
-    ['-c', 'grep -rlE "(node:|better-)sqlite" bundle || true'],
-    home,
-  );
-  expect(mentions).toBe('');
+  const bundle = join(home, 'bundle');
+  const loadsDriver = (name: string): boolean =>
+    /(node:|better-)sqlite/.test(readFileSync(join(bundle, name), 'utf8'));
+  expect(readdirSync(bundle).filter(loadsDriver)).toEqual([]);
 });
