@@ -20,7 +20,9 @@ const hashesOf = (replica: Replica): string[] => replica.checks().map(({ hash })
 describe('check commands', () => {
   it('give the same hashes with every driver and version of SQLite', () => {
     const results = JSON.stringify(new Replica().exec(CONTENTS).checks());
-    expect(createHash('sha256').update(results).digest('hex').slice(0, 16)).toBe('89dc6e793eab9c11');
+    expect(createHash('sha256').update(results).digest('hex').slice(0, 16)).toBe(
+      '89dc6e793eab9c11',
+    );
   });
 
   it('ignore the layout of the file, statistics, and the index of a virtual table', () => {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { SqlError } from '../../src/errors.ts';
 import {
   batchCommand,
   type Command,
@@ -7,26 +8,20 @@ import {
   transactionCommand,
 } from '../../src/sql/commands.ts';
 import type { Outcome } from '../../src/sql/writer.ts';
-import type { ResultSet, Statement, Transaction } from '../../src/types.ts';
-import {
-  type Expected,
-  type Operation,
-  PlainSqlite,
-  primaryCodeOf,
-  RandomSql,
-} from './random-sql.ts';
+import type { Statement, Transaction } from '../../src/types.ts';
+import { type Operation, PlainSqlite, summaryOf, RandomSql } from './random-sql.ts';
 import { Replica, temporaryFile } from './replica.ts';
 
 const SEEDS = fc.sample(fc.noBias(fc.nat()), Number(process.env['BELLWETHER_SQL_SEEDS'] ?? 3));
 const OPERATIONS = 400;
 
-function caught(tx: Transaction, statements: Statement[]): Expected[] {
+function caught(tx: Transaction, statements: Statement[]): unknown[] {
   return statements.map(({ sql, params = [] }) => {
     try {
       const { changes, rows } = tx.run(sql, params);
       return { changes, rows: rows.map((row) => Object.values(row)) };
     } catch (error) {
-      return primaryCodeOf(error);
+      return { code: (error as SqlError).code };
     }
   });
 }
@@ -34,13 +29,6 @@ function caught(tx: Transaction, statements: Statement[]): Expected[] {
 function commandOf({ kind, statements }: Operation): Command {
   if (kind === 'script') return scriptCommand(statements.map(({ sql }) => sql).join(';\n'));
   return kind === 'caught' ? transactionCommand(kind, [statements]) : batchCommand(statements);
-}
-
-function summaryOf(outcome: Outcome): Expected[] | string {
-  if (!outcome.ok) return primaryCodeOf(outcome.error);
-  return ((outcome.value ?? []) as (ResultSet | string)[]).map((result) =>
-    typeof result === 'string' ? result : { changes: result.changes, rows: result.rows },
-  );
 }
 
 /** Commits at random, and sometimes loses its run in a crash and applies it again. */
@@ -75,20 +63,23 @@ it.each(SEEDS)('agrees with plain SQLite, wherever runs end (seed %i)', (seed) =
   plain.close();
 });
 
-it.each(SEEDS.slice(0, Math.ceil(SEEDS.length / 3)))('gives random SQL the same values on two replicas (seed %i)', (seed) => {
-  const random = new RandomSql(seed);
-  const [steady, unsteady] = [new Replica({ caught }), new Replica({ caught })];
-  const volatile = ['random() % 30', 'last_insert_rowid()', 'changes()', 'unixepoch() % 30'];
-  const log = [commandOf(random.setup())];
-  steady.apply(log[0]!);
-  while (log.length < OPERATIONS) {
-    const { kind, statements } = random.operation();
-    const changed = statements.map(({ sql, params }) => ({
-      sql: sql.replaceAll('?', () => `coalesce(${volatile[random.below(4)]}, ?)`),
-      params,
-    }));
-    log.push(commandOf({ kind, statements: changed }));
-    expect(applyUnsteadily(unsteady, log, random)).toEqual(steady.apply(log.at(-1)!));
-  }
-  expect(unsteady.checks()).toEqual(steady.checks());
-});
+it.each(SEEDS.slice(0, Math.ceil(SEEDS.length / 3)))(
+  'gives random SQL the same values on two replicas (seed %i)',
+  (seed) => {
+    const random = new RandomSql(seed);
+    const [steady, unsteady] = [new Replica({ caught }), new Replica({ caught })];
+    const volatile = ['random() % 30', 'last_insert_rowid()', 'changes()', 'unixepoch() % 30'];
+    const log = [commandOf(random.setup())];
+    steady.apply(log[0]!);
+    while (log.length < OPERATIONS) {
+      const { kind, statements } = random.operation();
+      const changed = statements.map(({ sql, params }) => ({
+        sql: sql.replaceAll('?', () => `coalesce(${volatile[random.below(4)]}, ?)`),
+        params,
+      }));
+      log.push(commandOf({ kind, statements: changed }));
+      expect(applyUnsteadily(unsteady, log, random)).toEqual(steady.apply(log.at(-1)!));
+    }
+    expect(unsteady.checks()).toEqual(steady.checks());
+  },
+);

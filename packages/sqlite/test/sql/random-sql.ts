@@ -1,7 +1,8 @@
 /** Seeded random SQL, and one plain SQLite file that says what its results must be. */
 import { createRequire } from 'node:module';
 import { loadDriver } from '../../src/sql/driver.ts';
-import type { SqlValue, Statement } from '../../src/types.ts';
+import type { Outcome } from '../../src/sql/writer.ts';
+import type { ResultSet, SqlValue, Statement } from '../../src/types.ts';
 
 export interface Operation {
   /** `caught` is a transaction function that catches the error of each statement. */
@@ -131,7 +132,7 @@ export class RandomSql {
 }
 
 /** A statement's changes and rows, or the primary result code of its error. */
-export type Expected = { changes: number; rows: unknown[][] } | string;
+type Expected = { changes: number; rows: unknown[][] } | string;
 
 interface PlainDatabase {
   exec(sql: string): void;
@@ -150,11 +151,19 @@ interface PlainDatabase {
 const PRIMARY_CODES: Record<number, string> = { 1: 'ERROR', 19: 'CONSTRAINT', 20: 'MISMATCH' };
 
 /** Such as CONSTRAINT, from the error of a driver or an SqlError. */
-export function primaryCodeOf(error: unknown): string {
+function primaryCodeOf(error: unknown): string {
   const { code, errcode } = error as { code?: string; errcode?: number };
   const name = errcode ? PRIMARY_CODES[errcode & 0xff] : /^SQLITE_([A-Z]+)/.exec(code ?? '')?.[1];
   if (name === undefined) throw error;
   return name;
+}
+
+/** Converts an operation's outcome to the form of `PlainSqlite.perform`. */
+export function summaryOf(outcome: Outcome): Expected[] | string {
+  if (!outcome.ok) return primaryCodeOf(outcome.error);
+  return ((outcome.value ?? []) as (ResultSet | { code: string })[]).map((result) =>
+    'code' in result ? primaryCodeOf(result) : { changes: result.changes, rows: result.rows },
+  );
 }
 
 /** The driver itself, with one SQLite transaction for each operation. */

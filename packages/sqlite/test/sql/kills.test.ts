@@ -1,0 +1,132 @@
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { findFreePorts } from '@bellwether/testbed';
+import fc from 'fast-check';
+import { expect, it, onTestFinished } from 'vitest';
+import type { Outcome } from '../../src/sql/writer.ts';
+import type { ResultSet } from '../../src/types.ts';
+import { type Operation, PlainSqlite, RandomSql, summaryOf } from './random-sql.ts';
+import { temporaryFile } from './replica.ts';
+
+const KILLS = Number(process.env['BELLWETHER_KILLS'] ?? 2);
+/** Other Node.js binaries give the replicas other drivers and versions of SQLite. */
+const RUNTIMES = process.env['BELLWETHER_SQL_RUNTIMES']?.split(',') ?? [];
+const [SEED] = fc.sample(fc.noBias(fc.nat()), 1) as [number];
+
+/** A replica that has been down needs a peer's snapshot. */
+const retention = { snapshotAfterBytes: 4096, entriesKept: 0, segmentBytes: 8192 };
+
+interface Message {
+  readonly id?: number;
+  readonly outcome: Outcome;
+  readonly event?: string;
+  readonly divergence?: unknown;
+}
+
+class ReplicaProcess {
+  readonly events: string[] = [];
+  readonly divergences: unknown[] = [];
+  readonly #options: { readonly id: number };
+  readonly #waiting = new Map<number, (outcome: Outcome) => void>();
+  #child!: ChildProcess;
+  #calls = 0;
+
+  constructor(options: { readonly id: number }) {
+    this.#options = options;
+    onTestFinished(() => this.kill());
+  }
+
+  async start(): Promise<void> {
+    const script = new URL('replica-process.mjs', import.meta.url);
+    this.#child = fork(script, [JSON.stringify(this.#options)], {
+      execPath: RUNTIMES[this.#options.id - 1] ?? process.execPath,
+      execArgv: ['--no-warnings'],
+      serialization: 'advanced',
+    });
+    this.#child.on('message', ({ id, outcome, event, divergence }: Message) => {
+      if (id !== undefined) this.#waiting.get(id)!(outcome);
+      else if (event !== undefined) this.events.push(event);
+      else this.divergences.push(divergence);
+    });
+    this.#child.on('exit', (code) => {
+      const error = new Error(`replica ${this.#options.id} exited with ${code}`);
+      for (const resolve of this.#waiting.values()) resolve({ ok: false, error });
+    });
+    const started = await new Promise<Outcome>((resolve) => this.#waiting.set(0, resolve));
+    expect(started).toEqual({ ok: true });
+  }
+
+  async kill(): Promise<void> {
+    if (this.#child.kill('SIGKILL')) await once(this.#child, 'exit');
+  }
+
+  call(call: string, argument?: unknown): Promise<Outcome> {
+    this.#child.send({ id: ++this.#calls, call, argument });
+    return new Promise((resolve) => this.#waiting.set(this.#calls, resolve));
+  }
+
+  async value<T>(call: string, argument?: unknown): Promise<T> {
+    const outcome = await this.call(call, argument);
+    if (!outcome.ok) throw outcome.error;
+    return outcome.value as T;
+  }
+}
+
+const TITLE = `three replicas agree with plain SQLite through ${KILLS} kills (seed ${SEED})`;
+
+it(TITLE, { timeout: 30_000 + KILLS * 10_000 }, async () => {
+  const random = new RandomSql(SEED);
+  const plain = new PlainSqlite(temporaryFile());
+  const ports = await findFreePorts(3);
+  const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
+  const replicas = peers.map(({ id }) => {
+    const options = { id, peers, retention, dataDir: `${temporaryFile()}.data` };
+    return new ReplicaProcess(options);
+  });
+
+  /** The writes of one replica are applied in the order of their calls. */
+  async function perform(replica: ReplicaProcess, operations: Operation[]): Promise<void> {
+    const calls = operations.map(({ kind, statements }) => replica.call(kind, statements));
+    for (const [at, outcome] of (await Promise.all(calls)).entries()) {
+      const label = operations[at]!.statements.map(({ sql }) => sql).join('; ');
+      expect(summaryOf(outcome), label).toEqual(plain.perform(operations[at]!));
+    }
+  }
+
+  async function load(live: ReplicaProcess[], bursts: number): Promise<void> {
+    for (let burst = 0; burst < bursts; burst++) {
+      const operations = Array.from({ length: 10 }, () => random.operation());
+      await perform(live[random.below(live.length)]!, operations);
+    }
+  }
+
+  async function compareContents(): Promise<void> {
+    for (const sql of [...plain.contentQueries(), 'PRAGMA integrity_check']) {
+      const results = await Promise.all(replicas.map((it) => it.value<ResultSet>('query', sql)));
+      for (const { rows } of results) expect(rows, sql).toEqual(plain.rows(sql));
+    }
+  }
+
+  await Promise.all(replicas.map((replica) => replica.start()));
+  await perform(replicas[0]!, [random.setup()]);
+  // A function's first call waits until all replicas have announced it, and could be overtaken.
+  await Promise.all(replicas.map((replica) => replica.value('caught', [])));
+  for (let kill = 0; kill < KILLS; kill++) {
+    await load(replicas, 3);
+    const leader = await replicas[0]!.value<number>('leader');
+    const victim = replicas[kill % 2 === 0 && leader ? leader - 1 : random.below(3)]!;
+    const others = replicas.filter((replica) => replica !== victim);
+    await Promise.all([load(others, 15), victim.kill()]);
+    if (kill % 3 === 2) {
+      await Promise.all(others.map((replica) => replica.kill()));
+      await Promise.all(replicas.map((replica) => replica.start()));
+    } else {
+      await Promise.all([load(others, 5), victim.start()]);
+    }
+    await compareContents();
+  }
+  expect(replicas.flatMap(({ divergences }) => divergences)).toEqual([]);
+  const events = replicas.flatMap((replica) => replica.events);
+  expect(events).toContainEqual(expect.stringContaining('receiving snapshot'));
+  plain.close();
+});
