@@ -5,6 +5,7 @@ import {
   loadDriver,
   type NativeDatabase,
   type Prepared,
+  readRows,
   type SqlFunction,
 } from './driver.ts';
 import { translate } from './failures.ts';
@@ -17,6 +18,8 @@ const SETTINGS = `
   PRAGMA recursive_triggers = OFF;
   PRAGMA trusted_schema = ON;
   PRAGMA cache_size = -${SQL_LIMITS.pageCacheBytes / 1024};`;
+
+const UNLIMITED = { convert: (row: SqlValue[]) => row.map(fromNative) };
 
 /** Opens an SQLite file, or ':memory:', with the same behaviour for both drivers. */
 export function openConnection(file: string, options: { readOnly?: boolean } = {}): Connection {
@@ -64,7 +67,7 @@ export class Connection {
     return (...values) => {
       try {
         const args = values.map(toNative);
-        if (returnsRows) return Array.from(native.iterate(...args), (row) => row.map(fromNative));
+        if (returnsRows) return readRows(native, args, UNLIMITED);
         native.run(...args);
         return [];
       } catch (error) {

@@ -177,3 +177,21 @@ function missing(fault: string, options?: { cause: unknown }): SqlError {
     options,
   );
 }
+
+/** Runs a statement to its end, or until `convert` throws. */
+export function readRows(
+  statement: NativeStatement,
+  args: readonly unknown[],
+  converter: { convert(row: SqlValue[]): SqlValue[] },
+): SqlValue[][] {
+  const rows: SqlValue[][] = [];
+  const iterator = statement.iterate(...args);
+  try {
+    for (const row of iterator) rows.push(converter.convert(row));
+    return rows;
+  } catch (error) {
+    // node:sqlite does not reset a statement that fails, and would throw again at its next use.
+    iterator.return?.();
+    throw error;
+  }
+}

@@ -3,7 +3,7 @@ import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
-import type { NativeStatement, Prepared } from './driver.ts';
+import { type NativeStatement, type Prepared, readRows } from './driver.ts';
 import { refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
 import {
@@ -16,7 +16,7 @@ import {
 import { nativeArguments } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { USE_QUERY } from './refusals.ts';
-import { columnsOf, readRows, type ResultBudget } from './rows.ts';
+import { columnsOf, type ResultBudget } from './rows.ts';
 import { Schema, type Table } from './schema.ts';
 import { fromInteger } from './values.ts';
 
@@ -131,7 +131,7 @@ export class Executor {
     try {
       const { native } = this.#prepared(plan);
       const row = native.get(...nativeArguments(plan.statement.placeholders, values));
-      const rows = row === undefined ? [] : [budget.accept(row)];
+      const rows = row === undefined ? [] : [budget.convert(row)];
       return {
         changes: 0,
         lastInsertRowid: 0,

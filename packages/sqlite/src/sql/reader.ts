@@ -3,11 +3,11 @@ import type { ResultSet, Row, SqlParameters } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { classify } from './classify.ts';
 import type { Connection } from './connection.ts';
-import type { NativeStatement } from './driver.ts';
+import { type NativeStatement, readRows } from './driver.ts';
 import { translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
-import { columnsOf, readRows, ResultBudget, toRow, toRunResult } from './rows.ts';
+import { columnsOf, ResultBudget, toRow, toRunResult } from './rows.ts';
 
 interface Query {
   readonly native: NativeStatement;
@@ -41,7 +41,7 @@ export class Reader {
     try {
       const values = query.native.get(...argumentsFor(query, params));
       if (values === undefined) return undefined;
-      return toRow((query.columns ??= columnsOf(query.native)), new ResultBudget().accept(values));
+      return toRow((query.columns ??= columnsOf(query.native)), new ResultBudget().convert(values));
     } catch (error) {
       throw translate(error);
     }

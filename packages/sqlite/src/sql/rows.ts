@@ -1,4 +1,4 @@
-/** Reads a statement's rows within the limits, and gives them the shapes of the API. */
+/** Keeps a statement's rows within the limits, and gives them the shapes of the API. */
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { ResultSet, Row, RunResult, SqlValue } from '../types.ts';
@@ -13,8 +13,8 @@ export class ResultBudget {
   #rows = 0;
   #bytes = 0;
 
-  /** Converts a driver's row in place. */
-  accept(row: SqlValue[]): SqlValue[] {
+  /** Converts a driver's row in place, and throws if it exceeds a limit. */
+  convert(row: SqlValue[]): SqlValue[] {
     for (let at = 0; at < row.length; at++) {
       const value = (row[at] = fromNative(row[at] as SqlValue));
       const hasLength = typeof value === 'string' || (typeof value === 'object' && value !== null);
@@ -31,17 +31,6 @@ export class ResultBudget {
 function tooLarge(limit: string): SqlError {
   const message = `the result has more than ${limit}: read it in pages, with WHERE and LIMIT`;
   return new SqlError('SQL_TOO_LARGE', message);
-}
-
-/** Stops the statement at the first row that exceeds the budget. */
-export function readRows(
-  statement: NativeStatement,
-  args: readonly unknown[],
-  budget: ResultBudget,
-): SqlValue[][] {
-  const rows: SqlValue[][] = [];
-  for (const row of statement.iterate(...args)) rows.push(budget.accept(row));
-  return rows;
 }
 
 /** Valid only after the statement has run, because SQLite then notices a new schema. */

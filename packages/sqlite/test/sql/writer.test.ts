@@ -46,6 +46,15 @@ describe('a failed statement', () => {
     expect(replica.values('SELECT * FROM late')).toEqual([]);
   });
 
+  it('does not fail again at its next use', () => {
+    const replica = new Replica().exec('CREATE TABLE t (u NOT NULL)');
+    const [write, query] = ['INSERT INTO t VALUES (?) RETURNING u', 'SELECT json(?) AS u'];
+    errorOf(() => replica.run(write, null));
+    errorOf(() => replica.reader.all(query, ['{']));
+    expect(replica.run(write, 1).rows).toEqual([[1]]);
+    expect(replica.reader.all(query, ['1'])).toEqual([{ u: '1' }]);
+  });
+
   it('undoes its batch or script, and says where it failed', () => {
     const replica = new Replica().exec('CREATE TABLE t (u UNIQUE)');
     const statements = ['INSERT INTO t VALUES (1)', 'DROP TABLE t', 'INSERT INTO t VALUES (1)'];
