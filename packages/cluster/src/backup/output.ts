@@ -13,7 +13,8 @@ import { ClusterError } from '../errors.ts';
 type Chunks = AsyncIterable<Uint8Array>;
 
 const COPY_BYTES = 2 ** 20;
-const UNFLUSHED_BYTES_MAX = 8 * 2 ** 20;
+const BLOCK_BYTES = 2 * 2 ** 20;
+const UNFLUSHED_BYTES_MAX = 4 * BLOCK_BYTES;
 
 /**
  * The temporary path of an incomplete backup; undefined for a stream. The leading dot keeps
@@ -81,9 +82,9 @@ export async function writeNewFile(
   const handle = await open(path, 'wx', PRIVATE_FILE.mode);
   try {
     let unflushedBytes = 0;
-    for await (const chunk of chunks) {
-      await handle.appendFile(chunk);
-      unflushedBytes += chunk.length;
+    for await (const block of blocksOf(chunks)) {
+      for (let at = 0; at < block.length;) at += (await handle.write(block, at)).bytesWritten;
+      unflushedBytes += block.length;
       if (unflushedBytes < UNFLUSHED_BYTES_MAX) continue;
       await handle.datasync();
       unflushedBytes = 0;
@@ -92,6 +93,22 @@ export async function writeNewFile(
   } finally {
     await handle.close();
   }
+}
+
+/** Each write costs a turn of a busy event loop, so they are large. The blocks share one buffer. */
+async function* blocksOf(chunks: Chunks | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  let filled = 0;
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length;) {
+      const part = chunk.subarray(at, at + block.length - filled);
+      block.set(part, filled);
+      at += part.length;
+      filled = (filled + part.length) % block.length;
+      if (filled === 0) yield block;
+    }
+  }
+  yield block.subarray(0, filled);
 }
 
 /**
