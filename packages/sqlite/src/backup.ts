@@ -30,6 +30,8 @@ export function writeBackup(
       return { index, bytes: statSync(target).size };
     } catch (cause) {
       if (isClusterError(cause) && cause.code !== 'STATE_DAMAGED') throw cause;
+      // Without a peer, a repair would only stop a node that may still answer most queries.
+      if (!replica.isAlone) replica.machine.reportIfDamage(cause);
       const message = `cannot write the backup ${file}: ${(cause as Error).message}`;
       throw new ClusterError('BACKUP_FAILED', message, { cause });
     }
@@ -59,7 +61,7 @@ async function copyTo(target: string, replica: Replica, signal: AbortSignal): Pr
     const index = writer.appliedIndex;
     return { store, index, snapshot: await store.beginSnapshot() };
   };
-  const { store, index, snapshot } = await readCurrent(replica, pin, signal);
+  const { store, index, snapshot } = await readCurrent(replica, pin, { signal });
   try {
     await writeOutput(target, chunksUntil(signal, snapshot), async (copy) => {
       store.endSnapshot(snapshot);

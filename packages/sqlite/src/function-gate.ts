@@ -1,10 +1,10 @@
-import { realTime, suggestion } from '@bellwether/basics';
-import { ClusterError } from '@bellwether/cluster';
+import { kindOf, realTime, suggestion } from '@bellwether/basics';
+import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
 import { SqlError } from './errors.ts';
 import { NODE_LIMITS } from './limits.ts';
 import type { Announce } from './machine/commands.ts';
 import type { Announcements } from './machine/open-state.ts';
-import { awaitControl, ignore, readCurrent, type Replica } from './replica.ts';
+import { awaitControl, ignore, readCurrent, untimed, type Replica } from './replica.ts';
 
 /**
  * Keeps a transaction function out of the log while a member lacks it, because that member would
@@ -28,8 +28,8 @@ export class FunctionGate {
     const isSame = JSON.stringify(stored ?? []) === JSON.stringify(this.#names);
     if (isSame && stored !== undefined) return;
     const command: Announce = { kind: 'announce', names: this.#names, forget: this.#former() };
-    if (isSame) cluster.propose(command, { timeoutMs: Infinity }).catch(ignore);
-    else await cluster.propose(command, { signal });
+    if (isSame) this.#propose(command, untimed()).catch(ignore);
+    else await this.#propose(command, untimed(signal));
   }
 
   /**
@@ -38,10 +38,7 @@ export class FunctionGate {
    * @throws SqlError SQL_BAD_ARGUMENT if this replica lacks it
    */
   isSupported(name: string): boolean {
-    if (!this.#names.includes(name)) {
-      const hint = this.#names.length > 0 ? suggestion(String(name), this.#names) : NO_FUNCTIONS;
-      throw new SqlError('SQL_BAD_ARGUMENT', `unknown transaction "${String(name)}": ${hint}`);
-    }
+    if (!this.#names.includes(name)) throw unknownFunction(name, this.#names);
     const announcements = this.#announcements;
     return this.#peers.every((id) => announcements[id]?.includes(name) ?? this.#silent.has(id));
   }
@@ -50,7 +47,7 @@ export class FunctionGate {
   async awaitSupport(name: string, signal: AbortSignal): Promise<void> {
     let deadlineMs: number | undefined;
     for (;;) {
-      const control = await readCurrent(this.#replica, (state) => state.control, signal);
+      const control = await readCurrent(this.#replica, (state) => state.control, { signal });
       const { announcements } = control;
       const lacking = this.#peers.filter((id) => announcements[id]?.includes(name) === false);
       if (lacking.length > 0) throw notSupported(name, lacking);
@@ -61,6 +58,17 @@ export class FunctionGate {
       await awaitControl(this.#replica, control, leftMs, signal);
     }
     for (const id of this.#peers) if (this.#announcements[id] === undefined) this.#silent.add(id);
+  }
+
+  /** A new replica often catches up from a snapshot, and then does not learn the outcome. */
+  async #propose(command: Announce, options: CallOptions): Promise<void> {
+    for (;;) {
+      try {
+        return void (await this.#replica.cluster.propose(command, options));
+      } catch (error) {
+        if (!isClusterError(error, 'OUTCOME_UNKNOWN')) throw error;
+      }
+    }
   }
 
   get #announcements(): Announcements {
@@ -81,7 +89,17 @@ export class FunctionGate {
   }
 }
 
-const NO_FUNCTIONS = 'define it in the `transactions` option of openDatabase';
+function unknownFunction(name: unknown, names: readonly string[]): SqlError {
+  const option = 'the `transactions` option of openDatabase';
+  if (typeof name !== 'string') {
+    const message =
+      `transaction() takes a name, not ${kindOf(name)}, because every replica runs the function: ` +
+      `define it in ${option}, or use batch()`;
+    return new SqlError('SQL_BAD_ARGUMENT', message);
+  }
+  const hint = names.length > 0 ? suggestion(name, names) : `define it in ${option}`;
+  return new SqlError('SQL_BAD_ARGUMENT', `unknown transaction "${name}": ${hint}`);
+}
 
 function notSupported(name: string, lacking: readonly number[]): ClusterError {
   const nodes = lacking.map((id) => `node ${id}`).join(', ');

@@ -39,6 +39,8 @@ assert(SQL_LIMITS.randomBlobBytesMax < SQL_LIMITS.resultBytesMax, 'a random blob
 export const FILE_LIMITS = {
   /** A chunk of a snapshot or an import. The cluster would split a larger snapshot chunk. */
   chunkBytesMax: 255 * KIB,
+  /** A snapshot reads this much at once, because each read costs a turn of a busy event loop. */
+  readBytes: 2 * MIB,
   /** Growth of the WAL at which a checkpoint begins. */
   checkpointAfterBytes: 16 * MIB,
   /** Writes pause for the end of a checkpoint when this much is left, or after this many copies. */
@@ -59,6 +61,8 @@ export const FILE_LIMITS = {
 export const NODE_LIMITS = {
   /** The default of `retention.entriesKept`: high, so that bytes bound the log. */
   entriesKept: 5_000_000,
+  /** An `openDatabase` that still has no leader after this long says why it waits. */
+  leaderlessWarningMs: 5000,
   /** Checks take this share of the leader's time, and are at least this far apart. */
   checkShare: 0.01,
   checkGapMsMin: 50,
@@ -77,7 +81,7 @@ export const NODE_LIMITS = {
   importBeginMsMax: 30_000,
 } as const;
 
-assert(FILE_LIMITS.chunkBytesMax > 65 * KIB, 'the largest page and its WAL header fit a chunk');
+assert(FILE_LIMITS.readBytes % (64 * KIB) === 0, 'a read has whole pages of any size');
 assert(FILE_LIMITS.checkpointAfterBytes < FILE_LIMITS.walKeptBytes, 'a usual WAL is reused');
 assert(
   NODE_LIMITS.importSilenceMsMax > 2 * NODE_LIMITS.importHeartbeatMs,

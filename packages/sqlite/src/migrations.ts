@@ -2,7 +2,7 @@ import { isClusterError } from '@bellwether/cluster';
 import { isSqlError, SqlError } from './errors.ts';
 import { isImportSettled, settleImport, type ImportOptions } from './import/importer.ts';
 import type { OpenState } from './machine/open-state.ts';
-import { readCurrent, type Replica } from './replica.ts';
+import { readCurrent, untimed, type Replica } from './replica.ts';
 import { migrateCommand } from './sql/commands.ts';
 import { titleOf } from './sql/migrations.ts';
 import type { Migration } from './types.ts';
@@ -22,7 +22,7 @@ export function migrateCommands(migrations: readonly Migration[]): readonly Migr
 }
 
 function failureOf(migration: Pick<MigrateCommand, 'number' | 'name'>, error: unknown): unknown {
-  if (!isSqlError(error) || isSqlError(error, 'MIGRATION_CHANGED')) return error;
+  if (!isSqlError(error) || error.code === 'MIGRATION_CHANGED') return error;
   const { code, message, statementIndex } = error;
   const where = statementIndex === undefined ? '' : ` at statement ${statementIndex + 1}`;
   const text = `${titleOf(migration)} failed${where}, and changed nothing: ${message}`;
@@ -48,8 +48,8 @@ export async function bringUpToDate(
   for (;;) {
     await settleImport(replica, options);
     try {
-      for (const migration of await readCurrent(replica, missingIn, signal)) {
-        const outcome = await replica.cluster.propose(migration, { signal });
+      for (const migration of await readCurrent(replica, missingIn, untimed(signal))) {
+        const outcome = await replica.cluster.propose(migration, untimed(signal));
         if (!outcome.ok) throw failureOf(migration, outcome.error);
         if (outcome.value === true) onEvent?.(`applied ${titleOf(migration)}`);
       }

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, realTime } from '@bellwether/basics';
+import { clearTimer, NO_OPTIONS, realTime, setTimer } from '@bellwether/basics';
 import { Cluster } from '@bellwether/cluster';
 import type { CallOptions, ClusterHost, ClusterOptions } from '@bellwether/cluster';
 import { writeBackup } from './backup.ts';
@@ -11,7 +11,7 @@ import { DatabaseMachine, type Query } from './machine/database-machine.ts';
 import { bringUpToDate, migrateCommands } from './migrations.ts';
 import { checkDatabaseOptions } from './options.ts';
 import { createQueries } from './queries.ts';
-import { ignore, type Replica } from './replica.ts';
+import { ignore, untimed, warn, type Replica } from './replica.ts';
 import { loadDriver } from './sql/driver.ts';
 import type { Outcome } from './sql/writer.ts';
 import type { Change, Database, DatabaseEvents, DatabaseOptions, Transactions } from './types.ts';
@@ -25,6 +25,10 @@ interface Placement extends Partial<NodeOptions> {
   readonly name?: string;
 }
 
+const NO_MAJORITY =
+  'openDatabase is waiting for a majority of the replicas, which it needs for an import, a new ' +
+  'migration or changed transactions: start the others';
+
 /**
  * Starts a replica of a database, imports `importFrom` into a new cluster, and applies new
  * migrations. With only `dataDir`, it is a single node without a network.
@@ -32,7 +36,7 @@ interface Placement extends Partial<NodeOptions> {
  * @throws SqlError DRIVER_MISSING, MIGRATION_CHANGED, or the error of a migration
  * @throws ClusterError BAD_OPTIONS, also for an unusable `importFrom`; as `Cluster.start`
  */
-export async function openDatabase<T extends Transactions = Record<never, never>>(
+export async function openDatabase<T extends Transactions = Transactions>(
   options: DatabaseOptions<T>,
 ): Promise<Database<T>> {
   const placement: Placement = checkDatabaseOptions(options);
@@ -45,8 +49,11 @@ export async function openDatabase<T extends Transactions = Record<never, never>
   const gate = new FunctionGate(replica, Object.keys(transactions));
   // Until the caller can listen, a failure rejects this call.
   cluster.on('error', ignore);
+  const { onEvent } = placement;
+  const timer = setTimer(() => {
+    if (cluster.leadership.leaderId === 0) warn(onEvent, NO_MAJORITY);
+  }, NODE_LIMITS.leaderlessWarningMs);
   try {
-    const { onEvent } = placement;
     await bringUpToDate(replica, migrations, {
       importFrom: importFrom ?? undefined,
       signal,
@@ -57,10 +64,12 @@ export async function openDatabase<T extends Transactions = Record<never, never>
   } catch (error) {
     await cluster.stop();
     throw error;
+  } finally {
+    clearTimer(timer);
   }
   cluster.off('error', ignore);
   startChecks(replica);
-  return createDatabase(replica, gate, placement) as unknown as Database<T>;
+  return createDatabase(replica, gate, placement);
 }
 
 async function startReplica(
@@ -69,9 +78,7 @@ async function startReplica(
   signal: AbortSignal | undefined,
 ): Promise<Replica> {
   if (clusterHost !== undefined) {
-    const cluster = await clusterHost.group<DatabaseCommand, Outcome, Query>(name!, machine, {
-      signal,
-    });
+    const cluster = await clusterHost.group(name!, machine, untimed(signal));
     return { cluster, machine, isAlone: false };
   }
   const hasPeers = node.peers !== undefined;
@@ -118,7 +125,7 @@ function emitChange(events: EventEmitter<DatabaseEvents>, change: Change): void 
     try {
       listener.call(events, change);
     } catch (error) {
-      process.emitWarning(`a 'change' listener threw: ${String(error)}`, 'DatabaseWarning');
+      warn(undefined, `a 'change' listener threw: ${String(error)}`);
     }
   }
 }

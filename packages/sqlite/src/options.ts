@@ -14,6 +14,8 @@ const SQLITE_OPTIONS: KnownOptions<SqliteOptions> = {
   signal: 'signal',
 };
 
+const NODE_OPTIONS: Known = { ...CLUSTER_OPTIONS, ...DISCOVERY_OPTIONS };
+
 /**
  * Checks the options of `openDatabase`, except for the values that `Cluster.start` checks.
  *
@@ -55,19 +57,18 @@ function problemsInNode(values: Values): readonly string[] {
   if ('id' in values && !('peers' in values) && !('discovery' in values)) {
     return ['id: requires peers'];
   }
-  const { stateMachine: _machine, checkSnapshots: _checks, ...node } = CLUSTER_OPTIONS;
-  return problemsInNames(values, { ...node, ...DISCOVERY_OPTIONS, clusterHost: true });
+  const { stateMachine: _machine, checkSnapshots: _checks, ...node } = NODE_OPTIONS;
+  return problemsInNames(values, { ...node, clusterHost: true });
 }
 
 function problemsInGroup(values: Values): readonly string[] {
   const { group } = Object(values['clusterHost']) as { group?: unknown };
   const ofHost = Object.keys(values).filter(
-    (name) =>
-      Object.hasOwn({ ...CLUSTER_OPTIONS, ...DISCOVERY_OPTIONS }, name) && name !== 'signal',
+    (name) => Object.hasOwn(NODE_OPTIONS, name) && name !== 'signal' && name !== 'onEvent',
   );
   if (ofHost.length > 0) return [`${ofHost.join(', ')}: cannot be used with clusterHost`];
   return [
-    ...problemsInNames(values, { clusterHost: true, name: true }),
+    ...problemsInNames(values, { clusterHost: true, name: true, onEvent: true }),
     ...(typeof group === 'function' ? [] : ['clusterHost: must be a started ClusterHost']),
     ...(typeof values['name'] === 'string' ? [] : ["name: must be the name of the host's group"]),
   ];

@@ -91,7 +91,7 @@ function rejecting<Args extends readonly unknown[]>(call: (...args: Args) => Pro
     try {
       return call(...args);
     } catch (error) {
-      return Promise.reject(error as Error);
+      return Promise.reject(error);
     }
   };
 }

@@ -25,9 +25,9 @@ export function valueOf(outcome: Outcome): unknown {
 export function readCurrent<T>(
   { cluster }: Replica,
   query: (state: OpenState) => T,
-  signal: AbortSignal | undefined,
+  options: CallOptions,
 ): Promise<Awaited<T>> {
-  return cluster.read(query, { signal }) as Promise<Awaited<T>>;
+  return cluster.read(query, options) as Promise<Awaited<T>>;
 }
 
 /** Resolves after `delayMs`, or as soon as the signal aborts. */
@@ -75,6 +75,15 @@ export function inSteps<T>(
     );
     return () => controller.abort();
   });
+}
+
+/** For the steps of `openDatabase`. Catching up can take far longer than `requestTimeoutMs`. */
+export const untimed = (signal?: AbortSignal): CallOptions => ({ signal, timeoutMs: Infinity });
+
+/** Reports something that needs an operator. */
+export function warn(onEvent: ((text: string) => void) | undefined, text: string): void {
+  if (onEvent === undefined) process.emitWarning(text, 'DatabaseWarning');
+  else onEvent(text);
 }
 
 export const ignore = (): void => undefined;

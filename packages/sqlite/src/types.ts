@@ -134,18 +134,27 @@ export interface SqliteOptions<T extends Transactions = Transactions> {
   readonly transactions?: T | undefined;
   /** An SQLite file whose contents a new cluster starts with. It is only read, and only once. */
   readonly importFrom?: string | undefined;
-  /** Cancels the wait for a cluster, an import or migrations. It has no effect afterwards. */
+  /** Cancels the wait for a cluster, an import or migrations, which has no timeout. */
   readonly signal?: AbortSignal | undefined;
 }
 
 type NodeSettings = Omit<ClusterOptions, 'stateMachine' | 'checkSnapshots'>;
+
+/** All other settings of the node are the host's. */
+interface GroupSettings {
+  readonly clusterHost: ClusterHost;
+  /** The name of the group, which is created if it does not exist. */
+  readonly name: string;
+  /** Receives the progress of an import and of migrations. */
+  readonly onEvent?: ((text: string) => void) | undefined;
+}
 
 /** Where a replica runs: alone or under discovery, with fixed peers, or as a group of a host. */
 export type DatabaseOptions<T extends Transactions = Transactions> = SqliteOptions<T> &
   (
     | (Partial<WithDiscovery<NodeSettings>> & { readonly dataDir: string })
     | NodeSettings
-    | { readonly clusterHost: ClusterHost; readonly name: string }
+    | GroupSettings
   );
 
 /** The options of `recoverCluster`, with the functions that the logs may call. */

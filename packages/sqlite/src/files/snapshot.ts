@@ -33,16 +33,23 @@ export class Snapshot {
     this.bytes = backfilled < frames ? pages * files.pageBytes : fstatSync(files.database.fd).size;
   }
 
-  /** @throws the reason given to `end`; StateDamaged; system errors */
+  /**
+   * A chunk is valid until the next is requested.
+   *
+   * @throws the reason given to `end`; StateDamaged; system errors
+   */
   async *chunks(): AsyncGenerator<Uint8Array> {
-    const { pageBytes } = this.#files;
-    const chunkBytes = Math.floor(FILE_LIMITS.chunkBytesMax / pageBytes) * pageBytes;
+    const { readBytes, chunkBytesMax } = FILE_LIMITS;
+    const buffer = Buffer.allocUnsafeSlow(readBytes);
     try {
-      const offsets = await this.#findPagesInWal();
-      for (let start = 0; start < this.bytes; start += chunkBytes) {
-        const chunk = await this.#read(start, Math.min(chunkBytes, this.bytes - start), offsets);
-        if (this.#endedBy !== undefined) throw this.#endedBy;
-        yield chunk;
+      const offsets = await this.#findPagesInWal(buffer);
+      for (let start = 0; start < this.bytes; start += readBytes) {
+        const block = buffer.subarray(0, this.bytes - start);
+        await this.#read(block, start, offsets);
+        for (let at = 0; at < block.length; at += chunkBytesMax) {
+          if (this.#endedBy !== undefined) throw this.#endedBy;
+          yield block.subarray(at, at + chunkBytesMax);
+        }
       }
     } catch (error) {
       throw this.#endedBy ?? error;
@@ -57,11 +64,10 @@ export class Snapshot {
   }
 
   /** Maps page numbers to the offsets of their contents in the WAL. */
-  async #findPagesInWal(): Promise<ReadonlyMap<number, number>> {
+  async #findPagesInWal(buffer: Buffer): Promise<ReadonlyMap<number, number>> {
     const { frames, backfilled } = this.#position;
     const frameBytes = FRAME_HEADER_BYTES + this.#files.pageBytes;
-    const framesPerRead = Math.floor(FILE_LIMITS.chunkBytesMax / frameBytes);
-    const buffer = Buffer.allocUnsafe(framesPerRead * frameBytes);
+    const framesPerRead = Math.floor(buffer.length / frameBytes);
     const offsets = new Map<number, number>();
     for (let frame = backfilled; frame < frames; frame += framesPerRead) {
       const start = WAL_HEADER_BYTES + frame * frameBytes;
@@ -74,19 +80,17 @@ export class Snapshot {
     return offsets;
   }
 
-  async #read(start: number, bytes: number, offsets: ReadonlyMap<number, number>): Promise<Buffer> {
+  async #read(block: Buffer, start: number, offsets: ReadonlyMap<number, number>): Promise<void> {
     const { database, pageBytes } = this.#files;
-    const chunk = Buffer.allocUnsafeSlow(bytes);
     // The file ends before pages that exist only in the WAL.
-    chunk.fill(0, await readAt(database, chunk, start));
+    block.fill(0, await readAt(database, block, start));
     const reads: Promise<void>[] = [];
-    for (let at = 0; at < bytes; at += pageBytes) {
+    for (let at = 0; at < block.length; at += pageBytes) {
       const offset = offsets.get((start + at) / pageBytes + 1);
-      if (offset !== undefined)
-        reads.push(this.#readWal(chunk.subarray(at, at + pageBytes), offset));
+      if (offset === undefined) continue;
+      reads.push(this.#readWal(block.subarray(at, at + pageBytes), offset));
     }
     await Promise.all(reads);
-    return chunk;
   }
 
   async #readWal(target: Buffer, position: number): Promise<void> {
@@ -96,7 +100,7 @@ export class Snapshot {
 }
 
 /** Fills `target`, unless the file ends first. Returns the number of bytes read. */
-export async function readAt(file: FileHandle, target: Buffer, position: number): Promise<number> {
+async function readAt(file: FileHandle, target: Buffer, position: number): Promise<number> {
   let filled = 0;
   while (filled < target.length) {
     const { bytesRead } = await file.read(

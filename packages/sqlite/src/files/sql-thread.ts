@@ -48,8 +48,10 @@ export class SqlThread {
 
   #start(): Worker {
     const workerData = loadDriver().specifier;
-    // From a string, because a bundle has no file for it.
     const options = { ...threadOptions(), eval: true, workerData, name: 'sqlite' };
+    // The main thread has already warned that node:sqlite is experimental.
+    options.execArgv?.push('--disable-warning=ExperimentalWarning');
+    // From a string, because a bundle has no file for it.
     const worker = new Worker(`(${String(serveJobs)})()`, options);
     worker.on('message', (reply: Reply) => this.#onReply(reply));
     worker.on('error', ({ message }: Error) => {

@@ -16,5 +16,7 @@ const DETACH = `
  */
 export async function makeStandalone(file: string): Promise<void> {
   const [finding] = await runLongJob({ file, script: DETACH, query: 'PRAGMA quick_check(1)' });
-  if (finding !== 'ok') throw new StateDamaged(String(finding).replaceAll('\n', ' '));
+  if (finding !== 'ok') {
+    throw new StateDamaged(`quick_check reports: ${String(finding).replaceAll('\n', ' ')}`);
+  }
 }

@@ -85,7 +85,7 @@ export class Store {
           this.#snapshots.add(snapshot);
           resolve(snapshot);
         } catch (error) {
-          reject(error as Error);
+          reject(error);
         }
       };
       if (this.#pause === undefined) begin();

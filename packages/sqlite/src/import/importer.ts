@@ -8,7 +8,8 @@ import { NODE_LIMITS } from '../limits.ts';
 import type { ImportStep } from '../machine/commands.ts';
 import { IMPORT_COPY_FILE } from '../machine/database-machine.ts';
 import type { OpenState } from '../machine/open-state.ts';
-import { awaitControl, ignore, pause, readCurrent, valueOf, type Replica } from '../replica.ts';
+import { awaitControl, ignore, pause, readCurrent, untimed, valueOf } from '../replica.ts';
+import { warn, type Replica } from '../replica.ts';
 import { chunksOf, copySource, importError } from './source.ts';
 import type { ImportState } from './staging.ts';
 
@@ -22,8 +23,8 @@ const NOT_NEW =
   'cannot be imported, because this database already has tables. Remove the option, or start ' +
   'all replicas with it and with empty data directories';
 
-const STALLED =
-  'waiting for an import that has stopped: start a replica that has the file, with importFrom';
+const WAITING =
+  'waiting for the import: start a replica that has the file, with the option importFrom';
 
 /** True if this replica neither has to import nor to wait for an import. */
 export function isImportSettled(state: OpenState, importFrom: string | undefined): boolean {
@@ -37,12 +38,15 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
   const silence = new Silence();
   const look = (state: OpenState) =>
     isImportSettled(state, file) ? undefined : { control: state.control, isEmpty: state.isEmpty };
-  for (let seen; (seen = await readCurrent(replica, look, signal)) !== undefined;) {
+  for (;;) {
+    const seen = await readCurrent(replica, look, untimed(signal));
+    if (seen === undefined) return;
     const running = seen.control.import;
     const silentMs = silence.sinceChangeOf(running);
     if (!seen.isEmpty) throw importError(file!, NOT_NEW);
     const isOwn = running?.origin === replica.cluster.id;
-    const isVacant = running === undefined || isOwn || silentMs >= NODE_LIMITS.importSilenceMsMax;
+    const isSilent = silentMs >= NODE_LIMITS.importSilenceMsMax;
+    const isVacant = running === undefined || isOwn || isSilent;
     if (isVacant && file !== undefined && existsSync(file)) {
       await new Attempt(replica, file, options).run(running?.index ?? 0);
       continue;
@@ -50,7 +54,7 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
     if (running === undefined && (replica.isAlone || silentMs >= NODE_LIMITS.importBeginMsMax)) {
       throw importError(file!, `does not exist${replica.isAlone ? '' : ' on any running replica'}`);
     }
-    if (isVacant && running !== undefined) silence.warnOnce(options.onEvent);
+    if (isSilent) silence.warnOnce(options.onEvent);
     await awaitControl(replica, seen.control, NODE_LIMITS.importHeartbeatMs, signal);
   }
 }
@@ -72,8 +76,7 @@ class Silence {
   warnOnce(onEvent: ImportOptions['onEvent']): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    if (onEvent === undefined) process.emitWarning(STALLED, 'ClusterWarning');
-    else onEvent(STALLED);
+    warn(onEvent, WAITING);
   }
 }
 
@@ -126,8 +129,7 @@ class Attempt {
     }
     await Promise.all(inFlight);
     await removeDatabase(copy);
-    // Applying this step writes the whole file, which no timeout of a call allows for.
-    const finished = await this.#propose({ kind: 'import', step: 'finish', attempt, at }, Infinity);
+    const finished = await this.#propose({ kind: 'import', step: 'finish', attempt, at });
     if (finished !== undefined) this.#options.onEvent?.(`imported ${this.#file}`);
   }
 
@@ -146,10 +148,9 @@ class Attempt {
   }
 
   /** @returns the attempt, or undefined if the step was refused or its result is unknown */
-  async #propose(step: ImportStep, timeoutMs?: number): Promise<number | undefined> {
+  async #propose(step: ImportStep): Promise<number | undefined> {
     try {
-      const { signal } = this.#options;
-      const outcome = await this.#replica.cluster.propose(step, { signal, timeoutMs });
+      const outcome = await this.#replica.cluster.propose(step, untimed(this.#options.signal));
       return valueOf(outcome) as number | undefined;
     } catch (error) {
       if (isClusterError(error, 'OUTCOME_UNKNOWN')) return undefined;

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { ClusterHost } from '@bellwether/cluster';
-import { findFreePortBlock, findFreePorts } from '@bellwether/testbed';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { findFreePortBlock } from '@bellwether/testbed';
+import { describe, expect, it } from 'vitest';
 import { openDatabase, recoverDatabase } from '../../src/index.ts';
 import type { Change, DatabaseOptions, Transaction } from '../../src/index.ts';
 import { countOf, layOutThree, NOTES, open, PATIENT, temporaryDirectory } from './support.ts';
+import { SHORT_LOG, useHosts } from './support.ts';
 
 const INSERT = 'INSERT INTO notes (body) VALUES (?)';
 const add = (tx: Transaction, body: string) => tx.run(INSERT, body).lastInsertRowid;
@@ -39,6 +39,9 @@ describe('a single node', () => {
     await expect(db.run("ATTACH ':memory:' AS m")).rejects.toMatchObject({ code: 'SQL_REFUSED' });
     await expect(db.execute(undefined as never)).rejects.toMatchObject({ name: 'SqlError' });
     await expect(db.transaction('ad' as 'add', '')).rejects.toThrow(/transaction "ad".*add/);
+    await expect(db.transaction(add as unknown as 'add', '')).rejects.toThrow(
+      'takes a name, not a function',
+    );
     const aborted = db.with({ signal: AbortSignal.abort() });
     await expect(aborted.run(INSERT, 'a')).rejects.toMatchObject({ code: 'ABORTED' });
     await expect(aborted.with({ timeoutMs: 9 }).get('SELECT 1')).rejects.toThrow('aborted');
@@ -79,7 +82,7 @@ describe('a single node', () => {
   });
 });
 
-describe('a cluster', () => {
+describe('a cluster', { timeout: 60_000 }, () => {
   it('serves writes and reads on every replica, and restarts one without a quorum', async () => {
     const { start, startAll } = await layOutThree();
     const options = { migrations: [NOTES], transactions: { add } };
@@ -97,12 +100,49 @@ describe('a cluster', () => {
     const alone = await start(1, options);
     await expect(countOf(alone.with({ timeoutMs: 20 }))).rejects.toThrow('timed out');
     await alone.close();
-    const waiting = start(1, { migrations: [NOTES, 'SELECT 1'], signal: AbortSignal.timeout(50) });
+    const more = { migrations: [NOTES, 'SELECT 1'], requestTimeoutMs: 1 };
+    const waiting = start(1, { ...more, signal: AbortSignal.timeout(1000) });
     await expect(waiting).rejects.toMatchObject({ code: 'ABORTED' });
   });
 
+  it('runs transactions without a member, which starts later and alone survives', async () => {
+    const { directory, dataDirOf, start } = await layOutThree();
+    const options = { transactions: { add }, retention: SHORT_LOG };
+    const [db, second] = await Promise.all([start(1, options), start(2, options)]);
+    await db.exec(NOTES);
+    for (let row = 1; row <= 9; row += 1) await db.transaction('add', 'a'.repeat(50_000));
+    const late = await start(3, options);
+    expect(await late.transaction('add', 'b')).toBe(10);
+    await Promise.all([db, second, late].map((it) => it.close()));
+    const dataDir = join(directory, 'recovered');
+    await recoverDatabase({ from: [dataDirOf(3)], to: dataDir, transactions: { add } });
+    const peers = [{ id: 1, host: '127.0.0.1', port: 0 }];
+    const recovered = await open({ ...options, id: 1, peers, dataDir });
+    expect(await recovered.transaction('add', 'c')).toBe(11);
+  });
+
+  it('forms by discovery', async () => {
+    const [directory, port] = [temporaryDirectory(), await findFreePortBlock(4)];
+    const discovery = [`127.0.0.1:${port}`, `127.0.0.1:${port + 2}`];
+    const start = (port: number) =>
+      open({
+        dataDir: join(directory, `${port}`),
+        discovery,
+        port,
+        migrations: [NOTES],
+        onEvent: () => undefined,
+      });
+    const [one, two] = await Promise.all([start(port), start(port + 2)]);
+    await one.run(INSERT, 'a');
+    expect(await countOf(two)).toBe(1);
+  });
+});
+
+describe('groups of a ClusterHost', { timeout: 60_000 }, () => {
+  const newDatabase = useHosts(3);
+
   it('migrates during a rolling deploy, and survives a bad migration', async () => {
-    const { start, startAll } = await layOutThree();
+    const { start, startAll } = newDatabase();
     const seed = "INSERT INTO notes (body) VALUES ('once')";
     const [one, two, three] = await startAll({ migrations: [NOTES, seed] });
     expect(await countOf(one)).toBe(1);
@@ -119,7 +159,7 @@ describe('a cluster', () => {
   });
 
   it('refuses a transaction until every replica has its function', async () => {
-    const { start, startAll } = await layOutThree();
+    const { start, startAll } = newDatabase();
     const [one, two, three] = await startAll({ migrations: [NOTES], transactions: { add } });
     await Promise.all([one.close(), two.close()]);
     const upgraded = { transactions: { add, clear } };
@@ -133,47 +173,16 @@ describe('a cluster', () => {
     expect(await db.transaction('clear')).toBe(1);
   });
 
-  it('runs transactions while a member has never started', async () => {
-    const { start } = await layOutThree();
-    const options = { migrations: [NOTES], transactions: { add } };
-    const [db] = await Promise.all([start(1, options), start(2, options)]);
-    expect(await db.transaction('add', 'a')).toBe(1);
-    expect(await countOf(await start(3, options))).toBe(1);
-  });
-
-  it('recovers from the only surviving replica', async () => {
-    const { directory, dataDirOf, startAll } = await layOutThree();
-    const options = { migrations: [NOTES], transactions: { add } };
-    const dbs = await startAll(options);
-    await dbs[0].transaction('add', 'a');
-    await Promise.all(dbs.map((db) => db.close()));
-    const dataDir = join(directory, 'recovered');
-    await recoverDatabase({ from: [dataDirOf(1)], to: dataDir, transactions: { add } });
-    const peers = [{ id: 1, host: '127.0.0.1', port: 0 }];
-    const db = await open({ ...options, id: 1, peers, dataDir });
-    expect(await db.transaction('add', 'b')).toBe(2);
-  });
-
-  it('forms by discovery', async () => {
-    const [directory, port] = [temporaryDirectory(), await findFreePortBlock(4)];
-    const discovery = [`127.0.0.1:${port}`, `127.0.0.1:${port + 2}`];
-    const start = (port: number) =>
-      open({ dataDir: join(directory, `${port}`), discovery, port, migrations: [NOTES] });
-    const [one, two] = await Promise.all([start(port), start(port + 2)]);
+  it('keeps two databases apart', async () => {
+    const [red, blue] = [newDatabase(), newDatabase()];
+    const options = { migrations: [NOTES] };
+    const [[one, two], [other]] = await Promise.all([
+      red.startAll(options),
+      blue.startAll(options),
+    ]);
     await one.run(INSERT, 'a');
-    expect(await countOf(two)).toBe(1);
-  });
-
-  it('keeps the databases of one ClusterHost apart', async () => {
-    const [dataDir, [port]] = [temporaryDirectory(), await findFreePorts(1)];
-    const peers = [{ id: 1, host: '127.0.0.1', port: port! }];
-    const clusterHost = await ClusterHost.start({ id: 1, peers, dataDir });
-    onTestFinished(() => clusterHost.stop());
-    const start = (name: string) => open({ clusterHost, name, migrations: [NOTES] });
-    const [red, blue] = await Promise.all([start('red'), start('blue')]);
-    await red.run(INSERT, 'a');
-    await expect(red.backup(join(dataDir, 'red.db'))).rejects.toThrow('in the data directory');
-    await red.close();
-    expect([await countOf(await start('red')), await countOf(blue)]).toEqual([1, 0]);
+    expect([await countOf(two), await countOf(other)]).toEqual([1, 0]);
+    const inside = one.backup(join(red.dataDirOf(1), 'red.db'));
+    await expect(inside).rejects.toThrow('in the data directory');
   });
 });

@@ -2,8 +2,8 @@ import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, statSync }
 import { symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { countOf, execFile, fileIn, fill, layOutThree, NOTES, open } from './support.ts';
-import { queryFile, temporaryDirectory, withFile } from './support.ts';
+import { countOf, execFile, fileIn, fill, NOTES, open } from './support.ts';
+import { queryFile, temporaryDirectory, useHosts, withFile } from './support.ts';
 
 function sourceWith(sql: string): string {
   const file = join(temporaryDirectory(), 'my data.db');
@@ -24,6 +24,8 @@ const RICH = `
   DELETE FROM notes WHERE id = 90;
   INSERT INTO plain (rowid, word) VALUES (77, 'kept');`;
 
+const newDatabase = useHosts(1);
+
 describe('importFrom', () => {
   it.each([
     'PRAGMA page_size = 512',
@@ -31,7 +33,7 @@ describe('importFrom', () => {
     "PRAGMA auto_vacuum = FULL; PRAGMA encoding = 'UTF-16le'; PRAGMA journal_mode = WAL",
   ])('keeps everything in a file with %s, and so does a backup', async (settings) => {
     const [importFrom, directory] = [sourceWith(`${settings}; ${RICH}`), temporaryDirectory()];
-    const db = await open({ dataDir: join(directory, 'data'), importFrom });
+    const db = await newDatabase().start(1, { importFrom });
     const inserted = await db.run("INSERT INTO notes (body) VALUES ('grüße again')");
     expect(inserted.lastInsertRowid).toBe(91);
     const found = await db.all("SELECT body FROM search WHERE search MATCH 'grüße' ORDER BY rowid");
@@ -51,19 +53,23 @@ describe('importFrom', () => {
     });
     const [before, importFrom] = [contentsOf(directory), join(temporaryDirectory(), 'link.db')];
     symlinkSync(file, importFrom);
-    expect(await countOf(await open({ dataDir: temporaryDirectory(), importFrom }))).toBe(5);
+    expect(await countOf(await newDatabase().start(1, { importFrom }))).toBe(5);
     expect(contentsOf(directory)).toEqual(before);
   });
 
   it('refuses a bad file with the reason, and then accepts a good one', async () => {
-    const [dataDir, good] = [temporaryDirectory(), sourceWith(`${NOTES}; ${fill('notes', 50)}`)];
+    const [{ start, dataDirOf }, good] = [
+      newDatabase(),
+      sourceWith(`${NOTES}; ${fill('notes', 50)}`),
+    ];
     const importFrom = join(dirname(good), 'bad.db');
     const refuses = (reason: string, file = importFrom) =>
-      expect(open({ dataDir, importFrom: file, migrations: [NOTES] })).rejects.toMatchObject({
+      expect(start(1, { importFrom: file, migrations: [NOTES] })).rejects.toMatchObject({
         code: 'BAD_OPTIONS',
         message: expect.stringContaining(`importFrom: ${file} ${reason}`),
       });
-    await refuses('does not exist');
+    const missing = open({ dataDir: temporaryDirectory(), importFrom });
+    await expect(missing).rejects.toThrow(`importFrom: ${importFrom} does not exist`);
     await refuses('cannot be imported: it is not a regular file', dirname(good));
     writeFileSync(importFrom, 'id,body\n1,a\n');
     await refuses('cannot be imported: it is not an SQLite database');
@@ -71,19 +77,23 @@ describe('importFrom', () => {
     await refuses('is damaged');
     truncateSync(importFrom, 8192);
     await refuses('is damaged');
-    expect(await countOf(await open({ dataDir, importFrom: good }))).toBe(50);
-    expect(readdirSync(dirname(fileIn(dataDir))).join()).not.toContain('import');
+    expect(await countOf(await start(1, { importFrom: good }))).toBe(50);
+    expect(readdirSync(dataDirOf(1), { recursive: true }).join()).not.toContain('import');
   });
 
   it('never replaces tables', async () => {
-    const dataDir = temporaryDirectory();
-    await (await open({ dataDir, migrations: [NOTES] })).close();
-    const late = open({ dataDir, importFrom: sourceWith(RICH) });
+    const { start } = newDatabase();
+    await (await start(1, { migrations: [NOTES] })).close();
+    const late = start(1, { importFrom: sourceWith(RICH) });
     await expect(late).rejects.toThrow('this database already has tables');
   });
+});
+
+describe('importFrom on three replicas', { timeout: 60_000 }, () => {
+  const newReplicas = useHosts(3);
 
   it('runs once, before the migrations, although not every replica has the file', async () => {
-    const { start } = await layOutThree();
+    const { start } = newReplicas();
     const importFrom = sourceWith(`${NOTES}; ${fill('notes', 3000)}`);
     const events: string[] = [];
     const onEvent = (text: string): void => void events.push(text);
@@ -98,7 +108,7 @@ describe('importFrom', () => {
   });
 
   it('is taken over when the replica that sends the file stops', async () => {
-    const { start } = await layOutThree();
+    const { start } = newReplicas();
     const importFrom = sourceWith(`${NOTES}; ${fill('notes', 5000)}`);
     const [later, stop] = [`${importFrom}.later`, new AbortController()];
     const onEvent = (text: string): void => {
@@ -118,7 +128,7 @@ describe('backup', () => {
   it('writes one private file, which starts a new cluster with the same migrations', async () => {
     const [directory, migrations] = [temporaryDirectory(), [NOTES, fill('notes', 500)]];
     const transactions = { nothing: () => 0 };
-    const db = await open({ dataDir: temporaryDirectory(), migrations, transactions });
+    const db = await newDatabase().start(1, { migrations, transactions });
     const file = join(directory, 'backup.db');
     await db.backup(file);
     await db.run(fill('notes', 1));
@@ -133,7 +143,7 @@ describe('backup', () => {
     );
     expect(tables.flat()).toEqual(['_bellwether_migrations', 'notes']);
     migrations.push(fill('notes', 10));
-    const copy = await open({ dataDir: temporaryDirectory(), importFrom: file, migrations });
+    const copy = await newDatabase().start(1, { importFrom: file, migrations });
     expect(await countOf(copy)).toBe(511);
   });
 

@@ -163,6 +163,17 @@ describe('the files of a database', () => {
     await expect(restored(chunks)).rejects.toThrow('the database was closed');
   });
 
+  it('abandons a snapshot that lets the WAL outgrow the database and the limit', async () => {
+    const { pinnedWalBytesMax } = FILE_LIMITS;
+    Object.assign(FILE_LIMITS, { pinnedWalBytesMax: MIB });
+    onTestFinished(() => void Object.assign(FILE_LIMITS, { pinnedWalBytesMax }));
+    const { machine, write } = await openMachine();
+    await write(`${NOTES}; ${fill('notes', 500)}`);
+    const chunks = beginSnapshot(machine);
+    await write(fill('notes', 1000));
+    await expect(restored(chunks)).rejects.toThrow('the WAL grew to');
+  });
+
   it.each<[string, (file: string) => void]>([
     ['garbage', (file) => writeFileSync(file, 'not a database'.repeat(1000))],
     ['truncated', (file) => truncateSync(file, 8192)],

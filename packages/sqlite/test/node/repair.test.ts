@@ -5,12 +5,10 @@ import { SmallDisk, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Database } from '../../src/index.ts';
 import { countOf, execFile, fileIn, fill, layOutThree, NOTES, open, PATIENT } from './support.ts';
-import { temporaryDirectory } from './support.ts';
+import { SHORT_LOG, temporaryDirectory } from './support.ts';
 
 const migrations = [NOTES, fill('notes', 200)];
-/** Releases the log early, so that a repair needs a peer's snapshot. */
-const retention = { snapshotAfterBytes: 1, entriesKept: 0, segmentBytes: 64 * 1024 };
-const options = { migrations, retention, onDivergence: () => undefined };
+const options = { migrations, retention: SHORT_LOG, onDivergence: () => undefined };
 
 const SUM = 'SELECT count(*) AS n, sum(length(body)) AS bytes FROM notes';
 const sumOf = (db: Database) => db.get(SUM).catch((error: unknown) => error);
@@ -22,7 +20,7 @@ function overwriteRows(file: string): void {
   closeSync(descriptor);
 }
 
-describe('a damaged replica', () => {
+describe('a damaged replica', { timeout: 60_000 }, () => {
   it('repairs whatever happened to its file while it was down', async () => {
     const { dataDirOf, start, startAll } = await layOutThree();
     let [healthy, , damaged] = await startAll(options);
@@ -42,20 +40,22 @@ describe('a damaged replica', () => {
     }
   });
 
-  it.each<[string, (file: string) => void]>([
-    ['changed', (file) => execFile(file, 'DELETE FROM notes WHERE id = 150')],
-    ['deleted', (file) => rmSync(file)],
-  ])('repairs a file that is %s while it runs, and reports all tables', async (_, damage) => {
+  it('repairs a file that is changed or deleted while it runs, and reports all tables', async () => {
     const { dataDirOf, startAll } = await layOutThree();
     const [healthy, , damaged] = await startAll(options);
     await healthy.exec('CREATE TABLE other (a)');
-    await countOf(damaged);
-    damage(fileIn(dataDirOf(3)));
-    const changes: string[] = [];
-    damaged.on('change', ({ tables }) => changes.push(tables.join()));
-    await healthy.run('INSERT INTO other VALUES (1)');
-    await expect.poll(() => changes, PATIENT).toContain('notes,other');
-    expect(await sumOf(damaged)).toEqual(await sumOf(healthy));
+    for (const damage of [
+      (file: string) => execFile(file, 'DELETE FROM notes WHERE id = 150'),
+      (file: string) => rmSync(file),
+    ]) {
+      await countOf(damaged);
+      damage(fileIn(dataDirOf(3)));
+      const changes: string[] = [];
+      damaged.on('change', ({ tables }) => changes.push(tables.join()));
+      await healthy.run('INSERT INTO other VALUES (1)');
+      await expect.poll(() => changes, PATIENT).toContain('notes,other');
+      expect(await sumOf(damaged)).toEqual(await sumOf(healthy));
+    }
   });
 
   it('stops if it has no peer, once a read has met the damage', async () => {

@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ClusterHost } from '@bellwether/cluster';
 import { findFreePorts } from '@bellwether/testbed';
-import { onTestFinished } from 'vitest';
+import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { openDatabase } from '../../src/index.ts';
 import type { Database, DatabaseOptions, SqliteOptions, Transactions } from '../../src/index.ts';
 import { openConnection, type Connection } from '../../src/sql/connection.ts';
@@ -48,23 +49,61 @@ export const fill = (table: string, count: number): string => `
 
 export const NOTES = 'CREATE TABLE notes (id INTEGER PRIMARY KEY, body TEXT)';
 
+/** Releases the log early, so that a replica that is behind needs a snapshot. */
+export const SHORT_LOG = { snapshotAfterBytes: 1, entriesKept: 0, segmentBytes: 64 * 1024 };
+
 type Extra<T extends Transactions> = SqliteOptions<T> & {
   readonly onEvent?: (text: string) => void;
+  readonly requestTimeoutMs?: number;
   readonly onDivergence?: () => void;
-  readonly retention?: { snapshotAfterBytes: number; entriesKept: number; segmentBytes: number };
+  readonly retention?: typeof SHORT_LOG;
 };
 
 /** The directories and ports of three replicas. */
 export async function layOutThree() {
   const directory = temporaryDirectory();
-  const ports = await findFreePorts(3);
-  const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
+  const peers = await peersOf(3);
   const dataDirOf = (id: number): string => join(directory, `node-${id}`);
   const start = <T extends Transactions>(id: number, extra: Extra<T> = {}) =>
     open<T>({ id, peers, dataDir: dataDirOf(id), onEvent: () => undefined, ...extra });
   const startAll = <T extends Transactions>(extra: Extra<T> = {}) =>
     Promise.all([start(1, extra), start(2, extra), start(3, extra)]);
-  return { directory, peers, dataDirOf, start, startAll };
+  return { directory, dataDirOf, start, startAll };
+}
+
+/**
+ * Runs hosts for the tests of a file, because a group starts much faster than a node.
+ *
+ * @returns a function that names a new database, and returns functions that open its replicas
+ */
+export function useHosts(count: number) {
+  let directory: string;
+  let hosts: ClusterHost[] = [];
+  let databases = 0;
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'bellwether-sqlite-'));
+    const peers = await peersOf(count);
+    const start = ({ id }: { id: number }) =>
+      ClusterHost.start({ id, peers, dataDir: join(directory, `node-${id}`) });
+    hosts = await Promise.all(peers.map(start));
+  });
+  afterAll(async () => {
+    await Promise.all(hosts.map((host) => host.stop()));
+    rmSync(directory, { recursive: true, force: true });
+  });
+  return () => {
+    const name = `database-${(databases += 1)}`;
+    const start = <T extends Transactions>(id: number, extra: Extra<T> = {}) =>
+      open<T>({ clusterHost: hosts[id - 1]!, name, ...extra });
+    const startAll = <T extends Transactions>(extra: Extra<T> = {}) =>
+      Promise.all([start(1, extra), start(2, extra), start(3, extra)]);
+    return { start, startAll, dataDirOf: (id: number) => join(directory, `node-${id}`) };
+  };
+}
+
+async function peersOf(count: number) {
+  const ports = await findFreePorts(count);
+  return ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
 }
 
 export async function countOf(db: Pick<Database, 'get'>, table = 'notes'): Promise<unknown> {
