@@ -4,7 +4,7 @@
 // better-sqlite3 is a project of its own in sqlite-driver/, linked into node_modules. As a
 // devDependency it would be compiled whenever a user installs Bellwether from git, and again after
 // every `npm ci`.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -44,8 +44,19 @@ function compile(build) {
   const time = build === 'quick' ? 'about a minute' : 'about three minutes';
   console.error(`bellwether: no prebuilt better-sqlite3 is reachable: compiling it (${time})`);
   const env = { ...process.env, ...COMPILER_FLAGS[build], JOBS: 'max' };
-  const options = { cwd: driver, env, stdio: 'pipe', shell: process.platform === 'win32' };
-  execFileSync('npm', ['run', 'build-release'], options);
+  const options = {
+    cwd: driver,
+    env,
+    stdio: ['ignore', 'ignore', 'pipe'],
+    shell: process.platform === 'win32',
+  };
+  const { status, stderr } = spawnSync('npm', ['run', 'build-release'], options);
+  if (status === 0) return;
+  console.error(String(stderr));
+  throw new Error(
+    'cannot compile better-sqlite3: install python3, make and a C++ compiler, ' +
+      'or use Node.js 22.16 or newer',
+  );
 }
 
 /**

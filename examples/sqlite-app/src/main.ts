@@ -41,14 +41,15 @@ server.get('/lists', async (_request, reply) =>
   reply.type(HTML).send(renderLists(...(await readLists(db.stale)))),
 );
 
+const TEXT = { type: 'string', minLength: 1, maxLength: 80, pattern: '^[^\\x00]*$' };
 const ORDER = {
   type: 'object',
   required: ['id', 'show', 'name', 'seats'],
   additionalProperties: false,
   properties: {
-    id: { type: 'string', minLength: 1, maxLength: 80 },
+    id: TEXT,
     show: { type: 'integer' },
-    name: { type: 'string', minLength: 1, maxLength: 80 },
+    name: TEXT,
     seats: { type: 'integer', minimum: 1 },
   },
 };

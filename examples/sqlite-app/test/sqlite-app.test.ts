@@ -42,6 +42,7 @@ it('sells each seat once while every replica is killed in turn', { timeout: 120_
   await changes.cancel();
   expect(await (await replicas[1]!.get('/lists')).text()).toContain('&#60;b&#62;Anna');
   expect(await replicas[0]!.book('bad', 'many')).toBe(400);
+  expect(await replicas[0]!.book('bad', 1, 'a\0b')).toBe(400);
 
   for (const lost of [0, 1, 2]) {
     await replicas[lost]!.child.end('SIGKILL');
