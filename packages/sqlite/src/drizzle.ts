@@ -42,12 +42,8 @@ export function drizzle<S extends Schema = Record<string, never>>(
   const logger = config.logger === true ? new DefaultLogger() : config.logger || undefined;
   const session = new Session(database, dialect, logger);
   const schema = config.schema && relationsOf(config.schema);
-  const created: unknown = new SqliteRemoteDatabase<Schema>(
-    'async',
-    dialect,
-    session as never,
-    schema as never,
-  );
+  // The proxy's types do not know our result of `run`.
+  const created: unknown = new SqliteRemoteDatabase('async', dialect, session, schema as never);
   return created as DrizzleDatabase<S>;
 }
 

@@ -51,9 +51,9 @@ class InliningCompiler extends SqliteQueryCompiler {
 function literalOf(value: unknown): string {
   if (value === null) return 'NULL';
   if (typeof value === 'boolean') return value ? '1' : '0';
-  if (typeof value === 'bigint' || Number.isFinite(value)) {
+  if (typeof value === 'bigint' || (typeof value === 'number' && Number.isFinite(value))) {
     // In parentheses, so that `1-${-1}` does not begin a comment.
-    return Number(value) < 0 ? `(${String(value)})` : String(value);
+    return value < 0 ? `(${value})` : String(value);
   }
   if (value instanceof Uint8Array) return `x'${Buffer.from(value).toString('hex')}'`;
   if (typeof value === 'string') return quoteText(value);
