@@ -66,12 +66,13 @@ async function copyTo(target: string, replica: Replica, signal: AbortSignal): Pr
     await writeOutput(target, chunksUntil(signal, snapshot), async (copy) => {
       store.endSnapshot(snapshot);
       await removeJournals(copy);
-      await makeStandalone(copy).finally(() => removeJournals(copy));
+      await makeStandalone(copy);
       signal.throwIfAborted();
     });
     return index;
   } finally {
     store.endSnapshot(snapshot);
+    await removeJournals(unfinishedPath(target)!);
   }
 }
 

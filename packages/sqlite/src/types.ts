@@ -50,6 +50,7 @@ export interface Transaction {
   readonly timeMs: number;
   run<R = Row>(sql: string, ...params: SqlArguments): RunResult<R>;
   all<R = Row>(sql: string, ...params: SqlArguments): R[];
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- as in `all`
   get<R = Row>(sql: string, ...params: SqlArguments): R | undefined;
 }
 

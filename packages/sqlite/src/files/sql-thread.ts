@@ -23,7 +23,7 @@ interface Failure {
 type Reply = { readonly values: unknown[] } | { readonly failure: Failure };
 
 /** Runs jobs in order on a thread that exists, and keeps the process alive, only as needed. */
-export class SqlThread {
+class SqlThread {
   readonly #waiting: ((reply: Reply) => void)[] = [];
   #worker: Worker | undefined;
   #idleTimer: NodeJS.Timeout | undefined;

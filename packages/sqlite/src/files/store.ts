@@ -68,7 +68,7 @@ export class Store {
   afterCommit(): Promise<void> | undefined {
     if (this.#snapshots.size > 0) this.#limitSnapshots();
     if (this.#snapshots.size > 0) return undefined;
-    this.#pause = this.#checkpointer.afterCommit()?.then(() => {
+    this.#pause = this.#checkpointer.afterCommit()?.finally(() => {
       this.#pause = undefined;
       for (const begin of this.#deferred.splice(0)) begin();
     });

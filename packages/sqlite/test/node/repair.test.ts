@@ -23,7 +23,8 @@ function overwriteRows(file: string): void {
 describe('a damaged replica', { timeout: 60_000 }, () => {
   it('repairs whatever happened to its file while it was down', async () => {
     const { dataDirOf, start, startAll } = await layOutThree();
-    let [healthy, , damaged] = await startAll(options);
+    const [healthy, , third] = await startAll(options);
+    let damaged = third;
     for (const damage of [
       (file: string) => execFile(file, "UPDATE notes SET body = '' WHERE id = 150"),
       (file: string) => truncateSync(file, 10_000),
